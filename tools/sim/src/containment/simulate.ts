@@ -78,8 +78,9 @@ class ContainmentRun {
     const forMs = needsFix ? users.random.between(160_000, 200_000) : users.random.between(25_000, 45_000);
     await Promise.all([users.sleep(forMs), this.#crashes && this.#crashWithin(users, forMs)]);
     troublemaker.stop();
-    for (const { saturates: user } of drawn)
-      if (user !== undefined) this.#excuses.push({ user, startMs, endMs: this.#nowMs + drainMs });
+    for (const { saturates: user, saturatesForMs = this.#nowMs - startMs } of drawn)
+      if (user !== undefined)
+        this.#excuses.push({ user, startMs, endMs: startMs + saturatesForMs + drainMs });
     await troubling;
     if (needsFix) await this.#deployFix();
     for (const one of drawn) await one.afterFix?.(troublemaker);

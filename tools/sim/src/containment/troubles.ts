@@ -9,6 +9,8 @@ import { profileCount, type User } from './users.ts';
 interface Trouble {
   /** The user whose entity or store really gets more work than it can do. */
   readonly saturates?: User;
+  /** The longest time for which it does. The default is until the traffic is stopped. */
+  readonly saturatesForMs?: number;
   /** True if the trouble lasts until the fixed release is deployed. */
   readonly needsFix?: boolean;
   /** Makes trouble until the traffic is stopped. It rejects if the troublemaker itself is treated wrongly. */
@@ -79,6 +81,7 @@ async function requireCancelled({ handles }: Traffic, ids: readonly string[]): P
     requireEqual(`The ends of ${id}`, (await handles.feeds.get(id).ask.read()).ends.join(), 'cancelled');
 }
 
+const stalledWritesMax = 20;
 const fullRunMessages = 45;
 const archivers = idsOf('archiver', 24);
 const undoingRuns = idsOf('undoing', 300);
@@ -87,8 +90,9 @@ const [stuckRuns, fedRuns, renamedRuns] = [idsOf('stuck', 3), idsOf('fed', 3), i
 export const troubles: Readonly<Record<string, Trouble>> = {
   'slow write': {
     saturates: 'board',
+    saturatesForMs: (stalledWritesMax + 2) * boardWriteMs,
     run: ({ deployment, random }) =>
-      Promise.resolve(deployment.stallBoard(random.between(6, 20) * boardWriteMs)),
+      Promise.resolve(deployment.stallBoard(random.between(6, stalledWritesMax) * boardWriteMs)),
   },
   'short timeouts': {
     run(traffic) {
