@@ -31,6 +31,7 @@ function createLeaderlessMember() {
     place: places[3],
     electionTimeoutMs: 1_000,
     formerId: () => undefined,
+    isPermanentObserver: () => false,
     logger: { debug: () => {} },
     addresses: { learn: () => {} },
   } as unknown as MembersOptions);
