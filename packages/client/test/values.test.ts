@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { fromWire, toWire } from '../src/wire/index.ts';
 
+const numbers = fc.double().filter((number) => !Object.is(number, -0));
 const values = fc.anything({
   withBigInt: true,
   withDate: true,
@@ -10,7 +11,7 @@ const values = fc.anything({
   withSet: true,
   maxDepth: 3,
   key: fc.oneof(fc.string(), fc.constantFrom('$date', '$object', '__proto__')),
-  values: [fc.string(), fc.double(), fc.boolean(), fc.constant(null), fc.uint8Array()],
+  values: [fc.string(), numbers, fc.boolean(), fc.constant(null), fc.uint8Array()],
 });
 
 test('values are encoded and decoded the same way as in stored state', () => {
@@ -21,6 +22,10 @@ test('values are encoded and decoded the same way as in stored state', () => {
     expect(fromWire(JSON.parse(text))).toEqual(stored.decode(stored.encode(value)));
   });
   fc.assert(property, { numRuns: 500 });
+});
+
+test('a negative zero arrives as zero, as in JSON', () => {
+  expect(fromWire(JSON.parse(JSON.stringify(toWire(-0))))).toBe(0);
 });
 
 test('a class instance is encoded as its fields, or as the result of its toJSON method', () => {
