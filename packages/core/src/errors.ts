@@ -192,7 +192,7 @@ export class ActorError extends Error {
   declare readonly refusal?: RefusalName;
 
   constructor(code: ActorErrorCode, message: string, options: ActorErrorOptions = {}) {
-    super(message, 'cause' in options ? { cause: options.cause } : undefined);
+    super(message, options);
     this.code = code;
     // A newer server may send a code that this version doesn't know.
     const traits = isActorErrorCode(code) ? traitsByCode[code] : permanentUnknownOutcomeTraits;
