@@ -40,6 +40,12 @@ const outdatedTests = Object.values({
     'a lost segment is damage, even if those after it have all that it told',
     'is damage when it is a batch of another segment, be it the last or not',
   ],
+  'a simulated timer inherits the async context of the code that set it': [
+    'keeps contexts apart: nested ones, repeated ones, and those of other processes',
+    'carries an asynchronous context across awaits, timers and macrotasks',
+    'async contexts stay separate when nested, repeated or used by other processes',
+    'an async context propagates across awaits, timers and macrotasks',
+  ],
   'a plugin is notified synchronously of a rejected message': [
     'refuses what comes in for nobody, for a past life, without a handler or against the schema',
   ],

@@ -1,4 +1,4 @@
-import { ask as askSpec, protocol } from '@actor/core';
+import { ask as askSpec, durable, protocol, withHeaders } from '@actor/core';
 import { expect, test } from 'vitest';
 import { fits, workflow } from '../src/index.ts';
 import { Job, World } from './world.ts';
@@ -73,4 +73,27 @@ test("the retry of a user's start never gets the result of another user's delete
   };
   await expect(retry('bob')).rejects.toMatchObject({ refusal: { name: 'WORKFLOW_ID_TAKEN' } });
   expect(await retry('ada')).toMatchObject({ started: false, result: 'secret of ada' });
+});
+
+test("a step's call has no subject, although a user's message has woken its run", async () => {
+  const Doc = protocol('doc', { submit: askSpec(), write: askSpec<void, string>() });
+  const doc = durable(Doc, {
+    state: () => ({}),
+    on: {
+      submit: (ctx) => ctx.outbox(Job, '1').start(''),
+      write: (ctx) => ctx.headers?.['subject'] ?? 'none',
+    },
+  });
+  const code = workflow(
+    Job,
+    (run) => run.step('write', ({ entities }) => entities(Doc).get('a').ask.write()),
+    { strict: true },
+  );
+  const world = new World({ hasOutbox: true });
+  const [docs, jobs] = await world.start(
+    'a',
+    (cluster) => [cluster.entities(doc, { store: world.store('a') }), world.host('a', code)] as const,
+  );
+  await world.settle(withHeaders(docs.get('a'), { subject: 'ada' }).ask.submit());
+  expect(await world.settle(jobs.get('1').result())).toBe('none');
 });

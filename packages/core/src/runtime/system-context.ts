@@ -35,17 +35,6 @@ function enterBinding<R>(binding: ContextBinding, body: () => R): R {
 }
 
 export class SystemContext<T> implements AsyncContext<T> {
-  /** Returns a function that calls `body` with the current values of these contexts, and of no others. */
-  static bind(contexts: readonly SystemContext<unknown>[], body: () => void): () => void {
-    if (contexts.length === 0) return body;
-    let binding: ContextBinding | undefined;
-    for (const context of contexts) {
-      const value = context.get();
-      if (value !== undefined) binding = { context, value, outer: binding };
-    }
-    return () => bindingStorage.run(binding, body);
-  }
-
   run<R>(value: T, body: () => R): R {
     return runWithBinding(
       { context: this, value, outer: removeBinding(bindingStorage.getStore(), this) },

@@ -3,11 +3,11 @@
 
 import { assert } from '../errors.ts';
 import type { AsyncContext, Runtime, Timer } from '../runtime/runtime.ts';
+import { SystemContext } from '../runtime/system-context.ts';
 import * as rules from '../options/rules.ts';
 import { OptionTable } from '../options/table.ts';
 import type { Agenda, Owner, Phase } from './agenda.ts';
 import type { RandomStream } from './random-stream.ts';
-import { SimulatedContext } from './simulated-context.ts';
 import { queueMicrotaskWithoutContext } from './system-turn.ts';
 
 export interface ClockOptions {
@@ -89,8 +89,6 @@ export class SimulatedRuntime implements Runtime, Owner {
   readonly #timerReschedulers = new Set<() => void>();
   /** The wrapper around all code that the process runs. */
   #callbackWrapper: ((body: () => void) => void) | undefined;
-  /** The async contexts in use, which are propagated to timers and macrotasks. */
-  readonly #contexts: SimulatedContext<unknown>[] = [];
 
   constructor(process: SimulatedProcess, clock: ClockOptions = {}) {
     const { offsetMs, rate } = clockOptions.read(clock);
@@ -123,10 +121,9 @@ export class SimulatedRuntime implements Runtime, Owner {
   }
 
   after(ms: number, body: () => void): Timer {
-    // As in Node, a timer takes at least one millisecond.
-    const delayMs = Math.max(1, ms);
+    // As in Node, a timer takes at least one millisecond, also for NaN.
+    const delayMs = ms > 1 ? ms : 1;
     const dueMs = this.monotonicMs() + delayMs;
-    const bound = this.#bindToContexts(body);
     const agenda = this.#agenda;
     const timers = this.#timerReschedulers;
     const wake = (): void => {
@@ -141,7 +138,7 @@ export class SimulatedRuntime implements Runtime, Owner {
       // Rounding may leave the clock slightly behind, but the callback must see that its due time has been
       // reached.
       this.#lastTimerDueMs = Math.max(this.#lastTimerDueMs, dueMs);
-      bound();
+      body();
     };
     const reschedule = (): void => {
       agenda.cancel(event);
@@ -168,7 +165,7 @@ export class SimulatedRuntime implements Runtime, Owner {
    * time.
    */
   macrotask(body: () => void): void {
-    this.#schedule(0.001, 'macrotask', this.#bindToContexts(body));
+    this.#schedule(0.001, 'macrotask', body);
   }
 
   /**
@@ -213,7 +210,7 @@ export class SimulatedRuntime implements Runtime, Owner {
   }
 
   asyncContext<T>(): AsyncContext<T> {
-    return new SimulatedContext<T>((context) => this.#contexts.push(context));
+    return new SystemContext<T>();
   }
 
   /**
@@ -278,12 +275,5 @@ export class SimulatedRuntime implements Runtime, Owner {
   #runWrapped(body: () => void): void {
     if (this.#callbackWrapper === undefined) body();
     else this.#callbackWrapper(body);
-  }
-
-  // Binds `body` to the current async contexts, as Node does for timer callbacks. Only this runtime's
-  // contexts are captured, because on Node 20 `AsyncLocalStorage.snapshot` costs over ten times as much as
-  // the event itself.
-  #bindToContexts(body: () => void): () => void {
-    return SimulatedContext.bind(this.#contexts, body);
   }
 }

@@ -212,45 +212,6 @@ describe('a simulated process', () => {
     expect(log).toEqual(['the next process']);
   });
 
-  test('async contexts stay separate when nested, repeated or used by other processes', async () => {
-    const simulation = new Simulation();
-    const [a, b] = [simulation.runtime('a'), simulation.runtime('b')];
-    const [one, two, other] = [a.asyncContext<number>(), a.asyncContext<number>(), b.asyncContext<number>()];
-    const seen: unknown[] = [];
-    const recordContexts = (): void => void seen.push([one.get(), two.get(), other.get()]);
-    one.run(1, () => two.run(2, () => one.run(3, () => other.run(4, recordContexts))));
-    one.run(1, () =>
-      other.run(4, () => {
-        a.macrotask(recordContexts);
-        b.after(1, recordContexts);
-      }),
-    );
-    await simulation.advance(10);
-    recordContexts();
-    expect(seen).toEqual([
-      [3, 2, 4],
-      [1, undefined, undefined],
-      [undefined, undefined, 4],
-      [undefined, undefined, undefined],
-    ]);
-  });
-
-  test('an async context propagates across awaits, timers and macrotasks', async () => {
-    const simulation = new Simulation();
-    const runtime = simulation.runtime('a');
-    const context = runtime.asyncContext<string>();
-    const seen: (string | undefined)[] = [];
-    expect(context.get()).toBeUndefined();
-    context.run('mine', () => {
-      runtime.after(2, () => seen.push(context.get()));
-      runtime.macrotask(() => seen.push(context.get()));
-      void Promise.resolve().then(() => seen.push(context.get()));
-    });
-    runtime.after(3, () => seen.push(context.get()));
-    await simulation.advance(5);
-    expect(seen).toEqual(['mine', 'mine', 'mine', undefined]);
-  });
-
   test("a process's random numbers do not depend on how many numbers another process has generated", async () => {
     const draw = (extra: number): number => {
       const simulation = new Simulation({ seed: 3 });
