@@ -1,6 +1,7 @@
 // Implements tell, ask and their reliable forms on a client ref. `target` names the actor and the message.
 
 import type { ActorError, AskOptions, ReliableOptions, SendResult } from '@actor/core';
+import { generateKey } from './platform.ts';
 import { createRetryBackoff, request } from './request.ts';
 import type { CallHeader } from './send-queue.ts';
 import type { Session } from './session.ts';
@@ -71,7 +72,7 @@ async function sendReliably(
   options: ReliableOptions = {},
 ): Promise<unknown> {
   const { runtime } = session.settings;
-  const { key = `${runtime.random()}${runtime.random()}`, timeoutMs = 60_000, signal } = options;
+  const { key = generateKey(runtime), timeoutMs = 60_000, signal } = options;
   const deadlineMs = runtime.monotonicMs() + timeoutMs;
   const retry = createRetryBackoff(session, deadlineMs, signal);
   let mayHaveRun = false;

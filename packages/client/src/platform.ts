@@ -5,7 +5,7 @@ import type { Runtime } from '@actor/core';
 
 /** The clock and random number source that a client uses. */
 export type ClientRuntime = Pick<Runtime, 'after' | 'monotonicMs' | 'random'> &
-  Partial<Pick<Runtime, 'wallMs'>>;
+  Partial<Pick<Runtime, 'wallMs' | 'randomBytes'>>;
 
 /** The subset of the `WebSocket` interface that the client uses. */
 export interface ClientSocket {
@@ -25,6 +25,8 @@ export type ClientSocketClass = new (url: string, protocol: string) => ClientSoc
 
 interface BrowserGlobals extends Partial<Pick<EventTarget, 'addEventListener' | 'removeEventListener'>> {
   readonly WebSocket?: ClientSocketClass;
+  /** React Native has none without a polyfill. */
+  readonly crypto?: { getRandomValues(bytes: Uint8Array): Uint8Array };
   readonly location?: { readonly href: string };
 }
 
@@ -43,7 +45,14 @@ export const platformRuntime: ClientRuntime = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
   random: () => Math.random(),
+  randomBytes: (length) =>
+    browserGlobals.crypto?.getRandomValues(new Uint8Array(length)) ??
+    new Uint8Array(length).map(() => Math.random() * 256),
 };
+
+/** Returns a new idempotency key. Processes that are restored from one snapshot share the sequence of `random`. */
+export const generateKey = (runtime: ClientRuntime): string =>
+  runtime.randomBytes?.(12).join('.') ?? `${runtime.random()}${runtime.random()}`;
 
 /** Adds or removes a listener for changes of page visibility and network connectivity. */
 export function updatePageListener(

@@ -4,7 +4,7 @@
 import { ActorError, isActorError, type Outcome, type ReliableOptions } from '@actor/core';
 import type { CallTarget } from '../calls.ts';
 import { invalidOption } from '../options.ts';
-import type { ClientRuntime } from '../platform.ts';
+import { type ClientRuntime, generateKey } from '../platform.ts';
 import { createRetryBackoff } from '../request.ts';
 import { type FetchSettings, resolveUrl } from './options.ts';
 import { encodePayload, post } from './post.ts';
@@ -30,8 +30,7 @@ export async function call(
   const url = resolveUrl(settings, route.map(encodeURIComponent).join('/'));
   const body = encodePayload(payload);
   const headers = new Headers({ 'actor-key': encodeURIComponent(target.key ?? '') });
-  if (kind === 'reliable')
-    headers.set('idempotency-key', encodeURIComponent(key ?? `${runtime.random()}${runtime.random()}`));
+  if (kind === 'reliable') headers.set('idempotency-key', encodeURIComponent(key ?? generateKey(runtime)));
   const isGenerated = kind === 'reliable' && key === undefined;
   if (isGenerated) headers.set('actor-total-ms', String(timeoutMs));
 

@@ -49,7 +49,10 @@ export interface Runtime {
   macrotask(body: () => void): void;
   /** Returns a number in [0, 1) that is not cryptographically secure. */
   random(): number;
-  /** Returns random bytes that are suitable for secrets and ids. */
+  /**
+   * Returns random bytes that are suitable for secrets and ids. It must not draw them in advance, because processes
+   * that are restored from one snapshot would then share them.
+   */
   randomBytes(length: number): Uint8Array;
   /**
    * Returns the longest time that the event loop was blocked in roughly the last ten seconds, in

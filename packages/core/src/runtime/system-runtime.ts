@@ -14,7 +14,6 @@ import { systemThreads } from './system-threads.ts';
 
 // The longest delay that `setTimeout` supports. Node.js treats a longer one as 1 ms.
 const nodeTimerMaxMs = 2 ** 31 - 1;
-const randomPoolBytes = 1_024;
 
 // The global `performance` is cached, because reading it calls a getter that takes about 10 % of the time of
 // an ask. `setTimeout` is cached to detect fake timers in tests, which replace both globals. If
@@ -36,7 +35,6 @@ function queueMacrotask(body: () => void): void {
  */
 export function systemRuntime(): Runtime {
   let delays: LoopDelayMonitor | undefined;
-  const randomPool = new RandomBytePool();
   const settled = Promise.resolve();
   // This is twice as fast as `queueMicrotask`, which creates an async resource for each call.
   const queueReaction = (body: () => void): void => void settled.then(body);
@@ -51,7 +49,7 @@ export function systemRuntime(): Runtime {
     afterReactions: (body) => runInEmptyContext(queueAfterReactions, body),
     macrotask: (body) => runInEmptyContext(queueMacrotask, body),
     random: () => Math.random(),
-    randomBytes: (length) => randomPool.take(length),
+    randomBytes: (length) => randomFillSync(new Uint8Array(length)),
     loopDelay: () => {
       if (delays !== undefined) return delays.longestDelayMs();
       delays = new LoopDelayMonitor();
@@ -94,26 +92,5 @@ class SystemTimer implements Timer {
     const remainingMs = this.#dueMs - performance.now();
     if (remainingMs > 0) this.#armTimeout(remainingMs);
     else this.#callback();
-  }
-}
-
-// Random bytes are pooled, because a request to the system takes as long for six bytes as for a thousand.
-// Used bytes are zeroed, because they may be a secret.
-class RandomBytePool {
-  readonly #pool = new Uint8Array(randomPoolBytes);
-  #usedBytes = randomPoolBytes;
-
-  take(length: number): Uint8Array {
-    const bytes = new Uint8Array(length);
-    if (bytes.length > randomPoolBytes / 16) return randomFillSync(bytes);
-    if (this.#usedBytes + bytes.length > randomPoolBytes) {
-      randomFillSync(this.#pool);
-      this.#usedBytes = 0;
-    }
-    for (let at = 0; at < bytes.length; at += 1) {
-      bytes[at] = this.#pool[this.#usedBytes] ?? 0;
-      this.#pool[this.#usedBytes++] = 0;
-    }
-    return bytes;
   }
 }

@@ -86,14 +86,11 @@ export class WorkflowNode implements RunServices {
    */
   readonly stepAsyncContext: AsyncContext<string>;
   readonly #cluster: ClusterManager;
-  readonly #tokenPrefix: string;
-  #tokenCount = 0;
 
   private constructor(cluster: ClusterManager) {
     this.#cluster = cluster;
     this.runtime = cluster.system.runtime;
     this.gate = cluster.workGate;
-    this.#tokenPrefix = newToken(this.runtime, 8);
     this.stepAsyncContext = this.runtime.asyncContext();
     this.values = new ValueCodec(cluster.system);
     this.tracing = new StepTracing(cluster.system.interceptors);
@@ -146,7 +143,7 @@ export class WorkflowNode implements RunServices {
 
   /** Returns a token that is unique across all nodes. */
   createUniqueToken(): string {
-    return this.#tokenPrefix + (this.#tokenCount += 1).toString(36);
+    return newToken(this.runtime);
   }
 
   getRunRef(workflow: string, id: string): RunRef {
