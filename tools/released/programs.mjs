@@ -125,6 +125,7 @@ const outdatedTests = Object.values({
   'index rows are not recomputed when the `fields` function changes': [
     'a node builds its lists after its start, and reads one state where they are whole',
   ],
+  "the fetch client takes any server's 200 for a reply": ['a reliable call outlives several tokens'],
   'a particular incarnation of a node receives an ask right after a partition': [
     'two lives of a node whose clock went back are told apart',
   ],

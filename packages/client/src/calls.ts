@@ -1,6 +1,7 @@
 // Implements tell, ask and their reliable forms on a client ref. `target` names the actor and the message.
 
 import type { ActorError, AskOptions, ReliableOptions, SendResult } from '@actor/core';
+import { isStoredAnswer } from './failure.ts';
 import { generateKey } from './platform.ts';
 import { createRetryBackoff, request } from './request.ts';
 import type { CallHeader } from './send-queue.ts';
@@ -103,7 +104,7 @@ async function sendReliably(
         stamp: generated && stamp,
       });
     } catch (error) {
-      if (signal?.aborted) throw error;
+      if (signal?.aborted || isStoredAnswer(error)) throw error;
       // If any earlier attempt may have run, the outcome stays unknown, regardless of how the last attempt
       // failed.
       mayHaveRun ||= (error as ActorError).outcome === 'unknown';

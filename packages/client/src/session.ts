@@ -202,7 +202,8 @@ export class Session {
         return sendQueue.sink(id)?.next?.(value);
       case 'error': {
         const sink = sendQueue.sink(id, true);
-        const error = toActorError(sink?.wasRepeated ? { ...frame, outcome: 'unknown' } : frame, value);
+        const mayHaveRun = sink?.wasRepeated && !frame.isStored;
+        const error = toActorError(mayHaveRun ? { ...frame, outcome: 'unknown' } : frame, value);
         return id ? sink?.reject(error) : this.settings.onError(error);
       }
       case 'news':

@@ -1,5 +1,5 @@
 // Encodes values for HTTP clients. Unlike WebSocket frames, HTTP bodies are plain JSON without type tags such
-// as `$date`, which clients in other languages couldn't decode. Only the `.tagged` routes have them.
+// as `$date`, which clients in other languages couldn't decode. Only the fetch client's routes have them.
 
 import { type Tag, toWire } from '@actor/client/wire';
 import { ActorError } from '@actor/core';

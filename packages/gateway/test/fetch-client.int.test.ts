@@ -102,6 +102,50 @@ test('a reliable ask takes effect once after a lost response, and shares its key
     expect(await one.reliable.ask.pay(1, { key: '東京 5%' })).toEqual({ by: 'ada', spent: 20_000 });
 });
 
+test('after a lost response, only a stored answer has the outcome none', async () => {
+  const { cluster, web, url } = await startGateway();
+  const wallets = cluster.entities(wallet, stored());
+  let checks = 0;
+  web.expose(Wallet, {
+    messages: ['pay'],
+    to({ key }) {
+      if (key === 'closing' && (checks += 1) > 1) throw refuse(Wallet, 'tooMuch', { spent: 0 });
+      return wallets.get(key);
+    },
+  });
+  const askOf = (id: string) =>
+    clientOf(url, { fetch: losingOne() }).ref<typeof Wallet>('wallet', id).reliable.ask;
+  await expect(askOf('a').pay(11, { key: 'k' })).rejects.toMatchObject({
+    code: 'ACTOR_REFUSED',
+    outcome: 'none',
+  });
+  await expect(askOf('a').pay(1, { key: 'k' })).rejects.toMatchObject({
+    code: 'ACTOR_KEY_REUSED',
+    outcome: 'none',
+  });
+  await expect(askOf('closing').pay(1)).rejects.toMatchObject({ code: 'ACTOR_REFUSED', outcome: 'unknown' });
+});
+
+test('plain asks beyond the limit of open calls wait, and each runs once', async () => {
+  const { cluster, web, url } = await startGateway({ openCallsMax: 2 });
+  const wallets = cluster.entities(wallet, stored());
+  const statuses = new Set<number>();
+  let open = (): void => {};
+  const limitReached = new Promise<void>((resolve) => (open = resolve));
+  web.expose(Wallet, { messages: ['pay'], to: () => limitReached.then(() => wallets.get('ada')) });
+  const { ask: asks } = clientOf(url, {
+    async fetch(...request) {
+      const response = await fetch(...request);
+      statuses.add(response.status);
+      open();
+      return response;
+    },
+  }).ref<typeof Wallet>('wallet');
+  const receipts = await Promise.all([1, 2, 3, 4].map(() => asks.pay(1)));
+  expect(new Set(receipts.map(({ spent }) => spent))).toEqual(new Set([10_000, 20_000, 30_000, 40_000]));
+  expect([...statuses]).toEqual([429, 200]);
+});
+
 test('the receiver learns that a key is generated, and when it was first sent', async () => {
   const { cluster, web, url } = await startGateway();
   const seen: unknown[] = [];

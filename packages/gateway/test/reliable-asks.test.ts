@@ -1,5 +1,5 @@
 import { reliable } from '@actor/client';
-import { memoryStateStore } from '@actor/core';
+import { memoryStateStore, refuse } from '@actor/core';
 import { expect, test } from 'vitest';
 import type { Access } from '../src/index.ts';
 import { wallet, Wallet } from './wallet.ts';
@@ -8,14 +8,17 @@ import { World } from './world.ts';
 /** Node a hosts the wallets. The gateways of b and c only know their protocol. */
 async function openBank(gateway: string) {
   const world = await World.of('abc');
-  const access = { isAllowed: true };
+  const access = { isAllowed: true, isRefused: false };
   for (const name of 'abc') {
     const node = world.node(name);
     const wallets =
       name === 'a'
         ? node.entities(wallet, { store: memoryStateStore(), stateLoss: 'accepted', shards: 4 })
         : node.entities(Wallet);
-    const to = ({ key }: Access): unknown => access.isAllowed && wallets.get(key);
+    const to = ({ key }: Access): unknown => {
+      if (access.isRefused) throw refuse(Wallet, 'tooMuch', { spent: 0 });
+      return access.isAllowed && wallets.get(key);
+    };
     world.internet.gateways.get(name)?.exposures.add(Wallet, { messages: ['pay', 'note'], to });
   }
   await world.pass(5_000);
@@ -84,6 +87,22 @@ test('an ask whose reply is lost with its gateway takes effect once, and gets th
   world.crash('b');
   expect(await world.settle(paid)).toEqual({ by: 'ada', spent: 20_000 });
   expect(await world.settle(ada.ask.pay(1))).toEqual({ by: 'ada', spent: 30_000 });
+});
+
+test.each([
+  ['the stored refusal covers all attempts', 11, false, 'none'],
+  ['a refusal by `to` says nothing about the earlier attempt', 1, true, 'unknown'],
+])('after a lost reply, %s', async (_, euros, isRefused, outcome) => {
+  const { world, access, walletOf } = await openBank('b');
+  const ada = walletOf('ada');
+  await world.settle(ada.ask.pay(1));
+  world.wire.send = () => {};
+  const paid = ada.ask.pay(euros);
+  await world.pass(500);
+  access.isRefused = isRefused;
+  world.internet.only = 'c';
+  world.crash('b');
+  expect(await world.failure(paid)).toMatchObject({ code: 'ACTOR_REFUSED', outcome });
 });
 
 test('a reliable ask does not run if its receiver is not durable or its frame has no key', async () => {

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { FetchClientOptions } from '@actor/client/fetch';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import * as current from '../packages.mjs';
 import { releasedPackages } from '../programs.mjs';
@@ -97,16 +97,16 @@ function testCalls(
   });
 
   test('a reliable ask whose response is lost is retried, and takes effect once', async () => {
-    let requests = 0;
+    let replies = 0;
     const wallet = walletOf('lossy', {
       async fetch(url, init) {
         const response = await fetch(url, init);
-        if ((requests += 1) > 1) return response;
+        if (!response.ok || (replies += 1) > 1) return response;
         await response.text();
         throw new TypeError('fetch failed');
       },
     });
-    expect([await wallet.reliable.ask.pay(5), requests]).toEqual([5, 2]);
+    expect([await wallet.reliable.ask.pay(5), replies]).toEqual([5, 2]);
     expect(await wallet.read.paid()).toBe(5);
   });
 
@@ -161,5 +161,25 @@ export function testFetchClients(release: string): void {
         ...options,
       }),
     );
+  });
+
+  test('both clients work behind a proxy that leads to gateways of both releases', async () => {
+    const gateways = await Promise.all([startGateway(versions.released), startGateway(current)]);
+    onTestFinished(async () => void (await Promise.all(gateways.map((gateway) => gateway.stop()))));
+    const url = 'http://proxy.test/actors';
+    const at = new Date(5);
+    for (const { clientFetch } of Object.values(versions))
+      for (const order of ['00', '01', '10', '11']) {
+        const targets = Array.from(order, (digit) => gateways[Number(digit)]?.url ?? '');
+        const { ask } = clientFetch
+          .fetchClient({
+            url,
+            token: 'ada',
+            askTimeoutMs: 50_000,
+            fetch: (to, init) => fetch(to.replace(url, targets.shift() ?? ''), init),
+          })
+          .ref<Protocols['Wallet']>('wallet', 'mixed');
+        expect(await ask.stamp(at)).toEqual({ by: 'ada', at });
+      }
   });
 }

@@ -1,4 +1,5 @@
-// Sends one HTTP request to a gateway, and decodes its response.
+// Sends one HTTP request to a gateway, and decodes its response. A proxy or another server can respond in the
+// gateway's place, so the status alone never makes a response a reply.
 
 import { ActorError } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
@@ -20,12 +21,25 @@ export function encodePayload(payload: unknown): string {
 }
 
 /**
+ * The suffix of a route, which selects the form of its reply. An older gateway has only `tagged`, whose reply is the
+ * bare value, and can't be told from another server's response.
+ */
+export type ReplyForm = 'enveloped' | 'tagged';
+
+/**
+ * Keeps Next.js from making a call once, during the build. The standard `cache: 'no-store'` would too, but it makes
+ * Chromium repeat the CORS preflight for each call. Other caches obey the response's `Cache-Control`.
+ */
+const uncached = { next: { revalidate: 0 } };
+
+/**
  * Returns the value in the gateway's response.
  * @throws {@link ActorError} the gateway's error, or ACTOR_LINK_LOST if no gateway has responded.
  */
 export async function post(
   { fetch: send = platformFetch }: FetchSettings,
   url: string,
+  form: ReplyForm,
   { headers, ...init }: RequestInit & { readonly headers: Headers },
 ): Promise<unknown> {
   let status: number;
@@ -33,6 +47,7 @@ export async function post(
   try {
     const response = await send(url, {
       ...init,
+      ...uncached,
       method: 'POST',
       // A wrapper of `fetch` can spread a plain object.
       headers: Object.fromEntries(headers),
@@ -40,15 +55,19 @@ export async function post(
     });
     [status, text] = [response.status, await response.text()];
   } catch (cause) {
+    // Next.js ends a prerender by throwing an error with a `digest` from `fetch`, and must get that error back.
+    if ('digest' in Object(cause)) throw cause;
     throw new ActorError('ACTOR_LINK_LOST', 'The request to the gateway failed.', { cause });
   }
-  if (status === 204) return undefined;
   const decoded = decode(text);
-  if (status === 200 && decoded) return decoded.value;
-  if (isFailure(decoded?.value)) throw toActorError(decoded.value, decoded.value.details);
+  const body = decoded?.value;
+  if (form === 'tagged') {
+    if (status === 204 || (status === 200 && decoded)) return body;
+  } else if (status === 200 && isEnvelope(body)) return body.actorReply;
+  if (isFailure(body)) throw toActorError(body, body.details);
   throw new ActorError(
     'ACTOR_LINK_LOST',
-    `The response with status ${status} is not from a gateway. Check the url and any proxy.`,
+    `The response with status ${status} is not from a gateway, or was cut off. Check the url and any proxy.`,
     {
       retryable: status >= 500 || status === 408 || status === 429,
       details: { status },
@@ -63,6 +82,8 @@ function decode(text: string): { readonly value: unknown } | undefined {
     return undefined;
   }
 }
+
+const isEnvelope = (body: unknown): body is { readonly actorReply: unknown } => 'actorReply' in Object(body);
 
 const isFailure = (body: unknown): body is Failure =>
   ['code', 'outcome', 'retryable'].every((field) => field in Object(body));

@@ -87,6 +87,8 @@ export interface Failure {
   /** The name of the refusal (an error that the protocol declares), if the actor refused the call. */
   readonly refusal?: string | undefined;
   readonly details?: unknown;
+  /** True if the receiver has stored this answer to a reliable ask, so that `outcome` also covers earlier attempts. */
+  readonly isStored?: boolean | undefined;
 }
 
 /**

@@ -78,6 +78,19 @@ const nodeDownCodes: readonly string[] = ['ACTOR_NODE_NOT_STARTED', 'ACTOR_NODE_
 const storageErrorCodes = { full: 'ACTOR_STORAGE_FULL', unavailable: 'ACTOR_STORAGE_UNAVAILABLE' } as const;
 const opaqueFailure: Failure = { code: 'ACTOR_REMOTE', outcome: 'unknown', retryable: false };
 
+const storedAnswers = new WeakSet<ActorError>();
+
+/**
+ * Lets the client know if this error, with which a receiver has answered a reliable ask, is the same for every attempt.
+ * A refusal by `to` is not, and neither is one with a workflow's own code, which describes the run as it is now.
+ */
+export function markIfStored<E>(error: E): E {
+  const isRefusal =
+    isActorError(error, 'ACTOR_REFUSED') && error.refusal?.name.startsWith('WORKFLOW_') === false;
+  if (isRefusal || isActorError(error, 'ACTOR_KEY_REUSED')) storedAnswers.add(error as ActorError);
+  return error;
+}
+
 /**
  * Returns the parts of an error that may be sent to a client.
  * @param contract - The name of the exposed protocol. Only refusals (declared errors) of this protocol are
@@ -89,15 +102,16 @@ export function toFailure(error: unknown, contract?: string, tag?: Tag): Failure
   const { code, outcome, message, refusal } = error;
   if (error instanceof PublicError) return { code, outcome, retryable: error.retryable, message };
   if (isOverloadedError(error)) return { code, outcome, retryable: true, details: { isOverloaded: true } };
+  const stored = storedAnswers.has(error) && { isStored: true };
   if (code !== 'ACTOR_REFUSED') {
     const retryable = mayFareBetter(error, { uid: undefined }) || nodeDownCodes.includes(code);
     // If the handler failed because of the store, the storage error is in `cause`, which is never sent to
     // clients. Send the matching storage error code instead, so that the client still learns the reason.
     const store = code === 'ACTOR_REMOTE' ? storeFailureOf(error) : undefined;
-    return { code: store === undefined ? code : storageErrorCodes[store], outcome, retryable };
+    return { code: store === undefined ? code : storageErrorCodes[store], outcome, retryable, ...stored };
   }
   if (refusal === undefined || refusal.protocol !== contract) return opaqueFailure;
-  const failure = { code, outcome, retryable: false, refusal: refusal.name };
+  const failure = { code, outcome, retryable: false, refusal: refusal.name, ...stored };
   try {
     return { ...failure, details: toWire(error.details, tag) };
   } catch {

@@ -8,6 +8,7 @@ import {
   type Deadlines,
   Envelope,
   isPresenceJoin,
+  isReliableAsk,
   reliableAskKey,
   sendEnvelope,
   ServedAsk,
@@ -20,6 +21,7 @@ import { prepareDelivery } from '../access/delivery.ts';
 import { type ExposedMessage, hasViewPrefix, readReliableName } from '../access/exposures.ts';
 import {
   isForClient,
+  markIfStored,
   toFailure,
   tellNotAcceptedError,
   publicError,
@@ -240,6 +242,7 @@ export class SessionCalls implements ServingLine {
   reject(id: number, error: ActorError): undefined {
     const call = this.#openCalls.get(id);
     const isNotDurable = call !== undefined && isNotDurableError(error, call.exposed.method);
+    if (call?.sink.kind === 'ask' && isReliableAsk(call.sink)) markIfStored(error);
     this.#sendError(id, isNotDurable ? notDurableError() : error, call?.exposed, call);
   }
 
