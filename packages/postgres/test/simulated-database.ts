@@ -73,6 +73,8 @@ export class SimulatedDatabase {
   lateRate = 0;
   /** The minimum round-trip time of a statement. */
   statementMs = 0;
+  /** Returns the extra time that a node's next request and its response travel. `Infinity` loses it. */
+  tripOf = (_nodeId: string): { requestMs: number; responseMs: number } => ({ requestMs: 0, responseMs: 0 });
   /** The size above which a response is never delivered. */
   answerMaxBytes = Infinity;
   /** For each process, a function that returns the extra time that an append needs to reach the database. */
@@ -162,10 +164,16 @@ export class SimulatedDatabase {
         this.#world.after(random.below(10_000), body);
         return;
       }
-      this.#world.after(delayMs + this.statementMs + random.exponential(0.3), () => {
+      const { requestMs, responseMs } = this.tripOf(nodeId);
+      if (requestMs + responseMs >= giveUpMs) {
+        process.input(giveUpMs, unavailable);
+        if (requestMs < Infinity) this.#world.after(requestMs, body);
+        return;
+      }
+      this.#world.after(requestMs + delayMs + this.statementMs + random.exponential(0.3), () => {
         const result = body();
         if (isLost) process.input(random.chance(0.5) ? 1 : giveUpMs, unavailable);
-        else process.input(random.exponential(0.3), () => resolve(result));
+        else process.input(responseMs + random.exponential(0.3), () => resolve(result));
       });
     });
   }

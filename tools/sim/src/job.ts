@@ -2,7 +2,15 @@
 // the run.
 import type { FaultSchedule, TimedFault } from '@actor/core/testkit';
 
-export const simulations = ['cluster', 'containment', 'gossip', 'ledger', 'postgres', 'raft'] as const;
+export const simulations = [
+  'cluster',
+  'containment',
+  'gossip',
+  'lasting',
+  'ledger',
+  'postgres',
+  'raft',
+] as const;
 export type SimulationName = (typeof simulations)[number];
 
 export interface Job {
@@ -51,6 +59,12 @@ export interface Size {
   readonly strict?: boolean;
   /** The features that the ledger simulation leaves out. */
   readonly without?: readonly string[];
+  /** The backend of `pnpm sim lasting`. */
+  readonly backend?: string;
+  /** The fault of `pnpm sim lasting`. */
+  readonly fault?: string;
+  /** The role of the faulty node in `pnpm sim lasting`, or `all`. */
+  readonly victim?: string;
   /** The duration of the fault phase, in virtual milliseconds. */
   readonly faultsMs?: number;
 }
@@ -68,6 +82,8 @@ export interface Outcome {
   readonly counts?: Readonly<Record<string, number>>;
   /** The names in `counts` that must not stay at zero over many runs. */
   readonly expected?: readonly string[];
+  /** One line that says what the seed drew. It is printed for every run. */
+  readonly summary?: string;
   /** The failure message with the command to reproduce it, or undefined if no guarantee was violated. */
   readonly failure: string | undefined;
   readonly story?: readonly string[];
@@ -92,5 +108,8 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const duplicates = size?.duplicates === true ? ' --duplicates' : '';
   const strict = size?.strict === true ? ' --strict' : '';
   const without = size?.without === undefined ? '' : ` --without ${size.without.join(',')}`;
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${disk}${duplicates}${strict}${without}`;
+  const lasting = (['backend', 'fault', 'victim'] as const)
+    .map((flag) => (size?.[flag] === undefined ? '' : ` --${flag} ${size[flag]}`))
+    .join('');
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${disk}${duplicates}${strict}${without}${lasting}`;
 }

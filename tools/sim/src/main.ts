@@ -2,8 +2,10 @@
 import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { RandomStream } from '@actor/core/testkit';
 import { type Job, type Outcome, simulations, type Size } from './job.ts';
 import { showFigures, showGrid } from './gossip/show.ts';
+import { backends, drawPlan, faultNames, roles } from './lasting/plan.ts';
 import { features, parseFeatures } from './ledger/features.ts';
 import { runAll } from './pool.ts';
 import { report } from './report.ts';
@@ -22,6 +24,10 @@ const usage = `Usage:
   pnpm sim cluster --workflows           only workflows with a limit, children and cancellation (default: some runs)
   pnpm sim cluster --disk                tickets, subscriptions or transfers on replicatedState({ storage }), and compares the replicas
   pnpm sim containment [--seeds N] [--first-seed S | --fresh] [--minutes m]   healthy users beside a troublemaker
+  pnpm sim lasting [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   one fault that lasts for five minutes
+  pnpm sim lasting --backend b           ${backends.join(', ')}
+  pnpm sim lasting --fault f             ${faultNames.join(', ')}
+  pnpm sim lasting --victim v            ${roles.join(', ')}, all
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
   pnpm sim ledger --strict               only strict workflows (default: half of the seeds)
   pnpm sim ledger --without a,b          disables features: ${features.join(', ')}
@@ -56,6 +62,9 @@ const options = {
   duplicates: { type: 'boolean' },
   strict: { type: 'boolean' },
   without: { type: 'string' },
+  backend: { type: 'string' },
+  fault: { type: 'string' },
+  victim: { type: 'string' },
   grid: { type: 'boolean' },
   shrink: { type: 'boolean' },
   story: { type: 'boolean' },
@@ -101,6 +110,12 @@ async function main(): Promise<boolean> {
     throw new TypeError('--observers applies only to "pnpm sim cluster".');
   if (values.duplicates === true && simulation !== 'postgres')
     throw new TypeError('--duplicates applies only to "pnpm sim postgres".');
+  for (const flag of ['backend', 'fault', 'victim'] as const)
+    if (values[flag] !== undefined && simulation !== 'lasting')
+      throw new TypeError(`--${flag} applies only to "pnpm sim lasting".`);
+  const size = sizeOf(number('nodes', undefined), values);
+  // Drawing a plan rejects flags that don't fit together, before any worker starts.
+  if (simulation === 'lasting') drawPlan(new RandomStream(0), size);
   const firstSeed = values.fresh === true ? randomInt(...freshSeeds) : number('first-seed', 1);
   // In JSON mode, each outcome already contains its seed.
   if (values.fresh === true && values.json !== true)
@@ -114,11 +129,7 @@ async function main(): Promise<boolean> {
   const jobs =
     simulation === undefined
       ? [{ ...readJob(file ?? ''), isTold }].values()
-      : generateJobs(
-          { simulation, seed: firstSeed, isTold, size: sizeOf(number('nodes', undefined), values) },
-          seeds,
-          minutes,
-        );
+      : generateJobs({ simulation, seed: firstSeed, isTold, size }, seeds, minutes);
   return report(runAll(jobs, workers), { isShrinking: values.shrink === true, isJson: values.json === true });
 }
 
@@ -139,6 +150,9 @@ const sizeOf = (
     duplicates,
     strict,
     without,
+    backend,
+    fault,
+    victim,
   }: Omit<Size, 'nodes' | 'without'> & {
     readonly without?: string;
   },
@@ -158,6 +172,9 @@ const sizeOf = (
   ...(duplicates === undefined ? {} : { duplicates }),
   ...(strict === undefined ? {} : { strict }),
   ...(without === undefined ? {} : { without: parseFeatures(without) }),
+  ...(backend === undefined ? {} : { backend }),
+  ...(fault === undefined ? {} : { fault }),
+  ...(victim === undefined ? {} : { victim }),
 });
 
 function* generateJobs(first: Job, seeds: number, minutes = Infinity): Generator<Job> {

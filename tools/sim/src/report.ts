@@ -33,6 +33,7 @@ export async function report(
     const { story = [], ...printable } = isFailure && isShrinking ? await shrink(outcome) : outcome;
     for (const line of story) console.log(line);
     if (isJson || (isFailure && isShrinking)) console.log(JSON.stringify(printable));
+    if (printable.summary !== undefined && !isJson) console.log(printable.summary);
     if (isFailure && !isJson) console.log(`${printable.failure}\n`);
   }
   const seconds = (performance.now() - startedMs) / 1_000;

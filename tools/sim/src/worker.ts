@@ -8,6 +8,7 @@ const simulations: Readonly<Record<SimulationName, () => Promise<Simulate>>> = {
   cluster: async () => (await import('./cluster/simulate.ts')).simulateCluster,
   containment: async () => (await import('./containment/simulate.ts')).simulateContainment,
   gossip: async () => (await import('./gossip/simulate.ts')).simulateGossip,
+  lasting: async () => (await import('./lasting/simulate.ts')).simulateLasting,
   ledger: async () => (await import('./ledger/simulate.ts')).simulateLedger,
   postgres: async () => (await import('./postgres/simulate.ts')).simulatePostgres,
   raft: async () => (await import('./raft/simulate.ts')).simulateRaft,

@@ -1,0 +1,157 @@
+// The nodes of `pnpm sim lasting`. Each hosts everything, and has separate disks for its log and its replica.
+import { ClusterManager, replicatedState } from '@actor/cluster';
+import { type Logger, silentLogger, type StateStoreFactory } from '@actor/core';
+import { type FileSystem, messageOf } from '@actor/core/plugin';
+import { FaultNetwork, SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
+import { gossip } from '@actor/gossip';
+import { fileStorage, memoryStorage, raft } from '@actor/raft';
+import { simulatedReplica } from '@actor/storage-lmdb';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import { LinkedDatabase } from './database.ts';
+import { createChief, journal } from './entities.ts';
+import { hasStoreGroup, type Plan, type Role } from './plan.ts';
+
+export const shardCount = 30;
+/** A healthy link has no delay, which saves one simulated event per frame. */
+export const healthyLink = { delayMinMs: 0, delayMeanMs: 0, lossRate: 0 };
+/** Far below the default, so that a stalled replica blocks within seconds of a light load. */
+const pendingMaxBytes = 16_384;
+const replicaDir = 'states';
+
+interface Observer {
+  onSingletonAct(node: string, epoch: number | undefined): void;
+  /** Receives the nodes' log lines. If it is undefined, the nodes don't log. */
+  readonly onLog: ((line: string) => void) | undefined;
+}
+
+export type Node = ReturnType<Deployment['createNode']>;
+
+export class Deployment {
+  readonly simulation: Simulation;
+  readonly network: FaultNetwork;
+  readonly database: LinkedDatabase;
+  readonly nodes: readonly Node[];
+  readonly #plan: Plan;
+  readonly #fabric = memoryFabric();
+
+  constructor(simulation: Simulation, plan: Plan, observer: Observer) {
+    this.simulation = simulation;
+    this.#plan = plan;
+    const noticeMs = simulation.random('network').pick([0, 5_000]);
+    this.network = new FaultNetwork({ seed: simulation.seed, noticeMs });
+    this.network.set(healthyLink);
+    this.database = new LinkedDatabase(simulation);
+    this.nodes = Array.from({ length: plan.nodes }, (_, at) => this.createNode(`n${at}`, observer));
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.simulation.after(ms, resolve));
+  }
+
+  /** Resolves when all nodes are ready, and the control group and the store's group have different leaders. */
+  async start(): Promise<void> {
+    await Promise.all(this.nodes.map(({ cluster }) => cluster.start()));
+    for (let attempt = 0; attempt < 20; attempt += 1) {
+      await this.#waitUntilReady();
+      const [control, store] = this.leaders();
+      if (control === undefined) continue;
+      if (!hasStoreGroup(this.#plan.backend) || (store !== undefined && store !== control)) return;
+      const mend = this.network.isolate(control);
+      await this.sleep(4_000);
+      mend();
+    }
+    throw new Error('The groups never got different leaders.');
+  }
+
+  /** Returns the leader of the control group, and that of the store's group if there is one. */
+  leaders(): readonly (string | undefined)[] {
+    const [control, ...others] = this.nodes[0]?.cluster.inspect().groups ?? [];
+    // A store on disk has two groups, of which the last one holds the states.
+    return [control, ...others.slice(-1)].map((group) => group?.leader);
+  }
+
+  roleOf({ name, cluster }: Node): Role {
+    const [control, store] = this.leaders();
+    if (name === control) return 'control-leader';
+    if (name === store) return 'store-leader';
+    return cluster.role() === 'observer' ? 'observer' : 'follower';
+  }
+
+  createNode(name: string, observer: Observer) {
+    const { simulation, database } = this;
+    const { backend, hasGossip } = this.#plan;
+    const runtime = simulation.runtime(name);
+    const disks = {
+      log: new SimulatedFiles({ simulation, node: name }),
+      replica: new SimulatedFiles({ simulation, node: `${name}/${replicaDir}` }),
+    };
+    const storage =
+      backend === 'memory' ? memoryStorage() : fileStorage({ dir: 'raft', segmentBytes: 1_048_576 });
+    const cluster = new ClusterManager({
+      clusterName: 'lasting',
+      nodeName: name,
+      host: name,
+      port: 1,
+      runtime,
+      files: mount(disks.log.of(runtime), disks.replica.of(runtime)),
+      transport: this.network.wrap(memory({ fabric: this.#fabric })),
+      joinAddresses: ['n0', 'n1', 'n2'].map((host) => ({ host, port: 1 })),
+      consensus: backend === 'database' ? database.consensus : raft({ storage }),
+      ...(hasGossip && { gossip: gossip() }),
+      logger: observer.onLog === undefined ? silentLogger : createLogger(name, observer.onLog),
+    });
+    const store = this.#createStore(name, runtime);
+    const journals = cluster.entities(journal, { store, shards: shardCount });
+    const singleton = createChief((epoch) => observer.onSingletonAct(name, epoch));
+    const chief = cluster.singleton(singleton, { name: 'chief', store });
+    return { name, runtime, disks, cluster, journals, chief };
+  }
+
+  #createStore(name: string, runtime: SimulatedRuntime): StateStoreFactory {
+    const { backend } = this.#plan;
+    if (!hasStoreGroup(backend)) return () => this.database.connect(name, runtime);
+    if (backend !== 'disk') return replicatedState();
+    return replicatedState({ storage: simulatedReplica({ dir: replicaDir, pendingMaxBytes }) });
+  }
+
+  async #waitUntilReady(): Promise<void> {
+    for (let waitedMs = 0; waitedMs < 120_000; waitedMs += 3_000) {
+      await this.sleep(3_000);
+      if (this.nodes.every(({ cluster }) => cluster.health().ready)) return;
+    }
+    throw new Error('The nodes did not get ready before the fault.');
+  }
+}
+
+export const shardsOf = ({ cluster }: Node): number =>
+  cluster.inspect().shards.find(({ kind }) => kind === 'journal')?.owned ?? 0;
+
+/** Returns a file system that has the replica's directory on a volume of its own. */
+function mount(root: FileSystem, replica: FileSystem): FileSystem {
+  const volumeOf = (path: string): FileSystem => (path.startsWith(replicaDir) ? replica : root);
+  return {
+    list: (path) => volumeOf(path).list(path),
+    lock: (path) => volumeOf(path).lock(path),
+    makeDirectory: (path) => volumeOf(path).makeDirectory(path),
+    open: (path, ...rest) => volumeOf(path).open(path, ...rest),
+    rename: (from, to) => volumeOf(from).rename(from, to),
+    syncDirectory: (path) => volumeOf(path).syncDirectory(path),
+    unlink: (path) => volumeOf(path).unlink(path),
+  };
+}
+
+function createLogger(node: string, write: (line: string) => void, bindings: object = {}): Logger {
+  const show = (_: string, value: unknown): unknown =>
+    value instanceof Error || typeof value === 'bigint' ? messageOf(value) : value;
+  const at = (level: string) => (first: object | string, text?: string) => {
+    const [fields, message] = typeof first === 'string' ? [{}, first] : [first, text];
+    write(`${node} ${level}: ${message} ${JSON.stringify({ ...bindings, ...fields }, show)}`);
+  };
+  return {
+    ...silentLogger,
+    info: at('info'),
+    warn: at('warn'),
+    error: at('error'),
+    child: (more) => createLogger(node, write, { ...bindings, ...more }),
+  };
+}

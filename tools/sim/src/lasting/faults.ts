@@ -1,0 +1,159 @@
+// Draws the nodes and the severity of a fault of `pnpm sim lasting`, and injects it.
+import type { LinkConditions, RandomStream } from '@actor/core/testkit';
+import { type Deployment, healthyLink, type Node } from './deployment.ts';
+import type { Plan } from './plan.ts';
+
+export const faultMs = 300_000;
+
+export interface Fault {
+  readonly description: string;
+  /** The nodes that may give up: the faulty ones, and the other end of a single faulty link. */
+  readonly ends: readonly Node[];
+  readonly hiccups: Hiccups | undefined;
+  /** Injects the fault, and resolves when it has ended. */
+  hold(): Promise<void>;
+}
+
+interface Hiccups {
+  readonly forMs: number;
+  readonly everyMs: number;
+}
+
+interface Injection {
+  readonly severity?: string;
+  readonly hiccups?: Hiccups;
+  readonly hold: () => Promise<unknown>;
+}
+
+interface Target {
+  readonly deployment: Deployment;
+  readonly plan: Plan;
+  readonly random: RandomStream;
+  readonly victims: readonly Node[];
+}
+
+const delaysMs = [20, 100, 300, 750, 2_000, 5_000];
+const lossRates = [0.01, 0.05, 0.2, 0.5];
+const syncDelaysMs = [20, 100, 500, 1_500, 3_000, 10_000];
+
+export function drawFault(deployment: Deployment, plan: Plan, random: RandomStream): Fault {
+  const { nodes } = deployment;
+  const pickByRole = (among: readonly Node[], fixed?: string): Node => {
+    const role = fixed ?? random.pick([...new Set(among.map((node) => deployment.roleOf(node)))]);
+    const found = among.filter((node) => deployment.roleOf(node) === role);
+    if (found.length === 0) throw new Error(`No node has the role ${role}.`);
+    return random.pick(found);
+  };
+  const victims = plan.victim === 'all' ? nodes : [pickByRole(nodes, plan.victim)];
+  const others = nodes.filter((node) => !victims.includes(node));
+  const peers = plan.part === 'peer' ? [pickByRole(others)] : [];
+  const target = { deployment, plan, random, victims };
+  const { severity, hiccups, hold } =
+    plan.part === 'log' || plan.part === 'replica'
+      ? diskFault(target, plan.part)
+      : plan.part === 'database'
+        ? databaseFault(target)
+        : linkFault(target, plan.part === 'peer' ? peers : others);
+  const show = (node: Node): string => `${node.name} (${deployment.roleOf(node)})`;
+  const where = plan.victim === 'all' ? 'all nodes' : [...victims, ...peers].map(show).join(', peer ');
+  return {
+    description: `${plan.fault}${severity === undefined ? '' : ` (${severity})`} on ${where}`,
+    ends: [...victims, ...peers],
+    hiccups,
+    hold: async () => void (await hold()),
+  };
+}
+
+/** Returns an injection that calls `begin`, and at the end the function that `begin` has returned. */
+function steady(deployment: Deployment, begin: () => () => void): Injection {
+  return {
+    async hold() {
+      const end = begin();
+      await deployment.sleep(faultMs);
+      end();
+    },
+  };
+}
+
+function linkFault({ deployment, plan, random, victims }: Target, peers: readonly Node[]): Injection {
+  const { network } = deployment;
+  const [near, far] = [victims.map(({ name }) => name), peers.map(({ name }) => name)];
+  if (plan.fault === 'broken-peer') return steady(deployment, () => network.partition(near, far));
+  if (plan.fault === 'no-send-peer') return steady(deployment, () => network.oneWay(near, far));
+  if (plan.fault === 'no-receive-peer') return steady(deployment, () => network.oneWay(far, near));
+  const set = (conditions: Partial<LinkConditions>): void => {
+    for (const from of near)
+      for (const to of far) {
+        network.set(conditions, { from, to });
+        network.set(conditions, { from: to, to: from });
+      }
+  };
+  const degrade = (severity: string, conditions: Partial<LinkConditions>): Injection => ({
+    severity,
+    ...steady(deployment, () => {
+      set(conditions);
+      return () => set(healthyLink);
+    }),
+  });
+  const [delayMinMs, lossRate] = [random.pick(delaysMs), random.pick(lossRates)];
+  return plan.fault === 'slow-peer' || plan.fault === 'slow-peers'
+    ? degrade(`${delayMinMs} ms each way`, { delayMinMs, delayMeanMs: delayMinMs / 15 })
+    : degrade(`${lossRate * 100}% of frames`, { lossRate });
+}
+
+function databaseFault({ deployment, plan, random, victims }: Target): Injection {
+  const { faultyLinks } = deployment.database;
+  const travel = (request: () => number, response = request): Injection =>
+    steady(deployment, () => {
+      for (const { name } of victims)
+        faultyLinks.set(name, () => ({ requestMs: request(), responseMs: response() }));
+      return () => faultyLinks.clear();
+    });
+  const [never, atOnce] = [(): number => Infinity, (): number => 0];
+  if (plan.fault === 'broken-database') return travel(never);
+  if (plan.fault === 'no-send-database') return travel(never, atOnce);
+  if (plan.fault === 'no-receive-database') return travel(atOnce, never);
+  const [delayMs, lossRate] = [random.pick(delaysMs), random.pick(lossRates)];
+  if (plan.fault === 'slow-database')
+    return {
+      severity: `${delayMs} ms each way`,
+      ...travel(() => delayMs + random.exponential(delayMs / 15)),
+    };
+  // TCP sends a lost packet again after 200 ms, and doubles that time with each further loss.
+  const retransmissionsMs = (): number => {
+    let ms = 0;
+    while (ms < 10_000 && random.chance(lossRate)) ms = 2 * ms + 200;
+    return ms;
+  };
+  return { severity: `${lossRate * 100}% of packets`, ...travel(retransmissionsMs) };
+}
+
+function diskFault({ deployment, plan, random, victims }: Target, disk: 'log' | 'replica'): Injection {
+  const slow = (ms: number): void => victims.forEach(({ disks }) => disks[disk].faults.slow(ms));
+  /** Makes every sync that starts within `forMs` wait until the end of that time. */
+  const freeze = async (forMs: number): Promise<void> => {
+    for (let leftMs = forMs; leftMs > 0; leftMs -= 100) {
+      slow(leftMs);
+      await deployment.sleep(100);
+    }
+    slow(0);
+  };
+  if (plan.fault === `stalled-${disk}`) return { hold: () => freeze(faultMs) };
+  if (plan.fault === `slow-${disk}`) {
+    const syncMs = random.pick(syncDelaysMs);
+    const begin = (): (() => void) => {
+      slow(syncMs);
+      return () => slow(0);
+    };
+    return { severity: `${syncMs} ms per sync`, ...steady(deployment, begin) };
+  }
+  const [forMs, everyMs] = [random.pick([500, 2_500, 6_000]), random.pick([10_000, 30_000])];
+  return {
+    severity: `${forMs} ms every ${everyMs} ms`,
+    hiccups: { forMs, everyMs },
+    async hold() {
+      for (let atMs = 0; atMs < faultMs; atMs += everyMs)
+        await Promise.all([freeze(forMs), deployment.sleep(everyMs)]);
+    },
+  };
+}

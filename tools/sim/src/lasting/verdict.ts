@@ -1,0 +1,111 @@
+// Judges the availability in one run of `pnpm sim lasting`, from its calls and its samples of the nodes' health.
+import type { Health } from '@actor/cluster';
+import { type Fault, faultMs } from './faults.ts';
+import type { Call, Workload } from './workload.ts';
+
+/** The time after the start of a fault within which the cluster must have adapted. */
+const adaptMs = 30_000;
+/** The time after the end of a fault within which the cluster must have recovered. */
+export const recoveryMs = 60_000;
+const readinessChangesMax = 4;
+const shortHiccupMs = 2_500;
+/** The time after the start of a short hiccup within which the node must be ready again. */
+const hiccupCostMs = 20_000;
+
+export interface Sample {
+  readonly atMs: number;
+  readonly nodes: readonly (Health & { readonly name: string })[];
+}
+
+export interface Problem {
+  readonly check: string;
+  readonly text: string;
+  /** The time at which the nodes' health explains the problem. */
+  readonly atMs?: number;
+}
+
+interface History extends Pick<Workload, 'calls' | 'lockAborts'> {
+  readonly startMs: number;
+  readonly fault: Fault;
+  readonly hitsAll: boolean;
+  readonly samples: readonly Sample[];
+}
+
+/** Formats a time relative to the start of the fault. */
+export const showTime = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+
+export function judge({ startMs, fault, hitsAll, samples, calls, lockAborts }: History): readonly Problem[] {
+  const problems: Problem[] = [];
+  const between = <T extends { readonly atMs: number }>(all: readonly T[], fromMs: number, toMs = Infinity) =>
+    all.filter(({ atMs }) => atMs >= startMs + fromMs && atMs < startMs + toMs);
+  const report = (check: string, found: readonly { readonly atMs: number }[], text: string): void => {
+    const [first, last] = [found[0], found.at(-1)];
+    if (first === undefined || last === undefined) return;
+    const when = `from ${showTime(first.atMs - startMs)} to ${showTime(last.atMs - startMs)}`;
+    problems.push({ check, text: `${when}, ${text}`, atMs: first.atMs });
+  };
+  const requireSuccess = (check: string, made: readonly Call[]): void => {
+    const failed = made.filter(({ error }) => error !== undefined);
+    const [codes, nodes] = [
+      tally(failed.map(({ error }) => error?.code)),
+      tally(failed.map(({ node }) => node)),
+    ];
+    const first = `The first, to ${failed[0]?.target}: ${failed[0]?.error?.message}`;
+    report(
+      check,
+      failed,
+      `${failed.length} of ${made.length} calls failed with ${codes} through ${nodes}. ${first}`,
+    );
+  };
+  const requireReady = (check: string, taken: readonly Sample[], exempt: readonly string[] = []): void => {
+    const unreadyIn = (sample: Sample): string[] => unready(sample).filter((name) => !exempt.includes(name));
+    const found = taken.filter((sample) => unreadyIn(sample).length > 0);
+    report(
+      check,
+      found,
+      `not ready in ${found.length} samples: ${[...new Set(found.flatMap(unreadyIn))].join(', ')}`,
+    );
+  };
+
+  const recoveredMs = faultMs + recoveryMs;
+  requireSuccess('calls before the fault', between(calls, -Infinity, -5_000));
+  requireSuccess('calls after recovery', between(calls, recoveredMs));
+  requireReady('ready after recovery', between(samples, recoveredMs));
+  if (hitsAll) {
+    requireReady('nobody gives up', between(samples, 0, recoveredMs));
+    return problems;
+  }
+
+  const adapted = between(samples, adaptMs, recoveredMs);
+  const throughReady = between(calls, adaptMs, recoveredMs).filter(({ wasReady }) => wasReady);
+  requireSuccess('calls through ready nodes', throughReady);
+  const depleted = adapted.filter((sample) => 2 * unready(sample).length > sample.nodes.length);
+  report('half are ready', depleted, 'most nodes were not ready');
+  const ends = fault.ends.map(({ name }) => name);
+  requireReady('bystanders stay ready', adapted, ends);
+
+  const during = between(samples, 0, faultMs);
+  const { hiccups } = fault;
+  if (hiccups === undefined) {
+    for (const [at, { name }] of during[0]?.nodes.entries() ?? []) {
+      const changes = during.filter(
+        ({ nodes }, index) => nodes[at]?.ready !== (during[index - 1]?.nodes[at]?.ready ?? true),
+      );
+      if (changes.length > readinessChangesMax)
+        report('no flapping', changes, `the readiness of ${name} changed ${changes.length} times`);
+    }
+  } else if (hiccups.forMs <= shortHiccupMs) {
+    const rested = during.filter(({ atMs }) => (atMs - startMs) % hiccups.everyMs >= hiccupCostMs);
+    requireReady('ready between hiccups', rested);
+    if (between(calls, -5_000, hiccups.everyMs).every(({ error }) => error === undefined))
+      report('one hiccup aborts no lock', between(lockAborts, 0, hiccups.everyMs), 'locks were aborted');
+  }
+  return problems;
+}
+
+const unready = ({ nodes }: Sample): string[] => nodes.flatMap(({ name, ready }) => (ready ? [] : name));
+
+function tally(values: readonly (string | undefined)[]): string {
+  const countOf = (value: string | undefined): number => values.filter((one) => one === value).length;
+  return [...new Set(values)].map((value) => `${value} (${countOf(value)})`).join(', ');
+}
