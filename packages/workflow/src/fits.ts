@@ -4,10 +4,11 @@
 import { ActorSystem, type Runtime, systemRuntime } from '@actor/core';
 import { optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
 import { withArgs } from './args.ts';
-import { hashPayload } from './history/calls.ts';
+import { type HistoryBounds, infiniteHistoryBounds, resolveHistoryBounds } from './history/bounds.ts';
 import { dryRun } from './history/dry-run.ts';
+import type { Receipt } from './history/receipts.ts';
 import { toReplayInput } from './history/run-history.ts';
-import { stepIdOf } from './history/step-id.ts';
+import { findChangedMessage } from './history/sent.ts';
 import { findVersionError } from './history/strict-rules.ts';
 import { ValueCodec } from './history/values.ts';
 import type { WorkflowMessages } from './run.ts';
@@ -46,8 +47,9 @@ const fitsOptions: OptionTable<FitsOptions, 'args' | 'runtime'> = new OptionTabl
 });
 
 /**
- * Checks whether a workflow's code requests the same steps that a run has already finished or started, and gives
- * their calls to entities the same payloads.
+ * Checks whether a workflow's code requests the same steps that a run has already finished or started. For a strict
+ * run, it also compares the receiver and the payload of each call and child, and the replies to asks. It runs no step
+ * and no `undo`, so it doesn't see what those send.
  * @param history - The result of the run's `history()`. It may have been converted to JSON and back.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if `history` is not a run's history.
  * @example
@@ -62,29 +64,34 @@ export async function fits<M extends WorkflowMessages>(
   const { lateMs, args, runtime = systemRuntime() } = fitsOptions.read(options);
   if (!Array.isArray((history as Partial<RunHistory> | undefined)?.entries))
     throw optionsError([{ path: 'history', message: "must be the result of a run's history()" }]);
-  const { id, input, beganMs, startedBy, entries, started } = history;
+  const { id, input, beganMs, startedBy, entries, started, limits } = history;
   const tooOld = findVersionError(history.versionRead, workflow.version);
   if (tooOld !== undefined) return { ok: false, step: 'run.version', why: tooOld.message };
   if (entries.length === 0 && started === undefined) return { ok: true };
   // Deserializing an actor ref in a result needs an actor system, although nothing is sent to the ref.
   await using system = new ActorSystem({ runtime });
-  const replay = await dryRun({
-    workflow: withArgs(workflow, args),
-    id,
-    runtime,
-    lateMs,
-    values: new ValueCodec(system),
-    round: { number: history.round, token: '', input, beganMs, startedBy },
-    history: toReplayInput(history),
-  });
-  for (const sent of [...entries, ...(started ?? [])]) {
-    const call = replay.steps.get(stepIdOf(sent))?.request.call;
-    if (call === undefined || sent.payloadHash === undefined || sent.payloadHash === hashPayload(call))
-      continue;
-    const why = `The run has sent the call "${sent.name}" with another payload than the code computes. The call is not repeated, but its undo and later steps may use the new value. Use run.since to keep the old one.`;
-    return { ok: false, step: sent.name, why };
-  }
-  if (!replay.isCatchingUp) return { ok: true };
-  const { step, error } = replay.describeMismatch();
-  return { ok: false, step, why: error.message };
+  const compare = async (bounds: HistoryBounds): Promise<Fit> => {
+    const replies: Receipt[] = [];
+    const replay = await dryRun({
+      workflow: withArgs(workflow, args),
+      id,
+      runtime,
+      lateMs,
+      values: new ValueCodec(system),
+      round: { number: history.round, token: '', input, beganMs, startedBy },
+      history: toReplayInput(history),
+      bounds,
+      onReply: (reply) => replies.push(reply),
+    });
+    const changed = findChangedMessage(history, replay, replies);
+    if (changed !== undefined) return { ok: false, ...changed };
+    if (!replay.isCatchingUp) return { ok: true };
+    const { step, error } = replay.describeMismatch();
+    return { ok: false, step, why: error.message };
+  };
+  const defaults = resolveHistoryBounds(0, {}, workflow.protocol);
+  if (limits !== undefined) return await compare({ ...defaults, ...limits, resultMaxBytes: Infinity });
+  // An older release doesn't report its limits. They are the defaults, unless the application has changed them.
+  const fit = await compare(infiniteHistoryBounds);
+  return fit.ok ? fit : await compare(defaults);
 }

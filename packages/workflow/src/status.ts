@@ -144,8 +144,10 @@ export interface HistoryEntry {
   readonly tries?: number | undefined;
   /** The value of `run.version` when this entry was recorded. It is absent if the value was 1. */
   readonly version?: number | undefined;
-  /** For a `call` entry, a hash of the payload that was sent, which `fits` compares. */
+  /** A hash of the payload of a `call` or the input of a `child`, which `fits` compares. */
   readonly payloadHash?: string | undefined;
+  /** For a `call` entry, a hash of the entity's type, its id and the ask, which `fits` compares. */
+  readonly receiverHash?: string | undefined;
   /** The run that a `child` entry has started. */
   readonly child?: ChildAddress | undefined;
   /** True if the step failed by throwing an error from `run.cancel()`. */
@@ -159,7 +161,10 @@ export interface ChildAddress {
 }
 
 /** A step or child that has started but has no outcome yet, and so may have taken effect. */
-export interface StartedStep extends Pick<HistoryEntry, 'kind' | 'name' | 'nth' | 'payloadHash'> {
+export interface StartedStep extends Pick<
+  HistoryEntry,
+  'kind' | 'name' | 'nth' | 'child' | 'payloadHash' | 'receiverHash'
+> {
   /** The value of `run.version` when the workflow function requested the step. */
   readonly version: number;
   /**
@@ -197,8 +202,19 @@ export interface RunHistory {
   readonly replayOrder?: readonly number[] | undefined;
   /** The steps that have started but not finished. Absent if there are none. */
   readonly started?: readonly StartedStep[] | undefined;
+  /** Hashes of the replies that a strict run's function has given and the run still retains. Absent if there are none. */
+  readonly replies?:
+    | readonly { readonly name: string; readonly key: string; readonly hash: string }[]
+    | undefined;
   /** The number of entries that the workflow function had received when the run was cancelled. */
   readonly cancelledAfter?: number | undefined;
+  /**
+   * The limits from which the run's node computes `run.usage`. `inlineMaxBytes` follows from the store's value limit.
+   * Absent if the run has not started, or its node has an older release.
+   */
+  readonly limits?:
+    | { readonly historyMaxBytes: number; readonly historyMaxSteps: number; readonly inlineMaxBytes: number }
+    | undefined;
 }
 
 /** The description of a stuck run that `onStuck` receives. */

@@ -8,7 +8,6 @@ import { ActorError, isActorErrorCode } from '@actor/core';
 import type { QueuedReply } from '@actor/core/internal';
 import type { Change, History } from './history.ts';
 import type { CallRecord } from './records.ts';
-import { hashInputs } from './starts.ts';
 import type { Serialized, ValueCodec } from './values.ts';
 
 export interface Call {
@@ -34,9 +33,6 @@ export const isInFlight = ({ outcome }: CallRecord): boolean => outcome === unde
 
 export const hasCallInFlight = ({ waits }: History, step: string): boolean =>
   waits[step]?.calls?.some(isInFlight) === true;
-
-/** Returns the hash by which `fits` recognizes the payload of a call. */
-export const hashPayload = ({ payload }: Call): string => hashInputs([payload]).slice(0, 11);
 
 export const countCalls = ({ waits }: History): number =>
   Object.values(waits).reduce((sum, { calls = [] }) => sum + calls.length, 0);

@@ -4,8 +4,8 @@
 import type { Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { Workflow } from '../workflow.ts';
-import { type HistoryBounds, infiniteHistoryBounds } from './bounds.ts';
-import type { WorkflowRunRound } from './history.ts';
+import type { HistoryBounds } from './bounds.ts';
+import type { Receipt, WorkflowRunRound } from './history.ts';
 import { Replay, type ReplayInput } from './replay.ts';
 import { RunApi, type RunServices } from './run-api.ts';
 import type { ValueCodec } from './values.ts';
@@ -21,7 +21,9 @@ export interface DryRunOptions {
    * How long to wait for the workflow function to request its next step while it awaits an ordinary promise.
    */
   readonly lateMs: number;
-  readonly bounds?: HistoryBounds;
+  readonly bounds: HistoryBounds;
+  /** Called with each reply that the workflow function gives to an ask. */
+  readonly onReply?: (receipt: Receipt) => void;
 }
 
 const never = (): Promise<never> => new Promise(() => {});
@@ -31,7 +33,7 @@ const never = (): Promise<never> => new Promise(() => {});
  * the replay's `isCatchingUp` is true.
  */
 export async function dryRun(options: DryRunOptions): Promise<Replay> {
-  const { workflow, id, round, history, values, runtime, lateMs, bounds = infiniteHistoryBounds } = options;
+  const { workflow, id, round, history, values, runtime, lateMs, bounds, onReply = () => {} } = options;
   const services: RunServices = { values, isInStep: () => false, startChild: never, cancelChild: never };
   let changed = new AbortController();
   const replay = new Replay(history, workflow.version, bounds, () => changed.abort());
@@ -42,7 +44,8 @@ export async function dryRun(options: DryRunOptions): Promise<Replay> {
     replay,
     services,
     bounds,
-    answer() {},
+    answer: onReply,
+    onReplayedAnswer: onReply,
     onProgress() {},
     onUnhandled() {},
     childOutcomeOf: () => undefined,

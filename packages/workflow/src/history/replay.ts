@@ -47,6 +47,7 @@ export interface StepRequest {
   /** The names of the messages that an `until` waits for. */
   readonly names?: readonly string[] | undefined;
   readonly child?: ChildAddress | undefined;
+  readonly childInput?: Serialized;
   /** True if `run.child` was given an `undo`. */
   readonly hasChildUndo?: boolean | undefined;
   readonly call?: (Call & Pick<StepWork, 'retry'>) | undefined;

@@ -1,10 +1,12 @@
 // Converts between a stored history and what `history()` returns.
 
 import type { HistoryEntry, RunHistory } from '../status.ts';
+import type { HistoryBounds } from './bounds.ts';
 import { getStartedBy, type History } from './history.ts';
 import { isMarker, isStrict } from './keys.ts';
 import type { ReplayInput } from './replay.ts';
 import { type LoggedEntry, allEntriesInOrder } from './retry.ts';
+import { callHashesOf, hashValue } from './sent.ts';
 import { hasSideEffects, stepIdOf, parseStepId } from './step-id.ts';
 
 const toPublicEntry = ({
@@ -15,7 +17,8 @@ const toPublicEntry = ({
   ...entry
 }: LoggedEntry): HistoryEntry => entry;
 
-export function toRunHistory(id: string, history: History): RunHistory {
+export function toRunHistory(id: string, history: History, bounds: HistoryBounds): RunHistory {
+  const { historyMaxBytes, historyMaxSteps, inlineMaxBytes } = bounds;
   const { round, entries, cancellation, waits } = history;
   const { number = 0, input, beganMs = 0 } = round ?? {};
   const log = allEntriesInOrder(history).filter((entry) => !isMarker(entry));
@@ -30,8 +33,16 @@ export function toRunHistory(id: string, history: History): RunHistory {
           ...parseStepId(step),
           version: start.version,
           askedAt: countUpTo(start.askedAt),
-          payloadHash: calls?.[0]?.payloadHash,
+          child: start.child,
+          payloadHash: start.payloadHash,
+          ...callHashesOf(calls?.[0]),
         },
+  );
+  const keys = new Set(entries.map(({ message }) => message?.key));
+  const replies = history.receipts.flatMap(({ name, key, answer, isReplayed }) =>
+    isReplayed === true && answer !== undefined && keys.has(key)
+      ? { name, key, hash: hashValue(answer.value) }
+      : [],
   );
   const result: RunHistory = {
     id,
@@ -44,7 +55,9 @@ export function toRunHistory(id: string, history: History): RunHistory {
     entries: log.map(toPublicEntry),
     replayOrder: order.length === log.length && order.every((index, at) => index === at) ? undefined : order,
     started: started.length === 0 ? undefined : started,
+    replies: replies.length === 0 ? undefined : replies,
     cancelledAfter: countUpTo(cancellation?.after),
+    limits: round && { historyMaxBytes, historyMaxSteps, inlineMaxBytes },
   };
   return JSON.parse(JSON.stringify(result)) as RunHistory;
 }
