@@ -154,7 +154,7 @@ export interface CancelReply extends RunStatus {
   readonly unfinishedChildren?: readonly Child[] | undefined;
 }
 
-export interface ScheduleRequest {
+export interface ScheduleRequest extends Pick<StartRequest, 'subject' | 'label'> {
   readonly cron: string;
   readonly timezone?: string | undefined;
   readonly overlap?: 'allow' | 'skip' | undefined;
@@ -218,6 +218,8 @@ export type RunMessages = {
   readonly 'workflow-retry': AskSpec<void, RunStatus>;
   readonly 'workflow-cancel': AskSpec<CancelRequest | undefined, CancelReply>;
   readonly 'workflow-schedule': AskSpec<ScheduleRequest, RunStatus>;
+  /** The form for a schedule with a `subject` or a `label`, which an older release would drop. */
+  readonly 'workflow-schedule-tagged': AskSpec<ScheduleRequest, RunStatus>;
   /**
    * Sent by a limit to offer a slot to a queued step. Replies with the node that accepts the slot, if any.
    */
@@ -344,6 +346,16 @@ const sendMessageSpec = ask<SendRequest, unknown>(
   }),
 );
 
+const scheduleMessageSpec = ask<ScheduleRequest, RunStatus>(
+  objectSchema({
+    cron: rules.string,
+    timezone: optional(rules.string),
+    overlap: optional(rules.oneOf('allow', 'skip')),
+    subject: optional(subjectRule),
+    label: optional(runTagOptions.rows.label.rule),
+  }),
+);
+
 export const runMessages: RunMessages = {
   'workflow-start': startMessageSpec,
   'workflow-replace': startMessageSpec,
@@ -367,13 +379,8 @@ export const runMessages: RunMessages = {
       parentKey: optional(rules.string),
     }),
   ),
-  'workflow-schedule': ask<ScheduleRequest, RunStatus>(
-    objectSchema({
-      cron: rules.string,
-      timezone: optional(rules.string),
-      overlap: optional(rules.oneOf('allow', 'skip')),
-    }),
-  ),
+  'workflow-schedule': scheduleMessageSpec,
+  'workflow-schedule-tagged': scheduleMessageSpec,
   'workflow-turn': ask<{ readonly limit: string; readonly turn: string }, string | undefined>(
     objectSchema({ limit: rules.string, turn: rules.string }),
   ),

@@ -9,6 +9,7 @@ import {
   isPendingReply,
   type Poll,
   type ResultRequest,
+  type RunRef,
   type StartRequest,
 } from './messages.ts';
 import { newToken } from './token.ts';
@@ -138,6 +139,19 @@ export const makeUnknownMessageRetryable = <T>(reply: Promise<T>): Promise<T> =>
       "The run's node has an older version of @actor/workflow that does not support this call. Retry after the upgrade.";
     throw new ActorError('ACTOR_SHARD_MOVING', why, { cause });
   });
+
+/**
+ * Starts a child or the run of a schedule. Only a label waits for the node's upgrade: a release that doesn't know users
+ * starts the run without one, so that the children of a user's run keep starting during a deploy.
+ */
+export const startWithInheritedTags = (
+  ask: RunRef['ask'],
+  request: StartRequest,
+  options: AskOptions,
+): Promise<unknown> =>
+  request.label === undefined
+    ? ask['workflow-start'](request, options)
+    : makeUnknownMessageRetryable(ask['workflow-start-labelled'](request, options));
 
 function timeoutError(timeoutMs: number, cause?: ActorError): ActorError {
   const last = cause === undefined || cause.code === 'ACTOR_ASK_TIMEOUT' ? '.' : `: ${cause.message}`;

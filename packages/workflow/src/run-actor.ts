@@ -87,6 +87,7 @@ const aliases = {
   'workflow-send-as': 'workflow-send',
   'workflow-start-labelled': 'workflow-start',
   'workflow-replace-labelled': 'workflow-replace',
+  'workflow-schedule-tagged': 'workflow-schedule',
 } as const;
 
 const engineHandlers: {

@@ -67,7 +67,7 @@ export interface StartOptions extends WaitOptions {
    */
   readonly replace?: boolean | undefined;
   /**
-   * The user for whom you start the run, which becomes `run.startedBy`. The call rejects with
+   * The user for whom you start the run, which becomes `run.startedBy`, also in its children. The call rejects with
    * WORKFLOW_ID_TAKEN if the id has a run that this user did not start.
    */
   readonly subject?: string | undefined;
@@ -134,6 +134,20 @@ export interface Schedule {
    * @defaultValue 'allow'
    */
   readonly overlap?: 'allow' | 'skip' | undefined;
+}
+
+export interface EveryOptions extends WaitOptions {
+  /**
+   * The user of the schedule, which becomes the `startedBy` of the schedule and of its later runs. The call rejects with
+   * WORKFLOW_ID_TAKEN if the id has another user's schedule.
+   * @defaultValue the schedule's current user, if any
+   */
+  readonly subject?: string | undefined;
+  /**
+   * A label for `find`, of up to 256 characters, for the schedule and its later runs.
+   * @defaultValue the schedule's current label, if any
+   */
+  readonly label?: string | undefined;
 }
 
 /**
@@ -218,7 +232,7 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
    * @example
    * await mails.get('digest').every({ cron: '0 9 * * MON' }, { to: 'all' });
    */
-  every(schedule: Schedule, ...input: Arguments<InputOf<M>, WaitOptions>): Promise<void>;
+  every(schedule: Schedule, ...input: Arguments<InputOf<M>, EveryOptions>): Promise<void>;
 }
 
 const waitOptionRules = {
@@ -279,6 +293,11 @@ const cancelOptions: OptionTable<CancelOptions, 'signal'> = new OptionTable({
 const deleteOptions: OptionTable<DeleteOptions, 'signal'> = new OptionTable({
   ...waitOptionRules,
   cancel: { rule: rules.flag, default: false },
+});
+
+const everyOptions: OptionTable<EveryOptions, 'signal' | 'subject' | 'label'> = new OptionTable({
+  ...waitOptionRules,
+  ...runTagOptions.rows,
 });
 
 const scheduleOptions = new OptionTable<Schedule, 'timezone'>(
@@ -378,9 +397,16 @@ export class RemoteRunHandle {
     );
   }
 
-  async every(schedule: Schedule, input?: unknown, options?: WaitOptions): Promise<void> {
+  async every(schedule: Schedule, input?: unknown, options?: EveryOptions): Promise<void> {
+    const { subject, label, ...deadline } = everyOptions.read(options);
     const request = { ...scheduleOptions.read(schedule), input };
-    await this.#askWithRetry(options, (ask, askOptions) => ask['workflow-schedule'](request, askOptions));
+    await this.#askWithRetry(deadline, (ask, askOptions) =>
+      (subject ?? label) === undefined
+        ? ask['workflow-schedule'](request, askOptions)
+        : makeUnknownMessageRetryable(
+            ask['workflow-schedule-tagged']({ ...request, subject, label }, askOptions),
+          ),
+    );
   }
 
   #sendStart(input: unknown, options: StartOptions & RetryDeadline, isAwaited: boolean): Promise<StartReply> {

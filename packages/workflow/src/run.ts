@@ -259,7 +259,7 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
   readonly id: string;
   /**
    * The user who started the run through a gateway, or the `subject` option of a server's `start`. It is the
-   * same in every replay and round. Children don't inherit it.
+   * same in every replay and round. A child inherits it from its parent, and a scheduled run from its schedule.
    */
   readonly startedBy?: string | undefined;
   /**

@@ -103,9 +103,9 @@ export interface RunFields {
   readonly limit: string | null;
   /** The run's sort key in the queue of its limit. The smallest key is next. */
   readonly turn: string | null;
-  /** The user who started the run. */
+  /** The user who started the run, its parent or its schedule. */
   readonly startedBy?: string | null | undefined;
-  /** The `label` of the run's start, or of its parent. */
+  /** The `label` of the run's start, or of its parent or schedule. */
   readonly label?: string | null | undefined;
 }
 

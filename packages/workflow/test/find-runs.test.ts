@@ -27,13 +27,14 @@ test('runs are found by their user and label, until they are replaced or deleted
   await world.settle(runs.get('1').run('again', { subject: 'ann', label: 'acme' }));
   await world.settle(runs.get('2').start('', { subject: 'ann', label: 'old', afterMs: day }));
   await world.settle(runs.get('3').run('', { subject: 'anna' }));
-  expect(await find({ startedBy: 'ann' })).toEqual(['1', '2']);
+  expect(await find({ startedBy: 'ann' })).toEqual(['1', '2', 'child']);
+  expect(await world.settle(runs.get('1').result())).toBe('ann');
   expect(await find({ startedBy: 'ann', state: 'sleeping' })).toEqual(['2']);
   expect(await find({ label: 'acme' })).toEqual(['1', 'child']);
   await world.settle(runs.get('2').start('', { label: 'acme', replace: true }));
   await world.settle(runs.get('1').delete());
   expect(await find({ label: 'acme' })).toEqual(['2', 'child']);
-  expect([await find({ label: 'old' }), await find({ startedBy: 'ann' })]).toEqual([[], []]);
+  expect([await find({ label: 'old' }), await find({ startedBy: 'ann' })]).toEqual([[], ['child']]);
 });
 
 test('runs with neither are not in these indexes, and any number of them leaves the queries working', async () => {
@@ -72,4 +73,41 @@ test('a SQL outbox names the user and the label', async () => {
   );
   expect(await world.settle(runs.get('queued').result())).toBe('ann');
   expect(await find({ label: 'acme' })).toEqual(['queued']);
+});
+
+test.each([
+  [{ subject: 'ann' }, { startedBy: 'ann' }],
+  [{ label: 'acme' }, { label: 'acme' }],
+])('with %o, a schedule, its runs and their children are found and erased', async (tags, where) => {
+  const world = new World();
+  const family = strict(
+    (run, input) => input === 'leaf' || run.child('part', Job, input === '' ? 'inner' : 'leaf'),
+  );
+  const runs = await world.node('a', family);
+  await world.settle(runs.get('other').every({ cron: '0 0 1 1 *' }, '', { subject: 'bob', label: 'b' }));
+  await world.settle(runs.get('digest').every({ cron: '0 0 1 1 *' }, '', tags));
+  // A change without the options retains the user and the label.
+  await world.settle(runs.get('digest').every({ cron: '0 0 * * *' }, ''));
+  await world.jump(day);
+  const { items } = await world.settle(runs.find({ where }));
+  expect(items.map(({ state }) => state).sort()).toEqual(['done', 'done', 'done', 'scheduled']);
+  for (const { id } of items) await world.settle(runs.get(id).delete({ cancel: true }));
+  await world.jump(day);
+  expect((await world.settle(runs.find())).items).toMatchObject([{ id: 'other' }]);
+  for (const { id } of items) expect(await world.stored(id)).not.toMatch(/ann|acme/);
+});
+
+test("a schedule can get a user and another label, but can't be taken by another user", async () => {
+  const { world, runs, find } = await setUp();
+  const every = (tags: RunTags) => world.settle(runs.get('digest').every({ cron: '0 0 1 1 *' }, '', tags));
+  await every({ label: 'old' });
+  await every({ subject: 'ann', label: 'new' });
+  await expect(every({ subject: 'bob' })).rejects.toMatchObject({ code: 'WORKFLOW_ID_TAKEN' });
+  await expect(every({ label: '' })).rejects.toThrow('label');
+  const found = [
+    await find({ startedBy: 'ann' }),
+    await find({ label: 'new' }),
+    await find({ label: 'old' }),
+  ];
+  expect(found).toEqual([['digest'], ['digest'], []]);
 });

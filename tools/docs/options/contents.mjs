@@ -153,6 +153,7 @@ export const contents = {
     'workflow/run-handle.ts cancelOptions': '`cancel()`',
     'workflow/run-handle.ts deleteOptions': '`delete()`',
     'workflow/run-handle.ts waitOptions': '`result()`, `status()` and other calls to a run',
+    'workflow/run-handle.ts everyOptions': '`every()`',
     'workflow/run-handle.ts scheduleOptions': 'The schedule of `every()`',
     'workflow/fits.ts fitsOptions': '`fits()`',
     'workflow/testkit/test-workflow.ts testOptions': '`testWorkflow()`',

@@ -10,7 +10,7 @@ import { truncate } from '../history/values.ts';
 import type { RunFields } from '../status.ts';
 
 export const runIndex: IndexOptions<History, RunFields> = {
-  fields: ({ summary: { state, step, error, dueMs, limit, turn }, sinceMs, first, round }) => ({
+  fields: ({ summary: { state, step, error, dueMs, limit, turn }, sinceMs, first, round, schedule }) => ({
     state,
     since: new Date(sinceMs),
     step: step ?? null,
@@ -18,8 +18,8 @@ export const runIndex: IndexOptions<History, RunFields> = {
     due: dueMs === undefined ? null : new Date(dueMs),
     limit: limit ?? null,
     turn: turn ?? null,
-    startedBy: (first ?? round)?.startedBy ?? null,
-    label: (first ?? round)?.label ?? null,
+    startedBy: (first ?? round ?? schedule)?.startedBy ?? null,
+    label: (first ?? round ?? schedule)?.label ?? null,
   }),
   lists: [
     ['state', 'since'],

@@ -5,7 +5,7 @@ import { message } from '@actor/core';
 import { hasEnded, type History } from '../history/history.ts';
 import { truncate, toRunError } from '../history/values.ts';
 import type { RunRef, ScheduleRequest } from '../messages.ts';
-import { retryAsk } from '../retry-ask.ts';
+import { retryAsk, startWithInheritedTags } from '../retry-ask.ts';
 import type { RunStatus } from '../status.ts';
 import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
@@ -20,13 +20,20 @@ const activeStates = ['running', 'queued', 'waiting', 'sleeping'];
 export function schedule(runner: Runner, request: ScheduleRequest): Promise<RunStatus> {
   const { cron, timezone, input, overlap } = request;
   const { journal, host } = runner;
-  const { round, schedule: before = { token: newToken(host.node.runtime, 3), count: 0 } } = journal.history;
+  const { round } = journal.history;
+  const before: StoredSchedule = journal.history.schedule ?? {
+    token: newToken(host.node.runtime, 3),
+    count: 0,
+  };
   if (round !== undefined)
     throw idTakenError(runner, "is a run and can't become a schedule. Use a different id");
+  const { subject: startedBy = before.startedBy, label = before.label } = request;
+  if (before.startedBy !== undefined && before.startedBy !== startedBy)
+    throw idTakenError(runner, "is another user's schedule. Use a different id");
   // Validate the input now, but store it untransformed, because each start applies the schema again.
   serializePayload(runner, 'run', input);
   const given = serializePayload(runner, 'run', input, true);
-  journal.applyChange({ is: 'schedule', schedule: { ...before, input: given, overlap } });
+  journal.applyChange({ is: 'schedule', schedule: { ...before, input: given, overlap, startedBy, label } });
   journal.queueReminderChange({
     name: 'schedule',
     time: { cron, timezone },
@@ -94,10 +101,16 @@ async function startRun(runner: Runner, stored: StoredSchedule, count: number): 
   const { node } = runner.host;
   const key = buildStartKey(stored, count);
   const ask = getScheduledRunAskMethods(runner, key);
-  const request = { input: node.values.read(stored.input), key, holder: runner.id };
+  const request = {
+    input: node.values.read(stored.input),
+    key,
+    holder: runner.id,
+    subject: stored.startedBy,
+    label: stored.label,
+  };
   try {
     await retryAsk(node.runtime, { timeoutMs: sendTimeoutMs }, (askOptions) =>
-      ask['workflow-start'](request, askOptions),
+      startWithInheritedTags(ask, request, askOptions),
     );
   } catch (error) {
     // Ignore WORKFLOW_ID_TAKEN. It means that an earlier attempt has already started this run, with the input

@@ -2,7 +2,7 @@
 // limits and access to other runs.
 
 import type { ClusterManager, EntityHandle, WorkGate } from '@actor/cluster';
-import { type ActorRef, isActorError, type Protocol, type Runtime } from '@actor/core';
+import { type ActorRef, isActorError, type Protocol, type Runtime, type RunTags } from '@actor/core';
 import { createWorkReporter } from '@actor/core/internal';
 import type { AsyncContext } from '@actor/core/plugin';
 import { WorkflowDirectory } from '../directory.ts';
@@ -13,7 +13,7 @@ import { ValueCodec } from '../history/values.ts';
 import { NodeSlots } from '../limits/node-slots.ts';
 import type { RunRef } from '../messages.ts';
 import type { PageProtocol } from '../page-actor.ts';
-import { retryAsk, longPoll, makeUnknownMessageRetryable } from '../retry-ask.ts';
+import { retryAsk, longPoll, startWithInheritedTags } from '../retry-ask.ts';
 import type { RunStatus, StuckRun } from '../status.ts';
 import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
@@ -170,13 +170,11 @@ export class WorkflowNode implements RunServices {
     { workflow, id, parent }: Child,
     input: unknown,
     signal: AbortSignal,
-    label?: string,
+    tags: RunTags,
   ): Promise<unknown> {
     const { ask } = this.getRunRef(workflow, id);
     return retryAsk(this.runtime, { timeoutMs: sendTimeoutMs, signal }, (askOptions) =>
-      label === undefined
-        ? ask['workflow-start']({ input, parent }, askOptions)
-        : makeUnknownMessageRetryable(ask['workflow-start-labelled']({ input, parent, label }, askOptions)),
+      startWithInheritedTags(ask, { input, parent, ...tags }, askOptions),
     );
   }
 
