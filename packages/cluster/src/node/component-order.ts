@@ -141,8 +141,11 @@ function startOwnership(owner: ComponentOwner): void {
       onIncarnationTaken: () => owner.declareDead({ by: nodeId, incarnation }),
       isFree: async (at) => (await transport.isFree?.(at)) === true,
       // Leave out entity types with `exclusive: false`, because their shards are assigned without the
-      // consensus.
-      kinds: () => [...kinds()].flatMap(({ name, isExclusive }) => (isExclusive === false ? [] : name)),
+      // consensus, and those that can't have an owner until more nodes have their store.
+      kinds: () =>
+        [...kinds()].flatMap(({ name, isExclusive }) =>
+          isExclusive === false || owner.components.entities?.storeWaits.has(name) === true ? [] : name,
+        ),
     },
   );
 }

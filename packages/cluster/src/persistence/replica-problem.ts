@@ -22,6 +22,24 @@ export function findReplicaProblem(
   return undefined;
 }
 
+/** Returns an error if the store can't have a quorum until more nodes open it, as during a deploy that adds it. */
+export function findWaitForPeers(
+  store: StoreAdapter,
+  groups: readonly GroupInspection[],
+): ActorError | undefined {
+  for (const { group } of store.replications) {
+    // A store on disk opens the group with its own name first, and then the group that holds its data.
+    const nodes = groups.findLast(({ name }) => name === group || name === diskGroupOf(group))?.awaitedNodes;
+    if (nodes === undefined) continue;
+    const message = `The store "${group}" is waiting for a majority of its voters to open it, and its entities can't run until then. Deploy a version that has this store to ${nodes.join(', ')}.`;
+    return new ActorError('ACTOR_STORAGE_UNAVAILABLE', message, {
+      outcome: 'none',
+      details: { group, nodes },
+    });
+  }
+  return undefined;
+}
+
 function describeProgress(copying: NonNullable<GroupInspection['copying']>): string {
   if (copying.step === 'replay') return `${copying.entriesLeft} log entries left`;
   return `${(copying.bytes / 1e6).toFixed(1)} MB ${copying.step === 'download' ? 'received' : 'installed'}`;

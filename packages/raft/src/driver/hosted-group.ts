@@ -1,5 +1,5 @@
 // Describes a Raft group that is open on this node, and reports its status to operators and peers.
-import type { ActorError, GroupInspection } from '@actor/core';
+import type { ActorError, GroupInspection, NodeId } from '@actor/core';
 import { isVoter, votersOf } from '../core/configuration.ts';
 import type { GroupReport } from '../members/node-report.ts';
 import type { GroupClient } from './group-client.ts';
@@ -21,6 +21,7 @@ export function inspectGroup(
   { group, leaderTracker, client, members }: HostedGroup,
   name: string,
   receivedBytes: number | undefined,
+  awaitedNodes: readonly NodeId[],
 ): GroupInspection {
   const { core } = group;
   // Without a leader, nothing arrives.
@@ -35,6 +36,7 @@ export function inspectGroup(
     committed: core.commitIndex,
     applied: core.appliedIndex,
     ...(copying && { copying }),
+    ...(awaitedNodes.length > 0 && { awaitedNodes }),
   };
 }
 

@@ -6,6 +6,7 @@ import type { PeerId } from '../core/peer.ts';
 import { disprovesSoleVoterClaim, type PeerLogSummary } from '../members/log-comparison.ts';
 import type { IdClaim, GroupReport, NodeReport } from '../members/node-report.ts';
 import type { Watermark } from '../members/watermarks.ts';
+import { controlGroup } from './replica.ts';
 
 /**
  * A status report from a peer. `id` is the peer's Raft member id, and `claim` is its priority if two nodes
@@ -107,6 +108,13 @@ export class PeerReports {
   /** Returns whether the peer has reported on the current connection that it must not be given a vote. */
   isPermanentObserver(nodeId: NodeId): boolean {
     return this.#peers.get(nodeId)?.isPermanentObserver === true;
+  }
+
+  /** Returns whether the peer is connected, and its last report shows that it has not opened the named group. */
+  lacksGroup(nodeId: NodeId, group: number): boolean {
+    const report = this.#peers.get(nodeId)?.report;
+    if (group === controlGroup || typeof report !== 'object' || report.id === undefined) return false;
+    return findGroupReport(report, group)?.term === undefined;
   }
 
   /** Returns whether the peer's last report shows that it runs the group from an old disk image. */
