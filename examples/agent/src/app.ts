@@ -16,7 +16,7 @@ export function createApp(
 ) {
   const conversations = cluster.entities(conversation, storage);
   const budgets = cluster.entities(budget, storage);
-  workflows(cluster, turn, { ...storage, args: () => services, deployGapMs: 0 });
+  workflows(cluster, turn, { ...storage, args: () => services, deployGapMs: 0, stepsMax: 1_000 });
 
   // In this demo, the token is the user's name. Verify a real token here.
   const web = gateway({ authenticate: ({ token = '' }) => /^\w{1,40}$/.test(token) && { subject: token } });

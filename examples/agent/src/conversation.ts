@@ -1,10 +1,11 @@
 // Stores the transcript, and starts a run for each question.
 
 import { collection, durable, refuse } from '@actor/core';
-import { Conversation, type Exchange, type Part, Turn } from './protocol.ts';
+import { Conversation, type Exchange, interrupted, offsetOf, type Part, Turn } from './protocol.ts';
 
 const History = collection<Exchange>('history');
 const lastTool = ({ answer }: Exchange) => answer.findLast((part) => typeof part !== 'string');
+const isBusy = ({ status }: Exchange) => status === 'writing' || status === 'stopping';
 const runId = (ctx: { entityId: string; state: Exchange }) => `${ctx.entityId}/${ctx.state.turn}`;
 
 export const conversation = durable(Conversation, {
@@ -19,7 +20,7 @@ export const conversation = durable(Conversation, {
   views: { latest: ({ state }) => state },
   on: {
     send(ctx, question) {
-      if (['writing', 'stopping'].includes(ctx.state.status)) throw refuse(Conversation, 'busy');
+      if (isBusy(ctx.state)) throw refuse(Conversation, 'busy');
       if (ctx.state.turn > 0) ctx.collection(History).append(ctx.copy(ctx.state));
       ctx.record({ turn: ctx.state.turn + 1, question, answer: [], status: 'writing' });
       const subject = ctx.headers?.['subject'];
@@ -45,10 +46,19 @@ export const conversation = durable(Conversation, {
       while (all.length > 1 && Buffer.byteLength(JSON.stringify(all)) > 90_000) all.shift();
       return all;
     },
-    append: (ctx, part) => ctx.record({ part }),
-    setOutcome: (ctx, outcome) => ctx.record({ outcome }),
+    append(ctx, { turn, offset, text }) {
+      if (!isBusy(ctx.state) || turn !== ctx.state.turn || offset !== offsetOf(ctx.state))
+        throw refuse(Conversation, 'late');
+      ctx.record({ part: text });
+    },
+    addTool: (ctx, part) => ctx.record({ part }),
+    setOutcome(ctx, { toolCallId, outcome }) {
+      const tool = lastTool(ctx.state);
+      if (tool?.call.toolCallId === toolCallId && tool.outcome === 'started') ctx.record({ outcome });
+    },
     startFailed: (ctx) => ctx.record({ status: 'failed' }),
     turnEnded(ctx, end) {
+      if (lastTool(ctx.state)?.outcome === 'started') ctx.record({ outcome: interrupted });
       if (end.state === 'done') ctx.record({ status: end.result });
       else ctx.record({ status: ctx.state.status === 'stopping' ? 'stopped' : 'failed' });
     },

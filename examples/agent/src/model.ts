@@ -46,6 +46,10 @@ export async function callModel(
       if (part.type === 'tool-call')
         calls.push({ toolCallId: part.toolCallId, toolName: part.toolName, input: part.input });
     }
+    // The SDK doesn't throw if a stream is cut off. It reports the reason `other`, which no provider has given.
+    const [reason, raw] = await Promise.all([result.finishReason, result.rawFinishReason]);
+    if (reason === 'error' || (reason === 'other' && raw === undefined))
+      throw new Error(`The model's stream ended early, with the reason "${raw ?? reason}".`);
     return { calls, tokens: (await result.usage).totalTokens ?? maxOutputTokens };
   } finally {
     request.abort(); // after an error, the provider must stop too

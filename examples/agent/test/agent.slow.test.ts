@@ -1,12 +1,12 @@
 // Tests the agent on a simulated cluster.
 import { live, reliable, withHeaders } from '@actor/core';
 import { sleepOn, type TestCluster, testCluster, type TestClusterOptions } from '@actor/testkit';
-import { workflows } from '@actor/workflow';
+import { FinalError, workflows } from '@actor/workflow';
 import type { MockLanguageModelV4 } from 'ai/test';
 import { expect, test, vi } from 'vitest';
 import { createApp } from '../src/app.ts';
 import { mockModel } from '../src/mock-model.ts';
-import { type Exchange, Turn } from '../src/protocol.ts';
+import { type Exchange, interrupted, Turn } from '../src/protocol.ts';
 
 type App = ReturnType<typeof createApp>;
 
@@ -16,6 +16,7 @@ function fakes({
   wordMs = 100,
   toolMs = 100,
   onWord = () => {},
+  toolResult = (): string => 'ok',
   adjust = (_: MockLanguageModelV4) => {},
 } = {}) {
   const models: MockLanguageModelV4[] = [];
@@ -26,7 +27,7 @@ function fakes({
     models.push(model);
     const runTool = ({ key }: { key: string }) => (
       toolKeys.push(key),
-      sleepOn(cluster, toolMs).then(() => 'ok')
+      sleepOn(cluster, toolMs).then(toolResult)
     );
     return createApp(cluster, { store }, { model, runTool });
   };
@@ -163,22 +164,25 @@ test.each([
     { type: 'tool-call', toolCallId: 'a', toolName: 'ticket', input: '{}' },
   ],
   ['calls an unknown tool', { type: 'tool-call', toolCallId: 'a', toolName: 'other', input: '{}' }],
-] as const)('the turn fails if the model %s, and each of its requests is aborted', async (_, chunk) => {
-  const { host, toolKeys, modelCalls } = fakes({
-    adjust(model) {
-      model.doStream = (call) => {
-        model.doStreamCalls.push(call);
-        return Promise.resolve({ stream: new ReadableStream({ start: (to) => to.enqueue(chunk) }) });
-      };
-    },
-  });
-  await testCluster({ host, nodes: 1, expectedErrors: [/a step failed/] }, async (cluster) => {
-    const chat = open(cluster);
-    expect(await chat.ask().send('hello').then(chat.end)).toMatchObject({ status: 'failed', answer: [] });
-    expect(toolKeys).toEqual([]);
-    expect(modelCalls().map(({ abortSignal }) => abortSignal?.aborted)).toEqual(Array(6).fill(true));
-  });
-});
+] as const)(
+  'the turn fails and costs nothing if the model %s, and each of its requests is aborted',
+  async (_, chunk) => {
+    const { host, toolKeys, modelCalls } = fakes({
+      adjust(model) {
+        model.doStream = (call) => {
+          model.doStreamCalls.push(call);
+          return Promise.resolve({ stream: new ReadableStream({ start: (to) => to.enqueue(chunk) }) });
+        };
+      },
+    });
+    await testCluster({ host, nodes: 1, expectedErrors: [/a step failed/] }, async (cluster) => {
+      const chat = open(cluster);
+      expect(await chat.ask().send('hello').then(chat.end)).toMatchObject({ status: 'failed', answer: [] });
+      expect([toolKeys, await chat.tokens()]).toEqual([[], 20_000]);
+      expect(modelCalls().map(({ abortSignal }) => abortSignal?.aborted)).toEqual(Array(6).fill(true));
+    });
+  },
+);
 
 test('in a rolling deploy, a 30-second answer takes at most two model calls and pauses for under 5 seconds', async () => {
   let [now, lastWordMs] = [() => 0, 0];
@@ -223,16 +227,21 @@ test('between snapshots, a token writes no more to the store late in an answer t
           .reduce((a, b) => a + b);
       return store;
     };
-    return fakes().host(cluster, measured);
+    return fakes({ wordMs: 100_000 }).host(cluster, measured);
   };
   await testCluster({ host, nodes: 1 }, async (cluster) => {
     async function bytesAfter(tokens: number) {
       const ask = open(cluster, `ada/${tokens}`).ask();
-      await ask.append(countTo(tokens));
+      await ask.send('to 1');
+      await cluster.sleep(1_000);
+      const text = countTo(tokens);
+      await ask.append({ turn: 1, offset: 0, text });
       takeBytes();
-      for (let count = 0; count < 10; count += 1) await ask.append(' word');
+      for (let count = 0; count < 10; count += 1)
+        await ask.append({ turn: 1, offset: text.length + 5 * count, text: ' word' });
       const bytes = takeBytes();
       expect((await ask.transcript())[0]?.answer).toHaveLength(1);
+      await ask.stop(1);
       return bytes;
     }
     expect(await bytesAfter(3_000)).toBeLessThan(1.1 * (await bytesAfter(20)));
@@ -248,5 +257,112 @@ test('Stop reaches a run whose step delays its move to a restarted node', async 
     for (const chat of chats) await chat.ask().stop(1);
     await cluster.sleep(10_000);
     for (const chat of chats) expect((await chat.until(() => true)).status).toBe('stopped');
+  });
+});
+
+const fail = (error: Error) => (): never => {
+  throw error;
+};
+
+test.each([
+  ['its result', () => 'refunded', 'refunded'],
+  ['that it has none', fail(new Error('reset')), interrupted],
+])('after Stop during a tool, the user and the model learn %s', async (_, toolResult, outcome) => {
+  const { host, toolKeys, modelCalls } = fakes({
+    toolMs: 2_000,
+    toolResult: () => (toolKeys.length === 1 ? 'opened' : toolResult()),
+  });
+  await testCluster({ host, nodes: 1 }, async (cluster) => {
+    const chat = open(cluster);
+    await chat.ask().send('a ticket and a refund');
+    await chat.ask().decide({ toolCallId: await chat.toolAt(2), isApproved: true });
+    while (toolKeys.length < 2) await cluster.sleep(100);
+    await chat.ask().stop(1);
+    expect(await chat.end()).toMatchObject({
+      status: 'stopped',
+      answer: ['I can do that.', { outcome: 'opened' }, { outcome }],
+    });
+    await chat.ask().send('to 1').then(chat.end);
+    expect(JSON.stringify(modelCalls().at(-1)?.prompt)).toContain(outcome);
+  });
+});
+
+test.each([
+  [new FinalError('no such order'), 'declined: no such order'],
+  [new Error('reset'), 'failed, and may have taken effect: reset'],
+])("a tool's error goes to the model, which continues the turn (%s)", async (error, outcome) => {
+  const { host, modelCalls } = fakes({ toolResult: fail(error) });
+  await testCluster({ host, nodes: 1, expectedErrors: [/a step failed/] }, async (cluster) => {
+    const chat = open(cluster);
+    const { status, answer } = await chat.ask().send('a ticket').then(chat.end);
+    expect([status, answer[1]]).toMatchObject(['done', { outcome }]);
+    expect(JSON.stringify(modelCalls().at(-1)?.prompt)).toContain(outcome);
+  });
+});
+
+const usage = {
+  inputTokens: { total: 0, noCache: 0, cacheRead: 0, cacheWrite: 0 },
+  outputTokens: { total: 2, text: 2, reasoning: 0 },
+};
+
+test.each([
+  ['ends without a finish part', undefined, true, '1 2 3 4 5'],
+  ['ends with the reason "error"', { unified: 'error', raw: undefined }, true, '1 2 3 4 5'],
+  ['stalls', undefined, false, '1 2 3 4 5'],
+  ["ends with a provider's own reason", { unified: 'other', raw: 'own' }, true, '1 2'],
+] as const)(
+  'an answer is complete within 150 seconds if the first stream %s',
+  async (_, finishReason, closes, text) => {
+    const { host } = fakes({
+      adjust(model) {
+        vi.spyOn(model, 'doStream').mockResolvedValueOnce({
+          stream: new ReadableStream({
+            start(to) {
+              to.enqueue({ type: 'text-start', id: 't' });
+              to.enqueue({ type: 'text-delta', id: 't', delta: '1 2' });
+              if (finishReason) to.enqueue({ type: 'finish', finishReason, usage });
+              if (closes) to.close();
+            },
+          }),
+        });
+      },
+    });
+    await testCluster({ host, nodes: 1, expectedErrors: [/a step failed/] }, async (cluster) => {
+      const [chat, startMs] = [open(cluster), cluster.now()];
+      expect(await chat.ask().send('to 5').then(chat.end)).toMatchObject({ status: 'done', answer: [text] });
+      expect(cluster.now() - startMs).toBeLessThan(150_000);
+    });
+  },
+);
+
+test('a late token is refused, and one that overtakes a repeated step is continued', async () => {
+  await testCluster(
+    { host: fakes({ wordMs: 1_000 }).host, nodes: 1, expectedErrors: [/a step failed/] },
+    async (cluster) => {
+      const chat = open(cluster);
+      const expectRefusal = (turn: number, offset: number) =>
+        expect(chat.ask().append({ turn, offset, text: 'x' })).rejects.toMatchObject({
+          refusal: { name: 'late' },
+        });
+      await chat.ask().send('to 1').then(chat.end);
+      await expectRefusal(1, 1);
+      await chat.ask().send('to 3');
+      await cluster.sleep(500);
+      await expectRefusal(1, 0);
+      await chat.ask().append({ turn: 2, offset: 0, text: '1' });
+      await expectRefusal(2, 0);
+      expect(await chat.end()).toMatchObject({ status: 'done', answer: ['1 2 3'] });
+    },
+  );
+});
+
+test('one node starts more than 100 answers at once', async () => {
+  const { host, modelCalls } = fakes({ wordMs: 10_000 });
+  await testCluster({ host, nodes: 1 }, async (cluster) => {
+    const chats = Array.from({ length: 101 }, (_, user) => open(cluster, `${user}/first`, `${user}`));
+    await Promise.all(chats.map((chat) => chat.ask().send('to 1')));
+    await cluster.sleep(5_000);
+    expect(modelCalls()).toHaveLength(101);
+    await cluster.sleep(10_000);
   });
 });
