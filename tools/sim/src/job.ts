@@ -111,5 +111,7 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const lasting = (['backend', 'fault', 'victim'] as const)
     .map((flag) => (size?.[flag] === undefined ? '' : ` --${flag} ${size[flag]}`))
     .join('');
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${disk}${duplicates}${strict}${without}${lasting}`;
+  const seconds =
+    simulation === 'lasting' && size?.faultsMs !== undefined ? ` --seconds ${size.faultsMs / 1_000}` : '';
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${disk}${duplicates}${strict}${without}${lasting}${seconds}`;
 }

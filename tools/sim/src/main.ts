@@ -28,6 +28,7 @@ const usage = `Usage:
   pnpm sim lasting --backend b           ${backends.join(', ')}
   pnpm sim lasting --fault f             ${faultNames.join(', ')}
   pnpm sim lasting --victim v            ${roles.join(', ')}, all
+  pnpm sim lasting --seconds s           the length of the fault (default: 300)
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
   pnpm sim ledger --strict               only strict workflows (default: half of the seeds)
   pnpm sim ledger --without a,b          disables features: ${features.join(', ')}
@@ -65,6 +66,7 @@ const options = {
   backend: { type: 'string' },
   fault: { type: 'string' },
   victim: { type: 'string' },
+  seconds: { type: 'string' },
   grid: { type: 'boolean' },
   shrink: { type: 'boolean' },
   story: { type: 'boolean' },
@@ -82,7 +84,7 @@ async function main(): Promise<boolean> {
     return true;
   }
   const number = <T>(
-    name: 'seeds' | 'first-seed' | 'nodes' | 'minutes' | 'workers',
+    name: 'seeds' | 'first-seed' | 'nodes' | 'minutes' | 'seconds' | 'workers',
     missing: T,
   ): number | T => {
     const text = values[name];
@@ -110,10 +112,14 @@ async function main(): Promise<boolean> {
     throw new TypeError('--observers applies only to "pnpm sim cluster".');
   if (values.duplicates === true && simulation !== 'postgres')
     throw new TypeError('--duplicates applies only to "pnpm sim postgres".');
-  for (const flag of ['backend', 'fault', 'victim'] as const)
+  for (const flag of ['backend', 'fault', 'victim', 'seconds'] as const)
     if (values[flag] !== undefined && simulation !== 'lasting')
       throw new TypeError(`--${flag} applies only to "pnpm sim lasting".`);
-  const size = sizeOf(number('nodes', undefined), values);
+  const seconds = number('seconds', undefined);
+  const size = {
+    ...sizeOf(number('nodes', undefined), values),
+    ...(seconds !== undefined && { faultsMs: seconds * 1_000 }),
+  };
   // Drawing a plan rejects flags that don't fit together, before any worker starts.
   if (simulation === 'lasting') drawPlan(new RandomStream(0), size);
   const firstSeed = values.fresh === true ? randomInt(...freshSeeds) : number('first-seed', 1);

@@ -3,8 +3,6 @@ import type { LinkConditions, RandomStream } from '@actor/core/testkit';
 import { type Deployment, healthyLink, type Node } from './deployment.ts';
 import type { Plan } from './plan.ts';
 
-export const faultMs = 300_000;
-
 export interface Fault {
   readonly description: string;
   /** The nodes that may give up: the faulty ones, and the other end of a single faulty link. */
@@ -65,22 +63,23 @@ export function drawFault(deployment: Deployment, plan: Plan, random: RandomStre
 }
 
 /** Returns an injection that calls `begin`, and at the end the function that `begin` has returned. */
-function steady(deployment: Deployment, begin: () => () => void): Injection {
+function steady({ deployment, plan }: Target, begin: () => () => void): Injection {
   return {
     async hold() {
       const end = begin();
-      await deployment.sleep(faultMs);
+      await deployment.sleep(plan.faultMs);
       end();
     },
   };
 }
 
-function linkFault({ deployment, plan, random, victims }: Target, peers: readonly Node[]): Injection {
+function linkFault(target: Target, peers: readonly Node[]): Injection {
+  const { deployment, plan, random, victims } = target;
   const { network } = deployment;
   const [near, far] = [victims.map(({ name }) => name), peers.map(({ name }) => name)];
-  if (plan.fault === 'broken-peer') return steady(deployment, () => network.partition(near, far));
-  if (plan.fault === 'no-send-peer') return steady(deployment, () => network.oneWay(near, far));
-  if (plan.fault === 'no-receive-peer') return steady(deployment, () => network.oneWay(far, near));
+  if (plan.fault === 'broken-peer') return steady(target, () => network.partition(near, far));
+  if (plan.fault === 'no-send-peer') return steady(target, () => network.oneWay(near, far));
+  if (plan.fault === 'no-receive-peer') return steady(target, () => network.oneWay(far, near));
   const set = (conditions: Partial<LinkConditions>): void => {
     for (const from of near)
       for (const to of far) {
@@ -90,7 +89,7 @@ function linkFault({ deployment, plan, random, victims }: Target, peers: readonl
   };
   const degrade = (severity: string, conditions: Partial<LinkConditions>): Injection => ({
     severity,
-    ...steady(deployment, () => {
+    ...steady(target, () => {
       set(conditions);
       return () => set(healthyLink);
     }),
@@ -101,10 +100,11 @@ function linkFault({ deployment, plan, random, victims }: Target, peers: readonl
     : degrade(`${lossRate * 100}% of frames`, { lossRate });
 }
 
-function databaseFault({ deployment, plan, random, victims }: Target): Injection {
+function databaseFault(target: Target): Injection {
+  const { deployment, plan, random, victims } = target;
   const { faultyLinks } = deployment.database;
   const travel = (request: () => number, response = request): Injection =>
-    steady(deployment, () => {
+    steady(target, () => {
       for (const { name } of victims)
         faultyLinks.set(name, () => ({ requestMs: request(), responseMs: response() }));
       return () => faultyLinks.clear();
@@ -128,7 +128,8 @@ function databaseFault({ deployment, plan, random, victims }: Target): Injection
   return { severity: `${lossRate * 100}% of packets`, ...travel(retransmissionsMs) };
 }
 
-function diskFault({ deployment, plan, random, victims }: Target, disk: 'log' | 'replica'): Injection {
+function diskFault(target: Target, disk: 'log' | 'replica'): Injection {
+  const { deployment, plan, random, victims } = target;
   const slow = (ms: number): void => victims.forEach(({ disks }) => disks[disk].faults.slow(ms));
   /** Makes every sync that starts within `forMs` wait until the end of that time. */
   const freeze = async (forMs: number): Promise<void> => {
@@ -138,21 +139,21 @@ function diskFault({ deployment, plan, random, victims }: Target, disk: 'log' | 
     }
     slow(0);
   };
-  if (plan.fault === `stalled-${disk}`) return { hold: () => freeze(faultMs) };
+  if (plan.fault === `stalled-${disk}`) return { hold: () => freeze(plan.faultMs) };
   if (plan.fault === `slow-${disk}`) {
     const syncMs = random.pick(syncDelaysMs);
     const begin = (): (() => void) => {
       slow(syncMs);
       return () => slow(0);
     };
-    return { severity: `${syncMs} ms per sync`, ...steady(deployment, begin) };
+    return { severity: `${syncMs} ms per sync`, ...steady(target, begin) };
   }
   const [forMs, everyMs] = [random.pick([500, 2_500, 6_000]), random.pick([10_000, 30_000])];
   return {
     severity: `${forMs} ms every ${everyMs} ms`,
     hiccups: { forMs, everyMs },
     async hold() {
-      for (let atMs = 0; atMs < faultMs; atMs += everyMs)
+      for (let atMs = 0; atMs < plan.faultMs; atMs += everyMs)
         await Promise.all([freeze(forMs), deployment.sleep(everyMs)]);
     },
   };

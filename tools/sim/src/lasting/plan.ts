@@ -50,6 +50,7 @@ export interface Plan {
   readonly nodes: number;
   readonly hasGossip: boolean;
   readonly fault: FaultName;
+  readonly faultMs: number;
   readonly part: (typeof partByFault)[FaultName];
   /** The role of the faulty node, `all` for every node, or undefined to draw it from the roles that exist. */
   readonly victim: Role | 'all' | undefined;
@@ -86,6 +87,7 @@ export function drawPlan(random: RandomStream, size: Size = {}): Plan {
     nodes: size.nodes ?? (victim === 'observer' ? 4 : nodes),
     hasGossip,
     fault,
+    faultMs: size.faultsMs ?? 300_000,
     part: partByFault[fault],
     victim: victim ?? (hitsAll ? 'all' : undefined),
   };

@@ -22,7 +22,7 @@ export async function simulateLasting(job: Job): Promise<Outcome> {
   const checks = [...new Set(problems.map(({ check }) => check))];
   const result = checks.length === 0 ? 'passed' : 'FAILED';
   const lines = [
-    `Seed ${job.seed} breaks these checks (the fault lasts from 0 s to 300 s):`,
+    `Seed ${job.seed} breaks these checks (the fault lasts from 0 s to ${plan.faultMs / 1_000} s):`,
     ...problems.flatMap((problem) => run.explain(problem)),
     `To run it again: ${replayCommand(job)}`,
   ];
@@ -87,7 +87,9 @@ class LastingRun {
 
     const { calls, lockAborts, violations } = workload;
     const hitsAll = plan.victim === 'all';
-    problems.push(...judge({ startMs, fault, hitsAll, samples: this.#samples, calls, lockAborts }));
+    problems.push(
+      ...judge({ startMs, faultMs: plan.faultMs, fault, hitsAll, samples: this.#samples, calls, lockAborts }),
+    );
     try {
       await workload.checkEffects(simulation.random('reader').pick(deployment.nodes));
     } finally {

@@ -1,6 +1,6 @@
 // Judges the availability in one run of `pnpm sim lasting`, from its calls and its samples of the nodes' health.
 import type { Health } from '@actor/cluster';
-import { type Fault, faultMs } from './faults.ts';
+import type { Fault } from './faults.ts';
 import type { Call, Workload } from './workload.ts';
 
 /** The time after the start of a fault within which the cluster must have adapted. */
@@ -26,6 +26,7 @@ export interface Problem {
 
 interface History extends Pick<Workload, 'calls' | 'lockAborts'> {
   readonly startMs: number;
+  readonly faultMs: number;
   readonly fault: Fault;
   readonly hitsAll: boolean;
   readonly samples: readonly Sample[];
@@ -34,7 +35,8 @@ interface History extends Pick<Workload, 'calls' | 'lockAborts'> {
 /** Formats a time relative to the start of the fault. */
 export const showTime = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
-export function judge({ startMs, fault, hitsAll, samples, calls, lockAborts }: History): readonly Problem[] {
+export function judge(history: History): readonly Problem[] {
+  const { startMs, faultMs, fault, hitsAll, samples, calls, lockAborts } = history;
   const problems: Problem[] = [];
   const between = <T extends { readonly atMs: number }>(all: readonly T[], fromMs: number, toMs = Infinity) =>
     all.filter(({ atMs }) => atMs >= startMs + fromMs && atMs < startMs + toMs);
