@@ -46,6 +46,7 @@ const outdatedTests = Object.values({
     'async contexts stay separate when nested, repeated or used by other processes',
     'an async context propagates across awaits, timers and macrotasks',
   ],
+  'a child has no user': ['runs are found by their user and label, until they are replaced or deleted'],
   'a plugin is notified synchronously of a rejected message': [
     'refuses what comes in for nobody, for a past life, without a handler or against the schema',
   ],
