@@ -64,6 +64,12 @@ const outdatedTests = Object.values({
   'an undo runs again after each reply': [
     'a call whose payload has changed since it took effect makes the run stuck, and is not repeated',
   ],
+  'a step that returns drops the calls that it has not awaited': [
+    'WORKFLOW_ENDED.? after \\d+ ms withdraws the open calls and rejects later ones',
+  ],
+  'an undo repeats a refused call although it has caught the refusal': [
+    'one retry.. repeats the refusals that an undo has replaced with its own error',
+  ],
   'an inspection result never gains fields': [
     'a system tells for each contract how many actors live, wait, have handled and have failed',
   ],

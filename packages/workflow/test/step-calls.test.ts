@@ -44,7 +44,8 @@ test.each(
       codeOf(world.sleep(afterMs + 2_000).then(() => wallet.pay(3))),
       codeOf(world.sleep(afterMs + 2_000).then(() => ann(step).pay(4))),
     );
-    return world.sleep(code === 'WORKFLOW_ENDED' ? afterMs : 60_000);
+    if (code !== 'WORKFLOW_ENDED') return world.sleep(60_000);
+    return world.sleep(afterMs).then(() => Promise.reject(new Error('failed')));
   };
   const timeoutMs = code === 'WORKFLOW_STEP_TIMEOUT' ? afterMs : undefined;
   const jobs = await world.node('a', oneStep(body, { timeoutMs, retry: { max: 0 } }));

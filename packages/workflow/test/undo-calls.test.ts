@@ -152,8 +152,8 @@ test("an undo that calls through the run's entities is told to use its own", asy
 
 test.each<[string, (refund: Refund) => unknown, number[]]>([
   [
-    'has replaced with its own error',
-    (refund) => refund(10).catch(() => Promise.reject(new Error('no refund'))),
+    'has wrapped in its own error',
+    (refund) => refund(10).catch((cause: unknown) => Promise.reject(new Error('no refund', { cause }))),
     [10],
   ],
   ['has got in parallel', (refund) => Promise.all([1, 2, 3].map((cents) => refund(cents))), [1, 2, 3]],

@@ -8,6 +8,7 @@ import { createEntityCalls } from '../history/entity-calls.ts';
 import type { RunStepContext, StepCallOptions } from '../run.ts';
 import type { AttemptSignals } from './attempt.ts';
 import type { OpenCalls } from './open-calls.ts';
+import type { UnawaitedCalls } from './unawaited-calls.ts';
 
 interface CallOwner {
   readonly isOwner: boolean;
@@ -39,17 +40,29 @@ export class LazyStepContext implements RunStepContext {
     },
   };
 
-  constructor(key: string, attempt: number, signals: AttemptSignals, owner: CallOwner) {
+  /** @param calls - Undefined in a run that is not strict, whose step doesn't wait for its calls. */
+  constructor(
+    key: string,
+    attempt: number,
+    signals: AttemptSignals,
+    owner: CallOwner,
+    calls?: UnawaitedCalls,
+  ) {
     this.key = key;
     this.attempt = attempt;
     this.#signals = signals;
     this.entities = ((protocol: Protocol) =>
-      bindEntities(protocol, signals, owner)) as RunStepContext['entities'];
+      bindEntities(protocol, signals, owner, calls)) as RunStepContext['entities'];
     Object.defineProperty(this, 'signal', LazyStepContext.#signal);
   }
 }
 
-function bindEntities(protocol: Protocol, attempt: AttemptSignals, owner: CallOwner): object {
+function bindEntities(
+  protocol: Protocol,
+  attempt: AttemptSignals,
+  owner: CallOwner,
+  calls?: UnawaitedCalls,
+): object {
   const signal = attempt.callSignal;
   const untilAborted = {
     runtime: owner.host.node.runtime,
@@ -69,6 +82,7 @@ function bindEntities(protocol: Protocol, attempt: AttemptSignals, owner: CallOw
     const send = Reflect.get(ask, method) as ReliableAsk;
     const call = send.call(ask, payload, options);
     owner.openCalls.add(attempt, call);
+    if (calls !== undefined) return calls.add(withTimeout(call, untilAborted));
     const reply: Promise<unknown> = withTimeout(call, untilAborted).catch((error: unknown) => {
       // The end of the execution must not turn a call that the step didn't await into an unhandled rejection.
       if (signal.aborted || !lease.isHeld) reply.catch(() => {});

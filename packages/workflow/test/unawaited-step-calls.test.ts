@@ -1,0 +1,98 @@
+// Tests the calls that a step has not awaited when it returns.
+
+import { silentLogger } from '@actor/core';
+import { expect, test, vi } from 'vitest';
+import { type RunStepContext, workflow } from '../src/index.ts';
+import { strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { ids, Job } from './world.ts';
+
+const ann = ({ entities }: RunStepContext) => entities(Wallet).get('ann').ask;
+const oneStep = (body: (context: RunStepContext) => unknown) => strict((run) => run.step('write', body));
+
+const forms: [string, (step: RunStepContext, cents: number) => unknown][] = [
+  ['a bare call', (step, cents) => ann(step).pay(cents)],
+  ['a call with then()', (step, cents) => ann(step).pay(cents).then(String)],
+  ['an async callback', async (step, cents) => String(await ann(step).pay(cents))],
+  [
+    'a call that follows a reply',
+    (step, cents) =>
+      ann(step)
+        .log()
+        .then(() => ann(step).pay(cents)),
+  ],
+];
+
+test.each(forms)('a step waits for %s, and is retried if the handler throws', async (_, pay) => {
+  const world = new WalletWorld();
+  const jobs = await world.boot(
+    oneStep((step) => {
+      world.faults.isBroken = step.attempt === 1;
+      for (const _ of ids(10)) void pay(step, 1);
+      return step.attempt;
+    }),
+  );
+  expect([await world.settle(jobs.get('1').run('')), (await world.log()).length]).toEqual([2, 10]);
+});
+
+test.each(forms)('the refusal of %s is the final failure of its step', async (_, pay) => {
+  const world = new WalletWorld();
+  const jobs = await world.boot(oneStep((step) => void pay(step, 500)));
+  const failure = { code: 'WORKFLOW_CANCELLED', cause: { code: 'ACTOR_REFUSED' } };
+  await expect(world.settle(jobs.get('1').run(''))).rejects.toMatchObject(failure);
+});
+
+test('a call that fails unhandled before its step returns fails the step too', async () => {
+  const world = new WalletWorld();
+  const jobs = await world.boot(oneStep((step) => (void ann(step).pay(500), world.sleep(1_000))));
+  await expect(world.settle(jobs.get('1').run(''))).rejects.toMatchObject({ code: 'WORKFLOW_CANCELLED' });
+});
+
+test('a handled failure after the return is logged, and the step keeps its result', async () => {
+  const world = new WalletWorld();
+  const warn = vi.fn();
+  world.logger = { ...silentLogger, warn, child: () => world.logger };
+  const jobs = await world.node(
+    'a',
+    oneStep((step) =>
+      Promise.race([ann(step).pay(1, { timeoutMs: 500 }), world.sleep(100).then(() => 'late')]),
+    ),
+  );
+  expect(await world.settle(jobs.get('1').run(''))).toBe('late');
+  expect(warn).toHaveBeenCalledWith(expect.anything(), 'a call failed after its step or undo had returned');
+});
+
+test('a step that waits for its calls holds no permit, and a cancellation withdraws them', async () => {
+  const world = new WalletWorld();
+  const undone: unknown[] = [];
+  const code = strict((run, input) =>
+    run.step('write', (step) => (input === 'pay' && void ann(step).pay(1), 'result'), {
+      undo: (result) => undone.push(result),
+    }),
+  );
+  const jobs = await world.node('a', code, { stepsMax: 1 });
+  await world.settle(jobs.get('1').start('pay'));
+  await world.settle(jobs.get('2').run(''), 1_000);
+  await world.settle(jobs.get('1').cancel('stop'));
+  await expect(world.settle(jobs.get('1').result())).rejects.toMatchObject({ code: 'WORKFLOW_CANCELLED' });
+  world.hostWallet();
+  await world.pass(15_000);
+  expect([undone, await world.log()]).toEqual([[undefined], []]);
+});
+
+test('a step in a batch waits for its calls', async () => {
+  const world = new WalletWorld();
+  const jobs = await world.boot(oneStep((step) => void ann(step).pay(1)));
+  for (const id of await world.settle(jobs.startAll(['', '']))) await world.settle(jobs.get(id).result());
+  expect(await world.log()).toEqual([-1, -1]);
+});
+
+test('the step of a run that is not strict withdraws its calls when it returns', async () => {
+  const world = new WalletWorld();
+  const jobs = await world.node(
+    'a',
+    workflow(Job, (run) => run.step('write', (step) => void ann(step).pay(1))),
+  );
+  await world.settle(jobs.get('1').run(''), 1_000);
+  world.hostWallet();
+  expect(await world.log()).toEqual([]);
+});
