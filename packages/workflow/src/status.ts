@@ -70,6 +70,17 @@ export interface RunStatus<R = unknown> {
    * cancellation doesn't reach them. Absent if there are none.
    */
   readonly droppedChildren?: number | undefined;
+  /**
+   * The last 20 calls to entities that failed for good after the workflow function had returned or called `run.again`.
+   * They had no effect. Absent if there are none.
+   */
+  readonly failedCalls?: readonly FailedCall[] | undefined;
+}
+
+export interface FailedCall {
+  /** The name of the call, such as `wallet.pay ann`. */
+  readonly name: string;
+  readonly error: RunError;
 }
 
 /** What a watch shows of a run. It contains only stored data, and no error texts. */

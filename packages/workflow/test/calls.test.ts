@@ -167,19 +167,22 @@ test.each<[string, (run: JobRun, input: string) => unknown]>([
     },
   ],
   ['is cancelled without undo', (run) => pay(run, 10)],
-])('a call in flight still takes effect once if the run %s, and its reply is dropped', async (how, body) => {
-  const world = new WalletWorld();
-  const runs = await world.node('a', strict(body));
-  await world.settle(runs.get('1').start(''));
-  await world.pass(1_000);
-  if (how.includes('undo')) await world.settle(runs.get('1').cancel('test', { undo: false }));
-  world.hostWallet();
-  await world.pass(40_000);
-  expect([await world.log(), await world.queuedInAll()]).toEqual([[-10], 0]);
-  expect((await world.settle(runs.get('1').status())).state).toBe(
-    how.includes('undo') ? 'cancelled' : 'done',
-  );
-});
+])(
+  'a call in flight still takes effect once if the run %s, and its reply leaves the queue',
+  async (how, body) => {
+    const world = new WalletWorld();
+    const runs = await world.node('a', strict(body));
+    await world.settle(runs.get('1').start(''));
+    await world.pass(1_000);
+    if (how.includes('undo')) await world.settle(runs.get('1').cancel('test', { undo: false }));
+    world.hostWallet();
+    await world.pass(40_000);
+    expect([await world.log(), await world.queuedInAll()]).toEqual([[-10], 0]);
+    expect((await world.settle(runs.get('1').status())).state).toBe(
+      how.includes('undo') ? 'cancelled' : 'done',
+    );
+  },
+);
 
 test('a handler that keeps throwing makes the run stuck, and retry() sends the call again', async () => {
   const world = new WalletWorld();

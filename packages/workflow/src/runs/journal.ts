@@ -12,11 +12,12 @@ import {
   storeFailureOf,
   type WakeOptions,
 } from '@actor/core';
-import type { TakenMessage } from '@actor/core/internal';
+import type { QueuedReply, TakenMessage } from '@actor/core/internal';
 import { pause } from '@actor/core/plugin';
 import { type Call, recordCallOutcome } from '../history/calls.ts';
 import { getPendingDeadlineMs } from '../history/deadline.ts';
-import { apply, type Change, copyHistory, type History, batchSizeMax } from '../history/history.ts';
+import { recordDetachedOutcome } from '../history/detached-calls.ts';
+import { apply, type Change, copyHistory, hasEnded, type History, batchSizeMax } from '../history/history.ts';
 import { withoutPagedValues } from '../history/paged.ts';
 import { stageCall } from './call-requests.ts';
 import { Replies } from './replies.ts';
@@ -105,10 +106,31 @@ export class Journal {
     );
     this.#unsentCalls = undefined;
     for (const failure of failures) {
-      const change = recordCallOutcome(this.history, node.values, failure);
+      const change = this.acceptReply(failure);
       if (change !== undefined) this.applyChange(change);
     }
     return failures.length === 0;
+  }
+
+  /** Returns the change that stores the reply to a call. If the run doesn't await the reply, it only logs a failure. */
+  acceptReply(reply: QueuedReply): Change | undefined {
+    const { history } = this;
+    const { values } = this.#host.node;
+    const calls = recordDetachedOutcome(history, values, reply);
+    if (calls !== undefined) return { is: 'detached-calls', calls };
+    const change = hasEnded(history.summary) ? undefined : recordCallOutcome(history, values, reply);
+    const { payload, failure } = reply;
+    if (change === undefined && failure.reason !== 'replied') {
+      const why =
+        failure.reason === 'refused'
+          ? { refusal: failure.name }
+          : { code: failure.code, why: failure.message };
+      this.#ctx.log.warn(
+        { key: payload.id, ...why },
+        'a call failed after its run had stopped waiting for it',
+      );
+    }
+    return change;
   }
 
   /** Records that the run's reminder has fired and is no longer set. */
@@ -213,6 +235,7 @@ const needsSnapshot = (change: Change): boolean =>
   change.is === 'retry' ||
   change.is === 'version-read' ||
   change.is === 'end-notice' ||
+  change.is === 'detached-calls' ||
   (change.is === 'cancel' && change.failure !== undefined) ||
   change.is === 'reset' ||
   change.is === 'page' ||

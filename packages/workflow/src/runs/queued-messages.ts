@@ -4,8 +4,6 @@
 
 import { isActorError } from '@actor/core';
 import type { QueuedReply, TakenMessage } from '@actor/core/internal';
-import { recordCallOutcome } from '../history/calls.ts';
-import { hasEnded } from '../history/history.ts';
 import { convertErrorToRefusal, type StartRequest } from '../messages.ts';
 import { toEndListener } from './end-notice.ts';
 import { applyWaitingCancel, type QueuedStartState } from './queued-starts.ts';
@@ -57,11 +55,10 @@ export function handleQueuedCancel(
   return reply;
 }
 
-/** Stores the reply to a call. A reply for a round or a run that has ended is dropped. */
+/** Stores the reply to a call. A reply that the run doesn't await is dropped. */
 export function handleCallReply(runner: Runner, reply: QueuedReply, message: TakenMessage): Promise<void> {
-  const { journal, host } = runner;
-  const { history } = journal;
-  const change = hasEnded(history.summary) ? undefined : recordCallOutcome(history, host.node.values, reply);
+  const { journal } = runner;
+  const change = journal.acceptReply(reply);
   if (change !== undefined) {
     runner.submit(change);
     journal.consumeWithPendingChanges(message);

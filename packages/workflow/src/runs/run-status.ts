@@ -37,6 +37,7 @@ export function buildRunStatus(
   if (result !== undefined) status.result = result;
   if (history.progress !== undefined) status.progress = values.read(history.progress);
   if (history.droppedChildren !== undefined) status.droppedChildren = history.droppedChildren;
+  if (history.failedCalls !== undefined) status.failedCalls = history.failedCalls;
   const after = stepsAfterFailure(history);
   if (after.length > 0) status.stepsAfterFailure = after;
   const unread = listUnreadMessages(history);

@@ -99,8 +99,14 @@ export function replaceCurrentRunWithTombstone(
 }
 
 /** Empties the history, except for `retained`. */
-export function resetHistory({ journal }: Runner, retained: Partial<History>): void {
-  const { wakeMs, deleteMs } = journal.history;
+export function resetHistory(runner: Runner, retained: Partial<History>): void {
+  const { journal } = runner;
+  const { wakeMs, deleteMs, detachedCalls } = journal.history;
+  if (detachedCalls !== undefined)
+    runner.log.warn(
+      { count: detachedCalls.length },
+      'removing a run whose unfinished calls will not be retried',
+    );
   journal.applyChange({ is: 'reset', retained: { ...retained, wakeMs, deleteMs } });
 }
 
@@ -115,10 +121,10 @@ export function expireIfDue(runner: Runner): void {
   if (runner.host.node.gate.isPaused) return;
   const remaining = expireEarlyMessages(runner);
   if (remaining !== undefined) resetHistory(runner, remaining);
-  const { round, sinceMs, deleteMs, receipts } = runner.journal.history;
+  const { round, sinceMs, deleteMs, receipts, detachedCalls } = runner.journal.history;
   if (round === undefined || deleteMs !== undefined || !isEndStoredAndReported(runner)) return;
   const expiredMs = sinceMs + runner.host.keepMs;
-  if (expiredMs > runner.nowMs) return;
+  if (expiredMs > runner.nowMs || detachedCalls !== undefined) return;
   resetHistory(runner, {
     summary: deletedSummary,
     starts: replaceCurrentRunWithTombstone(runner, expiredMs),
