@@ -57,6 +57,8 @@ export interface Size {
   readonly duplicates?: boolean;
   /** True if every seed of the ledger simulation has strict workflows. */
   readonly strict?: boolean;
+  /** The release from which the ledger simulation deploys today's code, and to which it rolls back. */
+  readonly release?: string;
   /** The features that the ledger simulation leaves out. */
   readonly without?: readonly string[];
   /** The backend of `pnpm sim lasting`. */
@@ -107,11 +109,12 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const disk = size?.disk === true ? ' --disk' : '';
   const duplicates = size?.duplicates === true ? ' --duplicates' : '';
   const strict = size?.strict === true ? ' --strict' : '';
+  const release = size?.release === undefined ? '' : ` --release ${size.release}`;
   const without = size?.without === undefined ? '' : ` --without ${size.without.join(',')}`;
   const lasting = (['backend', 'fault', 'victim'] as const)
     .map((flag) => (size?.[flag] === undefined ? '' : ` --${flag} ${size[flag]}`))
     .join('');
   const seconds =
     simulation === 'lasting' && size?.faultsMs !== undefined ? ` --seconds ${size.faultsMs / 1_000}` : '';
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${disk}${duplicates}${strict}${without}${lasting}${seconds}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${disk}${duplicates}${strict}${release}${without}${lasting}${seconds}`;
 }

@@ -1,6 +1,6 @@
 // The command `pnpm sim`: runs simulations in worker threads. Exits 0 only if all of them pass.
 import { randomInt } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { RandomStream } from '@actor/core/testkit';
 import { type Job, type Outcome, simulations, type Size } from './job.ts';
@@ -31,6 +31,7 @@ const usage = `Usage:
   pnpm sim lasting --seconds s           the length of the fault (default: 300)
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
   pnpm sim ledger --strict               only strict workflows (default: half of the seeds)
+  pnpm sim ledger --release 0b41224a     the workers start on that release, are upgraded, and are rolled back
   pnpm sim ledger --without a,b          disables features: ${features.join(', ')}
   pnpm sim postgres [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   processes on a real PostgreSQL, in real time
   pnpm sim postgres --duplicates         a node is started twice, or restarts with a clock that is behind
@@ -62,6 +63,7 @@ const options = {
   disk: { type: 'boolean' },
   duplicates: { type: 'boolean' },
   strict: { type: 'boolean' },
+  release: { type: 'string' },
   without: { type: 'string' },
   backend: { type: 'string' },
   fault: { type: 'string' },
@@ -76,6 +78,9 @@ const options = {
 
 /** The range of seeds for `--fresh`. Small seeds have already been tested. */
 const freshSeeds = [1_000_000, 1_000_000_000_000] as const;
+
+const bundleOf = (release: string): URL =>
+  new URL(`../../released/releases/${release}/packages.mjs.br`, import.meta.url);
 
 async function main(): Promise<boolean> {
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
@@ -104,6 +109,10 @@ async function main(): Promise<boolean> {
     throw new TypeError('--without applies only to "pnpm sim ledger".');
   if (values.strict === true && simulation !== 'ledger')
     throw new TypeError('--strict applies only to "pnpm sim ledger".');
+  if (values.release !== undefined && (simulation !== 'ledger' || !existsSync(bundleOf(values.release))))
+    throw new TypeError(
+      '--release applies only to "pnpm sim ledger", and needs a release in tools/released/releases.',
+    );
   if (values.transport !== undefined && simulation !== 'cluster')
     throw new TypeError('--transport applies only to "pnpm sim cluster".');
   if (values.disk === true && simulation !== 'cluster')
@@ -155,6 +164,7 @@ const sizeOf = (
     disk,
     duplicates,
     strict,
+    release,
     without,
     backend,
     fault,
@@ -177,6 +187,7 @@ const sizeOf = (
   ...(disk === undefined ? {} : { disk }),
   ...(duplicates === undefined ? {} : { duplicates }),
   ...(strict === undefined ? {} : { strict }),
+  ...(release === undefined ? {} : { release }),
   ...(without === undefined ? {} : { without: parseFeatures(without) }),
   ...(backend === undefined ? {} : { backend }),
   ...(fault === undefined ? {} : { fault }),

@@ -1,19 +1,21 @@
 // The simulated nodes: a gateway that never fails and only calls runs, and the workers that execute them.
 // Workers are crashed, restarted and redeployed, one action at a time.
-import { ClusterManager, type EntityHandle, replicatedState } from '@actor/cluster';
+import type { ClusterManager, EntityHandle } from '@actor/cluster';
 import { type Logger, silentLogger, type StateStore, type TransportFactory } from '@actor/core';
 import { FaultNetwork, SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
-import { fileStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
-import { type StuckRun, type Workflows, workflows } from '@actor/workflow';
+import type { StuckRun, Workflows } from '@actor/workflow';
 import { CallSites } from './call-sites.ts';
 import { Database } from './database.ts';
+import { currentEngine, type Engine } from './engine.ts';
+import { endsOnRelease } from './features.ts';
 import { Feed, hostFeeds } from './feeds.ts';
 import { type Messages, Payment, paymentWorkflow } from './interpreter.ts';
 import type { Ledger } from './ledger.ts';
 import { Clerk, createClerk, OutboxSender } from './outbox-sender.ts';
 import type { Release } from './program.ts';
 import { Provider } from './provider.ts';
+import { createPurse } from './purse.ts';
 import type { Action, NodeAction, Settings } from './scenario.ts';
 import { createTeller } from './teller.ts';
 
@@ -50,13 +52,22 @@ export class Deployment {
   readonly #otherDatabase = new Database((node) => this.#afterWrite(node));
   readonly #disks = new Map<string, SimulatedFiles>();
   readonly #processes = new Map<string, Process>();
+  /** The engine that the nodes start with. */
+  readonly #firstEngine: Engine;
+  #engine: Engine;
   #release: Release;
   #newest: Release;
   #queue: Promise<unknown>;
   #crashAtWrite: { readonly node: string; readonly crash: () => void } | undefined;
   #losesWrite = false;
 
-  constructor(simulation: Simulation, ledger: Ledger, settings: Settings, onStuck: (run: StuckRun) => void) {
+  constructor(
+    simulation: Simulation,
+    ledger: Ledger,
+    settings: Settings & { readonly engine: Engine },
+    onStuck: (run: StuckRun) => void,
+  ) {
+    this.#engine = this.#firstEngine = settings.engine;
     this.#simulation = simulation;
     this.#ledger = ledger;
     this.#settings = settings;
@@ -67,14 +78,17 @@ export class Deployment {
     const network = new FaultNetwork({ seed: simulation.seed, conditions });
     this.#transport = network.wrap(memory({ fabric: this.#fabric }));
     this.#workers = settings.hasRaft ? ['worker-1', 'worker-2'] : ['worker-1'];
-    const { cluster, runtime } = this.#spawn('gateway');
+    if (settings.engine.isReleased) ledger.releasedUntilMs = Infinity;
+    // The gateway is never restarted, so it represents either the first or the last node of a deploy.
+    const engine = simulation.random('gateway').pick([settings.engine, currentEngine]);
+    const { cluster, runtime } = this.#spawn('gateway', engine);
     const clerkDatabase = settings.outbox === 'other-store' ? this.#otherDatabase : this.#database;
     const outbox =
       settings.outbox === 'none'
         ? undefined
         : new OutboxSender(cluster.entities(Clerk), [clerkDatabase, this.#database], runtime);
     const feeds = settings.hasFeeds ? cluster.entities(Feed) : undefined;
-    this.gateway = { runs: workflows(cluster, Payment), runtime, outbox, feeds };
+    this.gateway = { runs: engine.workflow.workflows(cluster, Payment), runtime, outbox, feeds };
     this.#queue = Promise.all([cluster.start(), ...this.#workers.map((node) => this.#startWorker(node))]);
   }
 
@@ -92,11 +106,15 @@ export class Deployment {
   async heal(): Promise<void> {
     await this.#queue;
     this.#losesWrite = false;
+    if (this.#engine.isReleased && !endsOnRelease(this.#simulation.seed))
+      await this.#switchTo(currentEngine, 10);
     if (this.#release.version < this.#newest.version) await this.#deploy(this.#newest, 10);
   }
 
   async #perform(action: Action & Exclude<NodeAction, { kind: 'lost-write' }>): Promise<void> {
     if (action.kind === 'deploy') return this.#deploy(action.release, action.forMs);
+    if (!('node' in action))
+      return this.#switchTo(action.kind === 'upgrade' ? currentEngine : this.#firstEngine, action.forMs);
     const node = this.#workers[action.node % this.#workers.length] ?? '';
     if (action.kind === 'restart') return this.#restart(node, action.forMs);
     const recovered = await new Promise<() => void>((resolve) => {
@@ -124,6 +142,19 @@ export class Deployment {
     if (release.version >= this.#newest.version) this.#newest = release;
     this.#ledger.newestVersion = this.#newest.version;
     for (const node of this.#workers) await this.#restart(node, downMs);
+  }
+
+  async #switchTo(engine: Engine, downMs: number): Promise<void> {
+    const ledger = this.#ledger;
+    ledger.note(
+      undefined,
+      engine.isReleased ? 'rollback to the released engine' : "deploy of today's engine",
+    );
+    ledger.count(engine.isReleased ? 'rollbacks to the release' : 'deploys from the release');
+    this.#engine = engine;
+    if (engine.isReleased) ledger.releasedUntilMs = Infinity;
+    for (const node of this.#workers) await this.#restart(node, downMs);
+    if (!engine.isReleased) ledger.releasedUntilMs = Math.min(ledger.releasedUntilMs, ledger.nowMs);
   }
 
   async #restart(node: string, downMs: number): Promise<void> {
@@ -154,9 +185,11 @@ export class Deployment {
 
   async #startWorker(node: string, afterMs = 0): Promise<void> {
     await new Promise<void>((resolve) => this.#simulation.after(afterMs, resolve));
-    const { cluster, runtime } = this.#spawn(node);
+    const engine = this.#engine;
+    const { cluster, runtime } = this.#spawn(node, engine);
     const { store, outbox, teller, keepMs, stepsMax, stopTimeoutMs } = this.#settings;
     const environment = {
+      engine,
       ledger: this.#ledger,
       provider: this.#provider,
       sites: this.#sites,
@@ -167,8 +200,8 @@ export class Deployment {
     const database = (): StateStore =>
       this.#database.connect(node, runtime, outbox !== 'none' || teller !== 'none');
     const otherDatabase = (): StateStore => this.#otherDatabase.connect(node, runtime, true);
-    const runStore = store === 'replicated' ? replicatedState() : database;
-    workflows(cluster, paymentWorkflow(environment, this.#settings.deadlineMs), {
+    const runStore = store === 'replicated' ? engine.cluster.replicatedState() : database;
+    engine.workflow.workflows(cluster, paymentWorkflow(environment, this.#settings.deadlineMs), {
       store: runStore,
       keepMs,
       stepsMax,
@@ -177,24 +210,25 @@ export class Deployment {
       onStuck: this.#onStuck,
     });
     const clerkStore = outbox === 'same-store' ? database : otherDatabase;
-    if (outbox !== 'none') cluster.entities(createClerk(this.#ledger), { store: clerkStore, shards: 4 });
-    if (this.#settings.hasFeeds)
-      hostFeeds(cluster, this.#ledger, this.#release, { runs: database, feeds: clerkStore });
-    if (teller !== 'none')
-      cluster.entities(createTeller(this.#ledger), {
-        store: teller === 'same-store' ? runStore : otherDatabase,
-        shards: 4,
-      });
+    if (outbox !== 'none')
+      cluster.entities(createClerk(engine, this.#ledger), { store: clerkStore, shards: 4 });
+    if (this.#settings.hasFeeds) hostFeeds(cluster, environment, { runs: database, feeds: clerkStore });
+    if (teller !== 'none') {
+      const options = { store: teller === 'same-store' ? runStore : otherDatabase, shards: 4 };
+      cluster.entities(createTeller(engine, this.#ledger), options);
+      cluster.entities(createPurse(engine, this.#ledger), options);
+    }
     await cluster.start();
     this.#ledger.note(undefined, `${node} has started`);
   }
 
-  #spawn(node: string): Process {
+  #spawn(node: string, engine: Engine): Process {
+    const { fileStorage, raft } = engine.raft;
     const simulation = this.#simulation;
     const runtime = simulation.runtime(node);
     const disk = this.#disks.get(node) ?? new SimulatedFiles({ simulation, node });
     this.#disks.set(node, disk);
-    const cluster = new ClusterManager({
+    const cluster = new engine.cluster.ClusterManager({
       clusterName: 'ledger',
       nodeName: node,
       host: node,

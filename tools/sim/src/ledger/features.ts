@@ -22,6 +22,8 @@ export const features = [
   'foreign-cancels',
   'rounds',
   'calls',
+  'unawaited',
+  'refusals',
   'deadlines',
   // Actions of callers and the operator.
   'messages',
@@ -67,6 +69,8 @@ const shares: Partial<Record<Feature, number>> = {
   replaces: 0.4,
   outbox: 0.4,
   feeds: 0.8,
+  unawaited: 0.8,
+  refusals: 0.8,
   deadlines: 0.3,
   raft: 0.2,
 };
@@ -81,8 +85,12 @@ export function parseFeatures(list: string): readonly Feature[] {
   });
 }
 
+/** Returns true if a seed with `--release` stays on the release after its rollback. The others deploy today's code again. */
+export const endsOnRelease = (seed: number): boolean =>
+  new RandomStream(seed).fork('last engine').chance(0.5);
+
 /** Returns the features of a seed. Leaving one out doesn't change whether the seed has the others. */
-export function drawFeatures(seed: number, { without = [], strict = false }: Size): Features {
+export function drawFeatures(seed: number, { without = [], strict = false, release }: Size): Features {
   const random = new RandomStream(seed).fork('features');
   // Some bugs need six or more features together, which a probability of one half per feature would rarely
   // produce.
@@ -93,5 +101,8 @@ export function drawFeatures(seed: number, { without = [], strict = false }: Siz
   if (!drawn.has('strict')) drawn.delete('adds-strict');
   // Only a strict run can call entities.
   if (!drawn.has('strict') || drawn.has('adds-strict')) drawn.delete('calls');
+  if (!drawn.has('calls')) for (const feature of ['unawaited', 'refusals'] as const) drawn.delete(feature);
+  // A release up to 0b41224a never ends a flooded run, so only today's code may finish such a seed.
+  if (release !== undefined && endsOnRelease(seed)) drawn.delete('feeds');
   return drawn;
 }

@@ -2,10 +2,10 @@
 // under the same faults. The `reader` acknowledges each message with a call, and its undo makes one too. The `sleeper`
 // takes no message, has no undo, and its step is renamed by each release.
 import type { ClusterManager, EntityHandle } from '@actor/cluster';
-import { ask, durable, protocol, type RunEnded, type Runtime, type StateStore, tell } from '@actor/core';
+import { ask, type Entity, protocol, type RunEnded, type Runtime, type StateStore, tell } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { RandomStream } from '@actor/core/testkit';
-import { workflow, workflows } from '@actor/workflow';
+import type { Engine } from './engine.ts';
 import type { Ledger } from './ledger.ts';
 import { untilAnswered } from './outbox-sender.ts';
 import type { Release } from './program.ts';
@@ -29,29 +29,34 @@ const [notes, noteBytes] = [['1', '2', '3', '4', '5', '6'], 40_000];
 const cancelWithinMs = 12_000;
 const pollMs = 500;
 
-const feed = durable(Feed, {
-  state: (): FeedState => ({ sent: [], heard: [] }),
-  on: {
-    send(ctx, what) {
-      if (ctx.state.sent.includes(what)) return;
-      ctx.state.sent.push(what);
-      const run = ctx.outbox(FedRun, ctx.entityId ?? '');
-      if (what === 'cancel') return run.cancel('the feed said so');
-      run.start(undefined, { onEnd: 'ended' });
-      for (const note of notes) run.tell.note(note.padEnd(noteBytes));
+const createFeed = ({ core }: Engine): Entity<(typeof Feed)['messages'], FeedState, void> =>
+  core.durable(Feed, {
+    state: (): FeedState => ({ sent: [], heard: [] }),
+    on: {
+      send(ctx, what) {
+        if (ctx.state.sent.includes(what)) return;
+        ctx.state.sent.push(what);
+        const run = ctx.outbox(FedRun, ctx.entityId ?? '');
+        if (what === 'cancel') return run.cancel('the feed said so');
+        run.start(undefined, { onEnd: 'ended' });
+        for (const note of notes) run.tell.note(note.padEnd(noteBytes));
+      },
+      hear: ({ state }, what) => void state.heard.push(what),
+      ended: ({ state }, end) => void state.heard.push(end.state),
+      heard: ({ state }) => state.heard,
     },
-    hear: ({ state }, what) => void state.heard.push(what),
-    ended: ({ state }, end) => void state.heard.push(end.state),
-    heard: ({ state }) => state.heard,
-  },
-});
+  });
 
 export function hostFeeds(
   cluster: ClusterManager,
-  ledger: Ledger,
-  release: Release,
+  {
+    engine,
+    ledger,
+    release,
+  }: { readonly engine: Engine; readonly ledger: Ledger; readonly release: Release },
   stores: { readonly runs: () => StateStore; readonly feeds: () => StateStore },
 ): void {
+  const { workflow, workflows } = engine.workflow;
   const stepName = `open-${release.version}-${release.hasReorders}`;
   const code = workflow(
     FedRun,
@@ -72,7 +77,7 @@ export function hostFeeds(
     { strict: true },
   );
   workflows(cluster, code, { store: stores.runs, shards: 2, stepsMax: 1 });
-  cluster.entities(feed, { store: stores.feeds, shards: 2 });
+  cluster.entities(createFeed(engine), { store: stores.feeds, shards: 2 });
 }
 
 interface FeedOptions {

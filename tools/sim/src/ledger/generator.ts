@@ -91,6 +91,17 @@ class Generator {
     // has changed.
     const sharesName = random.chance(0.7) && this.#features.has('shared-names') && change === undefined;
     const sharedName = random.pick(sharedNames);
+    const own = random.fork(`purse/${line}`);
+    const unawaited = own.pick([undefined, 'credits', 'credits', 'tip'] as const);
+    const refusals = own.pick([
+      undefined,
+      undefined,
+      'caught',
+      'caught',
+      'thrown',
+      'collected',
+      'unawaited',
+    ] as const);
     return {
       kind: 'step',
       line,
@@ -105,6 +116,8 @@ class Generator {
       releases: this.#features.has('calls')
         ? random.pick([undefined, 'in sequence', 'in parallel'] as const)
         : undefined,
+      unawaited: this.#features.has('unawaited') ? unawaited : undefined,
+      refusals: this.#features.has('refusals') ? refusals : undefined,
       isLimited: random.chance(0.4) && this.#features.has('limits'),
       usesHelper: this.#features.has('helpers'),
       change,

@@ -4,18 +4,17 @@
 import { ask, protocol, tell } from '@actor/core';
 import { errorHead, pause } from '@actor/core/plugin';
 import type { SimulatedRuntime } from '@actor/core/testkit';
-import {
-  FinalError,
-  type RetryOptions,
-  type Run,
-  type RunUndoContext,
-  type StepContext,
-  type StepOptions,
-  type UndoContext,
-  type Workflow,
-  workflow,
+import type {
+  RetryOptions,
+  Run,
+  RunStepContext,
+  RunUndoContext,
+  StepOptions,
+  UndoContext,
+  Workflow,
 } from '@actor/workflow';
 import type { CallSites } from './call-sites.ts';
+import type { Engine } from './engine.ts';
 import {
   type Bank,
   type Execution,
@@ -27,6 +26,7 @@ import {
 import {
   type Block,
   type Child,
+  hasCredits,
   isCall,
   isFirstTurn,
   limit,
@@ -38,10 +38,11 @@ import {
 import { racesMax, retriesOf, slowTimeoutMs, type Statement, statementsOf } from './program.ts';
 import { type Step, type Try, turnsOf } from './program.ts';
 import { declinedCode, injected, loopErrors, type Provider, receiptOf, recoveryMs } from './provider.ts';
+import { checkCredits, creditAfter, meetRefusals, type Payer, tip } from './purse.ts';
 import { Teller } from './teller.ts';
 
 /** The state that one round passes to the next. */
-interface Carried extends Pick<Execution, 'results' | 'messages' | 'lateMessages'> {
+interface Carried extends Pick<Execution, 'results' | 'messages' | 'lateMessages' | 'tips'> {
   readonly asked: readonly string[];
 }
 
@@ -67,6 +68,7 @@ type Received =
 export const replyTo = (id: string, replyBytes: number): string => id.padEnd(replyBytes);
 
 export interface Environment {
+  readonly engine: Engine;
   readonly ledger: Ledger;
   readonly provider: Provider;
   readonly sites: CallSites;
@@ -78,11 +80,15 @@ export const paymentWorkflow = (
   environment: Environment,
   deadlineMs: number | undefined,
 ): Workflow<Messages> =>
-  workflow(Payment, (run, input) => new Interpreter(environment, run, input).execute(), {
-    version: environment.release.version,
-    strict: environment.release.isStrict,
-    deadlineMs,
-  });
+  environment.engine.workflow.workflow(
+    Payment,
+    (run, input) => new Interpreter(environment, run, input).execute(),
+    {
+      version: environment.release.version,
+      strict: environment.release.isStrict,
+      deadlineMs,
+    },
+  );
 
 const retryOptionsOf = (step: Step): RetryOptions => ({
   max: retriesOf(step),
@@ -200,8 +206,8 @@ class Interpreter {
         return branch;
       }
       case 'again': {
-        const { asked, results, messages, lateMessages } = this.#execution;
-        const carried: Carried = { asked: [...asked], results, messages, lateMessages };
+        const { asked, results, messages, lateMessages, tips } = this.#execution;
+        const carried: Carried = { asked: [...asked], results, messages, lateMessages, tips };
         this.#ledger.count('rounds ended');
         return this.#run.again(`${this.#record.path}\n${JSON.stringify(carried)}`);
       }
@@ -236,7 +242,7 @@ class Interpreter {
     if (errors.length === 0) return undefined;
     if (form === 'rethrow') throw errors[0];
     if (form === 'collect') throw new AggregateError(errors, loopErrors.bug);
-    const error = new FinalError(loopErrors.final, { cause: errors[0] });
+    const error = new this.#environment.engine.workflow.FinalError(loopErrors.final, { cause: errors[0] });
     this.#finalFailures.add(error);
     throw error;
   }
@@ -281,16 +287,17 @@ class Interpreter {
     const bank = this.#bankOf(step);
     const name = this.#nameOf(step, turn, bank);
     if (name === undefined) return;
-    const { provider, runtime, sites, release } = this.#environment;
+    const { engine, ledger, provider, runtime, sites, release } = this.#environment;
     const [run, { results }] = [this.#record, this.#execution];
     const failure = isFirstTurn(turn) ? step.failure : undefined;
     const operation = this.#ask(`L${step.line}${turn}`, step.undo !== undefined, failure);
-    const call = { run, operation, runtime, version: release.version, bank };
+    const call = { engine, ledger, run, operation, runtime, version: release.version, bank };
     const earlier = results.flatMap((id) => run.operations.get(id) ?? []);
-    const body = (context: StepContext): unknown => {
+    const body = (context: RunStepContext): unknown => {
       for (const one of earlier) one.isRecorded = true;
       operation.name = name;
-      return provider.perform(call, step, context);
+      const work = provider.perform(call, step, context);
+      return hasCredits(step) ? creditAfter(work, call, context) : work;
     };
     const options: StepOptions<unknown> = {
       retry: retryOptionsOf(step),
@@ -303,7 +310,7 @@ class Interpreter {
       step.usesHelper
         ? site.call(() => this.#run.step(name, body, options))
         : site.call(this.#run.step.bind(this.#run)<unknown>, name, site.wrap(body), options);
-    const result = isCall(step) ? this.#callTeller(step, name, operation) : request();
+    const result = isCall(step) ? this.#callTeller(step, name, call) : request();
     const { id } = operation;
     let value: unknown;
     try {
@@ -316,7 +323,7 @@ class Interpreter {
       this.#ledger.note(run, `${id} throws`);
       if (!isOwn) this.#ledger.violate('result', run, `${id} threw the error of another step: ${message}`);
       if (failure === 'declined') run.wasDeclined = true;
-      if (step.finality === 'error' && !(error instanceof FinalError))
+      if (step.finality === 'error' && !(error instanceof engine.workflow.FinalError))
         this.#ledger.violate('result', run, `The error of ${id} is not a FinalError.`);
       if (operation.lastCall?.outcome === 'final') this.#finalFailures.add(error);
       else operation.hasThrownEarly = true;
@@ -325,23 +332,39 @@ class Interpreter {
     }
     if (value === receiptOf(run, id)) results.push(id);
     else this.#ledger.violate('result', run, `${id} got the result ${JSON.stringify(value)}.`);
+    if (hasCredits(step)) checkCredits(call);
+    if (step.unawaited === 'tip') this.#tip(call);
   }
 
-  #callTeller(step: Step, name: string, operation: Operation): Promise<unknown> {
+  #tip(payer: Payer): void {
+    const execution = this.#execution;
+    if (execution.result === undefined) execution.tips = [...(execution.tips ?? []), payer.operation.id];
+    this.#ledger.count('calls that the function does not await');
+    tip(payer, this.#run);
+  }
+
+  #callTeller(step: Step, name: string, payer: Payer): Promise<unknown> {
+    const { operation } = payer;
     const order = { path: this.#record.path, id: operation.id };
     const teller = String(step.line % 3);
     const hasOutage = step.undo?.hasOutage === true;
     const seats = step.releases === undefined ? [] : [1, 2, 3];
-    const undo = async (receipt: string, { entities }: RunUndoContext): Promise<void> => {
+    const undo = async (receipt: string, context: RunUndoContext): Promise<void> => {
       const [ledger, lastMs] = [this.#ledger, operation.undoStartedMs];
-      if (lastMs !== undefined && !hasOutage && !ledger.wasDisruptedSince(lastMs - recoveryMs))
+      if (
+        lastMs !== undefined &&
+        !hasOutage &&
+        step.refusals === undefined &&
+        !ledger.wasDisruptedSince(lastMs - recoveryMs)
+      )
         ledger.violate('undo', this.#record, `The undo of ${operation.id} ran again without a failure.`);
       operation.undoStartedMs = ledger.nowMs;
-      const calls = entities(Teller).get(teller).ask;
+      const calls = context.entities(Teller).get(teller).ask;
       const release = (seat: number): Promise<void> =>
         calls.release({ ...order, seat, hasOutage: hasOutage && seat === 2 });
       if (step.releases === 'in parallel') await Promise.all(seats.map(release));
       else for (const seat of seats) await release(seat);
+      if (step.refusals !== undefined) await meetRefusals(step.refusals, payer, context);
       await calls.refund({ ...order, receipt, seats, hasOutage });
     };
     operation.name = name;
@@ -356,7 +379,7 @@ class Interpreter {
   }
 
   async #child({ line, name, body }: Child, turn: string): Promise<void> {
-    const { provider, runtime, sites, release } = this.#environment;
+    const { engine, provider, runtime, sites, release } = this.#environment;
     const [ledger, run] = [this.#ledger, this.#record];
     const operation = this.#ask(`L${line}${turn}`, false, undefined);
     const child = ledger.open(receiptOf(run, operation.id), run.root, body, run);
@@ -366,7 +389,7 @@ class Interpreter {
       else ledger.violate('result', run, `${operation.id} got the result "${result}".`);
     };
     const undo = (result: string, context: UndoContext): void => {
-      provider.startUndo({ run, operation, runtime, version: release.version }, context);
+      provider.startUndo({ engine, run, operation, runtime, version: release.version }, context);
       accept(result);
       operation.undo = 'finished';
     };

@@ -13,6 +13,7 @@ export type Rule =
   | 'key'
   | 'result'
   | 'undo'
+  | 'calls'
   | 'cancel'
   | 'done'
   | 'final'
@@ -68,6 +69,16 @@ export interface Operation {
   undoStartedMs?: number;
   /** True once a later round has started, after which a cancellation no longer has to undo the operation. */
   isFinal?: boolean;
+  /** The items that the purse has paid for the operation: see purse.ts. */
+  paid?: Set<string>;
+  hasTipFailed?: boolean;
+  /** True once the undo has requested its shares. */
+  hasShares?: boolean;
+  /** True once the undo has acted on the refusal of its bonus. */
+  hasFallenBack?: boolean;
+  /** True once the undo has failed after that. `hasFailedOnRelease` says the same of a released engine. */
+  hasUndoFailed?: boolean;
+  hasFailedOnRelease?: boolean;
 }
 
 /** One call of the workflow function: the first one, or a replay. The engine may run several replays at once. */
@@ -81,6 +92,8 @@ export interface Execution {
   readonly messages: string[];
   /** The ids of the messages that went to a branch after it had lost its race. */
   readonly lateMessages: string[];
+  /** The operations whose tips the function has requested before it ended. */
+  tips?: readonly string[] | undefined;
   /** The waits that ended without a message. */
   readonly emptyWaits: { readonly id: string; readonly names: readonly MessageName[] }[];
   /** True once the function has received the error of a step. */
@@ -185,6 +198,8 @@ export class Ledger {
   /** The event log. Lines without a root describe the nodes. */
   readonly story: { readonly root: string | undefined; readonly line: string }[] = [];
   newestVersion = 1;
+  /** The last time at which a worker ran a released engine. It is Infinity while one does. */
+  releasedUntilMs = -Infinity;
   readonly #clock: () => number;
   /** The release of each worker. */
   readonly #releases = new Map<string, Release>();

@@ -1,7 +1,6 @@
 // Starts and cancels runs and sends them messages through the outbox of a clerk entity, and finds out how each delivery has ended.
 import {
   ask,
-  entity,
   type Entity,
   type EntityHandle,
   isActorError,
@@ -13,6 +12,7 @@ import {
 } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { Database } from './database.ts';
+import type { Engine } from './engine.ts';
 import { Payment } from './interpreter.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -36,8 +36,11 @@ export const Clerk = protocol('clerk', {
 });
 
 /** Each clerk sends one message, however often it is asked to. */
-export const createClerk = (ledger: Ledger): Entity<(typeof Clerk)['messages'], ClerkState, void> =>
-  entity(Clerk, {
+export const createClerk = (
+  { core }: Engine,
+  ledger: Ledger,
+): Entity<(typeof Clerk)['messages'], ClerkState, void> =>
+  core.entity(Clerk, {
     state: (): ClerkState => ({ hasSent: false, failures: [], ends: [] }),
     on: {
       send(ctx, { to, content }) {

@@ -1,6 +1,7 @@
 // Prints a generated function as pseudo-JavaScript. The label of a statement, such as `L3`, is also its name in the ledger.
 import {
   type Block,
+  hasCredits,
   isCall,
   type Loop,
   racesMax,
@@ -81,6 +82,9 @@ function stepText(step: Step): string {
     step.isFirstTurnOnly === true && 'first turn only',
     undo && `undo takes ${undo.ms} ms${undo.hasOutage ? ' and has an outage' : ''}`,
     undo && isCall(step) && step.releases && `undo releases seats ${step.releases}`,
+    undo && isCall(step) && step.refusals && `undo gets refusals, which are ${step.refusals}`,
+    hasCredits(step) && 'credits without await',
+    step.unawaited === 'tip' && 'then a tip without await',
   ].filter(Boolean);
   const read = step.usesCachedVersion ? 'versionAtStart' : 'run.version';
   const condition = ` // from version ${step.changedIn}: if (${read} >= ${step.changedIn})`;

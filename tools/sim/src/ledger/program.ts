@@ -73,6 +73,10 @@ export interface Step {
   readonly prefersCall?: boolean;
   /** How the undo of a call releases its seats before the refund, if it has any. */
   readonly releases?: 'in sequence' | 'in parallel' | undefined;
+  /** Which code makes calls that it doesn't await: the step's body, or the function once it has the step's result. */
+  readonly unawaited?: 'credits' | 'tip' | undefined;
+  /** What the undo of a call does with the refusals of its further calls, if it makes any. */
+  readonly refusals?: 'caught' | 'thrown' | 'collected' | 'unawaited' | undefined;
 }
 
 /** A step that the version `step.changedIn` moves to the other side of a block, with `run.since`. */
@@ -162,6 +166,13 @@ export function isCall({ prefersCall, change, failure, finality }: Step): boolea
   if (failure === 'declined') return finality === 'refusal' || finality === 'when';
   return finality === undefined && [undefined, 'flaky', 'outage'].includes(failure);
 }
+
+/** Returns true if the step's body ends with calls that it doesn't await. They can only succeed or throw. */
+export const hasCredits = (step: Step): boolean =>
+  step.unawaited === 'credits' &&
+  !isCall(step) &&
+  step.finality === undefined &&
+  [undefined, 'flaky', 'outage'].includes(step.failure);
 
 export const isFirstTurn = (turn: string): boolean => !/[1-9]/.test(turn);
 

@@ -1,10 +1,10 @@
 // The simulated payment provider that steps and undos call. It records each call in the ledger, checks the
 // invariants that a single call can violate, and fails as the program specifies. A call takes effect
 // immediately, so a step that later fails or is interrupted has still happened.
-import { ActorError } from '@actor/core';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import { pause } from '@actor/core/plugin';
-import { FinalError, type StepContext, type UndoContext, WorkflowError } from '@actor/workflow';
+import type { StepContext, UndoContext } from '@actor/workflow';
+import type { Engine } from './engine.ts';
 import {
   type Bank,
   hasReturned,
@@ -37,6 +37,7 @@ export interface Call {
   readonly run: RunRecord;
   readonly operation: Operation;
   readonly runtime: SimulatedRuntime;
+  readonly engine: Engine;
   /** The version of the code that makes the call. */
   readonly version: number;
   readonly bank?: Bank;
@@ -48,9 +49,9 @@ export const receiptOf = ({ path }: RunRecord, id: string): string => `${path}/$
 /** The code of the error that the `retry.when` of a step doesn't retry. */
 export const declinedCode = 'declined';
 
-function createError({ finality }: Step, message: string): Error {
-  if (finality === 'error') return new FinalError(message);
-  if (finality === 'refusal') return new ActorError('ACTOR_REFUSED', message);
+function createError({ core, workflow }: Engine, { finality }: Step, message: string): Error {
+  if (finality === 'error') return new workflow.FinalError(message);
+  if (finality === 'refusal') return new core.ActorError('ACTOR_REFUSED', message);
   return Object.assign(new Error(message), finality === 'when' && { code: declinedCode });
 }
 
@@ -94,7 +95,8 @@ export class Provider {
       this.#limited.delete(own);
     }
     const message = `${injected} ${failure} of <${receiptOf(run, id)}>`;
-    if (failure === 'foreign-cancel' && isDown) throw new WorkflowError('WORKFLOW_CANCELLED', message);
+    if (failure === 'foreign-cancel' && isDown)
+      throw new call.engine.workflow.WorkflowError('WORKFLOW_CANCELLED', message);
     if (
       failure === 'declined' ||
       (failure === 'outage' && isDown) ||
@@ -102,7 +104,7 @@ export class Provider {
     ) {
       const isFinal = step.finality === 'exhausted' ? attempt > retriesOf(step) : step.finality !== undefined;
       if (isFinal) thisCall.outcome = 'final';
-      throw createError(step, message);
+      throw createError(call.engine, step, message);
     }
     operation.hasSucceeded = true;
     // A slow call has timed out, even if the provider has been repaired since.

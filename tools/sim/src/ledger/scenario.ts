@@ -23,6 +23,8 @@ export type RunAction = { readonly root: string } & (
 
 export type NodeAction =
   | { readonly kind: 'deploy'; readonly release: Release }
+  /** Moves the workers from the released engine to today's, or back. */
+  | { readonly kind: 'upgrade' | 'downgrade' }
   | { readonly kind: 'restart'; readonly node: number }
   /**
    * Crashes a node. With `atWrite`, it crashes right after its next write is stored, before it gets the
@@ -92,11 +94,14 @@ export function drawProgram(seed: number, features: Features, root: string): Blo
   return root.startsWith('jobs') ? generateJob(random, features) : generateProgram(random, features);
 }
 
-export function drawActions(seed: number, features: Features): readonly Action[] {
+export function drawActions(seed: number, features: Features, hasRelease: boolean): readonly Action[] {
+  const switches = hasRelease ? drawEngineSwitches(seed) : [];
+  const deploys = [...drawDeploys(seed, features), ...switches];
   const roots = Array.from({ length: orders }, (_, at) => `order-${at + 1}`);
   if (features.has('batches')) roots.push('jobs-1', 'jobs-2');
   const actions = [
-    ...roots.flatMap((root) => runActions(seed, features, root)),
+    ...roots.flatMap((root) => runActions(seed, features, root, deploys)),
+    ...switches,
     ...nodeActions(seed, features),
   ];
   return actions.toSorted((a, b) => a.atMs - b.atMs);
@@ -110,9 +115,14 @@ function drawStartMs(random: RandomStream, features: Features, deploys: readonly
   return random.below(features.has('adds-strict') ? faultsMs : startsMs);
 }
 
-function runActions(seed: number, features: Features, root: string): readonly Action[] {
+function runActions(
+  seed: number,
+  features: Features,
+  root: string,
+  deploys: readonly Action[],
+): readonly Action[] {
   const random = new RandomStream(seed).fork(`actions/${root}`);
-  const startMs = drawStartMs(random, features, drawDeploys(seed, features));
+  const startMs = drawStartMs(random, features, deploys);
   const first: RunAction = root.startsWith('jobs')
     ? { kind: 'start-all', root, count: 2 + random.below(4) }
     : { kind: random.pick(['start', 'run'] as const), root };
@@ -180,6 +190,15 @@ function drawDeploys(seed: number, features: Features): readonly Action[] {
     atMs += 500 + random.below(faultsMs / 2) + (features.has('strict') && at > 0 ? deployMs : 0);
     return { atMs, forMs: 10, kind: 'deploy', release };
   });
+}
+
+function drawEngineSwitches(seed: number): readonly Action[] {
+  const random = new RandomStream(seed).fork('engines');
+  const atMs = 500 + random.below(faultsMs / 2);
+  return [
+    { atMs, forMs: 10, kind: 'upgrade' },
+    { atMs: atMs + deployMs + random.below(2 * faultsMs), forMs: 10, kind: 'downgrade' },
+  ];
 }
 
 function nodeActions(seed: number, features: Features): readonly Action[] {

@@ -4,6 +4,7 @@ import { Simulation } from '@actor/core/testkit';
 import { type Job, type Outcome, replayCommand } from '../job.ts';
 import { watchDeadlines } from './deadline-watch.ts';
 import { Deployment } from './deployment.ts';
+import { currentEngine, loadReleasedEngine } from './engine.ts';
 import { drawFeatures } from './features.ts';
 import { driveFeeds } from './feeds.ts';
 import { Ledger, violationMark } from './ledger.ts';
@@ -14,6 +15,8 @@ import { checkRun } from './verdict.ts';
 
 /** How long the operator keeps working after the last action, before the final phase starts. */
 const aftermathMs = 5_000;
+/** How long the last calls of a function may take after its run is done. It includes their retry. */
+const lastCallsMs = 20_000;
 const violationsMax = 20;
 const storyMax = 300;
 
@@ -21,10 +24,15 @@ export async function simulateLedger(job: Job): Promise<Outcome> {
   const { seed } = job;
   const features = drawFeatures(seed, job.size ?? {});
   const settings = drawSettings(seed, features);
-  const actions = (job.schedule?.faults as readonly Action[] | undefined) ?? drawActions(seed, features);
+  const release = job.size?.release;
+  const engine = release === undefined ? currentEngine : await loadReleasedEngine(release);
+  const actions =
+    (job.schedule?.faults as readonly Action[] | undefined) ?? drawActions(seed, features, engine.isReleased);
   const simulation = new Simulation({ seed });
   const ledger = new Ledger(() => simulation.nowMs);
-  const deployment: Deployment = new Deployment(simulation, ledger, settings, (run) => operator.onStuck(run));
+  const deployment: Deployment = new Deployment(simulation, ledger, { ...settings, engine }, (run) =>
+    operator.onStuck(run),
+  );
   const operator = new Operator({
     ...deployment.gateway,
     ledger,
@@ -55,6 +63,7 @@ export async function simulateLedger(job: Job): Promise<Outcome> {
         .catch((error: unknown) =>
           ledger.violate('progress', undefined, `A flooded run never ended: ${messageOf(error)}`),
         );
+    if (features.has('unawaited')) await simulation.advance(lastCallsMs);
     for (const run of ledger.runs.values()) checkRun(ledger, run, hasFinalRetries(features));
   } catch (error) {
     onUncaught(error);

@@ -22,7 +22,7 @@ export function findRemedy(
   for (const { id, name, failure, undo, hasSucceeded } of run.operations.values()) {
     const receipt = `<${receiptOf(run, id)}>`;
     // A step whose start was recorded just before a fault is undone, although the ledger never saw its name.
-    const isUndoFailure = undo !== undefined && message.endsWith(`undo of ${receipt}`);
+    const isUndoFailure = undo !== undefined && message.includes(`undo of ${receipt}`);
     // If a step and a call have the same name, the older one's undo has its kind as a suffix.
     if (isUndoFailure && (name === undefined || step?.replace(/ \((?:step|call)\)$/, '') === name))
       return 'retry';

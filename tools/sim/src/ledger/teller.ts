@@ -1,7 +1,8 @@
 // The `durable()` entity that a generated step calls with `run.entities`. Its stored state shows whether a charge or a
 // refund is applied twice. A handler that returns is certain to be stored in the end, although it may run again first,
 // so it reports its effect to the ledger at once.
-import { ask, durable, type Entity, protocol, refuse } from '@actor/core';
+import { ask, type Entity, protocol } from '@actor/core';
+import type { Engine } from './engine.ts';
 import { type Ledger, mayCancel, type Operation, type RunRecord } from './ledger.ts';
 import { injected, receiptOf } from './provider.ts';
 
@@ -21,14 +22,17 @@ export const Teller = protocol('teller', {
 
 type Charges = Record<string, 'charged' | 'released' | 'refunded'>;
 
-export function createTeller(ledger: Ledger): Entity<(typeof Teller)['messages'], Charges, void> {
+export function createTeller(
+  { core }: Engine,
+  ledger: Ledger,
+): Entity<(typeof Teller)['messages'], Charges, void> {
   const find = ({ path, id }: Order): readonly [RunRecord, Operation] => {
     const run = ledger.runs.get(path);
     const operation = run?.operations.get(id);
     if (run === undefined || operation === undefined) throw new Error(`The ledger has no ${path}/${id}.`);
     return [run, operation];
   };
-  return durable(Teller, {
+  return core.durable(Teller, {
     state: (): Charges => ({}),
     on: {
       charge({ state }, order) {
@@ -49,7 +53,7 @@ export function createTeller(ledger: Ledger): Entity<(typeof Teller)['messages']
           throw new Error(`${injected} ${failure} of <${receipt}>`);
         operation.lastCall.outcome = failure === 'declined' ? 'final' : 'result';
         ledger.count(failure === 'declined' ? 'refused entity calls' : 'entity calls');
-        if (failure === 'declined') throw refuse(Teller, `<${receipt}>`);
+        if (failure === 'declined') throw core.refuse(Teller, `<${receipt}>`);
         operation.key = receipt;
         operation.hasSucceeded = true;
         return receipt;

@@ -4,6 +4,7 @@ import type { RunError } from '@actor/workflow';
 import { hasReturned, isStrict, type Ledger, mayBeStrict, mayCancel, mayHaveEnded } from './ledger.ts';
 import type { End, Finding, RunRecord } from './ledger.ts';
 import { injected } from './provider.ts';
+import { purseFindings } from './purse.ts';
 import { strictFindings } from './strict-verdict.ts';
 
 /**
@@ -106,6 +107,7 @@ const findings = (ledger: Ledger, run: RunRecord, end: End): readonly Finding[] 
   ...(end === 'done' ? doneFindings(run) : cancelledFindings(run)),
   ...(isStrict(run) ? strictFindings(run, end) : []),
   ...messageFindings(ledger, run, end),
+  ...purseFindings(ledger, run, end),
 ];
 
 const lastReturned = ({ executions }: RunRecord): RunRecord['executions'][number] | undefined =>
