@@ -69,7 +69,8 @@ export interface StepContext {
 export interface RunStepContext extends StepContext {
   /**
    * Makes reliable asks to `durable()` entities for this execution of the step. They are not part of the history, so
-   * the next execution makes them again. Once `signal` has aborted, the node has lost its lease or the step has ended,
+   * the next execution makes them again. In a strict run, a step that returns waits for its open calls, and fails with
+   * any error of theirs that is unhandled. Once `signal` has aborted, the node has lost its lease or the step has ended,
    * no call is sent or retried, and open calls reject. The run waits for those in flight, but one that outlasts its
    * timeout or its node can still take effect later.
    * @example
@@ -104,7 +105,8 @@ export interface UndoContext extends StepContext {
 export interface RunUndoContext extends UndoContext {
   /**
    * Calls `durable()` entities exactly once, as {@link Run.entities} does. A call that an earlier attempt has
-   * made returns its stored reply, so every attempt must send the same payloads to the same entities. The step's
+   * made returns its stored reply, so every attempt must send the same payloads to the same entities. A refusal is
+   * stored too, unless the undo throws it, or an error that has it as `cause` or among its `errors`. The step's
    * `timeoutMs` doesn't include the wait for a reply, and restarts after it.
    */
   readonly entities: <E extends Messages>(protocol: Protocol<E>) => CalledEntities<UndoCalls<E>>;

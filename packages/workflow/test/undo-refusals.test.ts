@@ -27,7 +27,7 @@ async function cancelWith(undo: (refund: Refund, world: WalletWorld) => unknown)
 }
 
 const [stuck, cancelled] = [{ code: 'WORKFLOW_STUCK' }, { code: 'WORKFLOW_CANCELLED' }];
-const fail = (error: unknown): Promise<never> => Promise.reject(error as Error);
+const fail = (error: Error): Promise<never> => Promise.reject(error);
 
 test('a refusal that an undo has caught stays, and the stuck run says so', async () => {
   let fallbacks = 0;

@@ -35,6 +35,28 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
     expect(status).toBe(0);
   });
 
+  test('the ledger simulation passes a deploy from 0b41224a and its rollback', () => {
+    const { status, stdout } = ledgerSim(
+      '--strict',
+      '--release',
+      '0b41224a',
+      '--first-seed',
+      '9',
+      '--seeds',
+      '4',
+    );
+    expect(stdout).toMatch(/^4 seeds, 0 failed\./m);
+    for (const what of [
+      'deploys from the release',
+      'rollbacks to the release',
+      'steps that do not await their calls',
+      'calls that the function does not await',
+      'undos whose refusals are caught',
+    ])
+      expect(stdout).toMatch(new RegExp(`^ +[1-9]\\d* ${what}$`, 'm'));
+    expect(status).toBe(0);
+  });
+
   test('an unknown feature in --without prints the list of valid features', () => {
     const { status, stderr } = sim('ledger', '--without', 'loops,cancel');
     expect(stderr).toMatch(/^There is no feature "cancel"\. The features are: .*cancels/);

@@ -7,25 +7,14 @@
 
 import type { QueuedReply } from '@actor/core/internal';
 import type { FailedCall } from '../status.ts';
-import { type Call, readCallOutcome } from './calls.ts';
+import { readCallOutcome } from './calls.ts';
 import type { History } from './history.ts';
+import type { DetachedCall } from './records.ts';
 import type { Replay } from './replay.ts';
 import { decideAfterFailure } from './retry-delay.ts';
 import type { StepIdentity } from './step-id.ts';
 import { retryOptions } from './step-options.ts';
-import { type Serialized, serializedByteLength, toRunError, type ValueCodec } from './values.ts';
-
-export interface DetachedCall extends Call {
-  readonly id: string;
-  readonly retry: { readonly max: number; readonly minMs: number; readonly maxMs: number };
-  /** The number of failed attempts. */
-  readonly tries: number;
-  /** The time of the next attempt. It is absent while the call is in flight. */
-  readonly dueMs?: number | undefined;
-  /** The `failure` of the call's `QueuedReply`, until the run has acted on it. */
-  readonly outcome?: Serialized;
-  readonly expiresMs: number;
-}
+import { serializedByteLength, toRunError, type ValueCodec } from './values.ts';
 
 /** What becomes of a run's detached calls. */
 export interface DetachedCallsUpdate {

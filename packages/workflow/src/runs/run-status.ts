@@ -1,5 +1,6 @@
 // Builds the status that callers see from a run's history.
 
+import type { Logger } from '@actor/core';
 import { childOutcomeMessageName, hasEnded, type History } from '../history/history.ts';
 import type { LateMessage } from '../history/late-messages.ts';
 import { stepsAfterFailure } from '../history/retry.ts';
@@ -7,8 +8,17 @@ import type { ValueCodec } from '../history/values.ts';
 import type { RunError, RunStatus, UnreadMessage } from '../status.ts';
 
 /** Returns the messages that a finished run has accepted and never consumed. */
-export const listUnreadMessages = ({ summary, inbox }: Readonly<History>): History['inbox'] =>
+const listUnreadMessages = ({ summary, inbox }: Readonly<History>): History['inbox'] =>
   hasEnded(summary) ? inbox.filter(({ name }) => name !== childOutcomeMessageName) : [];
+
+export function logUnreadMessages(run: { readonly log: Logger }, history: Readonly<History>): void {
+  const unread = listUnreadMessages(history).map(({ name }) => name);
+  if (unread.length > 0)
+    run.log.warn(
+      { count: unread.length, names: [...new Set(unread)] },
+      'a run ended with unread messages; status() lists them in unreadMessages',
+    );
+}
 
 const toPublicMessages = (messages: readonly LateMessage[], values: ValueCodec): readonly UnreadMessage[] =>
   messages.map(({ name, key, value }) => ({ name, key, payload: values.read(value) }));

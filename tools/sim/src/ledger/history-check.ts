@@ -4,7 +4,14 @@
 import type { RunHistory } from '@actor/workflow';
 import type { Ledger, RunRecord } from './ledger.ts';
 
-export function checkHistory(ledger: Ledger, run: RunRecord, history: RunHistory): void {
+/** A release up to 0b41224a doesn't know this stored field, and so doesn't remove it from its reply. */
+const withoutNewerFields = (history: RunHistory): RunHistory =>
+  JSON.parse(
+    JSON.stringify(history, (name, value: unknown) => (name === 'hasNoUndo' ? undefined : value)),
+  ) as RunHistory;
+
+export function checkHistory(ledger: Ledger, run: RunRecord, reply: RunHistory): void {
+  const history = ledger.releasedUntilMs === -Infinity ? reply : withoutNewerFields(reply);
   // The run has not started yet, or has been deleted.
   if (history.round === 0) return;
   const earlier = run.history;

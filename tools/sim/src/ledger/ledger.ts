@@ -240,6 +240,19 @@ export class Ledger {
     for (const run of this.runs.values()) if (run.isStartStored !== true) run.startReleases.add(release);
   }
 
+  findOperation({
+    path,
+    id,
+  }: {
+    readonly path: string;
+    readonly id: string;
+  }): readonly [RunRecord, Operation] {
+    const run = this.runs.get(path);
+    const operation = run?.operations.get(id);
+    if (run === undefined || operation === undefined) throw new Error(`The ledger has no ${path}/${id}.`);
+    return [run, operation];
+  }
+
   runWithId(id: unknown): RunRecord | undefined {
     return [...this.runs.values()].find((run) => run.id !== undefined && run.id === id);
   }

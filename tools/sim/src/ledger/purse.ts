@@ -40,11 +40,9 @@ export function createPurse(
   { core }: Engine,
   ledger: Ledger,
 ): Entity<(typeof Purse)['messages'], Paid, void> {
-  const find = ({ path, id, item }: Payment): readonly [RunRecord, Operation] => {
-    const run = ledger.runs.get(path);
-    const operation = run?.operations.get(id);
-    if (run === undefined || operation === undefined) throw new Error(`The ledger has no ${path}/${id}.`);
-    ledger.note(run, `the purse handles the ${item} of ${id}`);
+  const find = (payment: Payment): readonly [RunRecord, Operation] => {
+    const [run, operation] = ledger.findOperation(payment);
+    ledger.note(run, `the purse handles the ${payment.item} of ${payment.id}`);
     return [run, operation];
   };
   return core.durable(Purse, {

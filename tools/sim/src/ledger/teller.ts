@@ -3,7 +3,7 @@
 // so it reports its effect to the ledger at once.
 import { ask, type Entity, protocol } from '@actor/core';
 import type { Engine } from './engine.ts';
-import { type Ledger, mayCancel, type Operation, type RunRecord } from './ledger.ts';
+import { type Ledger, mayCancel } from './ledger.ts';
 import { injected, receiptOf } from './provider.ts';
 
 interface Order {
@@ -26,17 +26,11 @@ export function createTeller(
   { core }: Engine,
   ledger: Ledger,
 ): Entity<(typeof Teller)['messages'], Charges, void> {
-  const find = ({ path, id }: Order): readonly [RunRecord, Operation] => {
-    const run = ledger.runs.get(path);
-    const operation = run?.operations.get(id);
-    if (run === undefined || operation === undefined) throw new Error(`The ledger has no ${path}/${id}.`);
-    return [run, operation];
-  };
   return core.durable(Teller, {
     state: (): Charges => ({}),
     on: {
       charge({ state }, order) {
-        const [run, operation] = find(order);
+        const [run, operation] = ledger.findOperation(order);
         const { id, failure, lastCall } = operation;
         const receipt = receiptOf(run, id);
         ledger.note(run, `the teller handles ${id}`);
@@ -59,7 +53,7 @@ export function createTeller(
         return receipt;
       },
       release({ state }, order) {
-        const [run, operation] = find(order);
+        const [run, operation] = ledger.findOperation(order);
         const receipt = receiptOf(run, operation.id);
         const seat = `${receipt} seat ${order.seat}`;
         ledger.note(run, `the teller releases ${seat}`);
@@ -71,7 +65,7 @@ export function createTeller(
         ledger.count('seats released by undos');
       },
       refund({ state }, order) {
-        const [run, operation] = find(order);
+        const [run, operation] = ledger.findOperation(order);
         const { id } = operation;
         const receipt = receiptOf(run, id);
         ledger.note(run, `the teller handles the undo of ${id}`);
