@@ -7,7 +7,7 @@ const messages = {
   read: ask<void, number[]>(),
   tick: tell(),
 };
-export const Journal = protocol('journal', messages);
+const Journal = protocol('journal', messages);
 const Chief = protocol('chief', messages);
 
 export const journal = durable(Journal, {
