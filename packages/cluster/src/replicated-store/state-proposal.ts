@@ -4,7 +4,7 @@ import { ActorError, type ConsensusGroup, isActorError, type Outcome } from '@ac
 import { assert, pause, type StateStoreContext } from '@actor/core/plugin';
 import { decodeResult, type CommandResult } from './state-codec.ts';
 
-export type ProposalContext = Pick<StateStoreContext, 'runtime' | 'timing'>;
+export type ProposalContext = Pick<StateStoreContext, 'runtime'>;
 
 const writeTimeoutMs = 5_000;
 export const proposalRetryMs = 20;
@@ -16,7 +16,7 @@ export const proposalRetryMs = 20;
  * its key's name.
  */
 export async function propose(
-  { runtime, timing }: ProposalContext,
+  { runtime }: ProposalContext,
   group: ConsensusGroup,
   entry: Uint8Array,
   signal?: AbortSignal,
@@ -25,11 +25,8 @@ export async function propose(
   const untilMs = runtime.monotonicMs() + writeTimeoutMs;
   let outcome = before;
   for (;;) {
-    // Limit each attempt to two election timeouts. If the leader hasn't replied by then, a new one has been
-    // elected and a retry can succeed.
-    const attemptUntilMs = Math.min(untilMs, runtime.monotonicMs() + 2 * timing.electionTimeoutMs);
     try {
-      const timeoutMs = attemptUntilMs - runtime.monotonicMs();
+      const timeoutMs = untilMs - runtime.monotonicMs();
       const receipt = await group.propose(entry, { timeoutMs, signal });
       assert(receipt.kind === 'committed', 'a total-order consensus returns a committed result');
       return [decodeResult(receipt.result), outcome];
@@ -38,9 +35,9 @@ export async function propose(
       if (error.code === 'ACTOR_FRAME_TOO_LARGE') throw entryTooLargeError(error, outcome);
       if (error.outcome === 'unknown') outcome = 'unknown';
       const nextAttemptMs = runtime.monotonicMs() + proposalRetryMs;
-      // Retry only after a timeout or an unknown outcome. A proposal that was rejected promptly would just be
-      // rejected again.
-      const isTransient = error.retryable && (outcome === 'unknown' || nextAttemptMs >= attemptUntilMs);
+      // Retry only after an unknown outcome, as when the leader or the link was lost. A proposal that was rejected
+      // would just be rejected again.
+      const isTransient = error.retryable && outcome === 'unknown';
       if (!isTransient || nextAttemptMs >= untilMs) throw withOutcome(error, outcome);
     }
     await pause(runtime, proposalRetryMs, signal);

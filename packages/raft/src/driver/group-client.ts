@@ -130,7 +130,7 @@ export class GroupClient implements ConsensusGroup {
       // restarts. If it is alive, it reconnects and the retry succeeds.
       if (!rpc.isLinked(leader))
         throw proposalDroppedError('The Raft leader is currently unreachable. Retry later.');
-      return this.#forward(leader, bytes, timeout, isIdempotent);
+      return this.#forward(leader, bytes, timeout);
     });
   }
 
@@ -216,18 +216,19 @@ export class GroupClient implements ConsensusGroup {
     if (refused !== undefined) applied.reject(toRefusalError(refused.reason, nodeOf(refused.leader)));
   }
 
-  async #forward(
-    to: NodeId,
-    command: Uint8Array,
-    timeout: RequestTimeout,
-    isIdempotent: boolean,
-  ): Promise<Committed> {
-    const { rpc, group, electionTimeoutMs } = this.#options;
-    // Limit each attempt of an idempotent command to two election timeouts. An unresponsive leader may have
-    // been replaced by then, and the retry goes to the new one.
-    const timeoutMs = Math.min(timeout.timeoutMs, isIdempotent ? 2 * electionTimeoutMs : Infinity);
-    const request = encodeForwarded({ group: group.number, timeoutMs, command });
-    return decodeCommitted(await rpc.call(to, 'propose', request, { ...timeout, timeoutMs }));
+  /**
+   * Sends a command to the leader. It waits until the leader responds or is replaced, or the command is known to be
+   * lost, because on a slow link a second copy would only queue behind the first.
+   */
+  async #forward(to: NodeId, command: Uint8Array, timeout: RequestTimeout): Promise<Committed> {
+    const { rpc, group, leaderTracker, electionTimeoutMs } = this.#options;
+    const { term } = group.core;
+    const check = (): ActorError | undefined =>
+      group.core.term !== term && leaderTracker.hasLeader ? leaderReplacedError(to) : undefined;
+    const request = encodeForwarded({ group: group.number, timeoutMs: timeout.timeoutMs, command });
+    return decodeCommitted(
+      await rpc.call(to, 'propose', request, timeout, { intervalMs: electionTimeoutMs, check }),
+    );
   }
 
   async #confirmRead(reliesOnLease: boolean, timeout: RequestTimeout): Promise<void> {
@@ -351,6 +352,13 @@ function notLeaderError(leader: NodeId | undefined, isForwarding = true): ActorE
       : `This node is not the Raft leader. The leader is ${leader}.`;
   return new ActorError('ACTOR_NOT_LEADER', message, { details: { leader, isForwarding } });
 }
+
+const leaderReplacedError = (nodeId: NodeId): ActorError =>
+  new ActorError(
+    'ACTOR_LEADERSHIP_LOST',
+    `The Raft leader ${nodeId} was replaced before it responded. The proposal may still be applied.`,
+    { outcome: 'unknown', details: { nodeId } },
+  );
 
 const commitTimeoutError = (): ActorError =>
   noQuorumError('The proposal was not committed in time. It may still be committed later.', 'unknown');

@@ -1,5 +1,8 @@
 // Request/response RPC between the Raft plugins of two nodes. A frame has a 1-byte frame type, a 4-byte
 // request id and a 1-byte method, followed by the request, the response, or an error as JSON.
+//
+// An inquiry is only a header, and asks whether the peer is still serving a request. Frames arrive in order, so if the
+// peer isn't, the request or its response was lost, and the peer responds with an error. Earlier releases ignore it.
 import { ActorError, actorErrorCodes, isActorError, type NodeId, type Runtime } from '@actor/core';
 import {
   type Channel,
@@ -18,12 +21,22 @@ const rpcMethods = ['propose', 'join', 'snapshot', 'leave', 'hold'] as const;
 export type RpcMethod = (typeof rpcMethods)[number];
 export type RpcHandler = (request: Uint8Array, from: PeerIdentity) => Promise<Uint8Array>;
 
+/** Checks a call that is waiting for its response, so that the caller need not send it again just in case. */
+export interface CallWatch {
+  readonly intervalMs: number;
+  /** Returns an error if the call should stop waiting. Otherwise, an inquiry is sent. */
+  readonly check: () => ActorError | undefined;
+}
+
 interface PendingCall {
   readonly to: NodeId;
+  readonly method: RpcMethod;
+  readonly watch: CallWatch | undefined;
+  checkedMs: number;
   readonly reply: PendingRequest<Uint8Array>;
 }
 
-const [request, response, errorResponse] = [0, 1, 2];
+const [request, response, errorResponse, inquiry] = [0, 1, 2, 3];
 const rpcHeaderBytes = 6;
 /** The maximum number of requests in flight in each direction. */
 const requestsInFlightMax = 65_536;
@@ -36,11 +49,14 @@ export class RaftRpc {
   readonly #unsubscribes: readonly (() => void)[];
   /** The incarnation number of each connected node, which changes when that node restarts. */
   readonly #connectedIncarnations = new Map<NodeId, number>();
+  readonly #runtime: Runtime;
+  /** The requests that this node is serving, each as `requestId nodeId`. */
+  readonly #activeRequests = new Set<string>();
   #lastRequestId: number;
-  #activeHandlerCount = 0;
 
   constructor(channel: Channel, requests: PendingRequests, runtime: Runtime) {
     this.#lastRequestId = firstRequestId(runtime);
+    this.#runtime = runtime;
     this.#channel = channel;
     this.#requests = requests;
     this.#unsubscribes = [
@@ -67,7 +83,13 @@ export class RaftRpc {
    * @throws {@link ActorError} The remote handler's error; ACTOR_NO_ROUTE if the request was not sent;
    * ACTOR_LINK_LOST or ACTOR_ASK_TIMEOUT if it may have been sent; or the signal's reason.
    */
-  async call(to: NodeId, method: RpcMethod, bytes: Uint8Array, timeout: RequestTimeout): Promise<Uint8Array> {
+  async call(
+    to: NodeId,
+    method: RpcMethod,
+    bytes: Uint8Array,
+    timeout: RequestTimeout,
+    watch?: CallWatch,
+  ): Promise<Uint8Array> {
     const requestId = (this.#lastRequestId = (this.#lastRequestId + 1) >>> 0);
     const details = { nodeId: to };
     const timeoutError = (): ActorError =>
@@ -76,7 +98,7 @@ export class RaftRpc {
       });
     const onSettled = (): void => void this.#pendingCalls.delete(requestId);
     const reply = this.#requests.open<Uint8Array>({ timeoutError, onSettled, ...timeout });
-    this.#pendingCalls.set(requestId, { to, reply });
+    this.#pendingCalls.set(requestId, { to, method, reply, watch, checkedMs: this.#runtime.monotonicMs() });
     try {
       if (this.#pendingCalls.size > requestsInFlightMax || !this.#send(to, request, requestId, method, bytes))
         throw new ActorError(
@@ -88,6 +110,18 @@ export class RaftRpc {
       reply.reject(error);
     }
     return reply.promise;
+  }
+
+  /** Checks the watched calls that are due. */
+  tick(): void {
+    const nowMs = this.#runtime.monotonicMs();
+    for (const [requestId, call] of this.#pendingCalls) {
+      if (call.watch === undefined || nowMs - call.checkedMs < call.watch.intervalMs) continue;
+      call.checkedMs = nowMs;
+      const error = call.watch.check();
+      if (error === undefined) this.#send(call.to, inquiry, requestId, call.method, new Uint8Array(0));
+      else call.reply.reject(error);
+    }
   }
 
   close(): void {
@@ -122,6 +156,10 @@ export class RaftRpc {
       void this.#handleRequest(from, requestId, method, body);
       return;
     }
+    if (bytes[0] === inquiry && !this.#activeRequests.has(`${requestId} ${from.nodeId}`)) {
+      const lost = new ActorError('ACTOR_LINK_LOST', 'A Raft request or its response was lost.');
+      this.#send(from.nodeId, errorResponse, requestId, method, encodeError(lost));
+    }
     const call = this.#pendingCalls.get(requestId);
     if (call?.to !== from.nodeId) return;
     if (bytes[0] === response) call.reply.resolve(body);
@@ -136,11 +174,12 @@ export class RaftRpc {
   ): Promise<void> {
     const handler = this.#handlers.get(method);
     if (handler === undefined) return;
-    this.#activeHandlerCount += 1;
+    const key = `${requestId} ${from.nodeId}`;
+    this.#activeRequests.add(key);
     let payload: Uint8Array;
     let frameType = response;
     try {
-      if (this.#activeHandlerCount > requestsInFlightMax)
+      if (this.#activeRequests.size > requestsInFlightMax)
         throw new ActorError(
           'ACTOR_PROPOSAL_DROPPED',
           'This node is already serving the maximum number of Raft requests. Retry later.',
@@ -150,7 +189,7 @@ export class RaftRpc {
       frameType = errorResponse;
       payload = encodeError(error);
     }
-    this.#activeHandlerCount -= 1;
+    this.#activeRequests.delete(key);
     try {
       this.#send(from.nodeId, frameType, requestId, method, payload);
     } catch (error) {

@@ -187,3 +187,25 @@ describe('without a quorum', () => {
     },
   );
 });
+
+test.each(['request', 'response'])(
+  'a session command is sent again if its %s is lost while the link stays up',
+  async (lost) => {
+    const world = await World.running('abc');
+    const [leader, follower] = [(await world.leader()).nodeId, world.follower().nodeId];
+    const id = await world.settle(world.node(follower).raft.openSession());
+    const link = lost === 'request' ? { from: follower, to: leader } : { from: leader, to: follower };
+    world.network.setLoss(1, link);
+    world.simulation.after(100, () => world.network.setLoss(0, link));
+    expect(await world.propose(follower, 'one', { session: { id, serial: 1 }, timeoutMs: 1_500 })).toBe('1');
+    expect(await world.read(follower)).toBe('one');
+  },
+);
+
+test('a session command goes to the next leader if the first hangs with its links up', async () => {
+  const world = await World.running('abc');
+  const [leader, follower] = [(await world.leader()).nodeId, world.follower().nodeId];
+  const id = await world.settle(world.node(follower).raft.openSession());
+  world.network.setLoss(1, { from: leader });
+  expect(await world.propose(follower, 'one', { session: { id, serial: 1 } })).toBe('1');
+});
