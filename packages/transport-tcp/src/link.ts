@@ -211,10 +211,13 @@ export class Link {
   // other lanes may still deliver frames that it sent before closing.
   #destroyWhenSilent(): void {
     const activityCount = this.#activityCount;
-    this.#timer = this.#runtime.after(lingerMs, () => {
+    const check = (): void => {
+      if (this.#state === 'down') return;
       if (this.#activityCount === activityCount) this.destroy();
       else this.#destroyWhenSilent();
-    });
+    };
+    // After the event loop was blocked, timers run before sockets are read, so let the reads go first.
+    this.#timer = this.#runtime.after(lingerMs, () => this.#runtime.macrotask(check));
   }
 
   #onClose(end: LaneConnection, error: Error | undefined): void {
