@@ -1,4 +1,4 @@
-# Three nodes without volumes. The data survives as long as two nodes are running, and is lost if all stop at once.
+# Three nodes without volumes, for data in PostgreSQL: add DATABASE_URL. For data in Raft, use statefulset.yaml.
 apiVersion: v1
 kind: Service
 metadata: { name: shop-nodes }
@@ -39,6 +39,7 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: { matchLabels: { app: shop } }
+          matchLabelKeys: [pod-template-hash] # a rollout must not count the pods that it replaces
       affinity: # not a second spread constraint, which would have no effect on machines without a zone
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:

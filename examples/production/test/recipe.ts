@@ -34,7 +34,10 @@ export interface Workload {
       readonly metadata: { readonly labels: Readonly<Record<string, string>> };
       readonly spec: {
         readonly terminationGracePeriodSeconds: number;
-        readonly topologySpreadConstraints: readonly { readonly topologyKey: string }[];
+        readonly topologySpreadConstraints: readonly {
+          readonly topologyKey: string;
+          readonly matchLabelKeys?: readonly string[];
+        }[];
         readonly containers: readonly [Container];
       };
     };

@@ -86,6 +86,11 @@ describe.each(['statefulset', 'deployment'])('kubernetes/%s.yaml', (name) => {
     expect(zone?.valueFrom?.fieldRef?.fieldPath).toBe(`metadata.labels['${label}']`);
   });
 
+  test('a rollout that adds pods before it removes any spreads only the new ones', () => {
+    const keys = template.spec.topologySpreadConstraints.map(({ matchLabelKeys }) => matchLabelKeys);
+    expect(keys).toEqual([workload.kind === 'Deployment' ? ['pod-template-hash'] : undefined]);
+  });
+
   test('the manifest allows only one node to be down at a time', () => {
     expect(all).toContainEqual(
       expect.objectContaining({
@@ -131,4 +136,10 @@ test('shop.service matches the variables, command and shutdown time of the appli
   expect(unit).toContain(`ExecStart=/usr/bin/${command().join(' ')}\n`);
   const seconds = Number(/^TimeoutStopSec=(\d+)$/m.exec(unit)?.[1]);
   expect(seconds).toBeGreaterThan(longestStop(Object.fromEntries(set)['DRAIN_MS']));
+});
+
+test('shop.service keeps restarting a node whose start fails', () => {
+  const [unit, service] = read('shop.service').split('[Service]');
+  expect(unit).toMatch(/^StartLimitIntervalSec=0$/m);
+  expect(service).toMatch(/^Restart=on-failure$/m);
 });
