@@ -63,6 +63,9 @@ test.each<[Variables, unknown]>([
   [node, { isStandalone: false, name: 'one', hasStatesOnDisk: true }],
   [{ ...node, STATES_ON_DISK: '' }, { hasStatesOnDisk: true }], // as Compose passes it
   [{ ...node, STATES_ON_DISK: 'false' }, { hasStatesOnDisk: false }],
+  [node, { drainMs: undefined }],
+  [{ ...node, DRAIN_MS: '0' }, { drainMs: 0 }],
+  [{ ...node, DRAIN_MS: '5s' }, 'DRAIN_MS is invalid. Set it to a number of milliseconds.\n'],
   [{ ...node, NODES: '' }, expect.stringMatching(/^NODES is not set/)],
   [{ ...node, PORT: '80a' }, 'PORT is invalid. Set it to a port number.\n'],
   [{ ...node, ADMIN_TOKEN: '' }, expect.stringMatching(/^ADMIN_TOKEN is not set/)],

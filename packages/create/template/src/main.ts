@@ -27,9 +27,9 @@ web.attach(server);
 stopOnSignal(cluster, {
   servers: [server],
   // The drain gives a load balancer time to notice that this node is not ready.
-  drainMs: isDevelopment || settings.isStandalone ? 0 : 5_000, // #if !postgres
+  drainMs: settings.drainMs ?? (isDevelopment || settings.isStandalone ? 0 : 5_000), // #if !postgres
   // #if postgres
-  drainMs: isDevelopment ? 0 : 5_000,
+  drainMs: settings.drainMs ?? (isDevelopment ? 0 : 5_000),
   leave: true, // the next process may have another address, and so another name
   afterStop: () => pool.end(),
   // #end

@@ -28,6 +28,7 @@ export const settings = {
   adminPort: readPort('ADMIN_PORT', 9464),
   adminToken: readSecret('ADMIN_TOKEN'),
   metricsToken: process.env.METRICS_TOKEN ? readSecret('METRICS_TOKEN') : undefined,
+  drainMs: read('DRAIN_MS', z.coerce.number().int().min(0).optional(), 'a number of milliseconds'),
   // #if postgres
   databaseUrl: read('DATABASE_URL', z.string().regex(/^postgres(ql)?:\/\//), 'a postgres:// URL'),
   // #else
