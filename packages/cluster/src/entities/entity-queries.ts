@@ -20,6 +20,7 @@ export interface EntityQueriesOptions {
   readonly ownerships: Pick<OwnershipSelector, 'of'>;
   readonly localSystem: BridgePort;
   readonly features: PeerFeatures;
+  readonly context: { readonly nodeId: NodeId };
   readonly runtime: Runtime;
   readonly logger: Logger;
 }
@@ -59,6 +60,7 @@ export class EntityQueries {
     const shards = (): number => ownerships.of(kind).shardsOf(kind) ?? 1;
     const queries = new QueryService({
       kind,
+      nodeId: this.#options.context.nodeId,
       index,
       store: typeStore?.store,
       importMarker: typeStore?.store.indexed && typeStore.importMarker,

@@ -1,6 +1,7 @@
 // Rewrites stale index rows in the background. It writes one batch at a time, and then pauses for as long as
 // the batch took. It stops when no writable row is left, and starts again when a query finds a stale row.
-// Entities that can't be indexed are skipped, and retried on a timer.
+// Entities that can't be indexed are skipped, and retried on a timer. While another node builds the same index, this
+// one only waits, to continue if that node stops.
 
 import { isActorError, type Logger, type Runtime } from '@actor/core';
 import { type IndexRow, isRowStamp, pause, type StateIndex } from '@actor/core/plugin';
@@ -25,6 +26,8 @@ export interface IndexBuilderOptions {
    * row must not be written now.
    */
   readonly announce: (id: string) => Promise<boolean>;
+  /** Claims the build for this node. Resolves with false if another node is building the same index. */
+  readonly claim: () => Promise<boolean>;
   readonly runtime: Runtime;
   readonly logger: Logger;
 }
@@ -140,7 +143,7 @@ export class IndexBuilder {
   }
 
   async #rewriteStaleRows(): Promise<void> {
-    const { rows, logger } = this.#options;
+    const { rows, claim, runtime, logger } = this.#options;
     // The store has no cursor for stale keys, so every request also returns the keys that could not be
     // indexed earlier. Raise the request's limit by their number, and skip them.
     const skipped = new Set(rows.unindexedKeys);
@@ -153,9 +156,15 @@ export class IndexBuilder {
       const limit = skipped.size + keysPerBatch;
       const stale = new Set(await rows.findStaleKeys(limit));
       const isLast = stale.size < limit;
-      if (tried.length === 0 && !isLast) logger.info({}, 'the index is being built');
       for (const key of tried) if (stale.has(key)) skipped.add(key);
-      tried = [...stale].filter((key) => !skipped.has(key));
+      const batch = [...stale].filter((key) => !skipped.has(key));
+      if (batch.length > 0 && !(await claim())) {
+        tried = [];
+        await pause(runtime, buildRetryMs, this.#stopping.signal);
+        continue;
+      }
+      if (tried.length === 0 && !isLast) logger.info({}, 'the index is being built');
+      tried = batch;
       await this.#writeBatch(tried);
       if (isLast) return;
     }

@@ -1,11 +1,19 @@
 // Answers the queries on one entity type, on a node that hosts its actor. A cluster-wide store answers for
 // all entities. With node-local stores, each owner answers for its shards, and the results are merged.
 
-import { ActorError, type AskOptions, isActorError, type Logger, type Runtime } from '@actor/core';
+import {
+  ActorError,
+  type AskOptions,
+  isActorError,
+  type Logger,
+  type NodeId,
+  type Runtime,
+} from '@actor/core';
 import { shardOf } from '@actor/core/internal';
 import { type IndexHit, pause, storageError, type StoredState } from '@actor/core/plugin';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { Shard } from '../shards/shard.ts';
+import { BuildClaims } from './build-claims.ts';
 import { idOf, type IndexDefinition } from './index-definition.ts';
 import { IndexBuilder } from './index-builder.ts';
 import { type ShardOwners, shardsMovingError } from './shard-owners.ts';
@@ -38,6 +46,7 @@ export interface UnnamedStatesCheck {
 
 export interface QueryServiceOptions {
   readonly kind: string;
+  readonly nodeId: NodeId;
   readonly index: IndexDefinition | undefined;
   readonly store: Pick<StoreAdapter, 'scope' | 'read' | 'indexed'> | undefined;
   /** Rejects queries while an import of the type is unfinished. */
@@ -69,6 +78,7 @@ const shardMoveWaitMaxMs = 3_000;
 export class QueryService {
   readonly #options: QueryServiceOptions;
   readonly #planner: Planner;
+  readonly #buildClaims = new BuildClaims();
   readonly #rowsAndBuilder: StoreReaderOptions['indexed'];
   /** Executes query plans against this node's store. Undefined if the store does not support queries. */
   readonly #reader: StoreReader | undefined;
@@ -86,7 +96,18 @@ export class QueryService {
     const announce = async (id: string): Promise<boolean> =>
       owners.lacksQuerySupport(id) || (await owners.ask(id, { kind: 'announce', id })) === true;
     this.#rowsAndBuilder = index &&
-      rows && { rows, builder: new IndexBuilder({ index, rows, store, announce, runtime, logger }) };
+      rows && {
+        rows,
+        builder: new IndexBuilder({
+          index,
+          rows,
+          store,
+          announce,
+          claim: () => this.#claimBuild(index),
+          runtime,
+          logger,
+        }),
+      };
     this.#reader = new StoreReader({ kind, store, indexed: this.#rowsAndBuilder, runtime });
   }
 
@@ -174,9 +195,22 @@ export class QueryService {
         return this.#answerForOwnedShards(request);
       case 'announce':
         return this.#options.markRowStale(request.id);
+      case 'claim-build':
+        return this.#buildClaims.claim(
+          request.definition,
+          request.nodeId,
+          this.#options.runtime.monotonicMs(),
+        );
       default:
         throw new ActorError('ACTOR_UNKNOWN_MESSAGE', 'This node does not support that type of query.');
     }
+  }
+
+  /** Resolves with false if another node is building the index. Without a reply, as from an earlier release, this node builds. */
+  async #claimBuild({ stampFieldName: definition }: IndexDefinition): Promise<boolean> {
+    if (this.#isNodeLocal) return true;
+    const { owners, nodeId } = this.#options;
+    return (await owners.ask('0', { kind: 'claim-build', definition, nodeId }).catch(() => true)) !== false;
   }
 
   async #find(query: Query, options: AskOptions | undefined): Promise<FoundPage<AnyFields>> {

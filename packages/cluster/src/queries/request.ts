@@ -2,6 +2,7 @@
 // shard, whose owner answers it without activating an entity. Requests and replies are JSON strings, because
 // not every serializer supports dates and bytes.
 
+import type { NodeId } from '@actor/core';
 import { TaggedJson } from '@actor/core/plugin';
 import type { QueryPlan, Query } from './plan.ts';
 
@@ -35,11 +36,12 @@ export interface PartialResultRequest {
 /**
  * Any query request. `stored` asks whether the owner's store has the entity, and
  * `state` asks for the stored record. `announce` tells the owner that the index builder is about to rewrite
- * the entity's row.
+ * the entity's row. `claim-build` asks whether a node may build the rows of an index definition.
  */
 export type Request =
   | ApplicationRequest
   | PartialResultRequest
+  | { readonly kind: 'claim-build'; readonly definition: string; readonly nodeId: NodeId }
   | { readonly kind: 'stored' | 'state' | 'announce'; readonly id: string };
 
 export const encodeJson = (value: unknown): string => Buffer.from(new TaggedJson().encode(value)).toString();

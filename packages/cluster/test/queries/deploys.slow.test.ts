@@ -237,3 +237,35 @@ test('a query finds an entity through its existing index row, even if the curren
   await settle(orders.get('0').ask.save({}));
   expect(idsOf((await settle(orders.find({ descending: true }))).items)).toEqual(['1', '0']);
 });
+
+/** Stores 900 entities without an index, and then starts three nodes. Returns the spy on the row writes. */
+async function startThreeBuilders() {
+  await fill(await deploy(), 900);
+  await settle(world.node('a').stop());
+  await settle(Promise.all([...'abc'].map((name) => world.make(name, world.withRaft(name)).start())));
+  await pass(3_000);
+  return vi.spyOn(store.index as StateIndex, 'putRow');
+}
+
+test('three nodes that have the same new index write each row once', async () => {
+  const putRow = await startThreeBuilders();
+  for (const name of 'abc') host(name, byTotal);
+  await pass(5_000);
+  expect(await staleKeys('total')).toEqual([]);
+  expect(putRow).toHaveBeenCalledTimes(900);
+});
+
+test('another node finishes the index if the node that builds it crashes', async () => {
+  const putRow = await startThreeBuilders();
+  const builders = new Set<string>();
+  for (const name of 'abc')
+    host(name, {
+      ...byTotal,
+      fields: (state) => (putRow.mock.calls.length > 0 && builders.add(name), byTotal.fields(state)),
+    });
+  await world.simulation.runUntil(() => putRow.mock.calls.length > 300);
+  expect(builders.size).toBe(1);
+  for (const name of builders) world.crash(name);
+  await pass(30_000);
+  expect(await staleKeys('total')).toEqual([]);
+});
