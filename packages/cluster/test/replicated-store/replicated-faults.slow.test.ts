@@ -128,8 +128,8 @@ async function outcomeOf(...results: readonly ScriptedResult[]): Promise<string>
     propose: async (entry, { timeoutMs } = {}) => {
       const result = results[entries.length] ?? 'unknown';
       entries.push(entry);
-      // An attempt must not wait longer than it takes to replace a silent leader.
-      expect(timeoutMs).toBeLessThanOrEqual(2 * defaultTiming.electionTimeoutMs);
+      // An attempt gets all the time that is left, because the consensus reports a lost proposal or leader.
+      expect(timeoutMs).toBeCloseTo(5_000 - simulation.nowMs, -1);
       if (typeof result !== 'string') throw new ActorError(result[0], 'x', { outcome: result[1] });
       return committed(encodeResult(result));
     },
