@@ -29,6 +29,11 @@ export class RetentionClock {
     return nowMs + Math.max(0, this.#viewAt(nowMs).latestOffsetMs);
   }
 
+  /** Returns the time since a reading of this node's own clock. */
+  ageMs(sinceMs: number): number {
+    return this.#runtime.wallMs() - sinceMs;
+  }
+
   #viewAt(nowMs: number): ClockView {
     if (this.#view.status !== 'agreed' || Math.abs(nowMs - this.#viewedAtMs) > clockPrecisionMs) {
       this.#view = this.#peers.view();

@@ -6,7 +6,7 @@ import type { GeneratedKey } from '@actor/core/internal';
 import type { ExpiryTimes } from './expiry-marker.ts';
 
 export interface KeyExpiryPolicy {
-  readonly clock: { earliestMs(): number; latestMs(): number };
+  readonly clock: { earliestMs(): number; ageMs(sinceMs: number): number };
   readonly isRetainedByTimeOnly: boolean;
   /** Returns how long a new key is retained, or undefined if it is also retained by count. */
   lifetimeMsOf(generated: GeneratedKey | undefined): number | undefined;
@@ -41,7 +41,7 @@ export class KeyExpiries {
     const lifetimeMs = this.#policy.lifetimeMsOf(generated);
     if (lifetimeMs === undefined) return undefined;
     const firstSentMs = generated?.firstSentMs;
-    if (firstSentMs !== undefined && this.#policy.clock.latestMs() >= firstSentMs + lifetimeMs)
+    if (firstSentMs !== undefined && this.#policy.clock.ageMs(firstSentMs) >= lifetimeMs)
       return lateRetryError(lifetimeMs);
     // A call that outlasts the lifetime still needs its key, and the check above misses a retry that has lost `generated`.
     if (this.#policy.isRetainedByTimeOnly || (generated?.timeoutMs ?? 0) <= lifetimeMs)
@@ -85,6 +85,6 @@ function setEvictingOldest(entries: Map<string, number>, receipt: string, ms: nu
 }
 
 function lateRetryError(lifetimeMs: number): ActorError {
-  const why = `A retry was not handled, because an earlier attempt may have run more than ${lifetimeMs} ms ago, and its key may have expired. Read the entity's state. Check that the nodes' clocks agree, and that deduplicateForMs exceeds timeoutMs.`;
+  const why = `A retry was not handled, because an earlier attempt may have run more than ${lifetimeMs} ms ago, and its key may have expired. Read the entity's state. Check that deduplicateForMs exceeds timeoutMs.`;
   return new ActorError('ACTOR_KEY_EXPIRED', why);
 }

@@ -3,7 +3,7 @@
 // error.
 
 import { Buffer } from 'node:buffer';
-import { ActorError, type MessageKind } from '@actor/core';
+import { ActorError, type MessageKind, type Runtime } from '@actor/core';
 import { type BridgePort, type Exchange, type Inbound, ServedAsk, ServedStream } from '@actor/core/internal';
 import { ownedBytes, type Serializer } from '@actor/core/plugin';
 import type { RemotingLimits } from '../codec/limits.ts';
@@ -29,6 +29,7 @@ const shapeKeysMax = 64;
 export interface BatchDispatcherOptions {
   readonly limits: RemotingLimits;
   readonly serializer: Serializer;
+  readonly runtime: Pick<Runtime, 'wallMs'>;
   readonly localSystem: BridgePort;
   readonly origin: string;
   readonly peerOrigin: string;
@@ -148,7 +149,9 @@ export class BatchDispatcher {
       (this.#headerReader.flags & headerFlag.deadline) === 0 ? Infinity : this.#nowMs + reader.integer();
     const key = (this.#headerReader.flags & headerFlag.key) === 0 ? undefined : reader.text(stringMaxBytes);
     const generated =
-      (this.#headerReader.flags & headerFlag.generatedKey) === 0 ? undefined : readGeneratedKey(reader);
+      (this.#headerReader.flags & headerFlag.generatedKey) === 0
+        ? undefined
+        : readGeneratedKey(reader, this.#options.runtime);
     const cause =
       (this.#headerReader.flags & headerFlag.causes) === 0
         ? undefined

@@ -24,13 +24,14 @@ import {
   headersMax,
   stringMaxBytes,
 } from '../codec/wire.ts';
-import { writeGeneratedKey } from './generated-key.ts';
+import { type KeyAgeOf, writeGeneratedKey } from './generated-key.ts';
 
 export class MessageHeaderWriter {
   readonly #writer: BatchWriter;
   readonly #strings: OutboundStringTable;
   readonly #origin: string;
   readonly #takesGeneratedKeys: () => boolean;
+  readonly #keyAgeOf: KeyAgeOf | undefined;
   #lastSender: ActorRef | undefined;
   #lastSenderName = '';
 
@@ -40,7 +41,9 @@ export class MessageHeaderWriter {
     strings: OutboundStringTable,
     origin: string,
     takesGeneratedKeys: () => boolean,
+    keyAgeOf: KeyAgeOf | undefined,
   ) {
+    this.#keyAgeOf = keyAgeOf;
     this.#takesGeneratedKeys = takesGeneratedKeys;
     this.#writer = writer;
     this.#strings = strings;
@@ -116,7 +119,7 @@ export class MessageHeaderWriter {
     }
     if (sink.kind === 'ask' && sink.key !== undefined) writer.text(sink.key);
     const generated = this.#generatedKeyOf(sink);
-    if (generated !== undefined) writeGeneratedKey(writer, generated);
+    if (generated !== undefined) writeGeneratedKey(writer, generated, this.#keyAgeOf);
     if (sink.cause === undefined) return;
     let length = 0;
     for (

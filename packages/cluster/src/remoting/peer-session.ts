@@ -6,6 +6,7 @@ import type { Buffer } from 'node:buffer';
 import { ActorError, type DeadLetterReason, isActorError, type Runtime } from '@actor/core';
 import { type BridgePort, type Deadlines, type Envelope, Exchange } from '@actor/core/internal';
 import type { Channel, Serializer } from '@actor/core/plugin';
+import type { KeyAgeOf } from './generated-key.ts';
 import type { Batch } from './batch.ts';
 import { BatchDispatcher } from './batch-dispatcher.ts';
 import { repliesMaxBytes, type FlowLimits, type RemotingLimits, withFlowLimits } from '../codec/limits.ts';
@@ -43,6 +44,7 @@ export interface PeerSessionOptions extends SessionLineOptions {
   readonly takesParts: () => boolean;
   /** Returns true if the peer can read the description of a generated key. */
   readonly takesGeneratedKeys: () => boolean;
+  readonly keyAgeOf?: KeyAgeOf;
   /**
    * The longest path or address that the peer accepts, in bytes.
    *

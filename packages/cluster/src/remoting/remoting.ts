@@ -50,7 +50,7 @@ import {
   readHeader,
   stringMaxBytes,
 } from '../codec/wire.ts';
-import { generatedKeysFeature } from './generated-key.ts';
+import { generatedKeysFeature, keyAgesFeature } from './generated-key.ts';
 
 export interface RemotingOptions extends SessionTableOptions {
   /** The part of `ActorSystem` that remoting needs. */
@@ -105,6 +105,7 @@ export class Remoting implements Bridge {
     options.features?.offer(payloadPartsFeature);
     options.features?.offer(longAddressesFeature);
     options.features?.offer(generatedKeysFeature);
+    options.features?.offer(keyAgesFeature);
     this.#rejectedFrames = new RejectedFrames(options.logger, options.metrics);
   }
 
@@ -422,6 +423,10 @@ export class Remoting implements Bridge {
       isLargeRead: () => this.#options.features?.isKnownBy(peer.nodeId, largeObjectsFeature) === true,
       deadlines: this.#deadlines,
       takesGeneratedKeys: () => this.#options.features?.isKnownBy(peer.nodeId, generatedKeysFeature) === true,
+      keyAgeOf: (firstSentMs) =>
+        this.#options.features?.isKnownBy(peer.nodeId, keyAgesFeature) === true
+          ? this.#options.runtime.wallMs() - firstSentMs
+          : undefined,
       takesParts: () => this.#options.features?.isKnownBy(peer.nodeId, payloadPartsFeature) === true,
       onStalled: () => this.#onStalled(session),
       onBadFrame: (text) => this.#rejectedFrames.add(peer, text),

@@ -13,6 +13,7 @@ import {
 import { escapeSurrogates, type Serializer } from '@actor/core/plugin';
 import { Batch, createEmptyArray } from './batch.ts';
 import type { RemotingLimits } from '../codec/limits.ts';
+import type { KeyAgeOf } from './generated-key.ts';
 import { MessageHeaderWriter } from './message-header.ts';
 import { OutboundPayloads } from './outbound-payloads.ts';
 import { OutboundParts } from './payload-parts.ts';
@@ -47,6 +48,7 @@ export interface SendQueueOptions {
   readonly takesParts?: () => boolean;
   /** Returns true if the peer can read the description of a generated key. */
   readonly takesGeneratedKeys?: () => boolean;
+  readonly keyAgeOf?: KeyAgeOf;
   /**
    * The longest path or address that the peer accepts, in bytes.
    *
@@ -84,6 +86,7 @@ export class SendQueue {
     isLargeRead,
     takesParts = () => false,
     takesGeneratedKeys = () => false,
+    keyAgeOf,
     addressMaxBytes = stringMaxBytes,
     onWritten = () => {},
   }: SendQueueOptions) {
@@ -100,7 +103,13 @@ export class SendQueue {
       this.#writer,
       Math.min(addressMaxBytes, this.#payloads.maxBytes / 2),
     );
-    this.#headerWriter = new MessageHeaderWriter(this.#writer, this.#stringTable, origin, takesGeneratedKeys);
+    this.#headerWriter = new MessageHeaderWriter(
+      this.#writer,
+      this.#stringTable,
+      origin,
+      takesGeneratedKeys,
+      keyAgeOf,
+    );
   }
 
   /** The size of the open batch, in bytes. */

@@ -6,6 +6,7 @@ import { Buffer } from 'node:buffer';
 import type { NodeId, Runtime, Timer } from '@actor/core';
 import { afterReactions, type OutboundFrame, Session } from '@actor/core/internal';
 import type { Channel } from '@actor/core/plugin';
+import type { KeyAgeOf } from './generated-key.ts';
 import type { Batch } from './batch.ts';
 import { backlogMaxBytes, type RemotingLimits } from '../codec/limits.ts';
 import { SendQueue, type SendQueueOptions } from './send-queue.ts';
@@ -28,6 +29,7 @@ export interface SessionDriverOptions extends Omit<SendQueueOptions, 'channelHea
   readonly takesParts: () => boolean;
   /** Returns true if the peer can read the description of a generated key. */
   readonly takesGeneratedKeys: () => boolean;
+  readonly keyAgeOf?: KeyAgeOf;
   /** Called when the backlog has exceeded its limit because the peer isn't acknowledging frames. */
   readonly onStalled: () => void;
 }

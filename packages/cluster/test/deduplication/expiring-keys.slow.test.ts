@@ -102,12 +102,16 @@ async function open(
      * Sends a call whose first reply is lost. The returned function lets it retry, and resolves with its error code.
      * @param isRetryBare - drops the retry's `generatedKey`, as an earlier release or a session before its handshake does
      */
-    sendInDoubt: async (given?: ReliableOptions, isRetryBare = false): Promise<() => Promise<string>> => {
+    sendInDoubt: async (
+      given?: ReliableOptions,
+      isRetryBare = false,
+      isRequestLost = false,
+    ): Promise<() => Promise<string>> => {
       let first: ReplySink | undefined;
       const lossy = withDelivery(till, Till, (envelope: Envelope) => {
         if (first && isRetryBare) Object.assign(envelope.reply as ReplySink, { generatedKey: undefined });
         first ??= Object.assign(envelope.reply as ReplySink, { resolve() {} });
-        return sendEnvelope(till, envelope);
+        return isRequestLost && first === envelope.reply ? 'accepted' : sendEnvelope(till, envelope);
       });
       const result = send(given, lossy.as(Till)).then(
         () => 'ok',
@@ -131,6 +135,21 @@ async function open(
     },
   };
 }
+
+test.each(['a', 'b'] as const)(
+  'a retry is judged by its age, also if the clock of node %s is wrong',
+  async (name) => {
+    for (const offsetMs of [-10 * minuteMs, 10 * minuteMs]) {
+      const { sendInDoubt, skip, runtimes, total } = await open('durable ask');
+      await skip(offsetMs, [runtimes[name]]);
+      await skip(0);
+      const [lost, late] = [await sendInDoubt(undefined, false, true), await sendInDoubt()];
+      expect(await lost()).toBe('ok');
+      await skip(30 * minuteMs);
+      expect([await late(), await total()]).toEqual(['ACTOR_KEY_EXPIRED', 2]);
+    }
+  },
+);
 
 describe.each<Way>(['durable ask', 'durable tell', 'save', 'record'])('%s', (way) => {
   test('generated keys leave nothing behind, whether the calls are rare or frequent', async () => {

@@ -77,6 +77,7 @@ function setUp(): {
     { peer, runtime: clock, logger: silentLogger },
   );
   const dispatcher = new BatchDispatcher({
+    runtime: { wallMs: () => 0 },
     limits,
     serializer,
     localSystem,

@@ -95,7 +95,10 @@ export interface Request {
 export interface GeneratedKey {
   /** The timeout of the whole call, which is the same in each attempt. */
   readonly timeoutMs: number;
-  /** The wall-clock time of the first earlier attempt that may have run. Undefined if there is none. */
+  /**
+   * The time of the first earlier attempt that may have run, by this process's wall clock. Undefined if there is none.
+   * It travels between processes as an age.
+   */
   readonly firstSentMs: number | undefined;
 }
 

@@ -13,6 +13,7 @@ import type { ReliableOptions } from '../contract/ref.ts';
 import type { GeneratedKey } from '../contract/reply.ts';
 import { copyIfContainsBytes } from '../contract/snapshot.ts';
 import { mayFareBetter, overloadBackoffMs, pauseUnlessStopped, waitBeforeRetry } from './retry.ts';
+import { startStopwatch } from './stopwatch.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
 /**
@@ -58,14 +59,18 @@ export async function sendReliably(
   const remainingMs = (): number => Math.max(0, untilMs - runtime.monotonicMs());
   const generated =
     given === options?.key ? options[generatedKeyOption] : { timeoutMs, firstSentMs: undefined };
-  let firstSentMs = generated?.firstSentMs;
+  /** Measures from the first attempt of this send that may have run. */
+  let ageMs: (() => number) | undefined;
   // Each attempt may use all of the remaining time, because the handler may be slow. Attempts need no shorter
   // timeout of their own: if the message is lost, the attempt fails with an error and is retried.
   const send = (): Promise<unknown> =>
     new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       const call = new PendingAsk(kernel, recipient, method, remainingMs(), cause, resolve, reject, key);
-      if (generated !== undefined) call.generatedKey = { timeoutMs: generated.timeoutMs, firstSentMs };
+      if (generated !== undefined) {
+        const firstSentMs = generated.firstSentMs ?? (ageMs && runtime.wallMs() - ageMs());
+        call.generatedKey = { timeoutMs: generated.timeoutMs, firstSentMs };
+      }
       cause?.startupAsks?.add(call);
       if (signal !== undefined)
         call.cancelOn(signal, () => lease?.isHeld === true && call.stage !== 'queued');
@@ -74,7 +79,7 @@ export async function sendReliably(
   let outcome: Outcome = 'none';
   let rejections = 0;
   for (let tries = 1; ; tries += 1) {
-    const sentMs = runtime.wallMs();
+    const sinceSentMs = startStopwatch(runtime);
     try {
       return await send();
     } catch (error) {
@@ -87,7 +92,7 @@ export async function sendReliably(
       )
         throw withOutcome(notDurableError(recipient.address, method, error), outcome);
       if (error.outcome === 'unknown') outcome = 'unknown';
-      if (outcome === 'unknown') firstSentMs ??= sentMs;
+      if (outcome === 'unknown') ageMs ??= sinceSentMs;
       if (remainingMs() === 0)
         throw unacknowledgedError(recipient.address, method, { timeoutMs, tries, outcome, cause: error });
       const maySend = !kernel.stopped && ownership?.isHeld !== false;
