@@ -6,7 +6,6 @@ import {
   ActorError,
   type ActorRef,
   isActorError,
-  protocol as createProtocol,
   type Protocol,
   type Runtime,
   type SendResult,
@@ -17,6 +16,7 @@ import {
   Envelope,
   mustNotParseAgain,
   Method,
+  payloadFingerprintOf,
   type ReplySink,
   sendEnvelope,
   withDelivery,
@@ -24,13 +24,8 @@ import {
 } from '@actor/core/internal';
 import { pause } from '@actor/core/plugin';
 import { FinalError } from './final-error.ts';
-import {
-  runMessages,
-  type RunRef,
-  type SendRequest,
-  type StartRequest,
-  type ViewParams,
-} from './messages.ts';
+import { type CallIdentity, type RunRef, type SendRequest, type ViewParams } from './messages.ts';
+import { RunCall } from './run-call.ts';
 import { RemoteRunHandle, type SendOptions } from './run-handle.ts';
 import type { RunRefusals } from './run-protocol.ts';
 import { newToken } from './token.ts';
@@ -53,9 +48,11 @@ export interface ClientCallTarget {
 const startWaitMs = 2_000;
 const startRecheckMs = 250;
 
+/** How long an attempt can still arrive after its call's timeout, from a device that slept or a gateway that stalled. */
+const lateAttemptMaxMs = 180_000;
+
 const codesWithoutEffect = ['WORKFLOW_ID_TAKEN', 'WORKFLOW_NOT_STARTED', 'WORKFLOW_TOO_LARGE'];
 const sendAsTell = new Method('workflow-send-as', 'tell');
-const engineProtocol = createProtocol('workflow', runMessages);
 
 export const createClientRef = (target: ClientCallTarget): ActorRef =>
   withDelivery(target.ref, target.clientProtocol, (envelope) => deliver(target, envelope));
@@ -93,21 +90,41 @@ function answer(target: ClientCallTarget, envelope: Envelope, reply: ReplySink, 
   reply.onAbort = abort;
   reply.stage = 'started';
   const timeoutMs = Math.max(1, reply.deadlineMs - target.runtime.monotonicMs());
-  call(target, envelope, { subject, timeoutMs, signal: controller.signal, key: reply.key }).then(
+  const runCall = new RunCall(target.runtime, identify(target, envelope.method, reply, timeoutMs));
+  call(target, envelope, runCall, { subject, timeoutMs, signal: controller.signal }).then(
     (value) => reply.resolve(value),
-    (error: unknown) => reply.reject(toClientError(envelope.method, error)),
+    (error: unknown) => reply.reject(toClientError(envelope.method, error, runCall.mayHaveRun)),
   );
+}
+
+/** Returns the identity of the client's whole call, of which the gateway sees only one attempt. */
+function identify(
+  { runtime, protocol }: ClientCallTarget,
+  { name }: Method,
+  { key: given, generatedKey }: ReplySink,
+  timeoutMs: number,
+): CallIdentity {
+  if (given === undefined) return { retryMs: timeoutMs };
+  // A start's key keeps its payload fingerprint, because a run doesn't compare the input of a start whose key it knows.
+  const key = name !== 'run' && protocol.methods.has(name) ? withoutPayloadFingerprint(given) : given;
+  // A key that the user has chosen can be repeated at any time.
+  const { timeoutMs: totalMs = Infinity, firstSentMs } = generatedKey ?? {};
+  const ageMs = firstSentMs === undefined ? undefined : Math.max(0, runtime.wallMs() - firstSentMs);
+  return { key, retryMs: totalMs + lateAttemptMaxMs, ageMs };
 }
 
 async function call(
   { id, ref, runtime, protocol }: ClientCallTarget,
-  { method, payload, headers = {} }: Envelope,
-  { key, subject, ...deadline }: SendOptions,
+  { method, payload, reply, headers = {} }: Envelope,
+  runCall: RunCall,
+  { subject, ...deadline }: SendOptions,
 ): Promise<unknown> {
   const { name, kind } = method;
   const own = protocol.methods.get(name);
-  const runRef = key === undefined ? ref : withStartKey(ref, key);
-  const handle = new RemoteRunHandle(id, withHeaders(runRef, headers), protocol, runtime, {
+  const handle = new RemoteRunHandle(id, withHeaders(ref, headers), protocol, runtime, {
+    call: runCall,
+    isReliable: reply?.kind === 'ask' && reply.key !== undefined,
+    digest: payloadFingerprintOf(reply),
     isPayloadParsed: mustNotParseAgain(method),
     isReplyParsedLater: own?.reply === method.reply,
   });
@@ -121,7 +138,7 @@ async function call(
   const send = handle[kind === 'tell' ? 'tell' : 'ask'][name];
   for (let waitedMs = 0; ; waitedMs += startRecheckMs) {
     try {
-      return await send?.(payload, { key: key && withoutPayloadFingerprint(key), subject, ...deadline });
+      return await send?.(payload, { subject, ...deadline });
     } catch (error) {
       const isEarly = error instanceof WorkflowError && error.code === 'WORKFLOW_NOT_STARTED';
       if (!isEarly || waitedMs >= startWaitMs) throw error;
@@ -130,28 +147,20 @@ async function call(
   }
 }
 
-/**
- * Returns a ref whose starts have the key of a client's reliable ask. The run's tombstone then recognizes the client's
- * retry, which may come through another gateway. The key must keep its payload fingerprint, because a run doesn't
- * compare the input of a start whose key it knows.
- */
-function withStartKey(ref: RunRef, key: string): RunRef {
-  const send = (envelope: Envelope): SendResult => {
-    const { method, payload, sender, reply, headers } = envelope;
-    if (method.name !== 'workflow-start-as') return sendEnvelope(ref, envelope);
-    const request: StartRequest = { ...(payload as StartRequest), key };
-    return sendEnvelope(ref, new Envelope(method, request, sender, reply, headers));
-  };
-  return withDelivery(ref, engineProtocol, send).as(engineProtocol);
-}
-
 /** Converts a `WorkflowError` to a refusal without its message, which may quote the error of a step. */
-function toClientError({ protocol }: Method, error: unknown): ActorError {
+function toClientError({ protocol }: Method, error: unknown, mayHaveRun: boolean): ActorError {
   if (error instanceof WorkflowError)
     return new ActorError('ACTOR_REFUSED', `The run refused the request: ${error.code}.`, {
       refusal: { protocol, name: error.code },
       details: error.code === 'WORKFLOW_CANCELLED' ? describeFailure(protocol, error.cause) : {},
       outcome: codesWithoutEffect.includes(error.code) ? 'none' : 'unknown',
+    });
+  // The last request may have had no effect although an earlier one had, such as the start before a wait for the result.
+  if (isActorError(error) && error.outcome === 'none' && mayHaveRun)
+    return new ActorError(error.code, error.message, {
+      details: error.details,
+      outcome: 'unknown',
+      cause: error,
     });
   if (error instanceof ActorError) return error;
   return new ActorError('ACTOR_REMOTE', 'The call to the run failed.', { cause: error, outcome: 'unknown' });

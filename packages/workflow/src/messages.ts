@@ -35,7 +35,17 @@ export interface StartTime {
   readonly atMs?: number | undefined;
 }
 
-export interface StartRequest extends StartTime {
+/** Identifies one call in all of its attempts. */
+export interface CallIdentity {
+  /** The deduplication key. */
+  readonly key?: string | undefined;
+  /** How long the caller keeps retrying, in milliseconds. The id retains the key for that long. */
+  readonly retryMs?: number | undefined;
+  /** The time since the first earlier attempt that may have been stored, if there is one. */
+  readonly ageMs?: number | undefined;
+}
+
+export interface StartRequest extends StartTime, CallIdentity {
   readonly input?: unknown;
   /** True if the input has already been validated and transformed by its schema. */
   readonly isChecked?: boolean | undefined;
@@ -45,12 +55,8 @@ export interface StartRequest extends StartTime {
   readonly label?: string | undefined;
   /** True if the reply should be delayed until the run has ended or is stuck. */
   readonly waits?: boolean | undefined;
-  /** The deduplication key, which is the same for every retry of one call. */
-  readonly key?: string | undefined;
-  /** How long the caller keeps retrying, in milliseconds. */
-  readonly retryMs?: number | undefined;
-  /** For a retry, the time since the first attempt was sent. */
-  readonly ageMs?: number | undefined;
+  /** True to store the key even if the run was already started, so that a repeat gets the same run. */
+  readonly recordsJoin?: boolean | undefined;
   /** The id of the schedule that is starting the run, if any. */
   readonly holder?: string | undefined;
   /** True if the caller will ask for the result next, so the run should stay in memory after it ends. */
@@ -112,7 +118,7 @@ export interface ViewParams {
   readonly withStored?: boolean | undefined;
 }
 
-export interface SendRequest {
+export interface SendRequest extends CallIdentity {
   readonly name: string;
   readonly key: string;
   readonly payload?: unknown;
@@ -125,16 +131,15 @@ export interface SendRequest {
   readonly sentMs?: number | undefined;
   /** True if the application chose the key, and so may reuse it for a later run with the same id. */
   readonly isKeyReusable?: boolean | undefined;
-  /**
-   * Set if an earlier attempt of this call may have been stored. It is the time since the first such attempt
-   * was sent.
-   */
-  readonly ageMs?: number | undefined;
+  /** The time since the call started. */
+  readonly elapsedMs?: number | undefined;
+  /** A hash of the payload as a client sent it. A repeat with another hash is rejected. */
+  readonly digest?: string | undefined;
   /** In the report of a child that is done but has unfinished descendants, the address of that child. */
   readonly withDescendants?: ChildAddress | undefined;
 }
 
-export interface CancelRequest {
+export interface CancelRequest extends CallIdentity {
   readonly why?: string | undefined;
   readonly undo?: boolean | undefined;
   /** Restricts the cancellation to the child that the parent's step with this key started. */
@@ -215,7 +220,7 @@ export type RunMessages = {
   /** The forms for requests with a `label`, for the same reason. */
   readonly 'workflow-start-labelled': AskSpec<StartRequest, StartReply>;
   readonly 'workflow-replace-labelled': AskSpec<StartRequest, StartReply>;
-  readonly 'workflow-retry': AskSpec<void, RunStatus>;
+  readonly 'workflow-retry': AskSpec<CallIdentity | undefined, RunStatus>;
   readonly 'workflow-cancel': AskSpec<CancelRequest | undefined, CancelReply>;
   readonly 'workflow-schedule': AskSpec<ScheduleRequest, RunStatus>;
   /** The form for a schedule with a `subject` or a `label`, which an older release would drop. */
@@ -311,6 +316,7 @@ const inputsRule = rules.that(
 
 const subjectRule = runTagOptions.rows.subject.rule;
 const durationRule = optional(rules.duration(0));
+const identityRules = { key: optional(rules.text(256)), retryMs: durationRule, ageMs: optional(timeRule) };
 const pollRule = optional(
   rules.that((value) => {
     const { id, waitMs } = Object(value) as Partial<Poll>;
@@ -324,9 +330,7 @@ const startMessageSpec = ask<StartRequest, StartReply>(
     atMs: optional(timeRule),
     parent: optional(parentRule),
     waits: optional(rules.flag),
-    key: optional(rules.text(256)),
-    retryMs: durationRule,
-    ageMs: durationRule,
+    ...identityRules,
     holder: optional(rules.string),
     subject: optional(subjectRule),
     label: optional(runTagOptions.rows.label.rule),
@@ -336,12 +340,14 @@ const startMessageSpec = ask<StartRequest, StartReply>(
 
 const sendMessageSpec = ask<SendRequest, unknown>(
   objectSchema({
+    ...identityRules,
     name: rules.text(),
     key: rules.text(256),
     subject: optional(subjectRule),
     poll: pollRule,
     sentMs: optional(timeRule),
-    ageMs: optional(timeRule),
+    elapsedMs: optional(timeRule),
+    digest: optional(rules.text(256)),
     withDescendants: optional(childRule),
   }),
 );
@@ -371,9 +377,10 @@ export const runMessages: RunMessages = {
   'workflow-send-as': sendMessageSpec,
   'workflow-start-labelled': startMessageSpec,
   'workflow-replace-labelled': startMessageSpec,
-  'workflow-retry': ask<void, RunStatus>(),
+  'workflow-retry': ask<CallIdentity | undefined, RunStatus>(objectSchema(identityRules)),
   'workflow-cancel': ask<CancelRequest | undefined, CancelReply>(
     objectSchema({
+      ...identityRules,
       why: optional(rules.string),
       undo: optional(rules.flag),
       parentKey: optional(rules.string),
@@ -433,6 +440,8 @@ const refusalCodes = [
   'ACTOR_UNKNOWN_MESSAGE',
   'ACTOR_NOT_SERIALIZABLE',
   'ACTOR_MAILBOX_FULL',
+  'ACTOR_KEY_EXPIRED',
+  'ACTOR_KEY_REUSED',
 ];
 
 /**

@@ -37,6 +37,7 @@ import {
   type RunMessages,
   type StartRequest,
 } from './messages.ts';
+import { admitOnce } from './runs/call-keys.ts';
 import { handleChildReport } from './runs/child-reports.ts';
 import { offerSlotToRun } from './runs/invitation.ts';
 import { Polls } from './runs/polls.ts';
@@ -106,10 +107,14 @@ const engineHandlers: {
     request.name === childOutcomeMessageName
       ? handleChildReport(runner, request)
       : requests.handleSendRequest(runner, request),
-  'workflow-retry': (runner) =>
-    isBehindSchedule(runner.journal.history)
-      ? startScheduledRun(runner).then(() => requests.handleStatusRequest(runner))
-      : requests.handleRetryRequest(runner),
+  'workflow-retry'(runner, call = {}) {
+    const { history } = runner.journal;
+    if (isBehindSchedule(history))
+      return startScheduledRun(runner).then(() => requests.handleStatusRequest(runner));
+    return admitOnce(runner, '$retry', call, history.summary.state === 'stuck')
+      ? requests.handleRetryRequest(runner)
+      : requests.handleStatusRequest(runner);
+  },
   'workflow-cancel': cancel,
   'workflow-schedule': schedule,
   'workflow-turn': (runner, { limit, turn }) => offerSlotToRun(runner, limit, turn),
@@ -252,7 +257,9 @@ async function deleteRun(runner: Runner, ctx: Context): Promise<unknown> {
 
 function cancel(runner: Runner, request: CancelRequest = {}, ctx: Context): unknown {
   const { batch } = ctx.args;
-  const { summary, seats } = runner.journal.history;
+  const { summary, seats, round } = runner.journal.history;
+  if (!admitOnce(runner, '$cancel', request, round !== undefined && !hasEnded(summary)))
+    return requests.handleStatusRequest(runner);
   if (summary.state === 'new' && request.parentKey === undefined)
     return cancelUnstartedRun(runner, ctx, request);
   ctx.args.waitingCancel = undefined;

@@ -20,6 +20,8 @@ import { conform, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { hasEnded } from './history/history.ts';
 import { startRetryMaxMs } from './history/starts.ts';
 import {
+  type CallIdentity,
+  type CancelRequest,
   type StartTime,
   getResultOrThrow,
   type RunRef,
@@ -27,7 +29,6 @@ import {
   type StartReply,
   pendingReply,
   type Poll,
-  unwrapReplyError,
 } from './messages.ts';
 import {
   type RetryDeadline,
@@ -36,6 +37,7 @@ import {
   makeUnknownMessageRetryable,
   longPoll,
 } from './retry-ask.ts';
+import { RunCall } from './run-call.ts';
 import type { InputOf, MessageName, ProgressOf, ResultOf, StoredResultOf, WorkflowMessages } from './run.ts';
 import type { RunHistory, RunStatus, RunView } from './status.ts';
 import { newToken } from './token.ts';
@@ -319,10 +321,16 @@ type SendMethodsByMessageName = Readonly<
   Record<string, (payload?: unknown, options?: SendOptions) => Promise<unknown>>
 >;
 
-/** Says which schemas a gateway applies itself, so that their transforms don't run twice. */
-interface ParsedByCaller {
-  readonly isPayloadParsed?: boolean;
-  readonly isReplyParsedLater?: boolean;
+/** The call of a gateway's client, for which a handle is created. */
+interface ClientCall {
+  readonly call: RunCall;
+  /** True if the client may repeat the call, so that the handle's attempts are not the only ones. */
+  readonly isReliable: boolean;
+  /** The hash of the payload of a reliable ask. */
+  readonly digest: string | undefined;
+  /** Say which schemas the gateway applies itself, so that their transforms don't run twice. */
+  readonly isPayloadParsed: boolean;
+  readonly isReplyParsedLater: boolean;
 }
 
 export class RemoteRunHandle {
@@ -330,10 +338,10 @@ export class RemoteRunHandle {
   readonly #protocol: Protocol;
   readonly #runtime: Runtime;
   readonly #ref: RunRef;
-  readonly #parsed: ParsedByCaller | undefined;
+  readonly #client: ClientCall | undefined;
 
-  constructor(id: string, ref: RunRef, protocol: Protocol, runtime: Runtime, parsed?: ParsedByCaller) {
-    this.#parsed = parsed;
+  constructor(id: string, ref: RunRef, protocol: Protocol, runtime: Runtime, client?: ClientCall) {
+    this.#client = client;
     this.id = id;
     this.#ref = ref;
     this.#protocol = protocol;
@@ -377,15 +385,17 @@ export class RemoteRunHandle {
     return this.#askWithRetry(options, (ask, askOptions) => ask['workflow-history'](undefined, askOptions));
   }
 
-  retry(options?: WaitOptions): Promise<RunStatus> {
-    return this.#askWithRetry(options, (ask, askOptions) => ask['workflow-retry'](undefined, askOptions));
+  async retry(options?: WaitOptions): Promise<RunStatus> {
+    const deadline = waitOptions.read(options);
+    const call = this.#beginCall(deadline);
+    return retryAsk(this.#runtime, deadline, (askOptions) =>
+      call.attempt((identity) => this.#ref.ask['workflow-retry'](identity, askOptions)),
+    );
   }
 
   async cancel(why?: string, options?: CancelOptions): Promise<RunStatus> {
     const { undo, ...deadline } = cancelOptions.read(options);
-    return this.#askWithRetry(deadline, (ask, askOptions) =>
-      ask['workflow-cancel']({ why, undo }, askOptions),
-    );
+    return this.#sendCancel({ why, undo }, deadline);
   }
 
   async delete(options?: DeleteOptions): Promise<void> {
@@ -409,29 +419,41 @@ export class RemoteRunHandle {
     );
   }
 
+  /** @param key - The application's key. It belongs to one run, so the id doesn't retain it for the next. */
+  #beginCall({ timeoutMs }: RetryDeadline, key?: string): RunCall {
+    return (
+      this.#client?.call ?? new RunCall(this.#runtime, key === undefined ? { retryMs: timeoutMs } : { key })
+    );
+  }
+
+  #sendCancel(request: CancelRequest, deadline: RetryDeadline): Promise<RunStatus> {
+    const call = this.#beginCall(deadline);
+    return retryAsk(this.#runtime, deadline, (askOptions) =>
+      call.attempt((identity) => this.#ref.ask['workflow-cancel']({ ...request, ...identity }, askOptions)),
+    );
+  }
+
   #sendStart(input: unknown, options: StartOptions & RetryDeadline, isAwaited: boolean): Promise<StartReply> {
     const runtime = this.#runtime;
     const { ask } = this.#ref;
     const retryMs = Math.min(options.timeoutMs, startRetryMaxMs);
-    const key = newToken(runtime);
-    const poll =
-      isAwaited && retryMs > 2 * startReplyWaitMaxMs ? { id: key, waitMs: startReplyWaitMaxMs } : undefined;
+    const call = this.#beginCall(options);
+    let poll =
+      isAwaited && retryMs > 2 * startReplyWaitMaxMs
+        ? { id: newToken(runtime), waitMs: startReplyWaitMaxMs }
+        : undefined;
     const { subject, label } = options;
-    const first = {
+    const fields = {
       input,
-      key,
-      retryMs,
       isAwaited,
-      poll,
+      ...(this.#client?.isReliable === true && { recordsJoin: true }),
       ...toStartTime(options),
       ...(label && { label }),
       ...(subject && this.#userFields(subject)),
     };
-    let sentMs: number | undefined;
-    return retryStart(runtime, { timeoutMs: retryMs, signal: options.signal }, (askOptions) => {
-      const request =
-        sentMs === undefined ? first : { ...first, poll: undefined, ageMs: runtime.monotonicMs() - sentMs };
-      sentMs ??= runtime.monotonicMs();
+    const send = (identity: CallIdentity, askOptions: AskOptions): Promise<StartReply> => {
+      const request = { ...fields, ...identity, poll };
+      poll = undefined;
       if (options.replace !== true && (subject ?? label) === undefined)
         return ask['workflow-start'](request, askOptions);
       // A replacement waits for as long as a step of the old run is running.
@@ -443,7 +465,10 @@ export class RemoteRunHandle {
             })
           : ask[label === undefined ? 'workflow-start-as' : 'workflow-start-labelled'](request, askOptions),
       );
-    });
+    };
+    return retryStart(runtime, { timeoutMs: retryMs, signal: options.signal }, (askOptions) =>
+      call.attempt((identity) => send(identity, askOptions)),
+    );
   }
 
   async #awaitResult(deadline: RetryDeadline, token: string | undefined): Promise<unknown> {
@@ -465,9 +490,7 @@ export class RemoteRunHandle {
 
   async #cancelAndAwaitEnd(deadline: RetryDeadline): Promise<void> {
     const { ask } = this.#ref;
-    const cancelled = await retryAsk(this.#runtime, deadline, (askOptions) =>
-      ask['workflow-cancel']({ why: 'the run is being deleted' }, askOptions),
-    );
+    const cancelled = await this.#sendCancel({ why: 'the run is being deleted' }, deadline);
     if (cancelled.state === 'new' || hasEnded(cancelled)) return;
     const status = await longPoll(this.#runtime, deadline, (poll, askOptions) =>
       ask['workflow-result']({ poll, repliesIfNew: true }, askOptions),
@@ -498,8 +521,7 @@ export class RemoteRunHandle {
       const request = {
         name,
         payload,
-        sentMs: this.#runtime.wallMs(),
-        key: key ?? newToken(this.#runtime),
+        digest: this.#client?.digest,
         isKeyReusable: key !== undefined,
         ...(subject && this.#userFields(subject)),
       };
@@ -508,19 +530,11 @@ export class RemoteRunHandle {
         subject === undefined
           ? ask['workflow-send'](...given)
           : makeUnknownMessageRetryable(ask['workflow-send-as'](...given));
-      /** The time of the first attempt that the run may have stored. */
-      let firstMs: number | undefined;
-      const attempt = async (poll: Poll | undefined, askOptions: AskOptions): Promise<unknown> => {
-        const nowMs = this.#runtime.monotonicMs();
-        const ageMs = firstMs === undefined ? undefined : nowMs - firstMs;
-        firstMs ??= nowMs;
-        try {
-          return await send({ ...request, poll, ageMs }, askOptions);
-        } catch (answer) {
-          const error = unwrapReplyError(answer);
-          if (ageMs === undefined && isActorError(error) && error.outcome === 'none') firstMs = undefined;
-          throw answer;
-        }
+      const call = this.#beginCall(deadline, key);
+      const attempt = (poll: Poll | undefined, askOptions: AskOptions): Promise<unknown> => {
+        const { elapsedMs } = call;
+        const times = { elapsedMs, sentMs: Math.floor(this.#runtime.wallMs() - elapsedMs) };
+        return call.attempt((identity) => send({ ...request, ...identity, ...times, poll }, askOptions));
       };
       const reply = await (kind === 'tell'
         ? this.#askWithRetry(deadline, (_, askOptions) => attempt(undefined, askOptions))
@@ -531,7 +545,7 @@ export class RemoteRunHandle {
   }
 
   #userFields(subject: string): Pick<SendRequest, 'subject' | 'isChecked'> {
-    return { subject, isChecked: this.#parsed?.isPayloadParsed };
+    return { subject, isChecked: this.#client?.isPayloadParsed };
   }
 
   #extractValidatedResult(status: RunStatus): unknown {
@@ -540,7 +554,7 @@ export class RemoteRunHandle {
 
   /** Validates a reply against its schema. As with any ask, that is done on the caller's side. */
   #validateReply(name: string, reply: unknown): unknown {
-    if (this.#parsed?.isReplyParsedLater === true) return reply;
+    if (this.#client?.isReplyParsedLater === true) return reply;
     const schema = this.#protocol.methods.get(name)?.reply;
     const checked = schema === undefined ? { value: reply } : conform(schema, reply);
     if ('value' in checked) return checked.value;

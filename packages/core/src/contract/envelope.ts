@@ -111,6 +111,10 @@ export function withoutPayloadFingerprint(key: string): string {
   return match === null ? key : askKeyPrefix + key.slice(match[0].length);
 }
 
+/**
+ * Returns the fingerprint in the key of a request, if it has one.
+ * @experimental
+ */
 export const payloadFingerprintOf = (reply: Envelope['reply']): string | undefined =>
   reply?.kind === 'ask' ? fingerprintPattern.exec(reply.key ?? '')?.[1] : undefined;
 

@@ -50,7 +50,7 @@ const askIdempotencyKeyParameter = describeParameter(
   'idempotency-key',
   'header',
   'string',
-  "Makes the request safe to repeat. A user's requests with the same key are handled once, and get the same reply. The status is 400 if the key was used with another payload (ACTOR_KEY_REUSED), or if the receiver can't store replies.",
+  "Makes the request safe to repeat. A user's requests with the same key are handled once, and get the same reply. The status is 400 if the key was used with another payload (ACTOR_KEY_REUSED), or if the receiver can't store replies. A start with another input is refused with WORKFLOW_ID_TAKEN instead while the run exists.",
 );
 const parameters = {
   ask: [...keyParameters, timeoutParameter, askIdempotencyKeyParameter],

@@ -17,6 +17,14 @@ export interface Receipt {
   readonly isAnswerDropped?: boolean | undefined;
   /** The time at which the message arrived. An older release of this package doesn't store it. */
   readonly atMs?: number | undefined;
+  /** The time until which the call may be repeated. The receipt outlives its run until then. */
+  readonly untilMs?: number | undefined;
+  /** True if the call went to an earlier run with this id. */
+  readonly isOfEarlierRun?: boolean | undefined;
+  /** A hash of the payload, if a client sent it. */
+  readonly digest?: string | undefined;
+  /** For a start that found a run, that run's token. */
+  readonly token?: string | undefined;
 }
 
 /** The fields of a history that hold receipts. */
@@ -35,9 +43,8 @@ export function addReceipt(log: ReceiptLog, receipt: Receipt): void {
   // Only the first reply to an ask counts, so a second reply is ignored even if the first has been evicted.
   if (receipts[at]?.isAnswerDropped === true) return;
   const [earlier] = at < 0 ? [] : receipts.splice(at, 1);
-  receipts.push(
-    earlier?.atMs === undefined || receipt.atMs !== undefined ? receipt : { ...receipt, atMs: earlier.atMs },
-  );
+  const { isOpen: _, answer: __, ...identity } = earlier ?? receipt;
+  receipts.push({ ...identity, ...receipt });
   const bytes = receipts.reduce(
     (sum, one) => sum + keyBytes(one) + serializedByteLength(one.answer?.value),
     0,

@@ -16,7 +16,7 @@ type RetentionTimes = Pick<History, 'wakeMs' | 'deleteMs'>;
  * Returns neither for an active run.
  */
 export function computeRetentionTimes(history: History, keepMs: number, nowMs: number): RetentionTimes {
-  const { summary, sinceMs, starts, schedule, seats, round, inbox } = history;
+  const { summary, sinceMs, starts, schedule, seats, round, inbox, receipts } = history;
   const deleteMs = computeDeleteTimeMs(history, keepMs);
   if (schedule !== undefined && summary.state === 'stuck')
     return computeWakeTimeWithBackoff(history, sinceMs, nowMs);
@@ -24,7 +24,7 @@ export function computeRetentionTimes(history: History, keepMs: number, nowMs: n
   if (deleteMs === undefined && !isEmpty) return {};
   const { current, tombstones = [], isDrained = false } = starts ?? {};
   const all = current === undefined ? tombstones : [...tombstones, current];
-  const untilMs = Math.max(deleteMs ?? 0, ...all.map((start) => start.untilMs));
+  const untilMs = Math.max(deleteMs ?? 0, ...[...all, ...receipts].map((call) => call.untilMs ?? 0));
   if (seats !== undefined) {
     const dueMs = Math.max(untilMs, sinceMs + retryGraceMs);
     return seats.includes('left') && !isDrained

@@ -1,7 +1,8 @@
 // Starts or replaces a run. Each call starts at most one run, however often it is retried and however soon that run is deleted.
 
+import { withoutPayloadFingerprint } from '@actor/core/internal';
 import { buildDeadline } from '../history/deadline.ts';
-import { getStartedBy, hasEnded } from '../history/history.ts';
+import { findReceipt, getStartedBy, hasEnded, type Receipt } from '../history/history.ts';
 import {
   hashInputs,
   hashUser,
@@ -12,6 +13,13 @@ import {
 import type { Serialized } from '../history/values.ts';
 import type { StartReply, StartRequest } from '../messages.ts';
 import { WorkflowError } from '../workflow-error.ts';
+import {
+  joinReceiptName,
+  keyReusedError,
+  listLiveReceipts,
+  recordKey,
+  rejectExpiredRetry,
+} from './call-keys.ts';
 import { prepareRemoval } from './removal.ts';
 import {
   resolveStartTimeMs,
@@ -66,7 +74,10 @@ export function start(runner: Runner, request: StartRequest): Reply {
       first.input,
     );
   if (!isSame) throw idTakenError(runner, 'was already started with a different input. Use a different id');
-  return buildStartReply(runner, request, false);
+  const { key, recordsJoin = false } = request;
+  if (key === undefined || !recordsJoin) return buildStartReply(runner, request, false);
+  recordKey(runner, request, { name: joinReceiptName, key, token: first.token });
+  return buildStartReply(runner, request, false, true);
 }
 
 /**
@@ -102,14 +113,20 @@ const otherUserError = (runner: Runner): WorkflowError =>
 
 /** Returns the reply for a call whose earlier attempt already took effect, or undefined for a new call. */
 function replyToRetry(runner: Runner, request: StartRequest): Reply | undefined {
-  const { starts, schedule } = runner.journal.history;
+  const { history } = runner.journal;
+  const { starts, schedule } = history;
   if (schedule !== undefined)
     throw idTakenError(runner, "is a schedule and can't be started as a run. Use a different id");
-  if (starts === undefined) return undefined;
   const { key } = request;
-  if (key !== undefined && key === starts.current?.key) return buildStartReply(runner, request, true);
-  const tombstone = findTombstoneForRequest(runner, request);
-  if (tombstone === undefined) return undefined;
+  if (key !== undefined && key === starts?.current?.key) return buildStartReply(runner, request, true);
+  const joined = key === undefined ? undefined : findReceipt(history, joinReceiptName, key)?.token;
+  if (joined !== undefined && joined === getRunToken(history)) return buildStartReply(runner, request, false);
+  const tombstone =
+    joined === undefined
+      ? findTombstoneForRequest(runner, request)
+      : listLiveTombstones(runner).find(({ token }) => token === joined);
+  if (tombstone === undefined)
+    return joined === undefined ? undefined : outcomeOfTombstone(runner, undefined);
   const status = (request.waits === true ? outcomeOfTombstone : statusOfTombstone)(runner, tombstone);
   const started = key !== undefined && key === tombstone.key;
   return runner.flush().then(() => ({ ...status, started, token: tombstone.token }));
@@ -139,11 +156,23 @@ function startNewRun(runner: Runner, request: StartRequest, input: Serialized): 
     const why = `${describeRun(runner)} has had too many runs since this call began, so it is unknown whether the call started one.`;
     throw new WorkflowError('WORKFLOW_DELETED', why);
   }
+  rejectExpiredRetry(runner, request);
+  rejectReusedKey(runner, request);
   if (history.round !== undefined || history.starts !== undefined) {
     // Messages that arrived before the start belong to the new run.
     const inbox = hasEnded(history.summary) ? [] : history.inbox;
-    const receipts = history.receipts.filter((receipt) => inbox.some((one) => one.key === receipt.key));
-    resetHistory(runner, { starts: replaceCurrentRunWithTombstone(runner), inbox, receipts });
+    const isInInbox = (receipt: Receipt): boolean => inbox.some((one) => one.key === receipt.key);
+    const receipts = [
+      ...listLiveReceipts(runner).filter((one) => !isInInbox(one)),
+      ...history.receipts.filter(isInInbox),
+    ];
+    const { evictedReceiptMs } = history;
+    resetHistory(runner, {
+      starts: replaceCurrentRunWithTombstone(runner),
+      inbox,
+      receipts,
+      evictedReceiptMs,
+    });
   }
   const hasSchema = host.workflow.protocol.methods.get('run')?.payload !== undefined;
   const given = hasSchema ? serializeRawInput(runner, request) : input;
@@ -165,14 +194,32 @@ function startNewRun(runner: Runner, request: StartRequest, input: Serialized): 
   return buildStartReply(runner, request, true);
 }
 
-function buildStartReply(runner: Runner, { waits = false }: StartRequest, started: boolean): Reply {
+/** Rejects a client's start if a deleted run got the same key with another input. */
+function rejectReusedKey(runner: Runner, { key = '' }: StartRequest): void {
+  const given = withoutPayloadFingerprint(key);
+  if (given === key) return;
+  const joins = listLiveReceipts(runner).filter(({ name }) => name === joinReceiptName);
+  if (
+    [...listLiveTombstones(runner), ...joins].some(
+      (one) => withoutPayloadFingerprint(one.key ?? '') === given,
+    )
+  )
+    throw keyReusedError(runner, 'run');
+}
+
+function buildStartReply(
+  runner: Runner,
+  { waits = false }: StartRequest,
+  started: boolean,
+  mustFlush = false,
+): Reply {
   const token = getRunToken(runner.journal.history);
   const answer = (): StartReply | ReplyLater => {
     const status = waits ? handleResultRequest(runner) : runner.status();
     return status === replyLater ? replyLater : { started, token, ...status };
   };
   const isStored = getRunToken(runner.journal.stored) === token;
-  return isStored ? answer() : runner.flush().then(answer);
+  return isStored && !mustFlush ? answer() : runner.flush().then(answer);
 }
 
 /** Serializes the input without the defaults of its schema, which may differ on each call. */

@@ -70,7 +70,7 @@ export function replaceCurrentRunWithTombstone(
   { journal: { history }, nowMs }: Runner,
   expiredMs?: number,
 ): StartCallLog {
-  const { starts, summary, cancellation, parent } = history;
+  const { starts, summary, cancellation, parent, receipts } = history;
   const first = history.first ?? history.round;
   if (first === undefined) return starts ?? {};
   const {
@@ -79,6 +79,7 @@ export function replaceCurrentRunWithTombstone(
     digest = hashInputs([first.input]),
     holder,
   } = starts?.current ?? {};
+  const joins = receipts.filter(({ token }) => token === first.token);
   return withTombstone(starts, {
     key,
     digest,
@@ -86,7 +87,7 @@ export function replaceCurrentRunWithTombstone(
     token: first.token,
     user: hashUser(first.startedBy),
     atMs: nowMs,
-    untilMs: Math.max(untilMs, nowMs + retryGraceMs),
+    untilMs: Math.max(untilMs, nowMs + retryGraceMs, ...joins.map((join) => join.untilMs ?? 0)),
     expiredMs,
     ...(summary.state === 'done'
       ? { state: 'done', result: summary.result }
@@ -121,7 +122,7 @@ export function expireIfDue(runner: Runner): void {
   if (runner.host.node.gate.isPaused) return;
   const remaining = expireEarlyMessages(runner);
   if (remaining !== undefined) resetHistory(runner, remaining);
-  const { round, sinceMs, deleteMs, receipts, detachedCalls } = runner.journal.history;
+  const { round, sinceMs, deleteMs, receipts, evictedReceiptMs, detachedCalls } = runner.journal.history;
   if (round === undefined || deleteMs !== undefined || !isEndStoredAndReported(runner)) return;
   const expiredMs = sinceMs + runner.host.keepMs;
   if (expiredMs > runner.nowMs || detachedCalls !== undefined) return;
@@ -129,6 +130,7 @@ export function expireIfDue(runner: Runner): void {
     summary: deletedSummary,
     starts: replaceCurrentRunWithTombstone(runner, expiredMs),
     receipts,
+    evictedReceiptMs,
   });
   runner.flush().catch(() => {});
 }
@@ -141,7 +143,13 @@ export function eraseRunData(runner: Runner): void {
   resetHistory(runner, {
     summary: deletedSummary,
     starts: { ...starts, tombstones: starts.tombstones?.map(withoutResult) },
-    receipts: receipts.map(({ name, key }) => ({ name, key })),
+    receipts: receipts.map(({ name, key, untilMs, digest, token }) => ({
+      name,
+      key,
+      untilMs,
+      digest,
+      token,
+    })),
   });
 }
 
