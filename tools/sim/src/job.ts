@@ -51,6 +51,8 @@ export interface Size {
   readonly transfers?: boolean;
   /** True to run only the money transfers on `durable()`, with deploys from and to `entity()`. */
   readonly durable?: boolean;
+  /** True to run only the calls of the fetch client through gateways. Requires consensus. */
+  readonly calls?: boolean;
   /** True to keep the replicas of the store on simulated disks, and to compare them. Requires consensus. */
   readonly disk?: boolean;
   /** True to start a node twice, and to restart it with a clock that is behind. Requires PostgreSQL. */
@@ -106,6 +108,7 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const workflows = size?.workflows === true ? ' --workflows' : '';
   const transfers = size?.transfers === true ? ' --transfers' : '';
   const durable = size?.durable === true ? ' --durable' : '';
+  const calls = size?.calls === true ? ' --calls' : '';
   const disk = size?.disk === true ? ' --disk' : '';
   const duplicates = size?.duplicates === true ? ' --duplicates' : '';
   const strict = size?.strict === true ? ' --strict' : '';
@@ -116,5 +119,5 @@ export function replayCommand({ simulation, seed, size }: Job): string {
     .join('');
   const seconds =
     simulation === 'lasting' && size?.faultsMs !== undefined ? ` --seconds ${size.faultsMs / 1_000}` : '';
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${disk}${duplicates}${strict}${release}${without}${lasting}${seconds}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${calls}${disk}${duplicates}${strict}${release}${without}${lasting}${seconds}`;
 }

@@ -22,6 +22,7 @@ const usage = `Usage:
   pnpm sim cluster | postgres --transfers   only money transfers through the outbox (default: some runs)
   pnpm sim cluster | postgres --durable     only money transfers on durable(), with deploys from and to entity() (default: some runs)
   pnpm sim cluster --workflows           only workflows with a limit, children and cancellation (default: some runs)
+  pnpm sim cluster --calls               only calls of the fetch client, through a gateway on each node (default: some runs)
   pnpm sim cluster --disk                tickets, subscriptions or transfers on replicatedState({ storage }), and compares the replicas
   pnpm sim containment [--seeds N] [--first-seed S | --fresh] [--minutes m]   healthy users beside a troublemaker
   pnpm sim lasting [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   one fault that lasts for five minutes
@@ -60,6 +61,7 @@ const options = {
   subscriptions: { type: 'boolean' },
   transfers: { type: 'boolean' },
   durable: { type: 'boolean' },
+  calls: { type: 'boolean' },
   disk: { type: 'boolean' },
   duplicates: { type: 'boolean' },
   strict: { type: 'boolean' },
@@ -161,6 +163,7 @@ const sizeOf = (
     workflows,
     transfers,
     durable,
+    calls,
     disk,
     duplicates,
     strict,
@@ -184,6 +187,7 @@ const sizeOf = (
   ...(workflows === undefined ? {} : { workflows }),
   ...(transfers === undefined ? {} : { transfers }),
   ...(durable === undefined ? {} : { durable }),
+  ...(calls === undefined ? {} : { calls }),
   ...(disk === undefined ? {} : { disk }),
   ...(duplicates === undefined ? {} : { duplicates }),
   ...(strict === undefined ? {} : { strict }),

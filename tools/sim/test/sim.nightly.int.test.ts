@@ -40,6 +40,13 @@ describe('pnpm sim cluster', () => {
     }
   });
 
+  test('the fetch client runs under faults, and some of its calls end with the outcome none', () => {
+    const { status, stdout } = sim('cluster', '--calls', '--seeds', '1', '--nodes', '3');
+    expect(stdout).toMatch(/^ +\d+ calls that end with none$/m);
+    expect(stdout).toMatch(/^1 seeds, 0 failed\./m);
+    expect(status).toBe(0);
+  });
+
   test.each([[['paxos']], [['cluster', '--seeds', 'many']]])(
     'the invalid arguments %j print the usage and exit with code 2',
     (args) => {

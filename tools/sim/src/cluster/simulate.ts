@@ -4,10 +4,12 @@ import { type Fault, type FaultSchedule, planFaults, RandomStream } from '@actor
 import { gossip } from '@actor/gossip';
 import { fileStorage, raft } from '@actor/raft';
 import { describeFailure, simulate, type SimulatedConfig } from '@actor/testkit';
+import { callSituations } from '../calls/fetch-clients.ts';
 import { type Job, type Outcome, replayCommand, type Size } from '../job.ts';
 import { eagerBalancing } from '../subscriptions/subscription.ts';
 import { Deploys } from '../transfers/deploys.ts';
 import { situations } from '../transfers/transfer.ts';
+import { callRun } from './call-run.ts';
 import { diskSituations, diskStore } from './disk-store.ts';
 import { PermanentObservers } from './permanent-observers.ts';
 import { subscriptionRun, withOneWrongClock } from './subscription-run.ts';
@@ -107,8 +109,8 @@ const diskWorkloads = ['tickets', 'subscriptions', 'transfers', 'durable'] as co
 
 /** Chooses the workload and the mode of a run on disk, unless the job does. */
 function withDiskDefaults(seed: number, size: Size): Size {
-  if (size.workflows === true || modes[size.mode ?? 'raft']?.consensus === undefined)
-    throw new TypeError("--disk needs a mode with Raft, and can't be used with --workflows.");
+  if (size.workflows === true || size.calls === true || modes[size.mode ?? 'raft']?.consensus === undefined)
+    throw new TypeError("--disk needs a mode with Raft, and can't be used with --workflows or --calls.");
   const workload =
     diskWorkloads.find((name) => size[name] === true) ??
     new RandomStream(seed).fork('disk').pick(diskWorkloads);
@@ -122,7 +124,10 @@ function planOf(job: Job) {
   const mode =
     size.mode ??
     (size.durable === true ? chooseModeWithoutGossip(seed) : undefined) ??
-    chooseMode(seed, [size.workflows, size.subscriptions, size.images, size.observers].includes(true));
+    chooseMode(
+      seed,
+      [size.workflows, size.calls, size.subscriptions, size.images, size.observers].includes(true),
+    );
   const config = modes[mode];
   if (config === undefined) throw new TypeError(`Unknown mode "${mode}". Use one of: ${names.join(', ')}.`);
   // In half of the runs, nodes that leave are replaced as in a rolling deploy.
@@ -133,6 +138,7 @@ function planOf(job: Job) {
     size.workflows,
     size.transfers,
     size.durable,
+    size.calls,
   ].includes(true);
   const {
     nodes = size.transfers === true || size.durable === true ? 3 : 5,
@@ -149,6 +155,13 @@ function planOf(job: Job) {
       seed % 7 === 6,
     transfers = isChosenBySeed && !tickets && !subscriptions && !workflows && seed % 11 === 7,
     durable = isChosenBySeed && !tickets && !subscriptions && !workflows && seed % 11 === 9,
+    calls = isChosenBySeed &&
+      !tickets &&
+      !subscriptions &&
+      !transfers &&
+      !durable &&
+      config.consensus !== undefined &&
+      seed % 7 === 0,
   } = size;
   const deploys = durable ? new Deploys(seed, nodes) : undefined;
   // Such a run has `durable()` only between its deploy and the rollback, which must leave time for calls.
@@ -175,6 +188,7 @@ function planOf(job: Job) {
     tickets,
     subscriptions,
     workflows,
+    calls,
     deploys,
     transfers: transfers || durable,
   };
@@ -188,6 +202,7 @@ function programOf(
   const { config, nodes, faults, faultsMs, deploys } = plan;
   const hasConsensus = config.consensus !== undefined;
   if (plan.workflows) return workflowRun();
+  if (plan.calls) return callRun();
   if (plan.tickets) return ticketRun(hasConsensus, onDisk);
   if (plan.subscriptions && faults !== undefined) return subscriptionRun(faults, nodes, onDisk);
   if (!plan.transfers) return undefined;
@@ -230,6 +245,7 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     stats,
     failure,
     ...(program?.counts && { counts: program.counts }),
+    ...(plan.calls && { expected: callSituations }),
     ...(deploys && { expected: situations }),
     ...(disk && { counts: disk.counts, expected: diskSituations }),
   };
