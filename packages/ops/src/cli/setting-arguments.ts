@@ -66,7 +66,7 @@ function parseMetadata(name: string, input: string): unknown {
   );
 }
 
-/** Reads a value from a file, and strips the trailing newline that editors and `echo` add. */
+/** Reads a value from a file, without the whitespace around it, as the generated project reads its settings. */
 function readValueFile(name: string, path: string): string {
   let bytes: Buffer;
   try {
@@ -75,5 +75,5 @@ function readValueFile(name: string, path: string): string {
     throw usageError(`Can't read the file ${path} for ${name}: ${String(systemCode(error))}.`);
   }
   if (!isUtf8(bytes)) throw usageError(`The file ${path} for ${name} is not valid UTF-8.`);
-  return bytes.toString().replace(/\r?\n$/, '');
+  return bytes.toString().trim();
 }
