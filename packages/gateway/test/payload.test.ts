@@ -11,3 +11,8 @@ test.each([false, true])(
     expect(parsed).toStrictEqual({ input: order(1), output: order(100) });
   },
 );
+
+test.each(['text', [1, 2]])('an object tag around %j is rejected', (content) => {
+  const parse = () => parsePayload({ name: 'pay', payload: z.any() } as never, { $object: content }, true);
+  expect(parse).toThrow('it contains an invalid $object tag');
+});

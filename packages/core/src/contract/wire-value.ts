@@ -78,6 +78,9 @@ export function fromWire(json: unknown): unknown {
   switch (tag) {
     case undefined:
     case '$object':
+      // `Object.entries` would split a string or an array into thousands of fields.
+      if (typeof content !== 'object' || Array.isArray(content))
+        throw new TypeError('an invalid $object tag');
       return Object.fromEntries(
         Object.entries(content as object).map(([key, part]) => [key, fromWire(part)]),
       );

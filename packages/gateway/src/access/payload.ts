@@ -43,18 +43,17 @@ export function parsePayload(
     return json === undefined || json === null
       ? { input: undefined, output: undefined }
       : reject('the message has no schema, so it takes no payload.');
-  let value = json;
+  let value: unknown;
   try {
     assertSafeJson(json, 0);
-    if (isTagged) value = fromWire(json);
+    // The schema gets a copy, because it may mutate its argument. `prepareDelivery` needs the unmodified input.
+    value = isTagged ? fromWire(json) : copyJson(json);
   } catch (error) {
     reject(`it contains ${messageOf(error)}.`, error);
   }
-  // Copy the input before validating it, because a schema may mutate its argument. `prepareDelivery` later
-  // needs the unmodified input, to check whether the schema has changed it.
-  const input = isTagged && typeof value === 'object' ? structuredClone(value) : copyJson(value);
   const checked = conform(schema, value);
-  return checked.why === undefined ? { input, output: checked.value } : reject(checked.why);
+  if (checked.why !== undefined) return reject(checked.why);
+  return { input: isTagged ? fromWire(json) : json, output: checked.value };
 }
 
 /** Copies JSON that has passed `assertSafeJson`. For a small payload, this is much faster than `structuredClone`. */
@@ -73,7 +72,9 @@ function copyJson(json: unknown): unknown {
 function assertSafeJson(json: unknown, depth: number): void {
   if (typeof json !== 'object' || json === null) return;
   if (depth >= payloadDepthMax) throw new TooDeepError(`more than ${payloadDepthMax} levels of nesting`);
-  for (const [key, part] of Object.entries(json) as [string, unknown][]) {
+  if (Array.isArray(json)) return json.forEach((part) => assertSafeJson(part, depth + 1));
+  for (const key of Object.keys(json)) {
+    const part = (json as Record<string, unknown>)[key];
     // Guard against prototype pollution through
     // `constructor.prototype`. Reject any object under the key `constructor`, even one without a `prototype`
     // key. The payload has not been decoded yet, so that key could be nested inside a type tag such as
