@@ -1,8 +1,8 @@
 import { fetchClient, type FetchClientOptions, reliable } from '@actor/client/fetch';
-import { ask, durable, memoryStateStore, protocol, refusals, refuse } from '@actor/core';
+import { type ActorError, ask, durable, memoryStateStore, protocol, refusals, refuse } from '@actor/core';
 import { withDelivery } from '@actor/core/internal';
 import { Simulation } from '@actor/core/testkit';
-import { workflows } from '@actor/workflow';
+import { workflow, workflows } from '@actor/workflow';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { GeneratedKeys } from '../src/http/generated-keys.ts';
@@ -100,6 +100,36 @@ test('a reliable ask takes effect once after a lost response, and shares its key
   expect(await reliable(ref).ask.pay(1)).toEqual({ by: 'ada', spent: 10_000 });
   for (const one of [ref, client().ref<typeof Wallet>('wallet')])
     expect(await one.reliable.ask.pay(1, { key: '東京 5%' })).toEqual({ by: 'ada', spent: 20_000 });
+});
+
+test('a plain ask whose request arrives twice runs once, and its id is separate for each user', async () => {
+  const { cluster, web, url } = await startGateway();
+  const wallets = cluster.entities(wallet, stored());
+  web.expose(Wallet, { messages: ['pay'], to: () => wallets.get('shared') });
+  let sent: [string, RequestInit] = ['', {}];
+  const { ask: asks } = clientOf(url, {
+    fetch: (...request) => fetch(...(sent = request)).then(() => fetch(...request)),
+  }).ref<typeof Wallet>('wallet');
+  await expect(asks.pay(1)).rejects.toMatchObject({ code: 'ACTOR_REPLY_EXPIRED', outcome: 'unknown' });
+  const headers = new Headers(sent[1].headers);
+  headers.set('authorization', 'Bearer bob');
+  expect(await (await fetch(sent[0], { ...sent[1], headers })).json()).toEqual({
+    actorReply: { by: 'bob', spent: 20_000 },
+  });
+});
+
+test('a plain ask whose request arrives twice starts a run once', async () => {
+  const { cluster, web, url } = await startGateway();
+  const Count = protocol('count', { run: ask(undefined, z.number()) });
+  let starts = 0;
+  const count = workflow(Count, (run) => run.step('count', () => (starts += 1)), { strict: true });
+  const counts = workflows(cluster, count, { ...stored(), keepMs: 0 });
+  web.expose(Count, { messages: ['run'], to: () => counts.get('a') });
+  const { ask: asks } = clientOf(url, {
+    fetch: (...request) => fetch(...request).then(() => fetch(...request)),
+  }).ref<typeof Count>('count');
+  await asks.run().catch(({ outcome }: ActorError) => expect(outcome).toBe('unknown'));
+  expect(starts).toBe(1);
 });
 
 test('after a lost response, only a stored answer has the outcome none', async () => {

@@ -101,7 +101,7 @@ function answer(target: ClientCallTarget, envelope: Envelope, reply: ReplySink, 
 function identify(
   { runtime, protocol }: ClientCallTarget,
   { name }: Method,
-  { key: given, generatedKey }: ReplySink,
+  { askId, key: given = askId, generatedKey }: ReplySink,
   timeoutMs: number,
 ): CallIdentity {
   if (given === undefined) return { retryMs: timeoutMs };
@@ -123,7 +123,7 @@ async function call(
   const own = protocol.methods.get(name);
   const handle = new RemoteRunHandle(id, withHeaders(ref, headers), protocol, runtime, {
     call: runCall,
-    isReliable: reply?.kind === 'ask' && reply.key !== undefined,
+    isReliable: reply?.kind === 'ask' && (reply.key ?? reply.askId) !== undefined,
     digest: payloadFingerprintOf(reply),
     isPayloadParsed: mustNotParseAgain(method),
     isReplyParsedLater: own?.reply === method.reply,

@@ -3,6 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { askIdOption } from '@actor/core/internal';
 import { SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { afterAll, expect, test } from 'vitest';
 import * as current from '../packages.mjs';
@@ -11,8 +12,10 @@ import { releasedPackages } from '../programs.mjs';
 const folder = mkdtempSync(join(tmpdir(), 'reliable-asks-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test('a released owner rejects a reliable ask, and the error names the cause', async () => {
-  const released = await releasedPackages('da64e3d6', folder);
+const walletOf = ({ core }: typeof current) => core.protocol('wallet', { pay: core.ask<number, number>() });
+
+/** Creates an owner of the release, and a current caller. */
+function createNodes(released: typeof current) {
   const [simulation, fabric] = [new Simulation({ seed: 1 }), current.transportMemory.memoryFabric()];
   const createNode = ({ cluster, core }: typeof current, nodeName: string, port: number) =>
     new cluster.ClusterManager({
@@ -24,8 +27,16 @@ test('a released owner rejects a reliable ask, and the error names the cause', a
       runtime: simulation.runtime(nodeName),
       transport: current.transportMemory.memory({ fabric }),
     });
-  const walletOf = ({ core }: typeof current) => core.protocol('wallet', { pay: core.ask<number, number>() });
-  const [owner, caller] = [createNode(released, 'owner', 7_001), createNode(current, 'caller', 7_002)];
+  return {
+    simulation,
+    owner: createNode(released, 'owner', 7_001),
+    caller: createNode(current, 'caller', 7_002),
+  };
+}
+
+test('a released owner rejects a reliable ask, and the error names the cause', async () => {
+  const released = await releasedPackages('da64e3d6', folder);
+  const { simulation, owner, caller } = createNodes(released);
   let paid = 0;
   owner.entities(released.core.entity(walletOf(released), { on: { pay: (_, cents) => (paid += cents) } }));
   const wallet = caller.entities(walletOf(current)).get('ada');
@@ -82,3 +93,21 @@ test('after each deploy and rollback, a repeat gets its reply, or is rejected on
     expected.fill('ACTOR_REPLY_EXPIRED');
   }
 }, 120_000);
+
+test('a released owner answers an ask that has an id, from the first message of a session', async () => {
+  const released = await releasedPackages('0b41224a', folder);
+  const { simulation, owner, caller } = createNodes(released);
+  const store = released.core.memoryStateStore();
+  const wallet = released.core.durable(walletOf(released), {
+    state: () => ({ paid: 0 }),
+    on: { pay: (ctx, cents) => (ctx.state.paid += cents) },
+  });
+  owner.entities(wallet, { store, stateLoss: 'accepted' });
+  const { ask } = caller.entities(walletOf(current)).get('ada');
+  for (const node of [owner, caller]) await simulation.settle(node.start());
+  for (const [at, askId] of ['a', 'b'].entries()) {
+    const generatedKey = { timeoutMs: 5_000, firstSentMs: undefined };
+    const options = { timeoutMs: 5_000, [askIdOption]: { askId, generatedKey } };
+    expect(await simulation.settle(ask.pay(1, options))).toBe(at + 1);
+  }
+});

@@ -31,7 +31,9 @@ export async function call(
   const body = encodePayload(payload);
   const headers = new Headers({ 'actor-key': encodeURIComponent(target.key ?? '') });
   if (kind === 'reliable') headers.set('idempotency-key', encodeURIComponent(key ?? generateKey(runtime)));
-  const isGenerated = kind === 'reliable' && key === undefined;
+  // A browser or a proxy may send a request again by itself, so even a plain ask needs an identity.
+  if (kind === 'ask') headers.set('actor-ask-id', generateKey(runtime));
+  const isGenerated = kind === 'ask' || (kind === 'reliable' && key === undefined);
   if (isGenerated) headers.set('actor-total-ms', String(timeoutMs));
 
   const elapsedMs = startStopwatch(runtime, kind !== 'read');

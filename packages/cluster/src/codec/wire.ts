@@ -92,6 +92,7 @@ export const headerFlag = {
   causes: 16,
   key: 32,
   generatedKey: 64,
+  askId: 128,
 } as const;
 
 export function badFrameError(why: string): ActorError {

@@ -2,7 +2,7 @@
 // recently deleted entities, so that a retried message is acknowledged instead of recreating the entity.
 
 import { ActorError, isActorError, type Logger, type Runtime, type Timer } from '@actor/core';
-import { type Envelope, isDeletion } from '@actor/core/internal';
+import { type Envelope, isDeletion, isOfPlainAsk } from '@actor/core/internal';
 import { messageOf, storageError } from '@actor/core/plugin';
 import { Delivery } from '../reminders/delivery.ts';
 import { type EntityLocation, type Shard, ShardKey } from '../shards/shard.ts';
@@ -70,7 +70,11 @@ export class Deletions {
     const { keys, loading } = this.#getOrLoadKeyList(shard);
     if (keys?.has(id, receipt, runtime.wallMs()) === false) return false;
     if (keys !== undefined) {
-      if (reply?.kind === 'ask') reply.resolve(undefined);
+      if (isOfPlainAsk(receipt))
+        reply?.reject(
+          new ActorError('ACTOR_REPLY_EXPIRED', 'The entity handled this ask before it was deleted.'),
+        );
+      else if (reply?.kind === 'ask') reply.resolve(undefined);
       handled();
     } else if (this.#waitingMessageCount >= waitingMessagesMax)
       refuse(

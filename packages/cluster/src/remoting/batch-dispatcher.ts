@@ -152,6 +152,8 @@ export class BatchDispatcher {
       (this.#headerReader.flags & headerFlag.generatedKey) === 0
         ? undefined
         : readGeneratedKey(reader, this.#options.runtime);
+    const askId =
+      (this.#headerReader.flags & headerFlag.askId) === 0 ? undefined : reader.text(stringMaxBytes);
     const cause =
       (this.#headerReader.flags & headerFlag.causes) === 0
         ? undefined
@@ -166,7 +168,7 @@ export class BatchDispatcher {
     const head = { id, method: this.#headerReader.method, cause, deadlineMs };
     const request =
       messageKind === 'ask'
-        ? new ServedAsk(serving, head, key, generated)
+        ? new ServedAsk(serving, head, key, generated, askId)
         : new ServedStream(serving, head, credit);
     const deliveredKind = key === undefined ? messageKind : 'tell';
     if (serving.size >= this.#options.limits.requestsMax) {

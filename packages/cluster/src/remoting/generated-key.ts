@@ -7,6 +7,7 @@ import type { BatchReader, BatchWriter } from '../codec/wire.ts';
 
 export const generatedKeysFeature: string = 'generated-keys';
 export const keyAgesFeature: string = 'key-ages';
+export const askIdsFeature: string = 'ask-ids';
 
 /** Precedes the form with an age. The other form starts with the timeout, which is positive. */
 const ageMarker = 0;

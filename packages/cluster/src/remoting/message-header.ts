@@ -32,6 +32,7 @@ export class MessageHeaderWriter {
   readonly #origin: string;
   readonly #takesGeneratedKeys: () => boolean;
   readonly #keyAgeOf: KeyAgeOf | undefined;
+  readonly #takesAskIds: boolean;
   #lastSender: ActorRef | undefined;
   #lastSenderName = '';
 
@@ -42,7 +43,9 @@ export class MessageHeaderWriter {
     origin: string,
     takesGeneratedKeys: () => boolean,
     keyAgeOf: KeyAgeOf | undefined,
+    takesAskIds: boolean,
   ) {
+    this.#takesAskIds = takesAskIds;
     this.#keyAgeOf = keyAgeOf;
     this.#takesGeneratedKeys = takesGeneratedKeys;
     this.#writer = writer;
@@ -83,7 +86,8 @@ export class MessageHeaderWriter {
         (hasDeadline ? headerFlag.deadline : 0) |
         (request?.cause === undefined ? 0 : headerFlag.causes) |
         (request?.kind !== 'ask' || request.key === undefined ? 0 : headerFlag.key) |
-        (this.#generatedKeyOf(request) === undefined ? 0 : headerFlag.generatedKey),
+        (this.#generatedKeyOf(request) === undefined ? 0 : headerFlag.generatedKey) |
+        (this.#askIdOf(request) === undefined ? 0 : headerFlag.askId),
     );
     if (recipient.pathIdTable === this.#strings) writer.integer(recipient.pathId);
     else {
@@ -120,6 +124,8 @@ export class MessageHeaderWriter {
     if (sink.kind === 'ask' && sink.key !== undefined) writer.text(sink.key);
     const generated = this.#generatedKeyOf(sink);
     if (generated !== undefined) writeGeneratedKey(writer, generated, this.#keyAgeOf);
+    const askId = this.#askIdOf(sink);
+    if (askId !== undefined) writer.text(askId);
     if (sink.cause === undefined) return;
     let length = 0;
     for (
@@ -140,6 +146,10 @@ export class MessageHeaderWriter {
   #generatedKeyOf(request: ReplySink | StreamSink | undefined): ReplySink['generatedKey'] {
     const generated = request?.kind === 'ask' ? request.generatedKey : undefined;
     return generated !== undefined && this.#takesGeneratedKeys() ? generated : undefined;
+  }
+
+  #askIdOf(request: ReplySink | StreamSink | undefined): string | undefined {
+    return this.#takesAskIds && request?.kind === 'ask' ? request.askId : undefined;
   }
 
   #encodeSender(ref: ActorRef): string {

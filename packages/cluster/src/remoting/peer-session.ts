@@ -51,6 +51,8 @@ export interface PeerSessionOptions extends SessionLineOptions {
    * @defaultValue 1,024, the limit of the oldest supported release
    */
   readonly addressMaxBytes?: number;
+  /** True if the peer can read the id of a plain ask. */
+  readonly takesAskIds?: boolean;
   /** Called when the backlog has exceeded its limit because the peer isn't acknowledging frames. */
   readonly onStalled: () => void;
   /** Called when an invalid frame from the peer is dropped. */

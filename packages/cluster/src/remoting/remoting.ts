@@ -50,7 +50,7 @@ import {
   readHeader,
   stringMaxBytes,
 } from '../codec/wire.ts';
-import { generatedKeysFeature, keyAgesFeature } from './generated-key.ts';
+import { askIdsFeature, generatedKeysFeature, keyAgesFeature } from './generated-key.ts';
 
 export interface RemotingOptions extends SessionTableOptions {
   /** The part of `ActorSystem` that remoting needs. */
@@ -106,6 +106,7 @@ export class Remoting implements Bridge {
     options.features?.offer(longAddressesFeature);
     options.features?.offer(generatedKeysFeature);
     options.features?.offer(keyAgesFeature);
+    options.features?.offer(askIdsFeature);
     this.#rejectedFrames = new RejectedFrames(options.logger, options.metrics);
   }
 
@@ -350,7 +351,9 @@ export class Remoting implements Bridge {
     const number = Math.max(session.number, peerNumberMin);
     const fits = frameMaxBytes >= this.#limits.frameMaxBytes;
     const hasLongAddresses = this.#options.features?.isKnownBy(peer.nodeId, longAddressesFeature) === true;
-    const isCompatible = serializer === own && fits && hasLongAddresses && number === session.number;
+    const takesAskIds = this.#options.features?.isKnownBy(peer.nodeId, askIdsFeature) === true;
+    const isCompatible =
+      serializer === own && fits && hasLongAddresses && takesAskIds && number === session.number;
     if (isCompatible || this.#localSystem === undefined) return session;
     const limits = limitsForPeer(frameMaxBytes, this.#limits);
     const choices = {
@@ -358,6 +361,7 @@ export class Remoting implements Bridge {
       peerNumberMin: peerSessionNumber,
       limits,
       addressMaxBytes: hasLongAddresses ? addressMaxBytes : stringMaxBytes,
+      takesAskIds,
     };
     const refusal =
       serializer === own ? {} : { refusal: this.#serializerMismatchError(peer, own, serializer) };
@@ -400,7 +404,7 @@ export class Remoting implements Bridge {
     localSystem: BridgePort,
     peer: Peer,
     choices: Pick<PeerSessionOptions, 'number' | 'peerNumberMin' | 'limits' | 'refusal'> &
-      Partial<Pick<PeerSessionOptions, 'addressMaxBytes'>>,
+      Partial<Pick<PeerSessionOptions, 'addressMaxBytes' | 'takesAskIds'>>,
   ): PeerSession {
     const peerOrigin = this.#sessions.originOf(peer);
     const handshake = writeHandshake({
@@ -411,9 +415,10 @@ export class Remoting implements Bridge {
     });
     const session: PeerSession = new PeerSession({
       ...this.#options,
-      // Assume that the peer accepts long addresses. If its handshake says otherwise, the session is replaced
-      // and the affected messages are rejected before they are sent.
+      // Assume that the peer accepts long addresses and ask ids. If its handshake says otherwise, the session is
+      // replaced, and the affected messages are rejected or encoded again before they are sent.
       addressMaxBytes,
+      takesAskIds: true,
       ...choices,
       peer,
       peerOrigin,

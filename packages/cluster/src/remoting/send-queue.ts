@@ -55,6 +55,8 @@ export interface SendQueueOptions {
    * @defaultValue 1,024, the limit of the oldest supported release
    */
   readonly addressMaxBytes?: number | undefined;
+  /** True if the peer can read the id of a plain ask. */
+  readonly takesAskIds?: boolean;
   /** Called after an envelope other than a message has been queued. */
   readonly onWritten?: () => void;
 }
@@ -88,6 +90,7 @@ export class SendQueue {
     takesGeneratedKeys = () => false,
     keyAgeOf,
     addressMaxBytes = stringMaxBytes,
+    takesAskIds = false,
     onWritten = () => {},
   }: SendQueueOptions) {
     const { batchMaxBytes, windowMaxBytes } = limits;
@@ -109,6 +112,7 @@ export class SendQueue {
       origin,
       takesGeneratedKeys,
       keyAgeOf,
+      takesAskIds,
     );
   }
 

@@ -10,6 +10,7 @@ import {
 } from '@actor/core';
 import {
   type FinishedTransaction,
+  isOfPlainAsk,
   isOfQueuedMessage,
   type PendingWrite,
   type ReplyLookup,
@@ -85,6 +86,11 @@ export class EntityTransactions implements TransactionStore {
     const isStateChanged = !Object.is(state, this.#state);
     const isChanged = isStateChanged || (this.#running ?? staged ?? within) !== undefined || deletes;
     if (!isChanged && receipt === undefined) return undefined;
+    if (!isChanged && receipt !== undefined && isOfPlainAsk(receipt)) {
+      // A plain ask that only reads must work without a write.
+      this.#target.state.keyExpiries?.forget(receipt);
+      return undefined;
+    }
     const hasState = this.#hasState || isChanged;
     const reply = this.#encodeReply(transaction);
     if (receipt !== undefined && !hasState && reply === undefined && !isOfQueuedMessage(receipt)) {

@@ -116,6 +116,12 @@ export class Cell extends Receiver implements ContextOwner {
       const isReliable = reply.kind === 'ask' && reply.key !== undefined && reply.isQueued !== true;
       if (isReliable && isReliableAsk(reply) && this.replyWithoutHandler(mailbox, entry.counts)) return;
       if (isReliable && this.deduplicate(mailbox, context, entry.counts)) return;
+      if (
+        reply.kind === 'ask' &&
+        reply.askId !== undefined &&
+        this.rejectSecondCopy(mailbox, context, entry.counts)
+      )
+        return;
       reply.stage = 'started';
       if (reply.kind === 'stream') {
         this.serveStream(mailbox.releaseCurrent(), reply, entry, payload, context);
@@ -182,8 +188,13 @@ export class Cell extends Receiver implements ContextOwner {
    * - Its key must be read from the store first. The message waits at the front of the mailbox.
    * - That read has failed, and the message has been rejected.
    */
-  private deduplicate(mailbox: Mailbox, context: CellContext, counts: MessageCounts): boolean {
-    const { receipt, reply } = mailbox;
+  protected deduplicate(
+    mailbox: Mailbox,
+    context: CellContext,
+    counts: MessageCounts,
+    receipt: string | undefined = mailbox.receipt,
+  ): boolean {
+    const { reply } = mailbox;
     if (receipt === undefined || reply === undefined) return false;
     const found =
       this.hasHandled(context, receipt) ||
@@ -221,6 +232,11 @@ export class Cell extends Receiver implements ContextOwner {
     this.kernel.discard(envelope, this.address, 'unknown-message', error.message);
     envelope.reply?.reject(error);
     return true;
+  }
+
+  /** Does for a plain ask with an `askId` what `deduplicate` does. Only a `durable()` entity remembers such ids. */
+  protected rejectSecondCopy(_mailbox: Mailbox, _context: CellContext, _counts: MessageCounts): boolean {
+    return false;
   }
 
   /** Returns true if the actor has this deduplication key in memory. */

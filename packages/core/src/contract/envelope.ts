@@ -52,6 +52,21 @@ export function receiptOf({ name }: Method, reply: Envelope['reply']): string | 
     : `${name} ${withoutPayloadFingerprint(reply.key)}`;
 }
 
+const plainAskPrefix = '$ask ';
+
+/**
+ * Returns the deduplication key of a plain ask that has an `askId`, or undefined for any other message.
+ * @experimental
+ */
+export const plainAskReceiptOf = (reply: Envelope['reply']): string | undefined =>
+  reply?.kind === 'ask' && reply.askId !== undefined ? plainAskPrefix + reply.askId : undefined;
+
+/**
+ * Returns true if the deduplication key belongs to a plain ask.
+ * @experimental
+ */
+export const isOfPlainAsk = (receipt: string): boolean => receipt.startsWith(plainAskPrefix);
+
 /**
  * Returns the marker (receipt) for a message from the store's outbox queue. The marker is passed to the
  * entity's next write along with the deduplication keys, and makes that write remove the message from the

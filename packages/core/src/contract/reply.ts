@@ -112,6 +112,11 @@ export interface ReplySink extends Request {
   readonly key: string | undefined;
   readonly generatedKey?: GeneratedKey | undefined;
   /**
+   * Identifies a plain ask whose HTTP request may arrive twice. Unlike `key`, it promises nothing to the sender: a
+   * `durable()` entity rejects the second copy, and any other hop or receiver may ignore it.
+   */
+  readonly askId?: string | undefined;
+  /**
    * True for a message from a store's queue. Its `key` is the message's id, and the entity's write removes the message
    * from the queue.
    */

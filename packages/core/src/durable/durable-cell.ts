@@ -13,7 +13,13 @@ import type { SystemCommand } from '../cell/system-command.ts';
 import type { ViewedState } from '../cell/view-values.ts';
 import { keyReusedError, replyExpiredError, toCallerError } from '../contract/caller-errors.ts';
 import { isDeletion } from '../contract/entity-protocol.ts';
-import { isOfReminder, isReliableAsk, payloadFingerprintOf, receiptOf } from '../contract/envelope.ts';
+import {
+  isOfReminder,
+  isReliableAsk,
+  payloadFingerprintOf,
+  plainAskReceiptOf,
+  receiptOf,
+} from '../contract/envelope.ts';
 import type { Method } from '../contract/method.ts';
 import { FrozenCopy } from '../draft/frozen-copy.ts';
 import { ActorError, isActorError } from '../errors.ts';
@@ -28,6 +34,7 @@ import { type DurableSettings, type RunnerHost, TransactionRunner } from './tran
 import type { Transaction } from './transaction.ts';
 
 const noSender = { sender: undefined, headers: undefined };
+const recentAsksMax = 100;
 
 export class DurableCell extends Cell implements GatedEntity, RunnerHost {
   declare readonly ownership: Tenure & Required<Pick<Tenure, 'stager' | 'openTransactions'>>;
@@ -36,6 +43,8 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
   readonly #runner: TransactionRunner;
   /** The context keeps the last state for `onStop`, but views must not show it after a deletion. */
   #isDeleted = false;
+  /** The keys of the last plain asks. The store has only those of the asks that changed something. */
+  #recentAsks: Set<string> | undefined;
 
   constructor(init: CellInit, settings: DurableSettings, initialStateCheck: InitialStateCheck) {
     if (init.ownership?.openTransactions === undefined || init.ownership.keeper === undefined) {
@@ -101,11 +110,29 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
   }
 
   protected override hasHandled(context: CellContext, receipt: string): boolean {
-    return super.hasHandled(context, receipt) || this.#runner.store.hasUnwrittenKey(receipt);
+    return (
+      super.hasHandled(context, receipt) ||
+      this.#runner.store.hasUnwrittenKey(receipt) ||
+      this.#recentAsks?.has(receipt) === true
+    );
+  }
+
+  protected override rejectSecondCopy(
+    mailbox: Mailbox,
+    context: CellContext,
+    counts: MessageCounts,
+  ): boolean {
+    const receipt = plainAskReceiptOf(mailbox.reply) ?? '';
+    if (this.deduplicate(mailbox, context, counts, receipt)) return true;
+    const recent = (this.#recentAsks ??= new Set()).add(receipt);
+    const [oldest = receipt] = recent;
+    if (recent.size > recentAsksMax) recent.delete(oldest);
+    return false;
   }
 
   protected override acknowledgeDuplicate(mailbox: Mailbox, counts: MessageCounts): void {
-    const error = isReliableAsk(mailbox.reply) ? replyExpiredError(this.address, counts.name) : undefined;
+    const needsReply = isReliableAsk(mailbox.reply) || plainAskReceiptOf(mailbox.reply) !== undefined;
+    const error = needsReply ? replyExpiredError(this.address, counts.name) : undefined;
     this.#runner.replyWhenStored(mailbox, counts, { error });
   }
 

@@ -117,11 +117,19 @@ export abstract class ServedRequest implements Pending {
 export class ServedAsk extends ServedRequest implements ReplySink {
   readonly key: string | undefined;
   readonly generatedKey: ReplySink['generatedKey'];
+  readonly askId: string | undefined;
 
-  constructor(answers: Answers, head: RequestHead, key?: string, generatedKey?: ReplySink['generatedKey']) {
+  constructor(
+    answers: Answers,
+    head: RequestHead,
+    key?: string,
+    generatedKey?: ReplySink['generatedKey'],
+    askId?: string,
+  ) {
     super(answers, head);
     this.key = key;
     this.generatedKey = generatedKey;
+    this.askId = askId;
   }
 
   get kind(): 'ask' {

@@ -15,6 +15,16 @@ import type { PendingWork } from '../kernel/pending-work.ts';
 import type { OpenRequest, Run } from '../kernel/run.ts';
 import { keepShape } from '../shapes.ts';
 
+/**
+ * The option with which a gateway passes the `askId` of a plain ask, and the `generatedKey` that describes it.
+ * @experimental
+ */
+export const askIdOption: unique symbol = Symbol('askId');
+
+export interface AskIdOptions {
+  readonly [askIdOption]?: Pick<ReplySink, 'askId' | 'generatedKey'>;
+}
+
 export class PendingAsk implements ReplySink, Pending, OpenRequest {
   declare readonly cause: Run | undefined;
   declare readonly key: string | undefined;
@@ -26,6 +36,7 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
   isLongPoll = false;
   ticket: ReplySink['ticket'] = undefined;
   generatedKey: ReplySink['generatedKey'] = undefined;
+  askId: string | undefined = undefined;
   onAbort: ((reason: unknown) => void) | undefined = undefined;
   onClosed: (() => void) | undefined = undefined;
   onAnswer: ((answer: Answer) => void) | undefined = undefined;

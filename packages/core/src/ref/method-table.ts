@@ -3,7 +3,7 @@
 // first use. There is no Proxy, and a local tell allocates nothing.
 
 import { canSkipCallOptionsValidation } from '../options/fast-checks.ts';
-import { PendingAsk } from './ask.ts';
+import { askIdOption, type AskIdOptions, PendingAsk } from './ask.ts';
 import { askOptions, streamOptions } from '../contract/call-options.ts';
 import { sendReliably } from './reliable-send.ts';
 import { Envelope } from '../contract/envelope.ts';
@@ -56,7 +56,11 @@ export class MethodTable {
       },
 
     ask: (method: Method) =>
-      function ask(this: MethodTable, payload: unknown, options?: AskOptions): Promise<unknown> {
+      function ask(
+        this: MethodTable,
+        payload: unknown,
+        options?: AskOptions & AskIdOptions,
+      ): Promise<unknown> {
         const kernel = this.#kernel;
         const recipient = this.#recipient;
         if (options !== undefined && !canSkipCallOptionsValidation(options)) {
@@ -72,6 +76,7 @@ export class MethodTable {
           const cause = caller?.cause();
           const call = new PendingAsk(kernel, recipient, method, timeoutMs, cause, resolve, reject);
           if (options?.longPoll === true) call.isLongPoll = true;
+          if (options?.[askIdOption] !== undefined) Object.assign(call, options[askIdOption]);
           if (cause?.startupAsks !== undefined) cause.startupAsks.add(call);
           if (signal !== undefined) call.cancelOn(signal);
           if (caller?.pendingWork !== undefined) call.trackIn(caller.pendingWork);
