@@ -2,21 +2,19 @@
 // gateway has rejected its route or its token, or has asked it to wait, because it didn't run then.
 
 import { ActorError, isActorError, type Outcome, type ReliableOptions } from '@actor/core';
-import type { CallTarget } from '../calls.ts';
 import { isStoredAnswer } from '../failure.ts';
 import { invalidOption } from '../options.ts';
-import { type ClientRuntime, generateKey } from '../platform.ts';
+import type { ClientRuntime } from '../platform.ts';
 import { createRetryBackoff } from '../request.ts';
+import { encodeCall, type FetchTarget } from './encoded-call.ts';
 import { type FetchSettings, resolveUrl } from './options.ts';
-import { encodePayload, post, type ReplyForm } from './post.ts';
-
-export type CallKind = 'ask' | 'read' | 'reliable';
+import { post, type ReplyForm } from './post.ts';
 
 const timeoutMaxMs = 2 ** 31 - 1;
 
 export async function call(
   settings: FetchSettings,
-  target: CallTarget & { readonly kind: CallKind },
+  target: FetchTarget,
   payload: unknown,
   { key, signal, timeoutMs: givenMs }: ReliableOptions = {},
 ): Promise<unknown> {
@@ -24,17 +22,8 @@ export async function call(
   const { kind } = target;
   const timeoutMs = Math.min(givenMs ?? (kind === 'reliable' ? 60_000 : settings.askTimeoutMs), timeoutMaxMs);
   if (!(timeoutMs > 0)) throw invalidOption('timeoutMs must be positive.');
-  requireKey('key of a ref', target.key ?? undefined);
-  requireKey('key option', key);
   signal?.throwIfAborted();
-  const route = [kind === 'read' ? 'view' : 'call', target.to, target.m].map(encodeURIComponent).join('/');
-  const body = encodePayload(payload);
-  const headers = new Headers({ 'actor-key': encodeURIComponent(target.key ?? '') });
-  if (kind === 'reliable') headers.set('idempotency-key', encodeURIComponent(key ?? generateKey(runtime)));
-  // A browser or a proxy may send a request again by itself, so even a plain ask needs an identity.
-  if (kind === 'ask') headers.set('actor-ask-id', generateKey(runtime));
-  const isGenerated = kind === 'ask' || (kind === 'reliable' && key === undefined);
-  if (isGenerated) headers.set('actor-total-ms', String(timeoutMs));
+  const { route, headers, body } = encodeCall(runtime, target, payload, { key, timeoutMs });
 
   const elapsedMs = startStopwatch(runtime, kind !== 'read');
   const controller = new AbortController();
@@ -45,31 +34,23 @@ export async function call(
   const expire = (): void =>
     controller.abort(new ActorError('ACTOR_ASK_TIMEOUT', 'The call timed out.', { outcome: outcome() }));
 
-  /** Sets the token. While no attempt may have run, the caller gets the token function's own error. */
-  async function authorize(rejection?: ActorError): Promise<void> {
-    for (;;) {
-      try {
-        const token = typeof settings.token === 'function' ? await settings.token(rejection) : settings.token;
-        if (token) headers.set('authorization', `Bearer ${token}`);
-        return;
-      } catch (cause) {
-        if (firstSentMs === undefined) throw cause;
-        const options = { cause, outcome: outcome(), retryable: true };
-        await backOff(new ActorError('ACTOR_UNAUTHENTICATED', 'The token function failed.', options));
-        controller.signal.throwIfAborted();
-      }
-    }
+  /** While no attempt may have run, the caller gets the token function's own error. */
+  async function retryToken(cause: unknown): Promise<void> {
+    if (firstSentMs === undefined) throw cause;
+    const options = { cause, outcome: outcome(), retryable: true };
+    await backOff(new ActorError('ACTOR_UNAUTHENTICATED', 'The token function failed.', options));
+    controller.signal.throwIfAborted();
   }
 
   async function attemptUntilDone(): Promise<unknown> {
-    await authorize();
+    await authorize(settings, headers, retryToken);
     let form: ReplyForm = 'enveloped';
     for (let wasTokenRejected = false; ;) {
       const [nowMs, earlierMs] = [elapsedMs(), firstSentMs];
       if (nowMs >= timeoutMs) expire();
       controller.signal.throwIfAborted();
       headers.set('actor-timeout-ms', String(Math.ceil(timeoutMs - nowMs)));
-      if (isGenerated && earlierMs !== undefined)
+      if (headers.has('actor-total-ms') && earlierMs !== undefined)
         headers.set('actor-age-ms', String(Math.ceil(nowMs - earlierMs)));
       const url = resolveUrl(settings, `${route}.${form}`);
       firstSentMs ??= nowMs;
@@ -89,7 +70,7 @@ export async function call(
         const isTokenRejected = error.code === 'ACTOR_UNAUTHENTICATED' && hasNotRun && !error.retryable;
         // A long call may outlive several tokens, so only two rejections in a row end it.
         if (isTokenRejected && !wasTokenRejected && typeof settings.token === 'function')
-          await authorize(error);
+          await authorize(settings, headers, retryToken, error);
         else if (kind === 'ask' && !(hasNotRun && error.code === 'ACTOR_SEND_QUEUE_FULL')) throw error;
         else await backOff(error);
         wasTokenRejected = isTokenRejected;
@@ -109,11 +90,22 @@ export async function call(
   });
 }
 
-function requireKey(label: string, key: unknown): void {
-  if (key === undefined) return;
-  if (typeof key !== 'string') throw invalidOption(`The ${label} must be a string.`);
-  if (/\p{Surrogate}/u.test(key))
-    throw invalidOption(`The ${label} contains a lone surrogate, such as half of an emoji.`);
+/** Sets the token's header. If the token function throws, it is called again once `retry` has resolved. */
+async function authorize(
+  { token: source }: FetchSettings,
+  headers: Headers,
+  retry: (error: unknown) => Promise<void>,
+  rejection?: ActorError,
+): Promise<void> {
+  for (;;) {
+    try {
+      const token = typeof source === 'function' ? await source(rejection) : source;
+      if (token) headers.set('authorization', `Bearer ${token}`);
+      return;
+    } catch (error) {
+      await retry(error);
+    }
+  }
 }
 
 /**

@@ -13,7 +13,8 @@ import type {
 import type { ClientRef } from '../client.ts';
 import { isRefusalNamed } from '../failure.ts';
 import { createMethodProxy } from '../method-proxy.ts';
-import { call, type CallKind } from './call.ts';
+import { call } from './call.ts';
+import type { FetchTarget } from './encoded-call.ts';
 import { type FetchClientOptions, resolveFetchSettings } from './options.ts';
 
 /** The methods of `ref.read`, one for each view of the protocol. */
@@ -62,7 +63,7 @@ export function fetchClient(options: FetchClientOptions): FetchClient {
   const settings = resolveFetchSettings(options);
   return {
     ref<P extends Protocol>(to: string, key?: string) {
-      const methods = (kind: CallKind): object =>
+      const methods = (kind: FetchTarget['kind']): object =>
         createMethodProxy<ReliableOptions>((m, payload, options) =>
           call(settings, { kind, to, key, m }, payload, options),
         );

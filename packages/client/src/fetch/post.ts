@@ -2,23 +2,11 @@
 // gateway's place, so the status alone never makes a response a reply.
 
 import { ActorError } from '@actor/core';
-import { messageOf } from '@actor/core/plugin';
 import { toActorError } from '../failure.ts';
 import { platformFetch } from '../platform.ts';
 import type { Failure } from '../wire/frames.ts';
-import { fromWire, toWire } from '../wire/values.ts';
+import { fromWire } from '../wire/values.ts';
 import type { FetchSettings } from './options.ts';
-
-/** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE */
-export function encodePayload(payload: unknown): string {
-  try {
-    return payload === undefined ? '' : JSON.stringify(toWire(payload));
-  } catch (cause) {
-    throw new ActorError('ACTOR_NOT_SERIALIZABLE', `The payload is not plain data: ${messageOf(cause)}.`, {
-      cause,
-    });
-  }
-}
 
 /**
  * The suffix of a route, which selects the form of its reply. An older gateway has only `tagged`, whose reply is the

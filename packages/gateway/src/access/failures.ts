@@ -87,7 +87,7 @@ const storedAnswers = new WeakSet<ActorError>();
 export function markIfStored<E>(error: E): E {
   const isRefusal =
     isActorError(error, 'ACTOR_REFUSED') && error.refusal?.name.startsWith('WORKFLOW_') === false;
-  if (isRefusal || isActorError(error, 'ACTOR_KEY_REUSED')) storedAnswers.add(error as ActorError);
+  if (isRefusal || isActorError(error, 'ACTOR_KEY_REUSED')) storedAnswers.add(error);
   return error;
 }
 
