@@ -57,12 +57,14 @@ export function hostFeeds(
   stores: { readonly runs: () => StateStore; readonly feeds: () => StateStore },
 ): void {
   const { workflow, workflows } = engine.workflow;
-  const stepName = `open-${release.version}-${release.hasReorders}`;
+  // A run that has met a release up to 0b41224a needs matching code, or an operator, to end.
+  const isRenamed = ledger.releasedUntilMs === -Infinity;
+  const stepName = isRenamed ? `open-${release.version}-${release.hasReorders}` : 'open';
   const code = workflow(
     FedRun,
     async (run) => {
       if (run.id === 'sleeper') {
-        await run.step(stepName, () => ledger.count('steps that each release renames'));
+        await run.step(stepName, () => void (isRenamed && ledger.count('steps that each release renames')));
         return run.sleep('nap', 86_400_000);
       }
       await run.step('open', () => {}, {

@@ -71,6 +71,8 @@ export interface Operation {
   isFinal?: boolean;
   /** The items that the purse has paid for the operation: see purse.ts. */
   paid?: Set<string>;
+  /** True once the step's body has called the purse. */
+  hasCredits?: boolean;
   hasTipFailed?: boolean;
   /** True once the undo has requested its shares. */
   hasShares?: boolean;

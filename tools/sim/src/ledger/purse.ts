@@ -94,6 +94,7 @@ export async function creditAfter(
 ): Promise<string> {
   const failure = await work.then(() => undefined, messageOf);
   const purse = entities(Purse).get(purseOf(payer.operation)).ask;
+  payer.operation.hasCredits = true;
   const calls = credits.map((item) =>
     purse.credit({ ...paymentOf(payer, item), error: item === credits.at(-1) ? failure : undefined }),
   );

@@ -19,7 +19,7 @@ export function findRemedy(
   if (code === 'WORKFLOW_CHANGED') return run.hasMetOldCode === true ? 'deploy' : undefined;
   if (code === 'WORKFLOW_STUCK') return run.children.size > 0 && mayCancel(run, true) ? 'retry' : undefined;
   if (message === loopErrors.bug) return completionsOf(run).has('bug') ? 'cancel' : undefined;
-  for (const { id, name, failure, undo, hasSucceeded } of run.operations.values()) {
+  for (const { id, name, failure, undo, hasSucceeded, hasCredits } of run.operations.values()) {
     const receipt = `<${receiptOf(run, id)}>`;
     // A step whose start was recorded just before a fault is undone, although the ledger never saw its name.
     const isUndoFailure = undo !== undefined && message.includes(`undo of ${receipt}`);
@@ -27,6 +27,8 @@ export function findRemedy(
     if (isUndoFailure && (name === undefined || step?.replace(/ \((?:step|call)\)$/, '') === name))
       return 'retry';
     if (name !== step) continue;
+    // A reliable ask doesn't repeat a call whose write has lost its response, so the step fails with that error.
+    if (hasCredits === true && code === 'ACTOR_STORAGE_IO') return 'retry';
     if (failure === 'slow' && code === 'WORKFLOW_STEP_TIMEOUT') return 'retry';
     if (message.endsWith(receipt) && !isFinalFailure(run, id)) return 'retry';
     if (failure === 'unstorable' && hasSucceeded === true && !message.includes('<')) return 'cancel';
