@@ -57,7 +57,7 @@ export type StoreTransactionRunner<C> = (
 
 /**
  * The context of one transaction of a {@link durable} entity: a `tell` or `ask` handler, `onStart` or `onTerminated`.
- * Once the handler has ended, the methods declared here throw, and `state` is read-only, or throws after a failed write.
+ * Once the handler has ended, the methods declared here throw, and `state` is read-only.
  * `E` is the type of the entity's events.
  */
 export interface DurableContext<M extends Messages, S, A, L = unknown, E = never> extends DurableBaseContext<

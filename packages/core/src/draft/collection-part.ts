@@ -37,17 +37,14 @@ export class CollectionPart extends Part implements Entries, SlotHolder {
   }
 
   size(): number {
-    this.owner.checkOpen();
     return this.#source.size;
   }
 
   has(key: unknown): boolean {
-    this.owner.checkOpen();
     return this.#source.has(key);
   }
 
   get(key: unknown): unknown {
-    this.owner.checkOpen();
     if (this.kind === 'set') return key;
     if (this.#slots.has(key)) return this.#slots.get(key);
     const committed = this.#valueIn(this.#source, key);
@@ -89,12 +86,10 @@ export class CollectionPart extends Part implements Entries, SlotHolder {
   }
 
   members(): object {
-    this.owner.checkOpen();
     return this.#ownSource();
   }
 
   iterate<T>(select: (key: unknown) => T): IterableIterator<T> {
-    this.owner.checkOpen();
     // An iterator must see later writes, so it needs the collection that they will go to.
     const iterator = this.#select(this.#ownSource().keys(), select);
     // A built-in iterator has no `return`, so it continues after a `break` or a destructuring.
@@ -102,15 +97,10 @@ export class CollectionPart extends Part implements Entries, SlotHolder {
   }
 
   *#select<T>(keys: Iterable<unknown>, select: (key: unknown) => T): IterableIterator<T> {
-    this.owner.checkOpen();
-    for (const key of keys) {
-      yield select(key);
-      this.owner.checkOpen();
-    }
+    for (const key of keys) yield select(key);
   }
 
   content(): object {
-    this.owner.checkOpen();
     if (this.kind === 'set' || this.#slots.size === 0) return this.#source;
     return new Map([...(this.#source as Map<unknown, unknown>), ...this.#slots]);
   }

@@ -14,12 +14,12 @@ import { copyLeaf, dataKind, isObject, isSameLeaf } from './plain-data.ts';
 import { RecordPart } from './record-part.ts';
 import { type BuildSource, StateBuilder } from './state-builder.ts';
 
-/** Returns the error for a change after a handler has ended, and for any use of a state that was rolled back. */
+/** Returns the error for a change after a handler has ended. */
 export function endedError(): ActorError {
   return new ActorError(
     'ACTOR_CONFIG_INVALID',
-    'The handler has ended, so its context and state can no longer be changed, or be read after a failed write. For a value ' +
-      'of your own, call ctx.copy() in the handler. To change the state later, send the entity a message.',
+    'The handler has ended, so its context and state can no longer be changed. For a value of your own, ' +
+      'call ctx.copy() in the handler. To change the state later, send the entity a message.',
   );
 }
 
@@ -34,7 +34,6 @@ export function toState(value: unknown, rootName = 'state', payload?: Payload): 
 }
 
 export class Draft implements BuildSource, SlotHolder {
-  isClosed = false;
   readonly #base: unknown;
   readonly #readOnlyReason: string | undefined;
   #state: unknown = absent;
@@ -59,7 +58,6 @@ export class Draft implements BuildSource, SlotHolder {
   }
 
   get state(): unknown {
-    this.checkOpen();
     if (this.#state === absent) this.#state = this.handOut(this.#base, '');
     return this.#state;
   }
@@ -84,7 +82,6 @@ export class Draft implements BuildSource, SlotHolder {
    * when it ends, because a later write to them could not be detected. If it throws, its writes remain.
    */
   allowWrites<T>(body: () => T): T {
-    this.checkOpen();
     if (this.#isWritable) return body();
     this.#checkLeaves();
     const assigned = (this.#assigned = []) as [SlotHolder, unknown][];
@@ -100,14 +97,13 @@ export class Draft implements BuildSource, SlotHolder {
   }
 
   /**
-   * Returns the next committed state, which is the base if nothing has changed. The draft stays open.
+   * Returns the next committed state, which is the base if nothing has changed. The draft stays writable.
    *
    * `growthBytes` is an upper bound for the growth of the encoded state, or Infinity if only the encoder can
    * tell whether the state is storable. `size-bounds.ts` states its limits.
    * @throws ACTOR_NOT_SERIALIZABLE if the handler has put anything but plain data into the state.
    */
   finish(): { state: unknown; growthBytes: number } {
-    this.checkOpen();
     if (!this.#mayHaveChanged) return { state: this.#base, growthBytes: 0 };
     if (!this.#isWritable) this.#checkLeaves();
     this.#payload?.requireCopiesCurrent();
@@ -121,19 +117,9 @@ export class Draft implements BuildSource, SlotHolder {
     this.#isSealed = true;
   }
 
-  /** Makes every later use of the draft, or of a container that was read from it, throw `endedError()`. */
-  close(): void {
-    this.isClosed = true;
-  }
-
   // The remaining public methods are for the draft's parts and its builder.
 
-  checkOpen(): void {
-    if (this.isClosed) throw endedError();
-  }
-
   beginWrite(base?: object): void {
-    this.checkOpen();
     if (this.#isSealed) throw endedError();
     if (!this.#isWritable) throw this.#readOnlyError();
     this.#mayHaveChanged = true;

@@ -24,10 +24,7 @@ export const adoptedNesting: Nesting = '+';
 
 /** The draft that a part belongs to. */
 export interface PartOwner {
-  readonly isClosed: boolean;
-  /** Throws if the draft is closed. */
-  checkOpen(): void;
-  /** Throws if the draft is closed or read-only. A part calls it before each write, which hides something of `base`. */
+  /** Throws if the draft is sealed or read-only. A part calls it before each write, which hides something of `base`. */
   beginWrite(base?: object): void;
   /** Returns what the handler gets for a committed value: a facade, a copy of a leaf, or the value itself. */
   handOut(value: unknown, nesting: Nesting): unknown;
@@ -89,7 +86,7 @@ export abstract class Part {
   }
 }
 
-/** Returns the part behind a facade, even if its draft is closed. */
+/** Returns the part behind a facade. */
 export function partOf(value: unknown): Part | undefined {
   if (!isObject(value)) return undefined;
   const part = (value as { readonly [partKey]?: unknown })[partKey];
@@ -98,9 +95,7 @@ export function partOf(value: unknown): Part | undefined {
 
 /** Tells `util.inspect` what to show for a facade. */
 export function inspectFacade(this: unknown): unknown {
-  const part = partOf(this);
-  if (part === undefined) return this;
-  return part.owner.isClosed ? '[state of a handler that has ended]' : part.content();
+  return partOf(this)?.content() ?? this;
 }
 
 // `console.log('%o', facade)` shows the handler of a proxy, which is its part.

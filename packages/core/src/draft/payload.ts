@@ -194,7 +194,7 @@ const ownValuesOf = (value: object): readonly unknown[] =>
   Object.values(Object.getOwnPropertyDescriptors(value)).map((property): unknown => property.value);
 
 function childrenOf(value: object): Iterable<unknown> {
-  const kind = partOf(value)?.owner.isClosed === true ? undefined : objectKind(value);
+  const kind = objectKind(value);
   if (kind === 'map') return [...(value as Map<unknown, unknown>)].flat();
   if (kind === 'set') return value as Set<unknown>;
   return kind === 'plain' || kind === 'array' || kind === 'other' ? ownValuesOf(value) : [];

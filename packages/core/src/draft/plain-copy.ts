@@ -1,4 +1,4 @@
-// Copies values that leave a transaction, so that they stay usable after its draft is closed. Anything that is
+// Copies values that leave a transaction, so that they are ordinary data and not parts of its draft. Anything that is
 // not plain data is passed by reference. Nothing here recurses, so cycles and any depth are safe.
 
 import { partOf } from './part.ts';

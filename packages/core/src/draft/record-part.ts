@@ -55,7 +55,6 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
 
   get(_target: object, key: Key): unknown {
     if (key === partKey) return this;
-    this.owner.checkOpen();
     if (Object.hasOwn(this.#source, key)) return this.#read(this.#slotKey(key));
     // `state.byName[name].count = 1` must not write to Object.prototype, for any name.
     if (key === '__proto__') return undefined;
@@ -88,17 +87,14 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
   }
 
   has(_target: object, key: Key): boolean {
-    this.owner.checkOpen();
     return key in this.#source;
   }
 
   ownKeys(): (string | symbol)[] {
-    this.owner.checkOpen();
     return Reflect.ownKeys(this.#source);
   }
 
   getOwnPropertyDescriptor(_target: object, key: Key): PropertyDescriptor | undefined {
-    this.owner.checkOpen();
     if (!Object.hasOwn(this.#source, key)) return undefined;
     const isField = !this.#isLength(key);
     return {
@@ -110,22 +106,18 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
   }
 
   getPrototypeOf(): object {
-    this.owner.checkOpen();
     return this.kind === 'array' ? Array.prototype : Object.prototype;
   }
 
   setPrototypeOf(): never {
-    this.owner.checkOpen();
     throw unsupported('change the prototype of');
   }
 
   preventExtensions(): never {
-    this.owner.checkOpen();
     throw unsupported('freeze or seal');
   }
 
   content(): object {
-    this.owner.checkOpen();
     if (this.isAdopted) return Object.assign(this.#copySource(), this.facade);
     if (this.#slots === undefined) return this.#source;
     const content = this.#copySource();

@@ -109,7 +109,6 @@ export class StateBuilder implements PartBuilder {
     }
     if (this.#source !== undefined) this.#payload?.requireUnchanged(value);
     const part = partOf(value);
-    part?.owner.checkOpen();
     const kind = part?.kind ?? dataKind(value);
     if (kind === 'opaque') {
       const plain = this.#payload === undefined ? value : this.#payload.toPlain(value);

@@ -23,7 +23,7 @@ describe.each([0, 200])('after %i elements were read', (readCount) => {
     const draft = new Draft(create());
     const items = draft.state as object[];
     expect(items.slice(0, readCount)).toHaveLength(readCount);
-    const spies = (['checkOpen', 'handOut', 'noteAssigned'] as const).map((name) => vi.spyOn(draft, name));
+    const spies = (['handOut', 'noteAssigned'] as const).map((name) => vi.spyOn(draft, name));
     act(items);
     for (const spy of spies) expect(spy.mock.calls.length).toBeLessThan(20);
   });

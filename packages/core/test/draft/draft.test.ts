@@ -269,25 +269,13 @@ describe('a read-only draft', () => {
   });
 });
 
-test('every use of a closed draft throws', () => {
-  const { draft, state, finish } = open(create());
+test('a sealed draft can be read, and every write to it throws', () => {
+  const { draft, state } = open(create());
   const { lines, byName, tags } = state;
-  const iterator = tags.values();
-  iterator.next();
-  draft.close();
-  const uses = [
-    ...[() => draft.state, () => (draft.state = 1), finish, () => draft.allowWrites(() => {})],
-    ...[() => state.count, () => (state.count = 2), () => 'count' in state, () => Object.keys(state)],
-    ...[
-      () => lines.length,
-      () => byName.get('tea'),
-      () => byName.size,
-      () => tags.add(1),
-      () => iterator.next(),
-    ],
-    ...[() => toState({ lines }), () => commit(create(), (next) => (next.lines = lines))],
-  ];
-  for (const use of uses) expect(use).toThrow(endedError());
+  draft.seal();
+  const writes = [() => (draft.state = 1), () => (state.count = 2), () => lines.pop(), () => byName.clear()];
+  for (const write of [...writes, () => tags.add(1)]) expect(write).toThrow(endedError());
+  expect(toState(state)).toEqual(create());
 });
 
 test('an iterator continues after a destructuring, as a built-in one does', () => {

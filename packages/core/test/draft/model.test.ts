@@ -32,7 +32,7 @@ test('random transactions do to a draft what they do to a plain copy, and never 
         }
         expect(show(plainCopy(draft.state))).toBe(show(model.state));
         if (!isDropped) committed = finish();
-        draft.close();
+        draft.seal();
       }
       for (const [tree, shown] of trees) expect(show(tree)).toBe(shown);
     }),

@@ -113,13 +113,12 @@ test('what plain data cannot express is rejected with a clear error', () => {
   expect(Object.defineProperty(state, 'count', { value: 2 }).count).toBe(2);
 });
 
-test('a closed draft can be logged', () => {
+test('a sealed draft is logged with its content', () => {
   const draft = new Draft(create());
   const state = draft.state as State;
   const parts = [state, state.lines, state.byName, state.names];
-  draft.close();
-  for (const part of parts) {
-    expect(format({ part })).toContain('handler that has ended');
-    expect(() => format('%o', part)).not.toThrow();
-  }
+  const before = parts.map((part) => format({ part }));
+  draft.seal();
+  expect(parts.map((part) => format({ part }))).toEqual(before);
+  for (const part of parts) expect(() => format('%o', part)).not.toThrow();
 });

@@ -21,11 +21,11 @@ test.each([plainCopy, withoutDrafts])(
     const line = { qty: 2 };
     state.lines.push(line);
     const copy = copyOf({ state });
-    draft.close();
+    draft.seal();
     expect(structuredClone(copy)).toEqual({ state: { ...create(), lines: [{ qty: 1 }, { qty: 2 }] } });
     const shared = new Set([line, ...objectsIn(base)]);
     expect(objectsIn(copy).filter((one) => shared.has(one))).toEqual([]);
-    expect(() => copyOf({ state })).toThrow('The handler has ended');
+    expect(copyOf({ state })).toEqual(copy);
   },
 );
 
