@@ -141,8 +141,14 @@ export class EntityTypeStore {
    * that only inspects states must not share the instance that entities use.
    */
   createStateFormat(): StateFormat {
-    const { apply, migrate, stored } = this.#options.actor.definition;
-    return this.#createFormat({ apply: apply as StateRules['apply'], migrate, stored });
+    const { actor } = this.#options;
+    const { apply, migrate, stored } = actor.definition;
+    return this.#createFormat({
+      apply: apply as StateRules['apply'],
+      migrate,
+      stored,
+      isDurable: 'isDurable' in actor,
+    });
   }
 
   /** Loads an entity's state. See {@link EntityState.load}. */

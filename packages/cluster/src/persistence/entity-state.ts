@@ -106,11 +106,16 @@ export class EntityState implements StateKeeper {
     if (this.#record.writer.isBusy) throw this.#record.writer.markStateUnknown(unknownStateError());
     this.#record.createInitialState = initial;
     this.#record.dryRun?.reset();
+    this.#isRestoredFromSnapshot = false;
     const { format, key, missingFields } = this.#options;
     const stored = format.replay(this.stored.snapshot, this.stored.events, initial, (snapshot) => {
       this.#isRestoredFromSnapshot = true;
       missingFields?.check(key, snapshot, initial);
     });
+    const needsBase =
+      format.hasApply && !format.isDurable && this.#options.isList !== true && !this.#hasStoredBase;
+    if (needsBase) this.#record.alignWithSnapshot(stored.state);
+    this.#record.unstoredBase = needsBase ? format.copyIfExact(stored.state) : undefined;
     const policy = this.#options.holder?.keyPolicy;
     if (policy !== undefined && stored.expiries !== undefined)
       this.#record.keyExpiries = new KeyExpiries(policy, stored.expiries);
@@ -196,6 +201,7 @@ export class EntityState implements StateKeeper {
     const markers = markersOf(marker, commit ?? move);
     const kept = move ? { ...state, receipts: move.remaining } : state;
     const value = this.#options.format.encode(kept, markers, this.stored.snapshot);
+    this.#record.alignWithSnapshot(state.state);
     const fields = this.#record.rows?.fieldsOf(state.state);
     const isEmptyState = state.state === undefined && markers === undefined && state.receipts.length === 0;
     const ahead = [...this.#pendingEvents].filter(({ isApplied }) => !isApplied);
@@ -307,7 +313,7 @@ export class EntityState implements StateKeeper {
       const { changes } = commit;
       const isBlank = this.isEmpty || this.tombstone !== undefined;
       // This replay may differ from the state in memory, so it is no base for the next event.
-      const { needsSnapshot } = this.#record;
+      const { needsSnapshot, unstoredBase } = this.#record;
       this.#record.createInitialState = initial;
       const value = isBlank
         ? format.encodeTombstone(blankTombstone, markers)
@@ -316,6 +322,7 @@ export class EntityState implements StateKeeper {
       await this.#record.putSnapshot(value, { row, changes });
       this.#record.outboxMarker = marker;
       this.#record.needsSnapshot = needsSnapshot;
+      this.#record.unstoredBase = unstoredBase;
     });
   }
 
@@ -485,9 +492,13 @@ export class EntityState implements StateKeeper {
    * at the next load, so no event may build on them.
    */
   requireStoredBase(): void {
-    const { format } = this.#options;
-    this.#record.needsSnapshot ||=
-      !this.#isRestoredFromSnapshot || !this.stored.all.every((part) => format.isCurrent(part));
+    this.#record.needsSnapshot ||= !this.#hasStoredBase;
+  }
+
+  get #hasStoredBase(): boolean {
+    return (
+      this.#isRestoredFromSnapshot && this.stored.all.every((part) => this.#options.format.isCurrent(part))
+    );
   }
 
   /** Returns true if the event and its markers can be appended without a snapshot before it. */

@@ -26,7 +26,7 @@ export interface EventWrite {
 export async function writeEvent(record: StateRecord, event: EventWrite): Promise<void> {
   const { bytes, state, apply, withReminders, options } = event;
   const append = (): Promise<ReminderWriteWrapper | undefined> =>
-    record.appendEvent(bytes, withReminders, options);
+    appendToStoredBase(record, event, () => record.appendEvent(bytes, withReminders, options));
   try {
     if (record.isSnapshotDue(bytes)) await writeSnapshot(record, state);
     if (record.dryRun?.failsToApply(bytes, state.state) === true) await applyThenWrite(record, append, apply);
@@ -44,7 +44,9 @@ export async function writeCommittedEvent(record: StateRecord, event: EventWrite
   apply();
   record.dryRun?.reset();
   const mayOverflow = record.options.store.retainsEvents;
-  await record.appendEvent(bytes, withReminders, { changes: options?.changes, mayOverflow }, event.fields);
+  await appendToStoredBase(record, event, () =>
+    record.appendEvent(bytes, withReminders, { changes: options?.changes, mayOverflow }, event.fields),
+  );
 }
 
 /** Writes an event and then applies it to the actor's state. This is the usual order. */
@@ -127,6 +129,33 @@ async function writeSnapshot(record: StateRecord, state: KeptState): Promise<voi
     return;
   }
   await record.putSnapshot(value, { row: record.rows?.rowForSnapshot(value) });
+  record.alignWithSnapshot(state.state);
+}
+
+/** Runs `append` after it has stored the state that the event builds on, unless the store has that state. */
+async function appendToStoredBase<T>(
+  record: StateRecord,
+  { bytes, state }: EventWrite,
+  append: () => Promise<T>,
+): Promise<T> {
+  const { unstoredBase, parts, options } = record;
+  if (unstoredBase === undefined) return append();
+  const kept = { state: unstoredBase.state, receipts: state.receipts, expiries: record.keyExpiries?.times };
+  const value = options.format.encode(kept, markersOf(record.outboxMarker), parts.snapshot);
+  // An event that can't be indexed fails here, before any write. The base itself need not have a valid row.
+  record.rows?.rowForEvent(value, [], bytes);
+  await record.putSnapshot(value, { row: record.rows?.tryRowForSnapshot(value) });
+  try {
+    return await append();
+  } catch (error) {
+    // An event that the store has rejected must not create the entity.
+    if (parts.isEmpty && record.writer.canWrite) {
+      await record.delete();
+      record.needsSnapshot = false;
+      record.unstoredBase = unstoredBase;
+    }
+    throw error;
+  }
 }
 
 /**

@@ -20,6 +20,7 @@ import {
   type NewerFields,
   trackFields,
 } from './newer-fields.ts';
+import { deleteUndefinedFields, hasGetter } from './plain-containers.ts';
 import { StateUpgrade } from './state-upgrade.ts';
 import {
   isStoredEntry,
@@ -36,8 +37,9 @@ import {
 
 /** The parts of an actor definition that determine how its state is stored. */
 export interface StateRules {
-  /** Applies an event to a state, by mutating the state or returning a new one. */
-  readonly apply?: ((state: unknown, event: unknown) => unknown) | undefined;
+  /** Applies an event to a state, by mutating the state or returning a new one. Only `durable()` gets the third argument. */
+  readonly apply?: ((state: unknown, event: unknown, omitsUndefinedFields?: boolean) => unknown) | undefined;
+  readonly isDurable?: boolean | undefined;
   /** The migration steps for data that earlier application versions have stored. */
   readonly migrate?: Migrations | undefined;
   readonly stored?: StateCodec<unknown> | undefined;
@@ -77,6 +79,7 @@ export class StateFormat {
    */
   readonly #newerFields = new WeakMap<Uint8Array, () => NewerFields>();
   #hasWarnedOfSnapshot = false;
+  #omitsUndefinedFields: boolean | undefined;
 
   constructor(options: StateFormatOptions) {
     this.#options = options;
@@ -96,6 +99,14 @@ export class StateFormat {
   /** See {@link EntryEncoder.safeStateBytes}. */
   get safeStateBytes(): number {
     return this.#encoder.safeStateBytes;
+  }
+
+  get hasApply(): boolean {
+    return this.#options.apply !== undefined;
+  }
+
+  get isDurable(): boolean {
+    return this.#options.isDurable === true;
   }
 
   /** Returns true if a snapshot needs no migration. */
@@ -121,7 +132,7 @@ export class StateFormat {
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID
    */
   requireApply(): void {
-    if (this.#options.apply !== undefined) return;
+    if (this.hasApply) return;
     const why = 'its state has recorded events, but the actor has no `apply` function to replay them';
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'apply' } });
   }
@@ -266,22 +277,61 @@ export class StateFormat {
     return this.replay(this.encode({ state, receipts: [] }), [], () => undefined).state;
   }
 
+  /** Like `copyState`, but returns undefined if no snapshot can restore the state exactly. Its events still can. */
+  copyIfExact(state: unknown): { readonly state: unknown } | undefined {
+    const { stored, valueMaxBytes = Infinity } = this.#options;
+    try {
+      const snapshot = this.encode({ state, receipts: [] });
+      const copy = this.replay(snapshot, [], () => undefined).state;
+      const isExact = stored !== undefined || (isDeepStrictEqual(copy, state) && !hasGetter(state));
+      return isExact && snapshot.length <= valueMaxBytes ? { state: copy } : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+
   /**
    * Returns the state after applying a stored event.
    * @throws any error of `apply`.
    */
   applyEvent(state: unknown, event: Uint8Array): unknown {
-    return this.#options.apply?.(state, this.decodeEvent(event)) ?? state;
+    return this.#apply(state, this.decodeEvent(event));
+  }
+
+  #apply(state: unknown, event: unknown): unknown {
+    const { apply, isDurable } = this.#options;
+    return (
+      (isDurable === true ? apply?.(state, event, this.omitsUndefinedFields) : apply?.(state, event)) ?? state
+    );
+  }
+
+  /** True if the serializer omits the fields whose value is undefined, as JSON does. */
+  get omitsUndefinedFields(): boolean {
+    return (this.#omitsUndefinedFields ??= !this.preservesPlainData && this.#losesUndefinedField());
+  }
+
+  #losesUndefinedField(): boolean {
+    try {
+      return !Object.hasOwn(this.copy({ field: undefined }).copy, 'field');
+    } catch {
+      // A serializer that rejects such a field fails the write, so nothing is lost.
+      return false;
+    }
+  }
+
+  /** Deletes the fields of a state in memory that its snapshot omits. */
+  deleteOmittedFields(state: unknown): void {
+    if (this.#options.stored === undefined && this.omitsUndefinedFields) deleteUndefinedFields(state);
   }
 
   /**
-   * Returns the event as a later load would restore it. A class instance loses its methods when it is stored,
-   * so an `apply` that relies on them then fails immediately instead of on the next activation.
+   * Returns the event as a later load would restore it. A class instance loses its methods when it is stored, and
+   * JSON omits undefined fields, so `apply` must not see either.
    */
   eventAsRestored({ event }: KeptEvent, bytes: Uint8Array): unknown {
     if (typeof event !== 'object' || event === null) return event;
     const isPlain = Array.isArray(event) || Object.getPrototypeOf(event) === Object.prototype;
-    return isPlain ? event : this.#decode('event', bytes)[0];
+    return isPlain && this.preservesEvent(event, bytes) ? event : this.#decode('event', bytes)[0];
   }
 
   /** True if all plain data is decoded unchanged. JSON, for example, omits undefined fields. */
@@ -310,7 +360,7 @@ export class StateFormat {
     onSnapshot?: (state: unknown) => void,
   ): KeptState & WithExpiries {
     const expiries = new Map<string, number>();
-    const { apply, stored } = this.#options;
+    const { stored, isDurable } = this.#options;
     const tombstone = value && this.decodeTombstone(value);
     const isNew = value === undefined || tombstone !== undefined;
     const [saved, ...receipts]: StoredEntry = isNew
@@ -322,9 +372,11 @@ export class StateFormat {
     if (isNew || isEmptyState) state = initial();
     else if (stored !== undefined) state = stored.decode(saved as never);
     if (!isNew && !isEmptyState) onSnapshot?.(state);
+    if (isDurable === true && (isNew || isEmptyState || !this.isCurrent(value)))
+      this.deleteOmittedFields(state);
     for (const bytes of events) {
       const [event, ...receipt] = this.#decode('event', bytes, undefined, expiries);
-      state = apply?.(state, event) ?? state;
+      state = this.#apply(state, event);
       receipts.push(...receipt);
     }
     return expiries.size === 0 ? { state, receipts } : { state, receipts, expiries };

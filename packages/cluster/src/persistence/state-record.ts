@@ -29,6 +29,11 @@ export class StateRecord {
    * event that failed to apply, after the stored state was removed, and after `EntityState.requireStoredBase`.
    */
   needsSnapshot = false;
+  /**
+   * A copy of the state that an `entity()` has restored from `state()` or a migration. It is stored before the next
+   * event. The state in memory can't stand in for it, because that may hold unsaved changes by then.
+   */
+  unstoredBase: { readonly state: unknown } | undefined;
   createInitialState: () => unknown = () => undefined;
   /** Undefined until the entity has a deduplication key. */
   keyExpiries: KeyExpiries | undefined;
@@ -58,6 +63,12 @@ export class StateRecord {
   ): Uint8Array {
     const { format } = this.options;
     return format.encode(format.replay(snapshot, events, this.createInitialState), markers, snapshot);
+  }
+
+  /** Makes the state in memory of an `entity()` equal to a snapshot of it. A `durable()` entity's state always is. */
+  alignWithSnapshot(state: unknown): void {
+    const { format, isList } = this.options;
+    if (isList !== true && !format.isDurable) format.deleteOmittedFields(state);
   }
 
   /** Returns whether a snapshot must be written before this event. */
@@ -113,6 +124,7 @@ export class StateRecord {
     );
     this.rows?.recordWrittenRow(row);
     this.parts.append(event);
+    this.unstoredBase = undefined;
     return undo;
   }
 
@@ -134,6 +146,7 @@ export class StateRecord {
     this.rows?.recordWrittenRow(row);
     this.parts = new StoredParts(value);
     this.needsSnapshot = false;
+    this.unstoredBase = undefined;
     this.dryRun?.reset();
   }
 }

@@ -50,6 +50,10 @@ export class EntityTransactions implements TransactionStore {
     this.#storedOverheadBytes = storedOverheadBytes(target.state, target.owner.receipts);
   }
 
+  get omitsUndefinedFields(): boolean {
+    return this.#target.format.omitsUndefinedFields;
+  }
+
   schedule(options: WakeOptions, headers: Headers | undefined): void {
     const { reminders } = this.#target;
     assert(reminders !== undefined, 'an entity with a store has reminders');

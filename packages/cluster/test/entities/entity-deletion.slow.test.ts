@@ -302,6 +302,7 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
     };
     await settle(orders.delete('7'));
     await pass(7_500);
+    store.save = save;
     const { runtime } = world.seat('a');
     const fromMs = runtime.monotonicMs();
     expect(await settle(orders.get('7').ask.add('pen'))).toBe(1);

@@ -28,7 +28,7 @@ async function open(changes?: Parameters<LogWorld['define']>[0]) {
   const log = logs.get('one');
   const watch = world.watch(log);
   await watch.shows([]);
-  return { world, logs, log, watch, faults };
+  return { world, logs, log, watch, faults, store };
 }
 
 const writes: Record<string, (ctx: LogContext, line: string) => unknown> = {
@@ -82,6 +82,7 @@ describe.each(Object.entries(writes))('%s', (_, write) => {
 
   test('is shown after a reload if the store took it without confirming', async () => {
     const { world, log, watch, faults } = await open();
+    await world.act(log, (ctx) => ctx.save());
     faults.next = 'unconfirmed';
     expect(await world.act(log, (ctx) => write(ctx, 'stored'))).toBeInstanceOf(Error);
     await watch.shows(['stored']);
@@ -201,4 +202,19 @@ test('reads decode the stored state once for each write', async () => {
     for (let reads = 0; reads < 5; reads += 1) expect((await world.read(log)).at(-1)).toBe(line);
     expect(decodes).toBe(1);
   }
+});
+
+test('a first event that the store rejects leaves no state behind', async () => {
+  const { world, log, store } = await open();
+  const append = store.append.bind(store);
+  store.append = () =>
+    Promise.reject(new ActorError('ACTOR_CONFIG_INVALID', 'rejected', { outcome: 'none' }));
+  expect(await world.act(log, (ctx) => ctx.record('lost'))).toBeInstanceOf(Error);
+  expect((await store.read?.('log/one'))?.value).toBeUndefined();
+  store.append = append;
+  await world.act(log, (ctx) => ctx.record('kept'));
+  expect(await store.read?.('log/one')).toMatchObject({
+    value: expect.any(Uint8Array),
+    events: { length: 1 },
+  });
 });

@@ -58,6 +58,8 @@ async function open() {
 test('recording an event and sending an outbox message costs one write on the sender and one on the receiver', async () => {
   const { script, act, storedNotes, counts } = await open();
   script.note = (ctx, note) => ctx.record(note);
+  for (const id of ['from', 'to']) await act(id, (ctx) => ctx.save());
+  counts.writes = 0;
   await act('from', (ctx) => {
     ctx.outbox(Box, 'to').tell.note('credit');
     return ctx.record('debit');

@@ -101,13 +101,14 @@ export class Draft implements BuildSource, SlotHolder {
    *
    * `growthBytes` is an upper bound for the growth of the encoded state, or Infinity if only the encoder can
    * tell whether the state is storable. `size-bounds.ts` states its limits.
+   * @param omitsUndefinedFields - true if the store omits such fields, so that the next state must lack them too
    * @throws ACTOR_NOT_SERIALIZABLE if the handler has put anything but plain data into the state.
    */
-  finish(): { state: unknown; growthBytes: number } {
+  finish(omitsUndefinedFields = false): { state: unknown; growthBytes: number } {
     if (!this.#mayHaveChanged) return { state: this.#base, growthBytes: 0 };
     if (!this.#isWritable) this.#checkLeaves();
     this.#payload?.requireCopiesCurrent();
-    const builder = new StateBuilder('state', this.#payload, this);
+    const builder = new StateBuilder('state', this.#payload, this, omitsUndefinedFields);
     const state = builder.buildRoot(this.#state, this.#base);
     return { state, growthBytes: Object.is(state, this.#base) ? 0 : builder.growthBytes };
   }

@@ -43,6 +43,8 @@ export interface SlotHolder {
 
 /** The operations with which a part builds its next committed value. */
 export interface PartBuilder {
+  /** True if an object loses each field whose value is undefined. */
+  readonly omitsUndefinedFields: boolean;
   /** Returns the next committed value of a slot, which is `before` if the slot is unchanged. */
   buildSlot(key: unknown, value: unknown, before: unknown, nesting: Nesting): unknown;
   /** Returns the indexes that an array lacks. Rejects a sparse array that is too long to be filled. */

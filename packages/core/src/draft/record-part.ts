@@ -161,6 +161,8 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
       const before = !this.#hasMovedElements && Object.hasOwn(base, key) ? base[key] : absent;
       if (before === absent) this.#checkNewKey(key, builder);
       const after = builder.buildSlot(key, value, before, nesting);
+      if (after === undefined && this.kind === 'object' && builder.omitsUndefinedFields)
+        return void Reflect.deleteProperty(this.#changeKeys(), key);
       built.push([key, after]);
       if (Object.is(after, before)) return;
       hasChanged = true;

@@ -45,6 +45,7 @@ export interface BuildSource extends PartOwner {
 
 export class StateBuilder implements PartBuilder {
   growthBytes = 0;
+  readonly omitsUndefinedFields: boolean;
   readonly #rootName: string;
   readonly #payload: Payload | undefined;
   readonly #source: BuildSource | undefined;
@@ -52,7 +53,13 @@ export class StateBuilder implements PartBuilder {
   readonly #ancestors: object[] = [];
   readonly #keys: unknown[] = [];
 
-  constructor(rootName: string, payload: Payload | undefined, source?: BuildSource) {
+  constructor(
+    rootName: string,
+    payload: Payload | undefined,
+    source?: BuildSource,
+    omitsUndefinedFields = false,
+  ) {
+    this.omitsUndefinedFields = omitsUndefinedFields;
     this.#payload = payload;
     this.#rootName = rootName;
     this.#source = source;
@@ -150,7 +157,10 @@ export class StateBuilder implements PartBuilder {
         const copy = {};
         const keys = Object.keys(container);
         this.grow(keysBytes(keys));
-        for (const key of keys) setField(copy, key, copySlot(key, this.#readField(container, key)));
+        for (const key of keys) {
+          const field = copySlot(key, this.#readField(container, key));
+          if (field !== undefined || !this.omitsUndefinedFields) setField(copy, key, field);
+        }
         return copy;
       }
       case 'array': {

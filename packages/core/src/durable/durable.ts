@@ -84,7 +84,10 @@ export function durable<
       ...checked,
       supervise: resume(),
       state: state && ((args: A) => toState(state(args)) as S),
-      apply: apply && ((before: S, event: unknown) => replayEvent(apply, before, event) as S),
+      apply:
+        apply &&
+        ((before: S, event: unknown, omitsUndefinedFields?: boolean) =>
+          replayEvent(apply, before, event, omitsUndefinedFields) as S),
     },
     isEntity: true,
     isDurable: true,
@@ -101,8 +104,8 @@ function rejectAbsentOptions(definition: object): void {
 }
 
 /** Replays an event through a draft, as it was applied at first, so that a load restores exactly the same state. */
-function replayEvent(apply: Apply, state: unknown, event: unknown): unknown {
+function replayEvent(apply: Apply, state: unknown, event: unknown, omitsUndefinedFields?: boolean): unknown {
   const draft = new Draft(state);
   applyEvent(apply, draft, event);
-  return draft.finish().state;
+  return draft.finish(omitsUndefinedFields).state;
 }

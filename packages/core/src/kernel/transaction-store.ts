@@ -79,6 +79,8 @@ export interface PendingWrite {
  * @experimental
  */
 export interface TransactionStore {
+  /** True if a loaded state lacks the fields whose value is undefined, as with JSON. */
+  readonly omitsUndefinedFields?: boolean | undefined;
   /** Stages changes to reminders or the expiry. @throws if an option is invalid. */
   schedule(options: WakeOptions, headers: Headers | undefined): void;
   /** Stages an event, which the caller no longer changes, and returns the event to apply. @throws if it can't be stored. */
