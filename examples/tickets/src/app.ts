@@ -13,6 +13,7 @@ export function createApp(cluster: ClusterManager, storage: { store: StateStoreF
     deduplicateBy: 'time', // idempotency keys expire
     deduplicateForMs: 3_600_000, // after an hour, so that even a flood of refused calls fits in the store
     handlerTimeoutMs: 30_000, // a handler that hangs is rolled back
+    serializePayloads: true, // a handler gets the same payload from every node
   } as const;
   return {
     shows: cluster.entities(show, options),

@@ -2,14 +2,13 @@
 
 import type { NodeId, Protocol, SendResult } from '@actor/core';
 import type { Envelope, Recipient, Watcher } from '@actor/core/internal';
-import type { EntityName } from './entity-address.ts';
-import type { EntityRouter } from './entity-router.ts';
+import type { Destination, EntityRouter } from './entity-router.ts';
 
 export class EntityRecipient implements Recipient {
   readonly address: string;
   /** Always undefined, because the recipient is not tied to one activation. */
   readonly uid: undefined = undefined;
-  readonly #name: EntityName;
+  readonly #name: Destination;
   readonly #router: EntityRouter;
   readonly #epoch: number | undefined;
   #unwatchByWatcher: Map<Watcher, () => void> | undefined;
@@ -18,7 +17,7 @@ export class EntityRecipient implements Recipient {
    * Creates the recipient for one entity.
    * @param epoch - the shard's ownership epoch, as the sending node knew it
    */
-  constructor(router: EntityRouter, address: string, name: EntityName, epoch?: number) {
+  constructor(router: EntityRouter, address: string, name: Destination, epoch?: number) {
     this.address = address;
     this.#name = name;
     this.#router = router;

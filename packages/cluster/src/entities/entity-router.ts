@@ -33,12 +33,14 @@ import { Delivery } from '../reminders/delivery.ts';
 import { arrivalTimeOf, recordArrival, withAgeHeader, withoutAgeHeader } from '../reminders/arrivals.ts';
 import { BufferQuota } from './buffer-quota.ts';
 import { entityAddress, type EntityName, entityPath } from './entity-address.ts';
+import type { LocalPayloads } from './local-payloads.ts';
 
 type Watchable = Pick<Recipient, 'watch' | 'unwatch'>;
 
 /** The local host of one entity type, as the router sees it. */
 export interface LocalEntities {
   readonly protocol: Protocol;
+  readonly localPayloads?: LocalPayloads | undefined;
   /** Returns the entity's local activation, if any. `present` is its actor, once that has started. */
   find(id: string, shard: number): { readonly present: Watchable | undefined } | undefined;
   /** Returns whether the shard still has activations of this epoch on this node. */
@@ -102,6 +104,8 @@ const transientErrorCodes: ReadonlySet<ActorErrorCode> = new Set([
  */
 export interface Destination extends EntityName {
   route?: CachedRoute;
+  /** True for the target of a ref on this node, whose payloads have passed through no serializer. */
+  readonly isLocalRef?: boolean;
 }
 
 interface CachedRoute {
@@ -290,7 +294,16 @@ export class EntityRouter {
     // entity runs, and may overwrite its buffer right after sending, which is safe for a remote entity. A
     // message that has an epoch came from another node, and needs no further copy.
     if (reply?.copiesBytes === false) reply.copiesBytes = true;
-    host.deliver(name.id, shard, owner, epoch === 0 ? withCopiedBytes(envelope) : envelope, isResent);
+    const payloads = name.isLocalRef === true ? host.localPayloads : undefined;
+    const received = payloads
+      ? payloads.receive(name, envelope)
+      : epoch === 0
+        ? withCopiedBytes(envelope)
+        : envelope;
+    if (received === undefined) return true;
+    const arrivalMs = received === envelope ? undefined : arrivalTimeOf(envelope);
+    if (arrivalMs !== undefined) recordArrival(received, arrivalMs);
+    host.deliver(name.id, shard, owner, received, isResent);
     return true;
   }
 

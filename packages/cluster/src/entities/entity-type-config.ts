@@ -13,6 +13,7 @@ export interface EntityTypeConfig extends EntityTypeSpec {
   readonly args: (id: string) => unknown;
   readonly passivateAfterMs: number;
   readonly handlerTimeoutMs?: number | undefined;
+  readonly serializePayloads?: boolean | undefined;
   readonly store: StoreAdapter | undefined;
   readonly index?: IndexDefinition | undefined;
   readonly ignoresUnnamedStates?: boolean | undefined;

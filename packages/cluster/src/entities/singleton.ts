@@ -9,7 +9,7 @@ import { type EntityOptions, entityOptions, createEntityType } from './entity-op
 
 export type SingletonOptions<A, Ordered extends boolean = boolean, S = unknown> = Pick<
   EntityOptions<void, Ordered, S>,
-  'exclusive' | 'where' | 'store' | 'stateLoss' | 'inspect' | 'handlerTimeoutMs'
+  'exclusive' | 'where' | 'store' | 'stateLoss' | 'inspect' | 'handlerTimeoutMs' | 'serializePayloads'
 > & {
   /**
    * Distinguishes singletons of the same contract: 1 to 64 letters, digits, ".", "-" and "_". The actor reads
@@ -24,11 +24,12 @@ export type SingletonOptions<A, Ordered extends boolean = boolean, S = unknown> 
           /** The arguments with which the actor is spawned. They must be the same on all nodes. */ readonly args: A;
         });
 
-const { exclusive, where, store, stateLoss, inspect, handlerTimeoutMs } = entityOptions.rows;
+const { exclusive, where, store, stateLoss, inspect, handlerTimeoutMs, serializePayloads } =
+  entityOptions.rows;
 
 const singletonOptions = new OptionTable<
   SingletonOptions<unknown>,
-  'args' | 'store' | 'stateLoss' | 'exclusive' | 'inspect' | 'handlerTimeoutMs'
+  'args' | 'store' | 'stateLoss' | 'exclusive' | 'inspect' | 'handlerTimeoutMs' | 'serializePayloads'
 >(
   {
     name: {
@@ -42,6 +43,7 @@ const singletonOptions = new OptionTable<
     stateLoss,
     inspect,
     handlerTimeoutMs,
+    serializePayloads,
   },
   // Entity options are tolerated, so that one options object can serve both entities and singletons.
   { others: Object.keys(entityOptions.rows) },

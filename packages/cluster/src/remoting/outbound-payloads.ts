@@ -37,6 +37,25 @@ export interface OutboundPayloadsOptions {
   readonly isLargeRead?: (() => boolean) | undefined;
 }
 
+/**
+ * Returns the size of the largest message that is sure to fit. In the worst case, one frame holds its headers, a
+ * nearly full batch, all shape definitions and that message.
+ */
+export function payloadMaxBytes({ batchMaxBytes, frameMaxBytes }: RemotingLimits, headBytes = 0): number {
+  const shapesBytes = frameMaxBytes >= sharedShapesFrameMinBytes ? shapesMaxBytes : 0;
+  return Math.max(0, frameMaxBytes - headBytes - batchMaxBytes - shapesBytes);
+}
+
+/** @throws {@link ActorError} ACTOR_FRAME_TOO_LARGE if `bytes` exceeds the limit. */
+export function requireFitsFrame(bytes: number, limitBytes: number, label: string): void {
+  if (bytes <= limitBytes) return;
+  throw new ActorError(
+    'ACTOR_FRAME_TOO_LARGE',
+    `"${label}" has ${bytes} bytes, but at most ${limitBytes} fit in one frame.`,
+    { details: { bytes, limitBytes } },
+  );
+}
+
 export class OutboundPayloads {
   /** The maximum size of a message, including its envelope. */
   readonly maxBytes: number;
@@ -58,12 +77,8 @@ export class OutboundPayloads {
   #isFastPath = false;
 
   constructor(writer: BatchWriter, { limits, serializer, headBytes, isLargeRead }: OutboundPayloadsOptions) {
-    const { batchMaxBytes, frameMaxBytes } = limits;
-    const sharesShapes = frameMaxBytes >= sharedShapesFrameMinBytes;
-    // Compute the largest message that is sure to fit. In the worst case, one frame holds its headers, a
-    // nearly full batch, all shape definitions and that message.
-    const roomBytes = frameMaxBytes - headBytes - batchMaxBytes - (sharesShapes ? shapesMaxBytes : 0);
-    this.maxBytes = Math.max(0, roomBytes);
+    const sharesShapes = limits.frameMaxBytes >= sharedShapesFrameMinBytes;
+    this.maxBytes = payloadMaxBytes(limits, headBytes);
     this.messageProfiles = new PayloadProfiles(limits);
     this.replyProfiles = new PayloadProfiles(limits);
     this.#writer = writer;
@@ -153,13 +168,7 @@ export class OutboundPayloads {
    * Checks that a message fits in one frame. @throws {@link ActorError} ACTOR_FRAME_TOO_LARGE if it doesn't.
    */
   assertFitsFrame(bytes: number, label: string): void {
-    const limitBytes = this.maxBytes;
-    if (bytes <= limitBytes) return;
-    throw new ActorError(
-      'ACTOR_FRAME_TOO_LARGE',
-      `"${label}" has ${bytes} bytes, but at most ${limitBytes} fit in one frame.`,
-      { details: { bytes, limitBytes } },
-    );
+    requireFitsFrame(bytes, this.maxBytes, label);
   }
 
   #encode(value: unknown): void {

@@ -64,7 +64,12 @@ const bell = actor(Bell, {
 function hostBells(node: ClusterManager, shards = 1): EntitiesOf<typeof Bell> {
   // The store outlives each node.
   Object.assign(store, { scope: 'cluster', stop: () => Promise.resolve() });
-  return node.entities(bell, { shards, passivateAfterMs: second, store: () => store });
+  return node.entities(bell, {
+    shards,
+    passivateAfterMs: second,
+    store: () => store,
+    serializePayloads: false,
+  });
 }
 
 async function start(): Promise<void> {

@@ -79,6 +79,7 @@ function spied(): StateStore {
 async function start(): Promise<void> {
   node = await world.start('a', { joinAddresses: [], heartbeatIntervalMs: minute, logger: log.logger });
   bells = node.entities(bell, {
+    serializePayloads: false,
     shards: 4,
     passivateAfterMs: second,
     store: () => store,
@@ -127,7 +128,9 @@ describe('a save with a reminder', () => {
       await pass(minute - second);
       expect(fired).toEqual([]);
       await pass(10 * minute);
-      expect([fired, writes, await names()]).toEqual([['a'], [write, 'append'], []]);
+      // A snapshot of the initial state precedes the first event.
+      const base = write === 'append' ? ['save'] : [];
+      expect([fired, writes, await names()]).toEqual([['a'], [...base, write, 'append'], []]);
     },
   );
 

@@ -94,7 +94,13 @@ export class ServingCluster extends World {
       appVersion,
     });
     const store = replicatedState({ storage: isOnDisk ? simulatedReplica({ dir: 'states' }) : undefined });
-    const wallets = node.entities(wallet, { store, shards: 12, ...(hasIndex === true && { index }) });
+    const serializePayloads = this.simulation.random(`payloads of ${name}`).chance(0.5);
+    const wallets = node.entities(wallet, {
+      store,
+      shards: 12,
+      serializePayloads,
+      ...(hasIndex === true && { index }),
+    });
     await node.start();
     return wallets;
   }

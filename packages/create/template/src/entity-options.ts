@@ -5,4 +5,6 @@ export const entityOptions = {
   deduplicateBy: 'time',
   // A handler that takes longer is rolled back, so a request that hangs can't block its entity.
   handlerTimeoutMs: 30_000,
+  // A handler gets the same payload whichever node its caller is on, so a test on one node behaves like a cluster.
+  serializePayloads: true,
 } as const;
