@@ -105,6 +105,15 @@ const outdatedTests = Object.values({
     'the events of several calls are one write, without those of a refused call',
     'a store that retains only appended events gets each in a write of its own',
   ],
+  'the first event of an entity() is stored without a snapshot': [
+    'saving a state with a reminder takes one write, and handling the reminder takes one more .append.',
+    'recording an event and sending an outbox message costs one write on the sender and one on the receiver',
+    'a deleted entity can be created again soon after the store has recovered',
+  ],
+  'a function in a local payload causes no warning': [
+    'a store wrapper that drops the last argument of a write loses no reminder change',
+    'reminders move from per-shard lists to their entities after the store is upgraded, on the first save',
+  ],
   'reading a committed state throws after its handler has ended': [
     'using (ctx.state|a part of the state) after its handler has ended throws',
     'logs its errors, which include a change of the state, and the caller gets its reply',

@@ -31,6 +31,7 @@ export interface EntityTypeStoreOptions {
   /** Returns the number of shards. */
   readonly shards: () => number;
   readonly actor: Actor;
+  readonly isOfLibrary?: boolean | undefined;
   readonly store: StoreAdapter;
   readonly index?: IndexDefinition | undefined;
   readonly serializer: Serializer;
@@ -141,13 +142,14 @@ export class EntityTypeStore {
    * that only inspects states must not share the instance that entities use.
    */
   createStateFormat(): StateFormat {
-    const { actor } = this.#options;
+    const { actor, isOfLibrary } = this.#options;
     const { apply, migrate, stored } = actor.definition;
+    const saves = 'isDurable' in actor ? 'transactions' : isOfLibrary === true ? undefined : 'explicit';
     return this.#createFormat({
       apply: apply as StateRules['apply'],
       migrate,
       stored,
-      isDurable: 'isDurable' in actor,
+      saves,
     });
   }
 

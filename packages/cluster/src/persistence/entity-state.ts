@@ -112,10 +112,7 @@ export class EntityState implements StateKeeper {
       this.#isRestoredFromSnapshot = true;
       missingFields?.check(key, snapshot, initial);
     });
-    const needsBase =
-      format.hasApply && !format.isDurable && this.#options.isList !== true && !this.#hasStoredBase;
-    if (needsBase) this.#record.alignWithSnapshot(stored.state);
-    this.#record.unstoredBase = needsBase ? format.copyIfExact(stored.state) : undefined;
+    this.#record.unstoredBase = this.#hasStoredBase ? undefined : format.copyBase(stored.state);
     const policy = this.#options.holder?.keyPolicy;
     if (policy !== undefined && stored.expiries !== undefined)
       this.#record.keyExpiries = new KeyExpiries(policy, stored.expiries);
@@ -201,7 +198,7 @@ export class EntityState implements StateKeeper {
     const markers = markersOf(marker, commit ?? move);
     const kept = move ? { ...state, receipts: move.remaining } : state;
     const value = this.#options.format.encode(kept, markers, this.stored.snapshot);
-    this.#record.alignWithSnapshot(state.state);
+    this.#options.format.alignWithSnapshot(state.state);
     const fields = this.#record.rows?.fieldsOf(state.state);
     const isEmptyState = state.state === undefined && markers === undefined && state.receipts.length === 0;
     const ahead = [...this.#pendingEvents].filter(({ isApplied }) => !isApplied);

@@ -129,7 +129,7 @@ async function writeSnapshot(record: StateRecord, state: KeptState): Promise<voi
     return;
   }
   await record.putSnapshot(value, { row: record.rows?.rowForSnapshot(value) });
-  record.alignWithSnapshot(state.state);
+  format.alignWithSnapshot(state.state);
 }
 
 /** Runs `append` after it has stored the state that the event builds on, unless the store has that state. */

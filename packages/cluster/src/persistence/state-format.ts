@@ -39,7 +39,8 @@ import {
 export interface StateRules {
   /** Applies an event to a state, by mutating the state or returning a new one. Only `durable()` gets the third argument. */
   readonly apply?: ((state: unknown, event: unknown, omitsUndefinedFields?: boolean) => unknown) | undefined;
-  readonly isDurable?: boolean | undefined;
+  /** How an application's entity saves. Undefined for a list or a library's type, which manages its own stored form. */
+  readonly saves?: 'transactions' | 'explicit' | undefined;
   /** The migration steps for data that earlier application versions have stored. */
   readonly migrate?: Migrations | undefined;
   readonly stored?: StateCodec<unknown> | undefined;
@@ -101,14 +102,6 @@ export class StateFormat {
     return this.#encoder.safeStateBytes;
   }
 
-  get hasApply(): boolean {
-    return this.#options.apply !== undefined;
-  }
-
-  get isDurable(): boolean {
-    return this.#options.isDurable === true;
-  }
-
   /** Returns true if a snapshot needs no migration. */
   isCurrent(snapshot: Uint8Array): boolean {
     return readVersion(snapshot).version >= this.#upgrade.version;
@@ -132,7 +125,7 @@ export class StateFormat {
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID
    */
   requireApply(): void {
-    if (this.hasApply) return;
+    if (this.#options.apply !== undefined) return;
     const why = 'its state has recorded events, but the actor has no `apply` function to replay them';
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'apply' } });
   }
@@ -277,9 +270,14 @@ export class StateFormat {
     return this.replay(this.encode({ state, receipts: [] }), [], () => undefined).state;
   }
 
-  /** Like `copyState`, but returns undefined if no snapshot can restore the state exactly. Its events still can. */
-  copyIfExact(state: unknown): { readonly state: unknown } | undefined {
-    const { stored, valueMaxBytes = Infinity } = this.#options;
+  /**
+   * Returns a copy of the state that the events of an `entity()` build on. Returns undefined if it records no events,
+   * or if no snapshot can restore the state exactly.
+   */
+  copyBase(state: unknown): { readonly state: unknown } | undefined {
+    const { saves, apply, stored, valueMaxBytes = Infinity } = this.#options;
+    if (saves !== 'explicit' || apply === undefined) return undefined;
+    this.alignWithSnapshot(state);
     try {
       const snapshot = this.encode({ state, receipts: [] });
       const copy = this.replay(snapshot, [], () => undefined).state;
@@ -299,9 +297,10 @@ export class StateFormat {
   }
 
   #apply(state: unknown, event: unknown): unknown {
-    const { apply, isDurable } = this.#options;
+    const { apply, saves } = this.#options;
     return (
-      (isDurable === true ? apply?.(state, event, this.omitsUndefinedFields) : apply?.(state, event)) ?? state
+      (saves === 'transactions' ? apply?.(state, event, this.omitsUndefinedFields) : apply?.(state, event)) ??
+      state
     );
   }
 
@@ -319,8 +318,12 @@ export class StateFormat {
     }
   }
 
-  /** Deletes the fields of a state in memory that its snapshot omits. */
-  deleteOmittedFields(state: unknown): void {
+  /** Makes the state in memory of an `entity()` equal to a snapshot of it. A `durable()` entity's state always is. */
+  alignWithSnapshot(state: unknown): void {
+    if (this.#options.saves === 'explicit') this.#deleteOmittedFields(state);
+  }
+
+  #deleteOmittedFields(state: unknown): void {
     if (this.#options.stored === undefined && this.omitsUndefinedFields) deleteUndefinedFields(state);
   }
 
@@ -331,7 +334,8 @@ export class StateFormat {
   eventAsRestored({ event }: KeptEvent, bytes: Uint8Array): unknown {
     if (typeof event !== 'object' || event === null) return event;
     const isPlain = Array.isArray(event) || Object.getPrototypeOf(event) === Object.prototype;
-    return isPlain && this.preservesEvent(event, bytes) ? event : this.#decode('event', bytes)[0];
+    const isPreserved = isPlain && (this.#options.saves !== 'explicit' || this.preservesEvent(event, bytes));
+    return isPreserved ? event : this.#decode('event', bytes)[0];
   }
 
   /** True if all plain data is decoded unchanged. JSON, for example, omits undefined fields. */
@@ -360,7 +364,7 @@ export class StateFormat {
     onSnapshot?: (state: unknown) => void,
   ): KeptState & WithExpiries {
     const expiries = new Map<string, number>();
-    const { stored, isDurable } = this.#options;
+    const { stored, saves } = this.#options;
     const tombstone = value && this.decodeTombstone(value);
     const isNew = value === undefined || tombstone !== undefined;
     const [saved, ...receipts]: StoredEntry = isNew
@@ -372,8 +376,8 @@ export class StateFormat {
     if (isNew || isEmptyState) state = initial();
     else if (stored !== undefined) state = stored.decode(saved as never);
     if (!isNew && !isEmptyState) onSnapshot?.(state);
-    if (isDurable === true && (isNew || isEmptyState || !this.isCurrent(value)))
-      this.deleteOmittedFields(state);
+    if (saves === 'transactions' && (isNew || isEmptyState || !this.isCurrent(value)))
+      this.#deleteOmittedFields(state);
     for (const bytes of events) {
       const [event, ...receipt] = this.#decode('event', bytes, undefined, expiries);
       state = this.#apply(state, event);

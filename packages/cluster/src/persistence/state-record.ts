@@ -65,12 +65,6 @@ export class StateRecord {
     return format.encode(format.replay(snapshot, events, this.createInitialState), markers, snapshot);
   }
 
-  /** Makes the state in memory of an `entity()` equal to a snapshot of it. A `durable()` entity's state always is. */
-  alignWithSnapshot(state: unknown): void {
-    const { format, isList } = this.options;
-    if (isList !== true && !format.isDurable) format.deleteOmittedFields(state);
-  }
-
   /** Returns whether a snapshot must be written before this event. */
   isSnapshotDue(event: Uint8Array): boolean {
     const { parts, needsSnapshot } = this;

@@ -22,7 +22,7 @@ describe('inspecting an entity', () => {
           status: 'unloaded',
           waiting: 0,
           next: [],
-          version: 1,
+          version: 2,
           saved: { state: { card: '', items: ['pen'] } },
         });
       expect(world.node('b').inspect().entities).toMatchObject([{ count: 0 }]);

@@ -49,7 +49,7 @@ test('an index row is sent with the first write, and then only when its fields c
   await kept.record('um');
   await kept.save();
   await kept.record('b');
-  expect(written()).toEqual(['', 'a', 'same', 'same', 'a,b']);
+  expect(written()).toEqual(['a', 'same', 'same', 'a,b']);
   await (await load()).save();
   expect(written()).toEqual(['a,b']);
 });
