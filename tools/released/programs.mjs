@@ -109,10 +109,18 @@ const outdatedTests = Object.values({
     'saving a state with a reminder takes one write, and handling the reminder takes one more .append.',
     'recording an event and sending an outbox message costs one write on the sender and one on the receiver',
     'a deleted entity can be created again soon after the store has recovered',
+    'any node can read a passivated entity without activating it',
+    '(record|an event with an outbox message) is shown after a reload if the store took it without confirming',
+    'a transfer written as "record, then stage" loses money',
+    'begins anew soon after its store is there again',
+    'is one write, and its handler’s is the only other one .append.',
+    'an entity is read from any node, and not loaded by that',
   ],
   'a function in a local payload causes no warning': [
     'a store wrapper that drops the last argument of a write loses no reminder change',
     'reminders move from per-shard lists to their entities after the store is upgraded, on the first save',
+    'a wrapper that passes on only what stores got before they had times leaves no reminder behind',
+    'has its lists taken over after the upgrade, at the first save with a time',
   ],
   'reading a committed state throws after its handler has ended': [
     'using (ctx.state|a part of the state) after its handler has ended throws',

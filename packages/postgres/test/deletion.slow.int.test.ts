@@ -194,7 +194,7 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
     await orders.get('7').ask.add('paid');
     await node.stop();
     const id = new IndexNames('shop').rowIdForKey('order/7');
-    const history = `insert into ${schema}.entity_event (id, version, event, position) select $1, n, '[1]', n from generate_series(2, 5000) as n`;
+    const history = `insert into ${schema}.entity_event (id, version, event, position) select $1, n, '[1]', n from generate_series(3, 5000) as n`;
     await client.query(history, [id]);
     const { rows } = await client.query(
       `update ${schema}.entity set version = 5000 where id = $1 returning owner`,

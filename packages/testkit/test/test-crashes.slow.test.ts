@@ -102,7 +102,7 @@ test('a refused transfer is refunded once, even if the node crashes just after i
 
 test.each([
   ['save, then reliable', /^With a crash after write 1 of \d \(save of account\/ada\): the total is 170/],
-  ['record, then stage', /^With a crash after write 1 of 3 \(event of account\/ada\): the total is 170/],
+  ['record, then stage', /^With a crash after write 2 of 4 \(event of account\/ada\): the total is 170/],
 ] as const)(
   'testCrashes detects that a transfer written as "%s" loses money, and names the write at which the node crashed',
   async (style, expected) => {

@@ -3,32 +3,23 @@
 
 import { type ActorError, isActorError, type Logger } from '@actor/core';
 import { type BridgePort, Envelope, withCopiedBytes } from '@actor/core/internal';
-import type { Serializer } from '@actor/core/plugin';
-import type { RemotingLimits } from '../codec/limits.ts';
+import type { PayloadLimits } from '../codec/msgpack-format.ts';
 import { NonPlainSearch } from '../codec/non-plain-data.ts';
 import { notSerializable } from '../codec/not-serializable.ts';
-import { payloadMaxBytes, requireFitsFrame } from '../remoting/outbound-payloads.ts';
-import {
-  createPayloadReader,
-  createPayloadWriter,
-  type PayloadReader,
-  type PayloadWriter,
-} from '../remoting/payload-codec.ts';
 import { entityAddress, type EntityName } from './entity-address.ts';
 import type { EntityTypeConfig } from './entity-type-config.ts';
 
-/** The settings with which this node's links encode payloads. */
+/** How this node's links treat payloads. */
 export interface LinkSettings {
-  readonly serializer: Serializer;
-  readonly limits: RemotingLimits;
-  /** Returns true if every member accepts objects with more than 65,535 keys. */
-  readonly isLargeRead: () => boolean;
+  readonly limits: PayloadLimits;
+  /** Returns the payload of a message as another node would receive it. @throws if no link can carry it. */
+  readonly roundTrip: (payload: unknown, message: string) => unknown;
 }
 
 interface LocalPayloadsOptions {
   readonly link: LinkSettings;
   readonly logger: Logger;
-  readonly localSystem: Pick<BridgePort, 'ref' | 'discard'>;
+  readonly localSystem: Pick<BridgePort, 'discard'>;
 }
 
 export interface LocalPayloads {
@@ -49,37 +40,19 @@ export function createLocalPayloads(
 
 class SerializedPayloads implements LocalPayloads {
   readonly #options: LocalPayloadsOptions;
-  readonly #writer: PayloadWriter;
-  readonly #reader: PayloadReader;
 
   constructor(options: LocalPayloadsOptions) {
-    const { serializer, limits, isLargeRead } = options.link;
     this.#options = options;
-    this.#writer = createPayloadWriter(serializer, { limits, isLargeRead, sharesShapes: false });
-    this.#reader = createPayloadReader(serializer, {
-      limits,
-      ref: (address, { uid, protocol }) => options.localSystem.ref(address, { uid, protocol }),
-    });
   }
 
   receive(entity: EntityName, envelope: Envelope): Envelope | undefined {
     const { method, payload, sender, reply, headers } = envelope;
-    if (payload === undefined) return envelope;
     try {
-      return new Envelope(method, this.#roundTrip(payload, method.name), sender, reply, headers);
+      return new Envelope(method, this.#options.link.roundTrip(payload, method.name), sender, reply, headers);
     } catch (error) {
       this.#reject(entity, envelope, isActorError(error) ? error : notSerializable(payload, error));
       return undefined;
-    } finally {
-      this.#writer.release();
     }
-  }
-
-  #roundTrip(payload: unknown, name: string): unknown {
-    this.#writer.encode(payload);
-    const { prefixBytes, bytes, start, end, length } = this.#writer;
-    requireFitsFrame(length, payloadMaxBytes(this.#options.link.limits), name);
-    return this.#reader.decode(Buffer.concat([prefixBytes, bytes.subarray(start, end)]), 0, length);
   }
 
   #reject(entity: EntityName, envelope: Envelope, error: ActorError): void {
