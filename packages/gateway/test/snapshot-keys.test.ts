@@ -72,7 +72,7 @@ test("the keys of a run's steps are drawn when the run starts", async () => {
   const jobs = workflows(world.node('a'), job, { store: memoryStateStore(), stateLoss: 'accepted' });
   await world.settle(jobs.get('1').run());
   vi.spyOn(world.node('a').system.runtime, 'randomBytes').mockImplementation((length) =>
-    new Uint8Array(length).fill(0xab),
+    new Uint8Array(length).fill(0xb),
   );
-  expect(await world.settle(jobs.get('2').run())).toContain('ab'.repeat(10));
+  expect(await world.settle(jobs.get('2').run())).toContain('b'.repeat(17));
 });

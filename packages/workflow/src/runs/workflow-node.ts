@@ -15,7 +15,6 @@ import type { RunRef } from '../messages.ts';
 import type { PageProtocol } from '../page-actor.ts';
 import { retryAsk, longPoll, startWithInheritedTags } from '../retry-ask.ts';
 import type { RunStatus, StuckRun } from '../status.ts';
-import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import type { Workflow } from '../workflow.ts';
 import { BusyRuns } from './busy-runs.ts';
@@ -143,7 +142,8 @@ export class WorkflowNode implements RunServices {
 
   /** Returns a token that is unique across all nodes. */
   createUniqueToken(): string {
-    return newToken(this.runtime);
+    // Every step's key contains a token, and counts towards the history's size. These 17 characters hold 85 bits.
+    return Array.from(this.runtime.randomBytes(17), (byte) => (byte % 32).toString(32)).join('');
   }
 
   getRunRef(workflow: string, id: string): RunRef {
