@@ -92,7 +92,7 @@ export class FetchClients {
   async #call(id: string): Promise<void> {
     const random = this.#random;
     const [number, kind] = [this.#calls.length, random.pick(kinds)];
-    const call: CallRecord = { number, kind, id, isDuplicated: kind !== 'plain add' && random.chance(0.15) };
+    const call: CallRecord = { number, kind, id, isDuplicated: random.chance(0.15) };
     this.#calls.push(call);
     const client = this.#client(call.isDuplicated);
     const [ledger, order] = [
