@@ -85,7 +85,8 @@ export async function startShopNode(access: AdminOptions | 'dev', port = 0) {
     const [answer] = (await once(sent.end(text), 'response')) as [IncomingMessage];
     return `${answer.statusCode} ${(await answer.toArray()).join('')}`;
   };
-  /** Returns how many times order 7 has been written. */
-  const writes = async () => (await cluster.askConsole('entity', { kind: 'order', id: '7' })).version;
+  /** Returns how many times order 7 has been written, apart from the snapshot that precedes its first event. */
+  const writes = async () =>
+    Number((await cluster.askConsole('entity', { kind: 'order', id: '7' })).version) - 1;
   return { cluster, orders, url, lines, post, writes };
 }
