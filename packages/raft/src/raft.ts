@@ -295,6 +295,11 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
     });
   }
 
+  /** Leaves the leadership and the vote in each group to other nodes while this node is impaired. The cluster calls this method. */
+  setImpaired(isImpaired: boolean): void {
+    this.#groupHost?.setImpaired(isImpaired);
+  }
+
   nodes(): readonly ConsensusNode[] {
     return this.#controlGroup?.members.list() ?? [];
   }

@@ -1,6 +1,6 @@
 // Tests the choice of the next membership change. Members are written as `1 2 3x (4 5?)`, with observers in
 // parentheses. The marks are: x lost, ~ briefly unresponsive, ? lagging, ! removed, > stopping, o a permanent
-// observer, * the leader (1 by default).
+// observer, i impaired, * the leader (1 by default).
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { changed, configuration, leaveJoint, type Configuration } from '../src/core/index.ts';
@@ -16,6 +16,7 @@ const healthByMark: Readonly<Record<string, MemberHealth>> = {
   '?': { isCaughtUp: false },
   '!': { isCaughtUp: true, isRemoved: true },
   '>': { isCaughtUp: true, isStopping: true },
+  i: { isCaughtUp: true, isImpaired: true },
   o: { isCaughtUp: true, isPermanentObserver: true },
 };
 
@@ -97,6 +98,13 @@ describe('the membership autopilot', () => {
     ],
     ['keeps a stopping node as a voter when no observer can replace it', '1 2 3>', []],
     ['never promotes a stopping observer', '1 2 3x (4>)', ['1 2 3']],
+    [
+      'moves the vote of an impaired node to an observer, and keeps it as a member',
+      '1 2 3i (4)',
+      ['1 2 4 (3)'],
+    ],
+    ['keeps an impaired node as a voter when no observer can replace it', '1 2 3i', []],
+    ['never promotes an impaired observer', '1 2 3 (4i 5)', []],
     ['removes a lost observer', '1 2 3 (4x 5)', ['1 2 3 (5)']],
   ] as const)('%s', ([, members, expected]) => {
     expect(steps(parse(members))).toEqual(expected);

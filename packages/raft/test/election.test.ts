@@ -292,6 +292,18 @@ describe('leaders that cannot make progress', () => {
     expect(cluster.commands(2)).toEqual(['a']);
   });
 
+  test('a leader stays if all disks stall, and commits once they work again', () => {
+    const cluster = new Cluster(three);
+    cluster.elect(1);
+    for (const id of three.voters) cluster.node(id).isStalled = true;
+    cluster.propose(1, 'a');
+    cluster.run(100);
+    expect(cluster.leaders).toEqual([1]);
+    for (const id of three.voters) cluster.node(id).isStalled = false;
+    cluster.run(5);
+    expect([cluster.leaders, cluster.commands(2)]).toEqual([[1], ['a']]);
+  });
+
   test("followers with stalled disks do not count toward the leader's quorum", () => {
     const cluster = new Cluster(three);
     cluster.elect(1);

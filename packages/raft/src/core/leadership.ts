@@ -43,6 +43,9 @@ export class Leadership {
    */
   #leaseInvalidThroughRound = 0;
   #uncommittedBytes = 0;
+  /** The uncommitted entry whose wait for a quorum is being timed. One entry at a time is enough. */
+  #timedEntry: { readonly index: number; readonly tick: number } | undefined;
+  #lastCommitTicks = 0;
 
   constructor(context: LeaderContext) {
     this.#context = context;
@@ -76,6 +79,16 @@ export class Leadership {
     const isActive = (id: PeerId): boolean =>
       id === this.#id || (this.#followerProgress.get(id)?.lastReplyTick ?? since) > since;
     return voteResult(this.#configuration, isActive) === 'won';
+  }
+  /**
+   * Whether this node's disk is slow, and a quorum takes about as long to store an entry. No other node would then
+   * lead better, and an election might never finish, because it needs two writes within one timeout.
+   */
+  get areAllDisksSlow(): boolean {
+    const { writes, settings } = this.#context;
+    const waitingTicks = this.#nowTicks - (this.#timedEntry?.tick ?? this.#nowTicks);
+    const commitTicks = Math.max(this.#lastCommitTicks, waitingTicks);
+    return 2 * writes.writeTicks >= settings.electionTicks && 2 * commitTicks >= writes.writeTicks;
   }
   /**
    * Whether the leader lease is valid: assuming bounded clock drift, no other leader can have been elected.
@@ -115,6 +128,7 @@ export class Leadership {
   /** Appends an entry to the log. A configuration entry takes effect immediately. */
   append(entry: Entry): void {
     this.#context.log.append([entry]);
+    this.#timedEntry ??= { index: entry.index, tick: this.#nowTicks };
     this.#uncommittedBytes += sizeOf(entry);
     if (entry.kind === 'config') this.#syncProgress(entry.index);
   }
@@ -131,6 +145,10 @@ export class Leadership {
     const before = log.commit;
     if (index <= before || log.termAt(index) !== term) return false;
     log.commitTo(index);
+    if (this.#timedEntry !== undefined && this.#timedEntry.index <= index) {
+      this.#lastCommitTicks = this.#nowTicks - this.#timedEntry.tick;
+      this.#timedEntry = index < log.last ? { index: log.last, tick: this.#nowTicks } : undefined;
+    }
     for (let at = before + 1; at <= index; at++) {
       const entry = log.entryAt(at);
       this.#uncommittedBytes -= entry === undefined ? 0 : sizeOf(entry);
@@ -162,7 +180,7 @@ export class Leadership {
     // A duplicate or delayed reply doesn't prove that the peer is still alive.
     if (reply.round <= peer.round) return;
     peer.round = reply.round;
-    if (!reply.isStalled) peer.lastReplyTick = this.#nowTicks;
+    if (!reply.isStalled || this.areAllDisksSlow) peer.lastReplyTick = this.#nowTicks;
     // Every batch of reads has a heartbeat, so a follower that was busy answers hundreds of them at once.
     if (peer.lastResumeTick !== this.#nowTicks) {
       peer.lastResumeTick = this.#nowTicks;

@@ -131,6 +131,10 @@ export class Raft {
   get knownCommitIndex(): number {
     return Math.max(this.#log.commit, Math.min(this.#localReads.awaitedIndex, this.#log.last));
   }
+  /** Whether this node leads with a slow disk, and those of a quorum are about as slow. It should then keep leading. */
+  get areAllDisksSlow(): boolean {
+    return this.#leadership?.areAllDisksSlow === true;
+  }
   /** The highest log index that is durable on this node. */
   get durableIndex(): number {
     return this.#writeTracker.durable;
@@ -384,11 +388,11 @@ export class Raft {
     const leadership = this.#leadership;
     if (leadership !== undefined) {
       leadership.tick();
-      // Step down if the disk is stalled or the quorum is lost. Such a leader can't commit anything, and its
+      // Step down if the disk is stalled or the quorum is lost. Such a leader can't apply anything, and its
       // heartbeats would prevent the election of a new one. Followers that are ahead of its disk take over at once.
-      if (this.#isDiskStalled() && this.#log.commit > this.durableIndex)
-        this.#stepDownAndTransfer(leadership);
-      else if (this.#isDiskStalled() || !leadership.hasQuorum) this.#becomeFollower(this.#term, nobody);
+      const isStalled = this.#isDiskStalled() && !leadership.areAllDisksSlow;
+      if (isStalled && this.#log.commit > this.durableIndex) this.#stepDownAndTransfer(leadership);
+      else if (!leadership.hasQuorum) this.#becomeFollower(this.#term, nobody);
     } else if (this.#electionTimer.hasExpired) {
       if (this.#canCampaign() && !this.#isDiskStalled()) this.#startPreVote();
       else this.#setLeader(nobody);

@@ -19,6 +19,7 @@ export class WriteTracker {
   #lastSeq = 0;
   #lastSubmittedIndex: number;
   #stalledTicks = 0;
+  #lastWriteTicks = 0;
 
   constructor(index: number, term: number) {
     this.#durableIndex = index;
@@ -47,6 +48,11 @@ export class WriteTracker {
    */
   get stalledTicks(): number {
     return this.#stalledTicks;
+  }
+
+  /** The ticks that the last write took, or that the current one has taken if that is longer. */
+  get writeTicks(): number {
+    return Math.max(this.#lastWriteTicks, this.#stalledTicks);
   }
 
   tick(): void {
@@ -80,6 +86,7 @@ export class WriteTracker {
     const complete = this.#inFlightWrites.findLast((write) => write.seq <= seq);
     this.#inFlightWrites = this.#inFlightWrites.filter((write) => write.seq > seq);
     if (complete === undefined) return false;
+    this.#lastWriteTicks = this.#stalledTicks;
     this.#stalledTicks = 0;
     this.#durableTerm = complete.term;
     if (term !== currentTerm) return false;

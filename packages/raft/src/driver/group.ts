@@ -85,6 +85,8 @@ export class Group {
   #ticksSinceLeading = 0;
   #nextStateRequestMs = 0;
   #leaderCommitIndex = 0;
+  /** The ticks for which the state machine's storage has kept this replica from taking or applying entries. */
+  #blockedTicks = 0;
   #isBroadcastScheduled = false;
   #isStopped = false;
 
@@ -142,6 +144,11 @@ export class Group {
       : 0;
   }
 
+  /** Whether the state machine's storage has held up this replica for two election timeouts. */
+  get isStorageStuck(): boolean {
+    return this.#blockedTicks >= 2 * this.#options.electionTicks;
+  }
+
   step(message: Message): void {
     if (message.kind === 'append-entries') this.#leaderCommitIndex = message.commit;
     // The leader sends the entries again later.
@@ -178,6 +185,7 @@ export class Group {
     if (this.#ticksSinceLeading >= this.#options.electionTicks) this.#proposals.onLeadershipLost();
     if (this.isReadable) this.#compaction.maybeCompact();
     this.catchUp?.tick();
+    this.#blockedTicks = this.#isBacklogged || this.#compaction.isPaused ? this.#blockedTicks + ticks : 0;
     // A leader whose disk is full hands over to a node that can still write.
     const successor = this.#options.journal.writeError && this.successor;
     if (successor !== undefined) this.core.transfer(successor);
@@ -371,12 +379,18 @@ export class Group {
 
   /** The best target for a leadership transfer: the responsive voter with the highest match index. */
   get successor(): PeerId | undefined {
+    return this.findSuccessor(() => true);
+  }
+
+  /** Returns the best target for a leadership transfer among the eligible voters. */
+  findSuccessor(isEligible: (id: PeerId) => boolean): PeerId | undefined {
     const { core } = this;
     if (core.role !== 'leader') return undefined;
     const match = (id: PeerId): number => core.progress(id)?.match ?? 0;
     const isResponsive = (id: PeerId): boolean =>
       (core.silentTicks(id) ?? Infinity) < this.#options.electionTicks / 2;
-    const isHealthy = (id: PeerId): boolean => isResponsive(id) && this.#options.isLinked(id);
+    const isHealthy = (id: PeerId): boolean =>
+      isResponsive(id) && this.#options.isLinked(id) && isEligible(id);
     return core.configuration.voters.filter(isHealthy).sort((a, b) => match(b) - match(a))[0];
   }
 

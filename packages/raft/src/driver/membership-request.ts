@@ -18,6 +18,8 @@ export interface MembershipRequest {
    * its vote. A leader that runs the oldest version of this package ignores this field.
    */
   readonly isStopping?: boolean;
+  /** Whether the node asks not to lead or vote, as far as others can take over. Leaders of earlier releases ignore it. */
+  readonly isImpaired?: boolean;
 }
 
 /**
