@@ -47,6 +47,10 @@ const outdatedTests = Object.values({
     'an async context propagates across awaits, timers and macrotasks',
   ],
   'a child has no user': ['runs are found by their user and label, until they are replaced or deleted'],
+  'a stall of a disk costs a node its locks at once, and more time whenever it recurs': [
+    'a node whose disk stalls again stays away for longer',
+    'a stalled node loses its lock before another gets it',
+  ],
   'a plugin is notified synchronously of a rejected message': [
     'refuses what comes in for nobody, for a past life, without a handler or against the schema',
   ],

@@ -32,6 +32,16 @@ test(
   timeoutMs,
 );
 
+test(
+  'ready nodes serve during a fault of five minutes for 12 seeds',
+  () => {
+    const { status, stdout } = sim('lasting', '--seeds', '12');
+    expect(stdout).toMatch(/^12 seeds, 0 failed\./m);
+    expect(status).toBe(0);
+  },
+  timeoutMs,
+);
+
 describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
   const ledgerSim = (...args: readonly string[]): ReturnType<typeof sim> =>
     sim('ledger', '--workers', '1', ...args);

@@ -113,6 +113,7 @@ export function recomputeConfig(
     suspectTimeoutMs,
     stallTimeoutMs,
     phiThreshold,
+    probeTimeoutMs: explicitConfig.probeTimeoutMs ?? config.probeTimeoutMs,
     // The leader timeout must be long enough for one election.
     leaderTimeoutMs: Math.max(all.leaderTimeoutMs ?? 0, electionTimeoutMs),
     logLevel: explicitConfig.logLevel,

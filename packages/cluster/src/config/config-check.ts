@@ -124,6 +124,7 @@ export const configOptions: OptionTable<ClusterConfig, OptionsWithoutFixedDefaul
     suspectTimeoutMs: { rule: durationRule, change: 'node' },
     stallTimeoutMs: { rule: durationRule, change: 'node' },
     phiThreshold: { rule: rules.positive, default: 8, change: 'node' },
+    probeTimeoutMs: { rule: rules.duration(100), default: 500, change: 'node' },
     maxRetries: { rule: rules.whole(0, 1_000_000), default: 10, change: 'node' },
     retryDelayMs: { rule: durationRule, default: 200, change: 'node' },
     maintenance: {

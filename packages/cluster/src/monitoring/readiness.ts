@@ -15,6 +15,8 @@ export interface ReadinessSources {
 
 interface CoordinationStatus {
   readonly outage: ActorError | undefined;
+  /** True if `outage` and that of the ownership affect all nodes alike. */
+  readonly isOutageShared?: boolean;
   readonly isSettled: boolean;
   readonly ownership: {
     readonly outage: ActorError | undefined;
@@ -26,7 +28,10 @@ interface CoordinationStatus {
 /** Returns the reasons why the node is not ready although it is running. */
 export function readinessProblems({ components, hostingErrors }: ReadinessSources): readonly string[] {
   const { coordination, entities } = components;
-  const outages = [coordination?.outage, coordination?.ownership.outage, ...(entities?.outages ?? [])];
+  const ofConsensus = [coordination?.outage, coordination?.ownership.outage];
+  const outages = [...ofConsensus, ...(entities?.outages ?? [])].filter(
+    (outage) => coordination?.isOutageShared !== true || !ofConsensus.includes(outage),
+  );
   const startupDelayReason = coordination?.ownership.startupDelayReason;
   const problems = [
     ...new Set(outages.flatMap((outage) => (outage ? `${outage.code}: ${outage.message}` : []))),

@@ -3,6 +3,7 @@
 
 import type { Consensus, Counter, Logger, NodeId, Runtime, Timer } from '@actor/core';
 import { type Channel, type LeaseTable, type Moment, momentOf } from '@actor/core/plugin';
+import type { Progress } from '../progress.ts';
 import type { ClusterSettingsState } from './agreement.ts';
 import type { Host } from './host.ts';
 import { encodeLease, type LeaseMessage } from './lease-message.ts';
@@ -77,6 +78,11 @@ export class LeaseRenewer {
 
   get remainingMs(): number {
     return this.#lease.remainingMs;
+  }
+
+  /** The renewals so far. A grant also ends the requests before it. */
+  get progress(): Progress {
+    return { started: this.#lastSequence, ended: this.#lastSequence - this.#pendingRenewals.size };
   }
 
   /** Starts to renew the lease of a host that registered under the given version of the settings. */

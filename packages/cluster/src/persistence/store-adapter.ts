@@ -25,6 +25,7 @@ import {
   type StateQueue,
   type StoredState,
 } from '@actor/core/plugin';
+import type { Progress } from '../progress.ts';
 import { readCapacity } from '../capacity.ts';
 import { type CallObserver, queueFullError } from '../store-calls.ts';
 import { OutboxSupportCheck } from './change-check.ts';
@@ -81,6 +82,7 @@ export class StoreAdapter implements StateStore {
     waitingMax: waitingLoadsMax,
     createError: queueFullError,
   });
+  readonly #calls = { started: 0, ended: 0, failed: 0 };
   #pendingStart: Promise<void> | undefined;
   #isStarted = false;
 
@@ -258,6 +260,11 @@ export class StoreAdapter implements StateStore {
     return [loads, ...this.monitor.capacity(), ...this.backends.flatMap(readCapacity)];
   }
 
+  /** The calls to the store so far. Only an outage counts as a failure. */
+  get progress(): Progress {
+    return { ...this.#calls };
+  }
+
   get warnings(): readonly string[] {
     return [...this.monitor.warnings, ...this.#wrapperCheck.warnings, ...this.#reminderCheck.warnings];
   }
@@ -425,15 +432,26 @@ export class StoreAdapter implements StateStore {
   ): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = this.#runtime.after(callTimeoutMs, () => fail(timeoutError(call, outcome)));
-      const fail = (error: unknown): void => {
+      let isRunning = true;
+      const end = (): void => {
         timer.cancel();
-        if (isOutage(error)) markStoreOutage(error);
+        // The store may still reply after the timeout.
+        if (isRunning) this.#calls.ended += 1;
+        isRunning = false;
+      };
+      const fail = (error: unknown): void => {
+        end();
+        if (isOutage(error)) {
+          markStoreOutage(error);
+          this.#calls.failed += 1;
+        }
         observer?.failed(error);
         reject(error);
       };
+      this.#calls.started += 1;
       try {
         Promise.resolve(body()).then((answer) => {
-          timer.cancel();
+          end();
           resolve(answer);
           observer?.succeeded();
         }, fail);

@@ -7,6 +7,7 @@ import { ActorError, type DeadLetterReason, isActorError, type Runtime } from '@
 import { type BridgePort, type Deadlines, type Envelope, Exchange } from '@actor/core/internal';
 import type { Channel, Serializer } from '@actor/core/plugin';
 import type { KeyAgeOf } from './generated-key.ts';
+import type { Progress } from '../progress.ts';
 import type { Batch } from './batch.ts';
 import { BatchDispatcher } from './batch-dispatcher.ts';
 import { repliesMaxBytes, type FlowLimits, type RemotingLimits, withFlowLimits } from '../codec/limits.ts';
@@ -127,6 +128,10 @@ export class PeerSession implements RecipientSession {
   /** The bytes that are queued for the peer or not yet acknowledged. */
   get queuedBytes(): number {
     return this.#driver.bytes;
+  }
+
+  get progress(): Progress {
+    return this.#driver.progress;
   }
 
   setFlowLimits(flow: FlowLimits): void {

@@ -38,6 +38,7 @@ import {
 } from '../codec/limits.ts';
 import { payloadPartsFeature } from './payload-parts.ts';
 import { PeerSession, type PeerSessionOptions } from './peer-session.ts';
+import type { Progress } from '../progress.ts';
 import type { Peer, PeerEnd, SessionEnd } from './peer.ts';
 import { largeObjectsFeature } from '../codec/msgpack-format.ts';
 import { RejectedFrames } from './rejected-frames.ts';
@@ -192,6 +193,11 @@ export class Remoting implements Bridge {
   /** Returns the bytes that are queued for the node or not yet acknowledged by it. */
   queuedBytes(nodeId: NodeId): number {
     return this.#sessions.getByNode(nodeId)?.queuedBytes ?? 0;
+  }
+
+  /** Returns the batches that this node has sent to a peer, and those that the peer has acknowledged. */
+  progressTo(nodeId: NodeId): Progress | undefined {
+    return this.#sessions.getByNode(nodeId)?.progress;
   }
 
   /** Returns the usage of the limits for each peer. */

@@ -7,6 +7,7 @@ import type { NodeId, Runtime, Timer } from '@actor/core';
 import { afterReactions, type OutboundFrame, Session } from '@actor/core/internal';
 import type { Channel } from '@actor/core/plugin';
 import type { KeyAgeOf } from './generated-key.ts';
+import type { Progress } from '../progress.ts';
 import type { Batch } from './batch.ts';
 import { backlogMaxBytes, type RemotingLimits } from '../codec/limits.ts';
 import { SendQueue, type SendQueueOptions } from './send-queue.ts';
@@ -47,6 +48,8 @@ export class SessionDriver {
   #backlogMaxBytes: number;
   /** The number of unacknowledged parts of large payloads. */
   #partsInFlight = 0;
+  #enqueuedCount = 0;
+  #ackedCount = 0;
   /** The size of the full batches that are waiting for the next flush. */
   #heldBytes = 0;
   #isStalled = false;
@@ -85,6 +88,11 @@ export class SessionDriver {
   /** The bytes that are queued for the peer or not yet acknowledged. */
   get bytes(): number {
     return this.#session.bytes + this.sendQueue.openBatchBytes + this.sendQueue.unsentLargePayloadBytes;
+  }
+
+  /** The batches that were queued, and those that the peer has acknowledged. */
+  get progress(): Progress {
+    return { started: this.#enqueuedCount, ended: this.#ackedCount };
   }
 
   /** True if the send window has capacity for the open batch. */
@@ -150,6 +158,7 @@ export class SessionDriver {
     const batch = sequence === 0 ? undefined : frame;
     const received = this.#session.receive({ sequence, ack, greeting, batch }, now);
     if (received === undefined) return undefined;
+    this.#ackedCount += received.acked.length;
     for (const acked of received.acked) {
       if (acked.hasLargePayloadPart) this.#partsInFlight -= 1;
       advanceRequestStages(acked, 'sent', 'delivered');
@@ -190,6 +199,7 @@ export class SessionDriver {
   #enqueueBatch(): void {
     const batch = this.sendQueue.takeBatch();
     if (batch === undefined) return;
+    this.#enqueuedCount += 1;
     this.#session.enqueueBatch(batch, batch.frame.length + (batch.trailingPayload?.length ?? 0));
     if (this.#isStalled || this.#session.bytes <= this.#backlogMaxBytes) return;
     this.#isStalled = true;

@@ -34,7 +34,6 @@ class HostHarness {
   constructor(more: Partial<LeaseHolderOptions> = {}) {
     const consensus = {
       leader: () => 'b',
-      nodes: () => [{ isVoter: true }, { isVoter: true }, { isVoter: true }],
       propose: async (bytes: Uint8Array) => {
         const command = decode<TableCommand>(bytes);
         this.commands.push(command);
@@ -286,33 +285,28 @@ describe('a lease holder with a lease table', () => {
   });
 });
 
-describe('a lease holder whose disk has stalled', () => {
-  async function stallBeside(names: string, more: Partial<LeaseHolderOptions> = {}): Promise<void> {
-    const host = { incarnation: 1, origin: '', metadata: {}, appVersion: '', knows: 1, kinds: ['cart'] };
-    harness = new HostHarness({
-      hosts: () => [...names].map((nodeId, id) => ({ ...host, nodeId, id })),
-      ...more,
-    });
+describe('a lease holder that withdraws', () => {
+  let isWithdrawn = false;
+  async function withdraw(more: Partial<LeaseHolderOptions> = {}): Promise<void> {
+    isWithdrawn = false;
+    harness = new HostHarness({ isWithdrawn: () => isWithdrawn, ...more });
     await harness.leaseHolder.addEntityType(kind('cart'));
     harness.grant();
-    harness.leaseHolder.updateWithdrawal(true);
+    isWithdrawn = true;
+    harness.leaseHolder.withdraw();
   }
-
-  test('keeps its lease if another of three nodes is already missing', async () => {
-    await stallBeside('b');
-    expect(harness.leaseHolder.isHeld).toBe(true);
-  });
 
   test('counts its lease as lost', async () => {
     let count = 0;
-    await stallBeside('bc', { lostLeases: { add: (amount = 1) => void (count += amount) } });
+    await withdraw({ lostLeases: { add: (amount = 1) => void (count += amount) } });
     expect(count).toBe(1);
   });
 
   test('gives up its lease before its shards, and never uses that host again', async () => {
-    await stallBeside('bc');
+    await withdraw();
     expect([harness.leaseHolder.isHeld, harness.commands.length]).toEqual([false, 1]);
-    harness.leaseHolder.updateWithdrawal(false);
+    isWithdrawn = false;
+    harness.leaseHolder.resume();
     await harness.simulation.advance(leaseMs);
     expect(harness.commands).toContainEqual({ do: 'leave', host: 7 });
     expect(harness.leaseHolder.id).toBeUndefined();

@@ -1,6 +1,6 @@
 // Runs counters on a simulated Raft cluster, and calls them at a steady rate.
 
-import { type ActorError, ask, durable, protocol, reliable } from '@actor/core';
+import { type ActorError, ask, durable, protocol, reliable, type StateStoreFactory } from '@actor/core';
 import { type ClusterConfig, replicatedState } from '../../src/index.ts';
 import type { World } from '../world.ts';
 
@@ -15,9 +15,10 @@ export async function startCounters(
   world: World,
   names: string,
   configOf: (name: string) => Partial<ClusterConfig> = () => ({}),
+  storeOf: (name: string) => StateStoreFactory = () => replicatedState(),
 ): Promise<void> {
   const nodes = [...names].map((name) => world.make(name, { ...world.withRaft(name), ...configOf(name) }));
-  for (const node of nodes) node.entities(counter, { store: replicatedState(), shards: 6 });
+  for (const name of names) world.node(name).entities(counter, { store: storeOf(name), shards: 6 });
   await world.simulation.settle(Promise.all(nodes.map((node) => node.start())));
   await world.simulation.runUntil(() => nodes.every((node) => node.health().ready));
 }

@@ -62,37 +62,52 @@ test('a node whose disk is still slow takes no shards back when the cluster is i
   }
 });
 
-test('a node whose disk stalls again stays away for longer', async () => {
+test('a hiccup costs a node the same short time, however often it recurs', async () => {
   const [slow, others] = await startWith('follower');
-  const measureAbsenceMs = async (): Promise<number> => {
-    setSyncMs(slow, 3_000);
-    await failuresOfCalls(world, others, 4_000);
-    setSyncMs(slow, 0);
-    const fromMs = world.simulation.nowMs;
-    while (!world.node(slow).health().ready) await world.simulation.advance(500);
-    return world.simulation.nowMs - fromMs;
-  };
-  const firstMs = await measureAbsenceMs();
-  expect(await measureAbsenceMs()).toBeGreaterThan(firstMs + 5_000);
+  for (let hiccup = 0; hiccup < 5; hiccup += 1) {
+    world.disks.get(slow)?.faults.stall(2_500);
+    expect(await failuresOfCalls(world, others, 3_000)).toEqual([]);
+    await world.simulation.advance(17_000);
+    expect(world.node(slow).health().ready).toBe(true);
+  }
+});
+
+test.each([
+  ['follower', 2_500],
+  ['follower', 4_500],
+  ['leader', 2_500],
+] as const)('one hiccup of a %s for %i ms aborts no lock', async (role, ms) => {
+  const [slow, others] = await startWith(role);
+  const locks = await world.simulation.settle(
+    Promise.all([...'abc'].map((name) => world.node(name).lock(name))),
+  );
+  world.disks.get(slow)?.faults.stall(ms);
+  expect(await failuresOfCalls(world, others, 10_000)).toEqual([]);
+  expect(locks.map(({ signal }) => signal.aborted)).toEqual([false, false, false]);
+  await world.simulation.settle(Promise.all(locks.map((lock) => lock.release())));
 });
 
 test.each([
   ['abc', 900],
   ['abc', 3_000],
   ['a', 3_000],
-])('the nodes %s all serve soon after all their syncs took %i ms', async (names, ms) => {
-  await startCounters(world, names, () => ({
-    joinAddresses: [...names].map((name) => `${name}.test:1`),
-    bootstrapExpect: names.length,
-  }));
-  await failuresOfCalls(world, names, 1_000);
-  setSyncMs(names, ms);
-  await failuresOfCalls(world, names, 6_000);
-  setSyncMs(names, 0);
-  await world.simulation.advance(6_000);
-  expect(await failuresOfCalls(world, names, 1_000)).toEqual([]);
-  expect(hostsSeenBy('a')).toBe(names);
-});
+])(
+  'the nodes %s stay ready while all their syncs take %i ms, and serve soon afterwards',
+  async (names, ms) => {
+    await startCounters(world, names, () => ({
+      joinAddresses: [...names].map((name) => `${name}.test:1`),
+      bootstrapExpect: names.length,
+    }));
+    await failuresOfCalls(world, names, 1_000);
+    setSyncMs(names, ms);
+    await failuresOfCalls(world, names, 10_000);
+    expect([...names].flatMap((name) => world.node(name).health().reasons)).toEqual([]);
+    setSyncMs(names, 0);
+    await world.simulation.advance(6_000);
+    expect(await failuresOfCalls(world, names, 1_000)).toEqual([]);
+    expect(hostsSeenBy('a')).toBe(names);
+  },
+);
 
 test('a stalled node keeps serving an entity type that no other node hosts', async () => {
   const [slow, others] = await startWith('follower');
@@ -136,10 +151,10 @@ test('a stalled node loses its lock before another gets it, and names its disk w
   const { signal } = await world.simulation.settle(world.node(slow).lock('report'));
   const wasAborted = world
     .node(others.charAt(0))
-    .lock('report')
+    .lock('report', { timeoutMs: 8_000 })
     .then(() => signal.aborted);
   setSyncMs(slow, 3_000);
-  await failuresOfCalls(world, others, 3_000);
+  await failuresOfCalls(world, others, 8_000);
   expect(await wasAborted).toBe(true);
   const locking = world.node(slow).lock('other', { timeoutMs: 100 });
   await expect(world.simulation.settle(locking)).rejects.toThrow('disk has stalled');

@@ -51,6 +51,9 @@ export class Members {
    */
   #inactivityCheckStart: { readonly sinceMs: number; readonly members: readonly Member[] } | undefined;
   #isLeaving = false;
+  #isImpaired = false;
+  /** True while this node is impaired, unless the cluster has had to do without a leader. */
+  #isStandingDown = false;
 
   constructor(options: MembersOptions) {
     this.#options = options;
@@ -75,10 +78,15 @@ export class Members {
 
   /**
    * Whether this node may be the leader. It may not if it is leaving, was removed, or is on the smaller side
-   * of a network partition.
+   * of a network partition. An impaired node leads only if no other node has been elected for a long time.
    */
   get mayLead(): boolean {
-    return !this.#isLeavingOrRemoved && !this.#isOnSmallerPartition;
+    return !this.#isStandingDown && !this.#isLeavingOrRemoved && !this.#isOnSmallerPartition;
+  }
+
+  setImpaired(isImpaired: boolean): void {
+    if (isImpaired !== this.#isImpaired) this.#isStandingDown = isImpaired;
+    this.#isImpaired = isImpaired;
   }
 
   /**
@@ -109,6 +117,7 @@ export class Members {
 
   async sync(): Promise<void> {
     const { leadership, nodeId } = this.#options;
+    if (leadership.isQuorumLost) this.#isStandingDown = false;
     // The leader, and any node that may run for leader, reloads the members on every heartbeat. It needs
     // their latest heartbeat times, and heartbeats don't change the table's version. So does a node that has
     // to find out whether another member with its address is alive.

@@ -9,6 +9,9 @@ const callsPerSecond = 4;
 const singleton = 'singleton';
 const targets = [singleton, singleton, singleton, ...Array.from({ length: 45 }, (_, at) => `e${at}`)];
 
+/** The default timeout of a plain ask. A reliable one would wait for a minute, and so hide a slow reaction. */
+const callTimeoutMs = 5_000;
+
 export interface Call {
   readonly atMs: number;
   readonly node: string;
@@ -69,7 +72,10 @@ export class Workload {
     const call: Call = { atMs, node: node.name, target, wasReady: node.cluster.health().ready };
     const id = this.calls.push(call) - 1;
     try {
-      call.position = await reliable(refOf(node, target)).ask.add(id, { key: `call-${id}` });
+      call.position = await reliable(refOf(node, target)).ask.add(id, {
+        key: `call-${id}`,
+        timeoutMs: callTimeoutMs,
+      });
     } catch (error) {
       const codes = [error, (error as Error).cause].flatMap((one) => (isActorError(one) ? one.code : []));
       call.error = { code: codes.join('/') || 'no code', message: messageOf(error) };

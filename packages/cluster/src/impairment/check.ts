@@ -1,0 +1,81 @@
+// A check is one kind of work that a node must complete on time, such as its calls to one store. While that work keeps
+// up, a check costs nothing. Once it falls behind, the node watches the check: it runs one small probe per round.
+
+import type { ActorErrorCode, NodeId, Runtime } from '@actor/core';
+import type { Progress } from '../progress.ts';
+
+/** What fails on an impaired node. */
+export interface Problem {
+  readonly code: ActorErrorCode;
+  /** A clause about the node, such as "its disk has stalled". */
+  readonly description: string;
+}
+
+export interface Check extends Problem {
+  /** The name of the check, which is the same on every node. */
+  readonly name: string;
+  /** The node at the other end, if the check is of a link. */
+  readonly peer?: NodeId;
+  readonly progress: Progress;
+  /** Does one small operation that changes nothing. It must settle eventually. */
+  probe(): Promise<unknown>;
+}
+
+/** The number of rounds for which a result counts as recent. */
+export const recentRounds = 6;
+
+/** The probes of one check. Only one runs at a time, so that probes don't pile up in a store that hangs. */
+export class WatchedCheck {
+  /** The round after which the check is dropped, unless something prolongs it. */
+  watchedUntilRound = 0;
+  /** The last round in which this node's own work or probe was late. */
+  lateAtRound: number = -Infinity;
+  readonly #runtime: Pick<Runtime, 'monotonicMs'>;
+  /** The durations of the recent probes, oldest first. A probe that has failed counts as infinitely long. */
+  readonly #recentMs: number[] = [];
+  #probe: { readonly startMs: number; tookMs?: number } | undefined;
+  /** The latest period in which other nodes did better, including interruptions of a few rounds. */
+  readonly #behind = { fromRound: -Infinity, untilRound: -Infinity };
+
+  constructor(runtime: Pick<Runtime, 'monotonicMs'>) {
+    this.#runtime = runtime;
+  }
+
+  /** The duration of the slowest recent probe, or infinity before the first result. */
+  get slowestMs(): number {
+    return this.#recentMs.length === 0 ? Infinity : Math.max(...this.#recentMs);
+  }
+
+  /** Starts a probe, unless the previous one is still running. */
+  startProbe(check: Check): void {
+    if (this.#probe !== undefined) return;
+    const probe: { readonly startMs: number; tookMs?: number } = { startMs: this.#runtime.monotonicMs() };
+    this.#probe = probe;
+    check.probe().then(
+      () => (probe.tookMs = this.#runtime.monotonicMs() - probe.startMs),
+      () => (probe.tookMs = Infinity),
+    );
+  }
+
+  /** Ends a round. Returns how long the last probe took, or has taken so far, and undefined if there is none. */
+  endRound(): number | undefined {
+    if (this.#probe === undefined) return undefined;
+    const { startMs, tookMs } = this.#probe;
+    if (tookMs !== undefined) this.#probe = undefined;
+    const ms = tookMs ?? this.#runtime.monotonicMs() - startMs;
+    if (this.#recentMs.push(ms) > recentRounds) this.#recentMs.shift();
+    return ms;
+  }
+
+  /** Records that another node did much better in this round. Returns for how many rounds that has been going on. */
+  markBehind(round: number): number {
+    if (!this.isBehind(round)) this.#behind.fromRound = round;
+    this.#behind.untilRound = round;
+    return round - this.#behind.fromRound;
+  }
+
+  /** Returns whether another node has recently done much better. */
+  isBehind(round: number): boolean {
+    return round - this.#behind.untilRound <= recentRounds;
+  }
+}

@@ -1,0 +1,40 @@
+// Decides whether a node is impaired, from the time that it has spent behind the other nodes. That time adds up, so a
+// fault that comes and goes counts too, and it drains slowly, so that the node doesn't flap. This code has no I/O.
+
+/** A node that holds a lock waits this much longer, so that a hiccup which no caller would notice aborts no lock. */
+const lockPatienceMs = 4_000;
+/** The time in which the largest possible sum drains. A node is impaired for at most this long after its fault. */
+const recoveryMaxMs = 30_000;
+
+export interface Patience {
+  /** For how long a node without locks may be behind before it counts as impaired. */
+  readonly patienceMs: number;
+  readonly holdsLock: boolean;
+}
+
+export class Verdict {
+  #behindMs = 0;
+  #isImpaired = false;
+
+  get isImpaired(): boolean {
+    return this.#isImpaired;
+  }
+
+  /** Adds a period in which the node was behind. */
+  recordBehind(ms: number, { patienceMs, holdsLock }: Patience): void {
+    this.#behindMs = Math.min(this.#behindMs + ms, patienceMs + lockPatienceMs);
+    this.#isImpaired ||= this.#behindMs >= patienceMs + (holdsLock ? lockPatienceMs : 0);
+  }
+
+  /** Records a fault that is known to have lasted for long enough. */
+  recordLastingFault(patience: Patience): void {
+    this.recordBehind(Math.max(0, patience.patienceMs - this.#behindMs), patience);
+  }
+
+  /** Adds a period in which the node kept up. */
+  recordKeptUp(ms: number, { patienceMs }: Patience): void {
+    const maxMs = patienceMs + lockPatienceMs;
+    this.#behindMs = Math.max(0, Math.min(this.#behindMs, maxMs) - (ms * maxMs) / recoveryMaxMs);
+    this.#isImpaired &&= this.#behindMs > 0;
+  }
+}

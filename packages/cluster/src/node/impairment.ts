@@ -1,0 +1,84 @@
+// Connects a node's self-check to the work that it measures, and to what an impaired node gives up: its entities and
+// its readiness through the shard ownership, and its leadership and vote through the consensus.
+
+import { ActorError, type Consensus, type NodeId } from '@actor/core';
+import type { PluginContext } from '@actor/core/plugin';
+import type { CompleteConfig } from '../config/config.ts';
+import type { Check, Problem } from '../impairment/check.ts';
+import { type PeerHost, SelfCheck } from '../impairment/self-check.ts';
+import { witnessFeature } from '../impairment/witnesses.ts';
+import type { AgreedOwnership } from '../ownership/agreed-ownership.ts';
+import type { PeerReleases } from '../ownership/peer-releases.ts';
+import { noProgress, type Progress } from '../progress.ts';
+
+/** The work of the node's current incarnation. */
+export interface MeasuredWork {
+  readonly storeChecks: () => readonly Check[];
+  /** Returns the messages that this node has sent to another, and those that were acknowledged. */
+  readonly linkProgress: (nodeId: NodeId) => Progress | undefined;
+}
+
+export interface ImpairmentOptions extends MeasuredWork {
+  readonly context: PluginContext;
+  readonly config: () => CompleteConfig;
+  readonly consensus: Consensus;
+  readonly ownership: AgreedOwnership;
+  readonly releases: PeerReleases;
+}
+
+export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
+  const { context, config, consensus, ownership, storeChecks } = options;
+  const { runtime, features, logger, nodeId } = context;
+  const leaseCheck = (): Check => ({
+    name: 'lease',
+    code: 'ACTOR_NO_QUORUM',
+    description: 'its lease renewals fail or are late',
+    progress: ownership.renewals ?? noProgress,
+    probe: () => consensus.read({ level: 'linearizable' }),
+  });
+  let hasJoined = false;
+  return new SelfCheck({
+    runtime,
+    features,
+    channel: context.channel('witness', 'control'),
+    timeoutMs: () => config().probeTimeoutMs,
+    leaseMs: () => config().leaseMs,
+    checks: () => [leaseCheck(), ...storeChecks()],
+    peers: () => {
+      hasJoined ||= consensus.isSettled !== false && consensus.leader() !== undefined;
+      return hasJoined ? listPeers(options) : [];
+    },
+    isHost: () => ownership.hostId !== undefined,
+    isReplaceable: () => ownership.isReplaceable,
+    holdsLock: () => ownership.locks.isAnyHeld,
+    onImpaired: ({ code, description }) => {
+      consensus.setImpaired?.(true);
+      const why = `The node ${nodeId} runs no entities, because ${description}, unlike on other nodes. It resumes once that has ended.`;
+      if (ownership.withdraw(new ActorError(code, why, { outcome: 'none' })))
+        logger.warn(
+          {},
+          `this node's entities move to other nodes and its locks abort, because ${description}`,
+        );
+    },
+    onRecovered: () => {
+      consensus.setImpaired?.(false);
+      ownership.endWithdrawal();
+    },
+  });
+}
+
+/** Returns the health warning of an impaired node that has not withdrawn. */
+export const impairmentWarning = ({ description }: Problem): string =>
+  `This node is impaired, because ${description}. It keeps any entities, because too few other nodes can run them.`;
+
+export const sharedOutageWarning = (cause: ActorError | undefined): string =>
+  `No node can run entities, singletons or locks, because the database of the consensus is unavailable.${cause ? ` ${cause.message}` : ''}`;
+
+/** Returns the other nodes that host entity types, in the order of their registration. Earlier releases are left out. */
+function listPeers({ context, ownership, releases, linkProgress }: ImpairmentOptions): readonly PeerHost[] {
+  const ownId = ownership.hostId ?? Infinity;
+  return [...ownership.stateMachine.hosts.values()]
+    .filter(({ nodeId, kinds }) => nodeId !== context.nodeId && kinds.length > 0)
+    .filter(({ nodeId }) => releases.supports(nodeId, witnessFeature) !== false)
+    .map(({ id, nodeId }) => ({ nodeId, isOlder: id < ownId, progress: linkProgress(nodeId) ?? noProgress }));
+}

@@ -1,0 +1,200 @@
+// Tests which node gives up its work under a lasting fault, and that none does if no other node can do better.
+
+import { actor, ActorError, ask, memoryStateStore, protocol, type StateStore } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { failuresOfCalls, startCounters } from '../replicated-store/counters.ts';
+import { World } from '../world.ts';
+
+const printer = actor(protocol('printer', { ping: ask<void, string>() }), { on: { ping: () => 'pong' } });
+
+let world: World;
+beforeEach(() => (world = new World()));
+afterEach(() => world.stop());
+
+const unready = (): string =>
+  [...world.seats.keys()].filter((name) => !world.node(name).health().ready).join('');
+const groupsSeenBy = (name: string) => world.node(name).inspect().groups;
+const without = (names: string, ...others: readonly (string | undefined)[]): string =>
+  [...names].filter((name) => !others.includes(name)).join('');
+const followersOf = (names: string): string =>
+  without(names, ...groupsSeenBy('a').map(({ leader }) => leader));
+
+function delay(name: string, delayMinMs: number): void {
+  for (const side of ['to', 'from']) world.network.setDelay({ delayMinMs, delayMeanMs: 1 }, { [side]: name });
+}
+
+/** Makes calls through all nodes, and returns the nodes that were unready at any time. */
+async function unreadyUnderLoad(names: string, seconds: number): Promise<string> {
+  const seen = new Set<string>();
+  let isDone = false;
+  const sample = (): void => {
+    for (const name of unready()) seen.add(name);
+    if (!isDone) world.simulation.after(100, sample);
+  };
+  sample();
+  await failuresOfCalls(world, names, seconds * 1_000);
+  isDone = true;
+  return [...seen].sort().join('');
+}
+
+/** Starts three nodes that share a database. `travel` runs before each load, read and write of a node. */
+async function startWithDatabase(travel: (name: string) => Promise<void> | void): Promise<void> {
+  const database = Object.assign(memoryStateStore()(), { scope: 'cluster', stop: () => Promise.resolve() });
+  const connect = (name: string): StateStore =>
+    new Proxy(database, {
+      get(_, key) {
+        const member = Reflect.get(database, key) as unknown;
+        if (typeof member !== 'function') return member;
+        if (!['load', 'read', 'save', 'append'].includes(String(key)))
+          return member.bind(database) as unknown;
+        return async (...given: unknown[]) => {
+          await travel(name);
+          return member.apply(database, given) as unknown;
+        };
+      },
+    }) as StateStore;
+  await startCounters(world, 'abc', undefined, (name) => () => connect(name));
+}
+
+function refuse(): never {
+  throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'The database refused the connection.');
+}
+
+test('of two followers that can’t reach each other, one gives up, names the other, and returns afterwards', async () => {
+  await startCounters(world, 'abcde');
+  const [one = '', other = ''] = followersOf('abcde');
+  const heal = world.network.partition([one], [other]);
+  const away = await unreadyUnderLoad('abcde', 12);
+  expect(away).toBeOneOf([one, other]);
+  expect(world.node(away).health().reasons).toEqual([
+    expect.stringContaining(`its messages to the node ${without(one + other, away)} are lost or late`),
+  ]);
+  expect(await failuresOfCalls(world, without('abcde', away), 4_000)).toEqual([]);
+  heal();
+  await world.simulation.advance(40_000);
+  expect([unready(), world.node(away).inspect().shards[0]?.owned]).toEqual(['', 1]);
+  expect(await failuresOfCalls(world, 'abcde', 2_000)).toEqual([]);
+});
+
+test('the node that is the end of two broken links gives up alone, although it is the oldest host', async () => {
+  await startCounters(world, 'abcde');
+  const hosts =
+    world
+      .node('a')
+      .inspect()
+      .ownership?.hosts.map(({ nodeId }) => nodeId) ?? [];
+  const [oldest = '', ...others] = hosts.filter((name) => followersOf('abcde').includes(name));
+  world.network.partition([oldest], others.slice(0, 2));
+  expect(await unreadyUnderLoad('abcde', 12)).toBe(oldest);
+});
+
+test.each([0, 1])(
+  'if end %i of a broken link is the only host of a type, the other end gives up',
+  async (end) => {
+    await startCounters(world, 'abcde');
+    const ends = [...followersOf('abcde')].slice(0, 2);
+    const [needed = '', other = ''] = end === 0 ? ends : ends.toReversed();
+    world.node(needed).entities(printer, { shards: 1 });
+    await world.simulation.advance(500);
+    world.network.partition([needed], [other]);
+    expect(await unreadyUnderLoad('abcde', 12)).toBe(other);
+  },
+);
+
+test('a leader whose links are all slow gives up its leadership and its vote, and no other node gives up', async () => {
+  await startCounters(world, 'abcd');
+  const slow = groupsSeenBy('a')[0]?.leader ?? '';
+  const others = without('abcd', slow);
+  delay(slow, 750);
+  expect(await unreadyUnderLoad(others, 15)).toBe(slow);
+  expect(groupsSeenBy(others.charAt(0)).map(({ voters }) => voters.join(''))).toEqual([others, others]);
+  expect(await failuresOfCalls(world, others, 2_000)).toEqual([]);
+});
+
+test('a voter whose disk is slow leaves its vote to an observer, so that the cluster survives a crash', async () => {
+  await startCounters(world, 'abcd');
+  const { leader = '', voters = [] } = groupsSeenBy('a')[0] ?? {};
+  const [slow = '', crashed = ''] = without(voters.join(''), leader);
+  world.disks.get(slow)?.faults.slow(3_000);
+  await failuresOfCalls(world, leader, 8_000);
+  world.simulation.kill(crashed);
+  await world.simulation.advance(8_000);
+  expect(await failuresOfCalls(world, leader, 2_000)).toEqual([]);
+});
+
+test('a far node keeps its entities if its probeTimeoutMs allows for the distance', async () => {
+  await startCounters(world, 'abc');
+  const far = followersOf('abc').charAt(0);
+  world.node(far).reconfigure({ probeTimeoutMs: 2_000 });
+  delay(far, 300);
+  expect(await unreadyUnderLoad('abc', 15)).toBe('');
+  world.node(far).reconfigure({ probeTimeoutMs: 500 });
+  expect(await unreadyUnderLoad('abc', 15)).toBe(far);
+});
+
+test('a node that alone can’t reach the database gives up, and names the store', async () => {
+  let cutOff = '';
+  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
+  cutOff = 'b';
+  expect(await unreadyUnderLoad('abc', 8)).toBe('b');
+  expect(world.node('b').health().reasons).toEqual([
+    expect.stringContaining('its calls to the store of "counter" fail or are late'),
+  ]);
+  expect(await failuresOfCalls(world, 'ac', 2_000)).toEqual([]);
+});
+
+test('an impaired node that must keep its entities stays ready, and warns of what fails', async () => {
+  let cutOff = '';
+  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
+  world.node('b').entities(printer, { shards: 1 });
+  cutOff = 'b';
+  expect(await unreadyUnderLoad('abc', 8)).toBe('');
+  expect(world.node('b').health().warnings).toContainEqual(
+    expect.stringContaining('impaired, because its calls to the store of "counter"'),
+  );
+});
+
+test.each([
+  ['is down', () => refuse()],
+  ['fails a third of all calls', (random: number) => (random < 1 / 3 ? refuse() : 0)],
+  ['takes about as long as a probe may', (random: number) => 400 + 200 * random],
+] as const)('no node gives up if the database %s for all of them', async (_, drawMs) => {
+  let isFaulty = false;
+  const random = world.simulation.random('database');
+  await startWithDatabase(async (name) => {
+    const runtime = world.seats.get(name)?.runtime;
+    if (isFaulty && runtime !== undefined) await pause(runtime, drawMs(random.next()));
+  });
+  isFaulty = true;
+  expect(await unreadyUnderLoad('abc', 40)).toBe('');
+  isFaulty = false;
+});
+
+test('a node whose event loop is busy keeps its entities, because they would overwhelm the next owner too', async () => {
+  let busy = '';
+  await startWithDatabase(async (name) => {
+    const runtime = world.seats.get(name)?.runtime;
+    // A statement takes several turns of the event loop.
+    if (name === busy && runtime !== undefined) for (const _ of 'abcd') await pause(runtime, 1);
+  });
+  busy = followersOf('abc').charAt(0);
+  const block = (): void => {
+    if (busy === '') return;
+    world.simulation.pause(busy, 180);
+    world.simulation.after(180.5, block);
+  };
+  block();
+  expect(await unreadyUnderLoad('abc', 15)).toBe('');
+  busy = '';
+});
+
+test('healthy nodes send no probes to their store', async () => {
+  let calls = 0;
+  await startWithDatabase(() => void (calls += 1));
+  await failuresOfCalls(world, 'abc', 2_000);
+  await world.simulation.advance(5_000);
+  calls = 0;
+  await world.simulation.advance(20_000);
+  expect(calls).toBe(0);
+});

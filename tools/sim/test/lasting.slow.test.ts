@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { simulateLasting } from '../src/lasting/simulate.ts';
+
+// The nightly run draws everything, and holds each fault for five minutes.
+test.each([
+  { backend: 'memory', fault: 'broken-peer', victim: 'store-leader' },
+  { backend: 'disk', fault: 'stalled-replica', victim: 'store-leader' },
+  { backend: 'database', fault: 'no-receive-database', victim: 'control-leader' },
+  { backend: 'database', fault: 'broken-database', victim: 'all' },
+])('ready nodes serve during the fault $fault on $victim with the backend $backend', async (choices) => {
+  const size = { ...choices, nodes: 3, faultsMs: 45_000 };
+  const { failure, counts } = await simulateLasting({ simulation: 'lasting', seed: 1, size });
+  expect(failure).toBeUndefined();
+  expect(counts?.['acknowledged calls']).toBeGreaterThan(100);
+});
