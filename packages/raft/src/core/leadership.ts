@@ -86,6 +86,7 @@ export class Leadership {
    */
   get areAllDisksSlow(): boolean {
     const { writes, settings } = this.#context;
+    if (writes.isFailing) return false;
     const waitingTicks = this.#nowTicks - (this.#timedEntry?.tick ?? this.#nowTicks);
     const commitTicks = Math.max(this.#lastCommitTicks, waitingTicks);
     return 2 * writes.writeTicks >= settings.electionTicks && 2 * commitTicks >= writes.writeTicks;

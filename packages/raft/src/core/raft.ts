@@ -307,6 +307,11 @@ export class Raft {
     this.#settings = { ...this.#settings, uncommittedMaxBytes };
   }
 
+  /** Reports that the write in flight has failed and will be retried, so that it doesn't count as merely slow. */
+  writeFailed(): void {
+    this.#writeTracker.isFailing = this.#writeTracker.inFlightWriteCount > 0;
+  }
+
   /**
    * Reports whether a snapshot transfer succeeded or failed. The driver must call this for every
    * `install-snapshot` message that it sends.
@@ -392,7 +397,8 @@ export class Raft {
       // heartbeats would prevent the election of a new one. Followers that are ahead of its disk take over at once.
       const isStalled = this.#isDiskStalled() && !leadership.areAllDisksSlow;
       if (isStalled && this.#log.commit > this.durableIndex) this.#stepDownAndTransfer(leadership);
-      else if (!leadership.hasQuorum) this.#becomeFollower(this.#term, nobody);
+      else if ((isStalled && this.#writeTracker.isFailing) || !leadership.hasQuorum)
+        this.#becomeFollower(this.#term, nobody);
     } else if (this.#electionTimer.hasExpired) {
       if (this.#canCampaign() && !this.#isDiskStalled()) this.#startPreVote();
       else this.#setLeader(nobody);

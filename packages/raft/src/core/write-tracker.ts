@@ -20,6 +20,8 @@ export class WriteTracker {
   #lastSubmittedIndex: number;
   #stalledTicks = 0;
   #lastWriteTicks = 0;
+  /** Whether the write in flight has failed and is being retried. */
+  isFailing = false;
 
   constructor(index: number, term: number) {
     this.#durableIndex = index;
@@ -86,6 +88,7 @@ export class WriteTracker {
     const complete = this.#inFlightWrites.findLast((write) => write.seq <= seq);
     this.#inFlightWrites = this.#inFlightWrites.filter((write) => write.seq > seq);
     if (complete === undefined) return false;
+    this.isFailing = false;
     this.#lastWriteTicks = this.#stalledTicks;
     this.#stalledTicks = 0;
     this.#durableTerm = complete.term;

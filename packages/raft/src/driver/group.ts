@@ -177,6 +177,7 @@ export class Group {
   }
 
   tick(ticks: number): void {
+    if (this.#options.journal.writeError !== undefined) this.core.writeFailed();
     this.core.tick(ticks);
     this.#failIdleSnapshotTransfers();
     // After stepping down, keep proposals pending for one election timeout, because the new leader's log may
