@@ -32,6 +32,7 @@ function createLeaderlessMember() {
     electionTimeoutMs: 1_000,
     formerId: () => undefined,
     isPermanentObserver: () => false,
+    isImpaired: () => false,
     logger: { debug: () => {} },
     addresses: { learn: () => {} },
   } as unknown as MembersOptions);
