@@ -1,5 +1,6 @@
 // Processes that are restored from one snapshot share their memory, including the state of `Math.random`.
-import { randomFillSync } from 'node:crypto';
+import crypto from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
 import { connect, reliable } from '@actor/client';
 import { fetchClient } from '@actor/client/fetch';
 import { ask, memoryStateStore, protocol, systemRuntime } from '@actor/core';
@@ -8,8 +9,11 @@ import { afterEach, expect, test, vi } from 'vitest';
 import type { Wallet } from './wallet.ts';
 import { World } from './world.ts';
 
-vi.mock('node:crypto', { spy: true });
-afterEach(() => void (vi.restoreAllMocks(), vi.unstubAllGlobals()));
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.unstubAllGlobals();
+  syncBuiltinESMExports();
+});
 
 const url = 'http://shop.test/actors';
 
@@ -61,7 +65,9 @@ test('a client generates keys on a platform without crypto', async () => {
 test("a node's runtime draws no random bytes in advance", () => {
   const runtime = systemRuntime();
   runtime.randomBytes(12);
-  vi.mocked(randomFillSync).mockImplementationOnce((bytes) => (bytes as Uint8Array).fill(7));
+  // `vi.mock` would not reach the built package, or a module that an earlier test file has loaded.
+  vi.spyOn(crypto, 'randomFillSync').mockImplementationOnce((bytes) => (bytes as Uint8Array).fill(7));
+  syncBuiltinESMExports();
   expect([...runtime.randomBytes(3)]).toEqual([7, 7, 7]);
 });
 
