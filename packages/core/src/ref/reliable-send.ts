@@ -118,5 +118,11 @@ function withOutcome(error: ActorError, outcome: Outcome): ActorError {
   return new ActorError(code, message, { details, refusal, outcome, cause: error });
 }
 
-const generateKey = (runtime: Runtime): string =>
-  Array.from(runtime.randomBytes(12), (byte) => byte.toString(16).padStart(2, '0')).join('');
+const hexDigits = '0123456789abcdef';
+
+function generateKey(runtime: Runtime): string {
+  const codes: number[] = [];
+  for (const byte of runtime.randomBytes(12))
+    codes.push(hexDigits.charCodeAt(byte >> 4), hexDigits.charCodeAt(byte & 15));
+  return String.fromCharCode(...codes);
+}

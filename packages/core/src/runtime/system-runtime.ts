@@ -28,6 +28,15 @@ function queueMacrotask(body: () => void): void {
   else void scheduler.yield().then(body);
 }
 
+/** V8 must move a small array out of its heap before Node.js can fill it, so copying from `scratch` is faster. */
+function drawRandomBytes(scratch: Uint8Array, length: number): Uint8Array {
+  if (length > scratch.length) return randomFillSync(new Uint8Array(length));
+  const bytes = randomFillSync(scratch, 0, length).slice(0, length);
+  // The bytes may be a secret.
+  scratch.fill(0);
+  return bytes;
+}
+
 /**
  * Returns a runtime that uses the real clock, timers and randomness of this process.
  * @example
@@ -35,6 +44,7 @@ function queueMacrotask(body: () => void): void {
  */
 export function systemRuntime(): Runtime {
   let delays: LoopDelayMonitor | undefined;
+  const scratch = new Uint8Array(64);
   const settled = Promise.resolve();
   // This is twice as fast as `queueMicrotask`, which creates an async resource for each call.
   const queueReaction = (body: () => void): void => void settled.then(body);
@@ -49,7 +59,7 @@ export function systemRuntime(): Runtime {
     afterReactions: (body) => runInEmptyContext(queueAfterReactions, body),
     macrotask: (body) => runInEmptyContext(queueMacrotask, body),
     random: () => Math.random(),
-    randomBytes: (length) => randomFillSync(new Uint8Array(length)),
+    randomBytes: (length) => drawRandomBytes(scratch, length),
     loopDelay: () => {
       if (delays !== undefined) return delays.longestDelayMs();
       delays = new LoopDelayMonitor();
