@@ -1,8 +1,9 @@
 // Tests plain asks that arrive twice with one id, as when a browser sends an HTTP request again.
 
-import { type ActorRef, refuse } from '@actor/core';
+import { type ActorRef, refuse, reliable } from '@actor/core';
 import { askIdOption } from '@actor/core/internal';
-import { expect, test } from 'vitest';
+import type { StateItems } from '@actor/core/plugin';
+import { expect, test, vi } from 'vitest';
 import { Box, type Context, open, type Setup } from './harness.ts';
 
 const add = (ctx: Context): number => (ctx.state.n += 1);
@@ -99,4 +100,24 @@ test('the id reaches an owner on another node', async () => {
 test('a receiver that is not durable ignores the id', async () => {
   const { all, witness } = await openBox();
   expect(await all(witness.ask.echo(1, withId('a')), witness.ask.echo(2, withId('a')))).toEqual([1, 2]);
+});
+
+test('ids do not displace the keys of an entity that sets receiptsMax', async () => {
+  const { send, all, boxes, stored } = await openBox({ definition: { receiptsMax: 5 } });
+  const credit = () => all(reliable(boxes.get('x')).tell.add(100, { key: 'credit' }));
+  await credit();
+  await all(...Array.from({ length: 10 }, (_, at) => send(`${at}`, add)));
+  expect(await all(send('9', add))).toMatchObject([rejected]);
+  await stored();
+  await credit();
+  expect((await stored()).n).toBe(110);
+});
+
+test('waiting asks share one lookup of their ids', async () => {
+  const { send, all, boxes, stored, store } = await openBox();
+  for (let at = 0; at < 100; at += 1) await all(reliable(boxes.get('x')).tell.add(1, { key: `${at}` }));
+  await stored();
+  const get = vi.spyOn(store.items as StateItems, 'get');
+  await all(...Array.from({ length: 6 }, (_, at) => send(`${at}`, add)));
+  expect(get).toHaveBeenCalledTimes(1);
 });

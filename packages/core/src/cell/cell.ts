@@ -14,7 +14,7 @@ import type { ContextOwner } from './context-owner.ts';
 import type { Actor, SpawnOptions } from '../contract/actor.ts';
 import { spawnOptions } from '../contract/define-actor.ts';
 import { isDeletion } from '../contract/entity-protocol.ts';
-import { Envelope, isReliableAsk, receiptOf } from '../contract/envelope.ts';
+import { Envelope, isReliableAsk, plainAskReceiptOf, receiptOf } from '../contract/envelope.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
 import type { StopReason } from '../contract/event.ts';
 import {
@@ -200,7 +200,10 @@ export class Cell extends Receiver implements ContextOwner {
       this.hasHandled(context, receipt) ||
       this.ownership?.keeper?.findReceipt?.(
         receipt,
-        (max) => mailbox.peekRequests(max).flatMap((next) => receiptOf(next.method, next.reply) ?? []),
+        (max) =>
+          mailbox
+            .peekRequests(max)
+            .flatMap((next) => receiptOf(next.method, next.reply) ?? plainAskReceiptOf(next.reply) ?? []),
         reply.kind === 'ask' ? reply.generatedKey : undefined,
       );
     if (found === undefined || found === false) return false;
