@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';
 import { runMessages, type RunRef } from '../src/messages.ts';
 import { RemoteRunHandle } from '../src/run-handle.ts';
-import { Job, World } from './world.ts';
+import { day, ids, Job, World } from './world.ts';
 
 const job = workflow(Job, async (run, input) => {
   if (input === 'broken')
@@ -68,4 +68,41 @@ test("a sender whose clock is behind can send to the id's next run", async () =>
   const ref = world.cluster('a').entities(protocol('job', runMessages)).get('7');
   await world.settle(Promise.resolve(new RemoteRunHandle('7', ref, Job, slow).tell['note']?.('second')));
   expect(await world.settle(one.run(''))).toBe('second');
+});
+
+/** Opens the id "7" for the requests that a gateway sends for a user's own key, and for plain asks. */
+async function openForClient(definition: typeof job) {
+  const world = new World();
+  const one = (await world.node('a', definition, { keepMs: 0 })).get('7');
+  const { ask } = world.cluster('a').entities(protocol('job', runMessages)).get('7');
+  const start = (key: string, retryMs: number) =>
+    world.settle(ask['workflow-start']({ input: '', key, retryMs, recordsJoin: true }));
+  return { world, one, ask, start };
+}
+
+test("short calls don't displace the tombstone of a call that may be repeated for hours", async () => {
+  let runs = 0;
+  const { world, start } = await openForClient(workflow(Job, (run) => run.step('count', () => (runs += 1))));
+  for (const key of ['click', ...ids(101), 'click']) {
+    await start(key, key === 'click' ? day : 185_000);
+    await world.pass(50);
+  }
+  expect(runs).toBe(102);
+});
+
+test("expired keys don't displace the key of a call that may be repeated for hours", async () => {
+  const { world, one, ask, start } = await openForClient(
+    workflow(Job, async (run) => [(await run.until('note')).payload, (await run.until('note')).payload]),
+  );
+  const note = () =>
+    world.settle(ask['workflow-send']({ name: 'note', payload: 'first', key: 'click', retryMs: day }));
+  await start('start', day);
+  await note();
+  for (const key of ids(1_000)) {
+    await start(key, 185_000);
+    if (key === '500') await world.pass(300_000);
+  }
+  await note();
+  await world.settle(one.tell.note('second'));
+  expect(await world.settle(one.result())).toEqual(['first', 'second']);
 });

@@ -1,6 +1,6 @@
 // The deduplication keys and replies that a run stores, so that it never accepts a message twice. When space
-// runs out, old replies are evicted first, then old keys, and last the keys of unanswered asks. A run handle marks
-// its own retries, and the run rejects a retry whose key may have been evicted.
+// runs out, old replies are evicted first, then expired keys, then old keys, and last the keys of unanswered asks. A
+// run handle marks its own retries, and the run rejects a retry whose key may have been evicted.
 
 import { serializedByteLength, type Serialized } from './values.ts';
 
@@ -15,7 +15,7 @@ export interface Receipt {
   readonly isOpen?: boolean | undefined;
   /** True if the ask was answered but the reply has been evicted. */
   readonly isAnswerDropped?: boolean | undefined;
-  /** The time at which the message arrived. An older release of this package doesn't store it. */
+  /** The time at which the call arrived. An older release of this package doesn't store it. */
   readonly atMs?: number | undefined;
   /** The time until which the call may be repeated. The receipt outlives its run until then. */
   readonly untilMs?: number | undefined;
@@ -61,13 +61,16 @@ function evictToFit(log: ReceiptLog): readonly Receipt[] {
     freeBytes -= bytes;
     return true;
   };
+  const lastArrivalMs = Math.max(...newestFirst.map(({ atMs = 0 }) => atMs));
+  const hasExpired = ({ untilMs = Infinity }: Receipt): boolean => untilMs <= lastArrivalMs;
+  const expiredLast = newestFirst.toSorted((a, b) => Number(hasExpired(a)) - Number(hasExpired(b)));
   const retained = new Set(
     [true, false]
-      .flatMap((open) => newestFirst.filter(({ isOpen = false }) => isOpen === open).slice(0, receiptsMax))
+      .flatMap((open) => expiredLast.filter(({ isOpen = false }) => isOpen === open).slice(0, receiptsMax))
       .filter((one) => reserve(keyBytes(one))),
   );
   for (const one of newestFirst)
-    if (!retained.has(one) && one.atMs !== undefined)
+    if (!retained.has(one) && one.atMs !== undefined && !hasExpired(one))
       log.evictedReceiptMs = Math.max(log.evictedReceiptMs ?? 0, one.atMs);
   return newestFirst
     .filter((one) => retained.has(one))

@@ -90,13 +90,19 @@ export const liveTombstones = (starts: StartCallLog | undefined, nowMs: number):
   starts?.tombstones?.filter(({ untilMs, holder }) => holder !== undefined || untilMs > nowMs) ?? [];
 
 /**
- * Returns a copy of `starts` without its current start call and with `tombstone` added. The oldest tombstones
- * are evicted if there are too many.
+ * Returns a copy of `starts` without its current start call and with `tombstone` added. If there are too many, it
+ * retains the newest and those that expire last, so that short calls don't displace a user's own key.
  */
 export function withTombstone(starts: StartCallLog | undefined, tombstone: Tombstone): StartCallLog {
-  const tombstones = [...liveTombstones(starts, tombstone.atMs), tombstone];
-  const dropped = tombstones.splice(0, Math.max(0, tombstones.length - tombstonesMax));
-  return { tombstones, droppedMs: dropped.at(-1)?.atMs ?? starts?.droppedMs, answered: starts?.answered };
+  const all = [...liveTombstones(starts, tombstone.atMs), tombstone];
+  const byExpiry = all.toSorted((a, b) => a.untilMs - b.untilMs);
+  const retained = new Set([...all.slice(-tombstonesMax), ...byExpiry.slice(-tombstonesMax)]);
+  const dropped = all.findLast((one) => !retained.has(one));
+  return {
+    tombstones: all.filter((one) => retained.has(one)),
+    droppedMs: dropped === undefined ? starts?.droppedMs : Math.max(dropped.atMs, starts?.droppedMs ?? 0),
+    answered: starts?.answered,
+  };
 }
 
 /**

@@ -17,7 +17,8 @@ export const retainedUntil = ({ nowMs }: Runner, { retryMs }: CallIdentity): Pic
 
 /** Stores the key of a call that is not a message, in the same write as the call's other changes. */
 export function recordKey(runner: Runner, call: CallIdentity, receipt: Receipt): void {
-  runner.journal.applyChange({ is: 'answer', receipt: { ...receipt, ...retainedUntil(runner, call) } });
+  const times = { atMs: runner.nowMs, ...retainedUntil(runner, call) };
+  runner.journal.applyChange({ is: 'answer', receipt: { ...receipt, ...times } });
 }
 
 /**
