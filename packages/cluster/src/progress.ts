@@ -9,6 +9,8 @@ export interface Progress {
 }
 
 export const noProgress: Progress = { started: 0, ended: 0 };
+/** Work that is late in every round. */
+export const stuckProgress: Progress = { started: 1, ended: 0 };
 
 /** Returns true if an operation has failed since `before`, or if fewer have ended than had started by then. */
 export const isLate = (now: Progress, before: Progress): boolean =>

@@ -24,21 +24,22 @@ export async function startCluster(
   const fabric = memoryFabric();
   const network = new FaultNetwork({ seed: 1, noticeMs });
   let activations = 0;
+  const configOf = (name: string, runtime = simulation.runtime(name)): ClusterConfig => ({
+    clusterName: 'shop',
+    nodeName: name,
+    host: name,
+    port: 1,
+    joinAddresses: names.map((host) => ({ host, port: 1 })),
+    transport: network.wrap(memory({ fabric })),
+    consensus: database.consensus,
+    leaseMs: defaultLeaseMs,
+    runtime,
+    logger: silentLogger,
+    ...config,
+  });
   const nodes = names.map((name) => {
     const runtime = simulation.runtime(name);
-    const cluster = new ClusterManager({
-      clusterName: 'shop',
-      nodeName: name,
-      host: name,
-      port: 1,
-      joinAddresses: names.map((host) => ({ host, port: 1 })),
-      transport: network.wrap(memory({ fabric })),
-      consensus: database.consensus,
-      leaseMs: defaultLeaseMs,
-      runtime,
-      logger: silentLogger,
-      ...config,
-    });
+    const cluster = new ClusterManager(configOf(name, runtime));
     const till = actor(Till, {
       state: () => (activations += 1),
       on: { where: (ctx) => `${name} ${ctx.epoch} ${ctx.state}` },
@@ -83,6 +84,6 @@ export async function startCluster(
     }
     return [...losers];
   }
-  const actions = { measure, crash, overload, leaseLossesWithin };
+  const actions = { configOf, measure, crash, overload, leaseLossesWithin };
   return { simulation, database, network, nodes, leader, follower, other, ...actions };
 }

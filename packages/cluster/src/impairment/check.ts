@@ -16,6 +16,8 @@ export interface Check extends Problem {
   readonly name: string;
   /** The node at the other end, if the check is of a link. */
   readonly peer?: NodeId;
+  /** The entity type whose hosts have this check, if the others don't. */
+  readonly kind?: string;
   readonly progress: Progress;
   /** Does one small operation that changes nothing. It must settle eventually. */
   probe(): Promise<unknown>;
@@ -24,7 +26,13 @@ export interface Check extends Problem {
 /** The number of rounds for which a result counts as recent. */
 export const recentRounds = 6;
 
-/** The probes of one check. Only one runs at a time, so that probes don't pile up in a store that hangs. */
+interface Probe {
+  readonly round: number;
+  readonly startMs: number;
+  tookMs?: number;
+}
+
+/** The probes of one check. A probe normally waits for the previous one, so that probes don't pile up in a store that hangs. */
 export class WatchedCheck {
   /** The round after which the check is dropped, unless something prolongs it. */
   watchedUntilRound = 0;
@@ -33,7 +41,7 @@ export class WatchedCheck {
   readonly #runtime: Pick<Runtime, 'monotonicMs'>;
   /** The durations of the recent probes, oldest first. A probe that has failed counts as infinitely long. */
   readonly #recentMs: number[] = [];
-  #probe: { readonly startMs: number; tookMs?: number } | undefined;
+  #probe: Probe | undefined;
   /** The latest period in which other nodes did better, including interruptions of a few rounds. */
   readonly #behind = { fromRound: -Infinity, untilRound: -Infinity };
 
@@ -46,10 +54,15 @@ export class WatchedCheck {
     return this.#recentMs.length === 0 ? Infinity : Math.max(...this.#recentMs);
   }
 
-  /** Starts a probe, unless the previous one is still running. */
-  startProbe(check: Check): void {
-    if (this.#probe !== undefined) return;
-    const probe: { readonly startMs: number; tookMs?: number } = { startMs: this.#runtime.monotonicMs() };
+  /**
+   * Starts a probe, unless the previous one is still running. One that was lost in a fault of all nodes proves nothing
+   * afterwards, so it is replaced before a witness can have recovered.
+   */
+  startProbe(check: Check, round: number): void {
+    const isWaiting =
+      this.#probe !== undefined && (round - this.#probe.round < recentRounds - 1 || this.isBehind(round));
+    if (isWaiting) return;
+    const probe: Probe = { round, startMs: this.#runtime.monotonicMs() };
     this.#probe = probe;
     check.probe().then(
       () => (probe.tookMs = this.#runtime.monotonicMs() - probe.startMs),

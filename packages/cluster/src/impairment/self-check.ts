@@ -13,6 +13,7 @@ export interface PeerHost {
   readonly nodeId: NodeId;
   /** True if it registered in the shard table before this node did. */
   readonly isOlder: boolean;
+  readonly kinds: readonly string[];
   /** The messages that this node has sent to it, and those that it has acknowledged. */
   readonly progress: Progress;
 }
@@ -26,6 +27,8 @@ export interface SelfCheckOptions extends Pick<WitnessesOptions, 'channel' | 'fe
   readonly checks: () => readonly Check[];
   /** Returns the other hosts, or none while this node is still joining the cluster. */
   readonly peers: () => readonly PeerHost[];
+  /** Returns the leader, if it is another node that can be a witness. */
+  readonly leader: () => NodeId | undefined;
   /** Returns whether this node is registered in the shard table. */
   readonly isHost: () => boolean;
   /** Returns whether other nodes could take over this node's entities. */
@@ -174,7 +177,7 @@ export class SelfCheck {
         this.#watched.delete(name);
         continue;
       }
-      watched.startProbe(check);
+      watched.startProbe(check, this.#round);
       if (this.#round - watched.lateAtRound <= recentRounds) late.push(name);
     }
     if (this.#watched.size === 0) this.#witnesses.clear();
@@ -182,7 +185,7 @@ export class SelfCheck {
     for (const nodeId of this.#chooseWitnesses(peers, late)) this.#witnesses.ask(nodeId, late);
   }
 
-  /** Returns a few hosts, preferably with a good link. They change slowly, because a witness needs time to probe. */
+  /** Returns a few nodes, preferably with a good link and the same stores. They change slowly, because a witness needs time to probe. */
   #chooseWitnesses(peers: readonly PeerHost[], late: readonly string[]): readonly NodeId[] {
     // Hosts that registered just before this node come first, so that each host is the witness of few others.
     const all = [
@@ -190,9 +193,21 @@ export class SelfCheck {
       ...peers.filter(({ isOlder }) => isOlder),
     ].toReversed();
     const shift = Math.floor(this.#round / (2 * recentRounds)) % all.length;
-    const rotated = [...all.slice(shift), ...all.slice(0, shift)].map(({ nodeId }) => nodeId);
-    const hasLateLink = (nodeId: NodeId): number => Number(late.includes(linkName(nodeId)));
-    const chosen = rotated.toSorted((a, b) => hasLateLink(a) - hasLateLink(b)).slice(0, witnessesPerRound);
+    const candidates: Pick<PeerHost, 'nodeId' | 'kinds'>[] = [...all.slice(shift), ...all.slice(0, shift)];
+    // If there are only two hosts, the witness of their link must be a node without entities.
+    const leader = this.#options.leader();
+    if (leader !== undefined && !peers.some(({ nodeId }) => nodeId === leader))
+      candidates.push({ nodeId: leader, kinds: [] });
+    const lateKinds = late.flatMap((name) => this.#checks.get(name)?.kind ?? []);
+    const chosen = candidates
+      .map(({ nodeId, kinds }) => ({
+        nodeId,
+        hasLateLink: Number(late.includes(linkName(nodeId))),
+        hasLateKind: Number(lateKinds.some((kind) => kinds.includes(kind))),
+      }))
+      .sort((a, b) => a.hasLateLink - b.hasLateLink || b.hasLateKind - a.hasLateKind)
+      .slice(0, witnessesPerRound)
+      .map(({ nodeId }) => nodeId);
     // A leader whose links are all slow makes every node late, and only the checks of its links show which one it is.
     for (const nodeId of chosen) this.#watch(linkName(nodeId));
     return chosen;

@@ -9,7 +9,7 @@ import { type PeerHost, SelfCheck } from '../impairment/self-check.ts';
 import { witnessFeature } from '../impairment/witnesses.ts';
 import type { AgreedOwnership } from '../ownership/agreed-ownership.ts';
 import type { PeerReleases } from '../ownership/peer-releases.ts';
-import { noProgress, type Progress } from '../progress.ts';
+import { noProgress, type Progress, stuckProgress } from '../progress.ts';
 
 /** The work of the node's current incarnation. */
 export interface MeasuredWork {
@@ -27,13 +27,14 @@ export interface ImpairmentOptions extends MeasuredWork {
 }
 
 export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
-  const { context, config, consensus, ownership, storeChecks } = options;
+  const { context, config, consensus, ownership, releases, storeChecks } = options;
   const { runtime, features, logger, nodeId } = context;
   const leaseCheck = (): Check => ({
     name: 'lease',
     code: 'ACTOR_NO_QUORUM',
     description: 'its lease renewals fail or are late',
-    progress: ownership.renewals ?? noProgress,
+    // A node without entities renews no lease, so only the outage shows that it has lost the consensus.
+    progress: ownership.outage === undefined ? (ownership.renewals ?? noProgress) : stuckProgress,
     probe: () => consensus.read({ level: 'linearizable' }),
   });
   let hasJoined = false;
@@ -47,6 +48,12 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
     peers: () => {
       hasJoined ||= consensus.isSettled !== false && consensus.leader() !== undefined;
       return hasJoined ? listPeers(options) : [];
+    },
+    leader: () => {
+      const leader = consensus.leader();
+      return leader !== undefined && leader !== nodeId && releases.supports(leader, witnessFeature) === true
+        ? leader
+        : undefined;
     },
     isHost: () => ownership.hostId !== undefined,
     isReplaceable: () => ownership.isReplaceable,
@@ -80,5 +87,10 @@ function listPeers({ context, ownership, releases, linkProgress }: ImpairmentOpt
   return [...ownership.stateMachine.hosts.values()]
     .filter(({ nodeId, kinds }) => nodeId !== context.nodeId && kinds.length > 0)
     .filter(({ nodeId }) => releases.supports(nodeId, witnessFeature) !== false)
-    .map(({ id, nodeId }) => ({ nodeId, isOlder: id < ownId, progress: linkProgress(nodeId) ?? noProgress }));
+    .map(({ id, nodeId, kinds }) => ({
+      nodeId,
+      kinds,
+      isOlder: id < ownId,
+      progress: linkProgress(nodeId) ?? noProgress,
+    }));
 }

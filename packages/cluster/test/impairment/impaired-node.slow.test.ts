@@ -1,9 +1,18 @@
 // Tests which node gives up its work under a lasting fault, and that none does if no other node can do better.
 
-import { actor, ActorError, ask, memoryStateStore, protocol, type StateStore } from '@actor/core';
+import {
+  actor,
+  ActorError,
+  ask,
+  memoryStateStore,
+  protocol,
+  type StateStore,
+  type StateStoreFactory,
+} from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { failuresOfCalls, startCounters } from '../replicated-store/counters.ts';
+import { replicatedState } from '../../src/index.ts';
+import { counter, failuresOfCalls, startCounters } from '../replicated-store/counters.ts';
 import { World } from '../world.ts';
 
 const printer = actor(protocol('printer', { ping: ask<void, string>() }), { on: { ping: () => 'pong' } });
@@ -40,6 +49,10 @@ async function unreadyUnderLoad(names: string, seconds: number): Promise<string>
 
 /** Starts three nodes that share a database. `travel` runs before each load, read and write of a node. */
 async function startWithDatabase(travel: (name: string) => Promise<void> | void): Promise<void> {
+  await startCounters(world, 'abc', undefined, sharedDatabase(travel));
+}
+
+function sharedDatabase(travel: (name: string) => Promise<void> | void): (name: string) => StateStoreFactory {
   const database = Object.assign(memoryStateStore()(), { scope: 'cluster', stop: () => Promise.resolve() });
   const connect = (name: string): StateStore =>
     new Proxy(database, {
@@ -53,8 +66,8 @@ async function startWithDatabase(travel: (name: string) => Promise<void> | void)
           return member.apply(database, given) as unknown;
         };
       },
-    }) as StateStore;
-  await startCounters(world, 'abc', undefined, (name) => () => connect(name));
+    });
+  return (name) => () => connect(name);
 }
 
 function refuse(): never {
@@ -102,6 +115,19 @@ test.each([0, 1])(
   },
 );
 
+test('of the only two hosts, one gives up if both reach the leader but not each other', async () => {
+  const nodes = [...'abc'].map((name) => world.make(name, world.withRaft(name)));
+  await world.simulation.settle(Promise.all(nodes.map((node) => node.start())));
+  const [one = '', other = ''] = followersOf('abc');
+  for (const name of [one, other])
+    world.node(name).entities(counter, { store: replicatedState(), shards: 6 });
+  await world.simulation.advance(3_000);
+  world.network.partition([one], [other]);
+  const away = await unreadyUnderLoad(one + other, 10);
+  expect(away).toBeOneOf([one, other]);
+  expect(await failuresOfCalls(world, without(one + other, away), 2_000)).toEqual([]);
+});
+
 test('a leader whose links are all slow gives up its leadership and its vote, and no other node gives up', async () => {
   await startCounters(world, 'abcd');
   const slow = groupsSeenBy('a')[0]?.leader ?? '';
@@ -144,6 +170,38 @@ test('a node that alone can’t reach the database gives up, and names the store
   expect(await failuresOfCalls(world, 'ac', 2_000)).toEqual([]);
 });
 
+test('a node compares its store with that of a host of the same type, however many other hosts there are', async () => {
+  let cutOff = '';
+  const storeOf = sharedDatabase((name) => (name === cutOff ? refuse() : undefined));
+  const nodes = [...'abcdef'].map((name) => world.make(name, world.withRaft(name)));
+  for (const node of nodes) node.entities(printer, { shards: 1 });
+  await world.simulation.settle(Promise.all(nodes.map((node) => node.start())));
+  await world.simulation.runUntil(() => nodes.every((node) => node.inspect().ownership?.hosts.length === 6));
+  // Otherwise, a node would first ask the hosts that registered just before it.
+  const [oldest = '', , , , , newest = ''] =
+    nodes[0]?.inspect().ownership?.hosts.map(({ nodeId }) => nodeId) ?? [];
+  for (const name of [oldest, newest])
+    world.node(name).entities(counter, { store: storeOf(name), shards: 6 });
+  await world.simulation.advance(1_000);
+  cutOff = newest;
+  expect(await unreadyUnderLoad(oldest, 5)).toBe(newest);
+});
+
+test('a probe that was lost in an outage for all nodes doesn’t count once the database is back', async () => {
+  let outage: Promise<void> | undefined;
+  // The failover resets the connections of the other nodes, but those of `b` only time out.
+  await startWithDatabase((name) =>
+    outage?.then((): Promise<void> => (name === 'b' ? new Promise<void>(() => {}) : refuse())),
+  );
+  outage = new Promise((resolve) =>
+    world.simulation.after(3_000, () => {
+      outage = undefined;
+      resolve();
+    }),
+  );
+  expect(await unreadyUnderLoad('abc', 12)).toBe('');
+});
+
 test('an impaired node that must keep its entities stays ready, and warns of what fails', async () => {
   let cutOff = '';
   await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
@@ -156,8 +214,8 @@ test('an impaired node that must keep its entities stays ready, and warns of wha
 });
 
 test.each([
-  ['is down', () => refuse()],
-  ['fails a third of all calls', (random: number) => (random < 1 / 3 ? refuse() : 0)],
+  ['is down', (): number => refuse()],
+  ['fails a third of all calls', (random: number): number => (random < 1 / 3 ? refuse() : 0)],
   ['takes about as long as a probe may', (random: number) => 400 + 200 * random],
 ] as const)('no node gives up if the database %s for all of them', async (_, drawMs) => {
   let isFaulty = false;

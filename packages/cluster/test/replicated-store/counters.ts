@@ -5,7 +5,7 @@ import { type ClusterConfig, replicatedState } from '../../src/index.ts';
 import type { World } from '../world.ts';
 
 const Counter = protocol('counter', { add: ask<number, number>() });
-const counter = durable(Counter, {
+export const counter = durable(Counter, {
   state: () => ({ total: 0 }),
   on: { add: (ctx, amount) => (ctx.state.total += amount) },
 });
