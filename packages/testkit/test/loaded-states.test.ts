@@ -1,9 +1,18 @@
 // Tests that an entity loads the state that its callers have seen, with a store that holds JSON and after a deploy.
 
-import { ask, collection, durable, entity, protocol, type StateStoreFactory } from '@actor/core';
+import {
+  ask,
+  collection,
+  durable,
+  entity,
+  protocol,
+  reliable,
+  tell,
+  type StateStoreFactory,
+} from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import type { ClusterManager } from '@actor/cluster';
-import { fakePostgres, testCluster } from '../src/index.ts';
+import { fakePostgres, testCluster, testCrashes } from '../src/index.ts';
 
 type Roles = Record<string, string | undefined>;
 interface State {
@@ -117,6 +126,47 @@ describe('an entity() with apply', () => {
       await before.app.get('ada').ask.pay(80);
       const { app } = await before.deploy(release(() => ({ cents: 0 })));
       expect([await app.get('ada').ask.cents(), await app.get('bob').ask.cents()]).toEqual([20, 0]);
+    });
+  });
+
+  test('a crash before its first event is stored does not turn the retry into a duplicate', async () => {
+    const Receipts = collection<number>('receipts');
+    const Payer = protocol('payer', { pay: tell<number>(), cents: ask<void, number>() });
+    const payer = entity(Payer, {
+      state: () => ({ cents: 100 }),
+      apply: (wallet, paid: number) => void (wallet.cents -= paid),
+      on: {
+        pay(ctx, paid) {
+          ctx.collection(Receipts).put('last', paid);
+          return ctx.record(paid);
+        },
+        cents: (ctx) => ctx.state.cents,
+      },
+    });
+    await testCrashes({
+      host: (cluster, store) => cluster.entities(payer, { store, shards: 1 }).get('ada'),
+      run: (ada) => reliable(ada).tell.pay(80, { key: 'order-1' }),
+      rerun: true,
+      invariant: async (ada) => expect(await ada.ask.cents()).toBe(20),
+    });
+  });
+
+  test('replays onto state() if a snapshot would split an object that is in two places', async () => {
+    const create = () => {
+      const main = { cents: 100 };
+      return { current: main, accounts: [main] };
+    };
+    const wallet = entity(Wallet, {
+      state: create,
+      apply: ({ current }, paid: number) => void (current.cents -= paid),
+      on: { pay: (ctx, paid) => ctx.record(paid), cents: (ctx) => ctx.state.accounts[0]?.cents ?? 0 },
+    });
+    const host = (cluster: ClusterManager, store: StateStoreFactory) =>
+      cluster.entities(wallet, { store, shards: 1 });
+    await testCluster({ ...settings, host }, async (cluster) => {
+      await cluster.app.get('ada').ask.pay(80);
+      await cluster.crash();
+      expect(await cluster.app.get('ada').ask.cents()).toBe(20);
     });
   });
 

@@ -25,10 +25,9 @@ export interface EventWrite {
 /** Writes an event that can still be retracted if `apply` throws. */
 export async function writeEvent(record: StateRecord, event: EventWrite): Promise<void> {
   const { bytes, state, apply, withReminders, options } = event;
-  const append = (): Promise<ReminderWriteWrapper | undefined> =>
-    appendToStoredBase(record, event, () => record.appendEvent(bytes, withReminders, options));
   try {
     if (record.isSnapshotDue(bytes)) await writeSnapshot(record, state);
+    const append = withStoredBase(record, event, () => record.appendEvent(bytes, withReminders, options));
     if (record.dryRun?.failsToApply(bytes, state.state) === true) await applyThenWrite(record, append, apply);
     else await writeThenApply(record, append, apply);
   } catch (error) {
@@ -41,12 +40,13 @@ export async function writeEvent(record: StateRecord, event: EventWrite): Promis
 export async function writeCommittedEvent(record: StateRecord, event: EventWrite): Promise<void> {
   const { bytes, state, apply, withReminders, options } = event;
   if (record.isSnapshotDue(bytes)) await writeSnapshot(record, state);
-  apply();
-  record.dryRun?.reset();
   const mayOverflow = record.options.store.retainsEvents;
-  await appendToStoredBase(record, event, () =>
+  const append = withStoredBase(record, event, () =>
     record.appendEvent(bytes, withReminders, { changes: options?.changes, mayOverflow }, event.fields),
   );
+  apply();
+  record.dryRun?.reset();
+  await append();
 }
 
 /** Writes an event and then applies it to the actor's state. This is the usual order. */
@@ -132,30 +132,35 @@ async function writeSnapshot(record: StateRecord, state: KeptState): Promise<voi
   format.alignWithSnapshot(state.state);
 }
 
-/** Runs `append` after it has stored the state that the event builds on, unless the store has that state. */
-async function appendToStoredBase<T>(
+/**
+ * Returns a function that runs `append` after it has stored the state that the event builds on, unless the store has
+ * that state. Call it before the event is applied, because the base must not hold the event's deduplication key.
+ */
+function withStoredBase<T>(
   record: StateRecord,
   { bytes, state }: EventWrite,
   append: () => Promise<T>,
-): Promise<T> {
+): () => Promise<T> {
   const { unstoredBase, parts, options } = record;
-  if (unstoredBase === undefined) return append();
+  if (unstoredBase === undefined) return append;
   const kept = { state: unstoredBase.state, receipts: state.receipts, expiries: record.keyExpiries?.times };
   const value = options.format.encode(kept, markersOf(record.outboxMarker), parts.snapshot);
-  // An event that can't be indexed fails here, before any write. The base itself need not have a valid row.
-  record.rows?.rowForEvent(value, [], bytes);
-  await record.putSnapshot(value, { row: record.rows?.tryRowForSnapshot(value) });
-  try {
-    return await append();
-  } catch (error) {
-    // An event that the store has rejected must not create the entity.
-    if (parts.isEmpty && record.writer.canWrite) {
-      await record.delete();
-      record.needsSnapshot = false;
-      record.unstoredBase = unstoredBase;
+  return async () => {
+    // An event that can't be indexed fails here, before any write. The base itself need not have a valid row.
+    record.rows?.rowForEvent(value, [], bytes);
+    await record.putSnapshot(value, { row: record.rows?.tryRowForSnapshot(value) });
+    try {
+      return await append();
+    } catch (error) {
+      // An event that the store has rejected must not create the entity.
+      if (parts.isEmpty && record.writer.canWrite) {
+        await record.delete();
+        record.needsSnapshot = false;
+        record.unstoredBase = unstoredBase;
+      }
+      throw error;
     }
-    throw error;
-  }
+  };
 }
 
 /**

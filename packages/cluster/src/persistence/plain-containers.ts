@@ -5,12 +5,14 @@ import { dataKind } from '@actor/core/internal';
 
 type PropertyVisitor = (holder: object, key: string, property: PropertyDescriptor) => void;
 
-/** Visits each field of the plain objects in a state. */
-function visitFields(state: unknown, visit: PropertyVisitor): void {
+/** Visits each field of the plain objects in a state. Calls `onShared` whenever it reaches an object again. */
+function visitFields(state: unknown, visit: PropertyVisitor, onShared?: () => void): void {
   // A set's iterator also visits the members that are added during the loop.
   const objects = new Set<object>();
   const add = (value: unknown): void => {
-    if (typeof value === 'object' && value !== null) objects.add(value);
+    if (typeof value !== 'object' || value === null) return;
+    if (objects.has(value)) onShared?.();
+    objects.add(value);
   };
   add(state);
   for (const object of objects) {
@@ -33,9 +35,13 @@ export function deleteUndefinedFields(state: unknown): void {
   });
 }
 
-/** Returns true if a field has a getter, which a load would turn into a constant. */
-export function hasGetter(state: unknown): boolean {
+/** Returns true if a load would turn a getter into a constant, or an object that is in two places into two objects. */
+export function hasGetterOrSharedObject(state: unknown): boolean {
   let isFound = false;
-  visitFields(state, (_holder, _key, property) => (isFound ||= 'get' in property));
+  visitFields(
+    state,
+    (_holder, _key, property) => (isFound ||= 'get' in property),
+    () => (isFound = true),
+  );
   return isFound;
 }

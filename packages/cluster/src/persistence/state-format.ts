@@ -20,7 +20,7 @@ import {
   type NewerFields,
   trackFields,
 } from './newer-fields.ts';
-import { deleteUndefinedFields, hasGetter } from './plain-containers.ts';
+import { deleteUndefinedFields, hasGetterOrSharedObject } from './plain-containers.ts';
 import { StateUpgrade } from './state-upgrade.ts';
 import {
   isStoredEntry,
@@ -281,7 +281,8 @@ export class StateFormat {
     try {
       const snapshot = this.encode({ state, receipts: [] });
       const copy = this.replay(snapshot, [], () => undefined).state;
-      const isExact = stored !== undefined || (isDeepStrictEqual(copy, state) && !hasGetter(state));
+      const isExact =
+        stored !== undefined || (isDeepStrictEqual(copy, state) && !hasGetterOrSharedObject(state));
       return isExact && snapshot.length <= valueMaxBytes ? { state: copy } : undefined;
     } catch {
       return undefined;
