@@ -101,6 +101,28 @@ test.each([
   expect(warnings).toEqual([warning, 'had stopped waiting'].map((text) => expect.stringContaining(text)));
 });
 
+test.each([
+  ['has expired', { keepMs: 0 }, {}],
+  ['is replaced', {}, { replace: true }],
+])('an id whose run %s starts again, and its unfinished calls are retried', async (_, options, start) => {
+  const { world, warnings } = createWorld();
+  world.faults.isBroken = true;
+  const one = (await world.node('a', racing(10), options)).get('1');
+  world.hostWallet();
+  for (const input of ['', '', 'another']) {
+    expect(await world.settle(one.start(input, start))).toMatchObject({ started: true });
+    await world.pass(200);
+  }
+  // The calls outlast the tombstones and the node.
+  await world.settle(one.status());
+  world.kill('a');
+  await world.jump(day / 2);
+  world.faults.isBroken = false;
+  await world.boot(racing(10));
+  await world.pass(30_000);
+  expect([await world.log(), warnings]).toEqual([[-10, -10, -10], []]);
+});
+
 test('calls whose payloads exceed the limit are reported instead of retried', async () => {
   const { world } = createWorld();
   world.faults.isBroken = true;

@@ -140,8 +140,7 @@ export const earlyMessageRetentionMs = (keepMs: number): number => Math.max(keep
  * at which its oldest buffered message expires.
  */
 export function computeDeleteTimeMs(history: History, keepMs: number): number | undefined {
-  const { summary, sinceMs, isUntold, inbox, detachedCalls } = history;
-  if (detachedCalls !== undefined) return undefined;
+  const { summary, sinceMs, isUntold, inbox } = history;
   const [first] = summary.state === 'new' ? inbox : [];
   if (first !== undefined) return finiteOrUndefined(first.atMs + earlyMessageRetentionMs(keepMs));
   return hasEnded(summary) && isUntold !== true ? finiteOrUndefined(sinceMs + keepMs) : undefined;

@@ -20,6 +20,8 @@ export function computeRetentionTimes(history: History, keepMs: number, nowMs: n
   const deleteMs = computeDeleteTimeMs(history, keepMs);
   if (schedule !== undefined && summary.state === 'stuck')
     return computeWakeTimeWithBackoff(history, sinceMs, nowMs);
+  // The store must not delete unfinished calls. The run still expires, at its next request or reminder.
+  if (history.detachedCalls !== undefined) return {};
   const isEmpty = summary.state === 'new' && starts !== undefined && inbox.length === 0;
   if (deleteMs === undefined && !isEmpty) return {};
   const { current, tombstones = [], isDrained = false } = starts ?? {};

@@ -99,16 +99,10 @@ export function replaceCurrentRunWithTombstone(
   });
 }
 
-/** Empties the history, except for `retained`. */
-export function resetHistory(runner: Runner, retained: Partial<History>): void {
-  const { journal } = runner;
+/** Empties the history, except for `retained`. By default the unfinished calls stay with the id, and are still retried. */
+export function resetHistory({ journal }: Runner, retained: Partial<History>): void {
   const { wakeMs, deleteMs, detachedCalls } = journal.history;
-  if (detachedCalls !== undefined)
-    runner.log.warn(
-      { count: detachedCalls.length },
-      'removing a run whose unfinished calls will not be retried',
-    );
-  journal.applyChange({ is: 'reset', retained: { ...retained, wakeMs, deleteMs } });
+  journal.applyChange({ is: 'reset', retained: { detachedCalls, ...retained, wakeMs, deleteMs } });
 }
 
 const deletedSummary = { state: 'new', step: deletedRunStepMarker } as const;
@@ -122,10 +116,10 @@ export function expireIfDue(runner: Runner): void {
   if (runner.host.node.gate.isPaused) return;
   const remaining = expireEarlyMessages(runner);
   if (remaining !== undefined) resetHistory(runner, remaining);
-  const { round, sinceMs, deleteMs, receipts, evictedReceiptMs, detachedCalls } = runner.journal.history;
+  const { round, sinceMs, deleteMs, receipts, evictedReceiptMs } = runner.journal.history;
   if (round === undefined || deleteMs !== undefined || !isEndStoredAndReported(runner)) return;
   const expiredMs = sinceMs + runner.host.keepMs;
-  if (expiredMs > runner.nowMs || detachedCalls !== undefined) return;
+  if (expiredMs > runner.nowMs) return;
   resetHistory(runner, {
     summary: deletedSummary,
     starts: replaceCurrentRunWithTombstone(runner, expiredMs),
@@ -137,10 +131,16 @@ export function expireIfDue(runner: Runner): void {
 
 /** Deletes all application data of an id whose run has ended. */
 export function eraseRunData(runner: Runner): void {
-  const { summary, inbox, receipts, starts: before } = runner.journal.history;
+  const { summary, inbox, receipts, starts: before, detachedCalls } = runner.journal.history;
   if (summary.state === 'new' && inbox.length === 0 && before === undefined) return;
+  if (detachedCalls !== undefined)
+    runner.log.warn(
+      { count: detachedCalls.length },
+      'removing a run whose unfinished calls will not be retried',
+    );
   const starts = replaceCurrentRunWithTombstone(runner);
   resetHistory(runner, {
+    detachedCalls: undefined,
     summary: deletedSummary,
     starts: { ...starts, tombstones: starts.tombstones?.map(withoutResult) },
     receipts: receipts.map(({ name, key, untilMs, digest, token }) => ({
