@@ -67,6 +67,27 @@ test('a call that fails while the run sends its last calls is listed too', async
   ]);
 });
 
+test('a call that fails before the return is listed if the function never awaits it', async () => {
+  const { world, warnings } = createWorld();
+  const code = strict(async (run) => {
+    const [, awaitedLater] = [pay(run, 500), pay(run, 501)];
+    await pay(run, 502).catch(() => {});
+    await run.until('note');
+    try {
+      await awaitedLater;
+    } catch {}
+  });
+  await world.settle((await world.boot(code)).get('1').start(''));
+  await world.pass(1_000);
+  world.kill('a');
+  const one = (await world.boot(code)).get('1');
+  await world.settle(one.tell.note('').then(() => one.result()));
+  expect((await world.settle(one.status())).failedCalls).toMatchObject([
+    { error: { code: 'ACTOR_REFUSED' } },
+  ]);
+  expect(warnings).toEqual([expect.stringContaining('failedCalls')]);
+});
+
 test('the call takes effect once, whichever write a crash precedes or follows, and whatever the code', async () => {
   for (let crashAt = 1, hasCrashed = true; hasCrashed; crashAt += 1) {
     const { world } = createWorld();

@@ -51,9 +51,10 @@ export function detachCalls(
 ): DetachedCallsUpdate {
   const [calls, failures] = [[...detachedCalls], [] as FailedCall[]];
   for (const step of steps.values()) {
-    const { name, request, settledAt = -1 } = step;
+    const { name, request, settledAt = -1, callPromise } = step;
     if (request.call === undefined) continue;
-    const entry = settledAt >= endedAt ? entries[settledAt] : undefined;
+    const isUnseen = settledAt >= endedAt || callPromise?.subscriberCount === 0;
+    const entry = isUnseen ? entries[settledAt] : undefined;
     if (entry?.is === 'failed')
       failures.push({ name, error: toRunError(values.readError(entry.value), errorMaxChars) });
     const wait = waits[step.id];

@@ -12,6 +12,7 @@ import type { Call } from './calls.ts';
 import type { History } from './history.ts';
 import { isMarker, isStrict } from './keys.ts';
 import type { MessagePromise } from './message-promise.ts';
+import type { CallPromise } from './run-promise.ts';
 import { describeStep, hasSideEffects, stepIdOf, type StepIdentity, parseStepId } from './step-id.ts';
 import type { UndoAttempt } from './undo-attempt.ts';
 import type { Serialized } from './values.ts';
@@ -79,6 +80,7 @@ export interface Step extends StepIdentity {
   settledAt?: number | undefined;
   /** The promise that `run.until` returned to the workflow function. */
   promise?: MessagePromise | undefined;
+  callPromise?: CallPromise | undefined;
   /** True if the step belongs to a branch that the workflow function has stopped awaiting. */
   isDetached?: boolean | undefined;
 }

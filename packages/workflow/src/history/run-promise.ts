@@ -50,3 +50,18 @@ export class RunPromise extends Promise<unknown> {
     return derived;
   }
 }
+
+/** The promise of a call to an entity. It counts its subscribers, so that a failure which no code receives is reported. */
+export class CallPromise extends RunPromise {
+  subscriberCount = 0;
+
+  static {
+    // `await`, `then` and the combinators of `Promise` all read this property.
+    void Object.defineProperty(this.prototype, 'constructor', {
+      get(this: CallPromise) {
+        this.subscriberCount += 1;
+        return Promise;
+      },
+    });
+  }
+}

@@ -32,7 +32,7 @@ export function updateDetachedCalls(run: CallingRun, update: DetachedCallsUpdate
   for (const { name: step, error } of failures)
     run.log.warn(
       { err: restoreError(error), step },
-      'a call failed after the workflow function had returned; status() lists it in failedCalls',
+      'a call that the workflow function did not await has failed; status() lists it in failedCalls',
     );
   for (const { name: step } of expired)
     run.log.warn(
