@@ -79,8 +79,11 @@ export interface RunStepContext extends StepContext {
   readonly entities: <E extends Messages>(protocol: Protocol<E>) => CalledEntities<StepCalls<E>>;
 }
 
-/** The options of a step's call to an entity, as for any reliable ask. */
-export type StepCallOptions = Pick<ReliableOptions, 'key' | 'timeoutMs'>;
+/**
+ * The options of a step's call to an entity, as for any reliable ask. A call that `signal` withdraws rejects with an
+ * `AbortError` whose `cause` is the signal's reason. The step no longer waits for it, although it may take effect.
+ */
+export type StepCallOptions = Pick<ReliableOptions, 'key' | 'timeoutMs' | 'signal'>;
 
 /** The asks of a protocol, as a step calls them. */
 export type StepCalls<E extends Messages> = {

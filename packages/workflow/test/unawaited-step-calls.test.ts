@@ -1,6 +1,6 @@
 // Tests the calls that a step has not awaited when it returns.
 
-import { silentLogger } from '@actor/core';
+import { ask, durable, protocol, silentLogger } from '@actor/core';
 import { expect, test, vi } from 'vitest';
 import { type RunStepContext, workflow } from '../src/index.ts';
 import { strict, Wallet, WalletWorld } from './wallet-world.ts';
@@ -77,6 +77,55 @@ test('a step that waits for its calls holds no permit, and a cancellation withdr
   world.hostWallet();
   await world.pass(15_000);
   expect([undone, await world.log()]).toEqual([[undefined], []]);
+});
+
+const Slow = protocol('slow', { work: ask() });
+
+/** Hosts an entity whose handler takes five seconds. */
+function hostSlow(world: WalletWorld, events: string[]): void {
+  const work = async () => await world.sleep(5_000).then(() => void events.push('worked'));
+  world
+    .cluster('a')
+    .entities(durable(Slow, { state: () => ({}), on: { work } }), { store: world.store('a') });
+}
+
+test.each([
+  ['is in flight', ['worked']],
+  ['has no receiver yet', []],
+])('the signal of a call that %s withdraws it, so that it delays no result', async (where, expected) => {
+  const [world, warn, events] = [new WalletWorld(), vi.fn(), [] as string[]];
+  world.logger = { ...silentLogger, warn, child: () => world.logger };
+  const code = oneStep(async ({ entities }) => {
+    const controller = new AbortController();
+    const call = entities(Slow).get('1').ask.work(undefined, { signal: controller.signal });
+    const winner = await Promise.race([call, world.sleep(500).then(() => 'late')]);
+    controller.abort();
+    return winner;
+  });
+  const jobs = await world.start('a', () => {
+    if (where === 'is in flight') hostSlow(world, events);
+    return world.host('a', code);
+  });
+  expect(await world.settle(jobs.get('1').run('', { timeoutMs: 1_000 }))).toBe('late');
+  if (where !== 'is in flight') hostSlow(world, events);
+  await world.pass(20_000);
+  expect(events).toEqual(expected);
+  expect(warn).not.toHaveBeenCalledWith(expect.anything(), expect.stringContaining('a call failed'));
+});
+
+test("an undo waits for a call in flight that was given the step's own signal", async () => {
+  const [world, events] = [new WalletWorld(), [] as string[]];
+  const code = strict((run) =>
+    run.step('write', ({ entities, signal }) => entities(Slow).get('1').ask.work(undefined, { signal }), {
+      undo: () => events.push('undone'),
+    }),
+  );
+  const one = (await world.start('a', () => (hostSlow(world, events), world.host('a', code)))).get('1');
+  await world.settle(one.start(''));
+  await world.pass(1_000);
+  await world.settle(one.cancel('stop'));
+  await world.pass(6_000);
+  expect(events).toEqual(['worked', 'undone']);
 });
 
 test('a step in a batch waits for its calls', async () => {

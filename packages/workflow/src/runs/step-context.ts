@@ -3,7 +3,7 @@
 
 import { type ActorRef, type Protocol, reliable, type ReliableOptions, type Runtime } from '@actor/core';
 import { leaseOption } from '@actor/core/internal';
-import { OptionTable, optionRules as rules, withTimeout } from '@actor/core/plugin';
+import { OptionTable, optionRules as rules, unlessAborted, withTimeout } from '@actor/core/plugin';
 import { createEntityCalls } from '../history/entity-calls.ts';
 import type { RunStepContext, StepCallOptions } from '../run.ts';
 import type { AttemptSignals } from './attempt.ts';
@@ -20,9 +20,10 @@ interface CallOwner {
 
 type ReliableAsk = (payload: unknown, options: ReliableOptions) => Promise<unknown>;
 
-const stepCallOptions: OptionTable<StepCallOptions, 'key'> = new OptionTable({
+const stepCallOptions: OptionTable<StepCallOptions, 'key' | 'signal'> = new OptionTable({
   key: { rule: rules.string },
   timeoutMs: { rule: rules.duration(1), default: 60_000 },
+  signal: { rule: rules.signal },
 });
 
 /** The signal is created lazily, because that is slow and few steps use it. */
@@ -57,6 +58,16 @@ export class LazyStepContext implements RunStepContext {
   }
 }
 
+/** Stops waiting for a call when the step's code aborts its `own` signal. */
+function unlessWithdrawn(call: Promise<unknown>, own: AbortSignal, attempt: AbortSignal): Promise<unknown> {
+  return unlessAborted(call, own).catch((cause: unknown) => {
+    // `own` may follow the step's signal, and an undo or a retry must still wait for a call in flight.
+    if (attempt.aborted || cause !== own.reason) return call;
+    // The error is a new one, because other calls and the application may share the signal's reason.
+    throw Object.assign(new Error('The call was withdrawn.', { cause }), { name: 'AbortError' });
+  });
+}
+
 function bindEntities(
   protocol: Protocol,
   attempt: AttemptSignals,
@@ -78,11 +89,13 @@ function bindEntities(
   };
   return createEntityCalls(protocol, ({ to, method }, payload, given) => {
     const { ask } = reliable(owner.host.node.getEntityRef(protocol, to.id));
-    const options = { ...stepCallOptions.read(given as StepCallOptions), signal, [leaseOption]: lease };
+    const { signal: own, ...rest } = stepCallOptions.read(given as StepCallOptions);
+    const options = { ...rest, signal: own ? AbortSignal.any([signal, own]) : signal, [leaseOption]: lease };
     const send = Reflect.get(ask, method) as ReliableAsk;
-    const call = send.call(ask, payload, options);
+    const sent = send.call(ask, payload, options);
+    const call = own ? unlessWithdrawn(sent, own, signal) : sent;
     owner.openCalls.add(attempt, call);
-    if (calls !== undefined) return calls.add(withTimeout(call, untilAborted));
+    if (calls !== undefined) return calls.add(withTimeout(call, untilAborted), own);
     const reply: Promise<unknown> = withTimeout(call, untilAborted).catch((error: unknown) => {
       // The end of the execution must not turn a call that the step didn't await into an unhandled rejection.
       if (signal.aborted || !lease.isHeld) reply.catch(() => {});

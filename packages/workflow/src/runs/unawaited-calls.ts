@@ -32,12 +32,13 @@ export class UnawaitedCalls {
     this.#step = step;
   }
 
-  /** Follows a call of the step, and returns the promise for the step's code. */
-  add(reply: Promise<unknown>): Promise<unknown> {
+  /** Follows a call of the step, and returns the promise for the step's code, which withdraws the call with `signal`. */
+  add(reply: Promise<unknown>, signal: AbortSignal | undefined): Promise<unknown> {
     const errors = (this.#errors ??= new CallErrors());
     return reply.catch((error: unknown) => {
       if (isError(error)) errors.add(error);
-      if (this.#hasReturned && !this.#attempt.signal.aborted) this.#logLateFailure(error);
+      const isWithdrawn = this.#attempt.signal.aborted || signal?.aborted === true;
+      if (this.#hasReturned && !isWithdrawn) this.#logLateFailure(error);
       throw error;
     });
   }
