@@ -55,6 +55,7 @@ export class SelfCheck {
   readonly #watched = new Map<string, WatchedCheck>();
   /** The checks of the current round, by name. */
   #checks = new Map<string, Check>();
+  #askedWitnesses: readonly NodeId[] = [];
   #round = 0;
   /** The longest wait for the event loop, which halves with each round. */
   #turnMs = 0;
@@ -139,7 +140,9 @@ export class SelfCheck {
     const failed = checks.filter((check) => this.#isFailing(check, before.get(check.name), peers, roundMs));
     const problems = this.#isDiskStalled ? [stalledDisk, ...failed] : failed;
     if (problems.length > 0) this.#verdict.recordBehind(roundMs, this.#patience);
-    else this.#verdict.recordKeptUp(roundMs, this.#patience);
+    // A lossy link lets some probes through, which is no recovery.
+    else if (this.#behindCount === 0 || this.#verdict.isImpaired)
+      this.#verdict.recordKeptUp(roundMs, this.#patience);
     this.#report(problems);
     // A node that is behind probes all its links, so that it has the higher count if it is the end of several broken ones.
     if (this.#behindCount > 0) for (const { name } of links) this.#watch(name);
@@ -155,7 +158,10 @@ export class SelfCheck {
     if (isProbeLate || isWorkLate) this.#watch(name).lateAtRound = this.#round;
     // A busy event loop makes every probe late. That is load, which would overwhelm the next owner too.
     if (!isTooSlow(ms - turnsPerProbeMax * this.#turnMs, roundMs)) return false;
-    const testimonies = this.#witnesses.testimoniesOn(name, relayRounds * roundMs);
+    // A group's leader reads quickly even if its bad link makes all followers late, so it is no witness for them.
+    const testimonies = this.#askedWitnesses
+      .filter((nodeId) => peer !== undefined || !this.#wasLate(linkName(nodeId), 4 * recentRounds))
+      .flatMap((nodeId) => this.#witnesses.testimonyOf(nodeId, name, 2 * relayRounds * roundMs) ?? []);
     const better = testimonies.find(({ slowestMs }) => slowestMs * betterFactor < ms);
     if (better === undefined) return false;
     const roundsBehind = this.#watch(name).markBehind(this.#round);
@@ -178,11 +184,15 @@ export class SelfCheck {
         continue;
       }
       watched.startProbe(check, this.#round);
-      if (this.#round - watched.lateAtRound <= recentRounds) late.push(name);
+      if (this.#wasLate(name, recentRounds)) late.push(name);
     }
     if (this.#watched.size === 0) this.#witnesses.clear();
-    if (late.length === 0) return;
-    for (const nodeId of this.#chooseWitnesses(peers, late)) this.#witnesses.ask(nodeId, late);
+    this.#askedWitnesses = late.length === 0 ? [] : this.#chooseWitnesses(peers, late);
+    for (const nodeId of this.#askedWitnesses) this.#witnesses.ask(nodeId, late);
+  }
+
+  #wasLate(name: string, withinRounds: number): boolean {
+    return this.#round - (this.#watched.get(name)?.lateAtRound ?? -Infinity) <= withinRounds;
   }
 
   /** Returns a few nodes, preferably with a good link and the same stores. They change slowly, because a witness needs time to probe. */

@@ -48,7 +48,7 @@ export class Witnesses {
     this.#unsubscribe = options.channel.receive(({ nodeId }, bytes) => this.#receive(nodeId, bytes));
   }
 
-  /** Asks a node about checks. `testimoniesOn` has the reply once it has arrived. Returns the id of the request. */
+  /** Asks a node about checks. `testimonyOf` has the reply once it has arrived. Returns the id of the request. */
   ask(nodeId: NodeId, checks: readonly string[]): number {
     this.#send(nodeId, { id: (this.#lastId += 1), ask: checks.slice(0, checksPerRequestMax) });
     return this.#lastId;
@@ -70,12 +70,10 @@ export class Witnesses {
     });
   }
 
-  /** Returns what the witnesses have said about a check within the given time. */
-  testimoniesOn(check: string, ageMaxMs: number): readonly Testimony[] {
-    const sinceMs = this.#options.runtime.monotonicMs() - ageMaxMs;
-    return [...this.#replies.values()].flatMap(({ atMs, checks }) =>
-      atMs < sinceMs ? [] : (checks.get(check) ?? []),
-    );
+  /** Returns what a witness has said about a check in its latest reply, unless that is too old. */
+  testimonyOf(nodeId: NodeId, check: string, ageMaxMs: number): Testimony | undefined {
+    const { atMs = -Infinity, checks } = this.#replies.get(nodeId) ?? {};
+    return this.#options.runtime.monotonicMs() - atMs <= ageMaxMs ? checks?.get(check) : undefined;
   }
 
   /** Returns the number of checks on which a node was behind when it last sent a message. */
