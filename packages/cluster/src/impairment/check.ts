@@ -55,13 +55,12 @@ export class WatchedCheck {
   }
 
   /**
-   * Starts a probe, unless the previous one is still running. One that was lost in a fault of all nodes proves nothing
-   * afterwards, so it is replaced before a witness can have recovered.
+   * Starts a probe, unless the previous one is still running. A probe can be lost, and then hangs beyond the fault. It
+   * is replaced after a few rounds, except while it shows why this node should give up: the real work is lost too.
    */
-  startProbe(check: Check, round: number): void {
-    const isWaiting =
-      this.#probe !== undefined && (round - this.#probe.round < recentRounds - 1 || this.isBehind(round));
-    if (isWaiting) return;
+  startProbe(check: Check, round: number, hasGivenUp: boolean): void {
+    const isRecent = round - (this.#probe?.round ?? -Infinity) < recentRounds - 1;
+    if (isRecent || (this.#probe !== undefined && this.isBehind(round) && !hasGivenUp)) return;
     const probe: Probe = { round, startMs: this.#runtime.monotonicMs() };
     this.#probe = probe;
     check.probe().then(

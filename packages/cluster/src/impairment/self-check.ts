@@ -3,20 +3,11 @@
 // fault that the witnesses share, such as an outage of the database, therefore impairs no node.
 
 import type { NodeId, Runtime, Timer } from '@actor/core';
-import { isLate, type Progress } from '../progress.ts';
+import { isLate } from '../progress.ts';
 import { type Check, type Problem, recentRounds, WatchedCheck } from './check.ts';
 import { type Patience, Verdict } from './verdict.ts';
+import { chooseWitnesses, type PeerHost } from './witness-choice.ts';
 import { type Testimony, Witnesses, type WitnessesOptions } from './witnesses.ts';
-
-/** A node that may own entities, and can be a witness. */
-export interface PeerHost {
-  readonly nodeId: NodeId;
-  /** True if it registered in the shard table before this node did. */
-  readonly isOlder: boolean;
-  readonly kinds: readonly string[];
-  /** The messages that this node has sent to it, and those that it has acknowledged. */
-  readonly progress: Progress;
-}
 
 export interface SelfCheckOptions extends Pick<WitnessesOptions, 'channel' | 'features'> {
   readonly runtime: Runtime;
@@ -41,7 +32,6 @@ export interface SelfCheckOptions extends Pick<WitnessesOptions, 'channel' | 'fe
 
 /** A witness does better if its probes are this many times as fast. A follower's reads take twice as long as a leader's. */
 const betterFactor = 3;
-const witnessesPerRound = 2;
 /** The number of event loop turns that a probe may need, for example to take a connection and run a transaction. */
 const turnsPerProbeMax = 10;
 /** The number of rounds that a message needs to reach the other end of a broken link through a witness, and return. */
@@ -175,7 +165,7 @@ export class SelfCheck {
   }
 
   #startProbes(peers: readonly PeerHost[]): void {
-    const late: string[] = [];
+    const lateChecks: Check[] = [];
     for (const [name, watched] of this.#watched) {
       const check = this.#checks.get(name);
       // An impaired node has no work that would show the fault, so it keeps probing.
@@ -183,44 +173,24 @@ export class SelfCheck {
         this.#watched.delete(name);
         continue;
       }
-      watched.startProbe(check, this.#round);
-      if (this.#wasLate(name, recentRounds)) late.push(name);
+      watched.startProbe(check, this.#round, this.#verdict.isImpaired);
+      if (this.#wasLate(name, recentRounds)) lateChecks.push(check);
     }
     if (this.#watched.size === 0) this.#witnesses.clear();
-    this.#askedWitnesses = late.length === 0 ? [] : this.#chooseWitnesses(peers, late);
-    for (const nodeId of this.#askedWitnesses) this.#witnesses.ask(nodeId, late);
+    const choice = { peers, lateChecks, leader: this.#options.leader(), round: this.#round };
+    this.#askedWitnesses = lateChecks.length === 0 ? [] : chooseWitnesses(choice);
+    for (const nodeId of this.#askedWitnesses) {
+      this.#witnesses.ask(
+        nodeId,
+        lateChecks.map(({ name }) => name),
+      );
+      // A leader whose links are all slow makes every node late, and only the checks of its links show which one it is.
+      this.#watch(linkName(nodeId));
+    }
   }
 
   #wasLate(name: string, withinRounds: number): boolean {
     return this.#round - (this.#watched.get(name)?.lateAtRound ?? -Infinity) <= withinRounds;
-  }
-
-  /** Returns a few nodes, preferably with a good link and the same stores. They change slowly, because a witness needs time to probe. */
-  #chooseWitnesses(peers: readonly PeerHost[], late: readonly string[]): readonly NodeId[] {
-    // Hosts that registered just before this node come first, so that each host is the witness of few others.
-    const all = [
-      ...peers.filter(({ isOlder }) => !isOlder),
-      ...peers.filter(({ isOlder }) => isOlder),
-    ].toReversed();
-    const shift = Math.floor(this.#round / (2 * recentRounds)) % all.length;
-    const candidates: Pick<PeerHost, 'nodeId' | 'kinds'>[] = [...all.slice(shift), ...all.slice(0, shift)];
-    // If there are only two hosts, the witness of their link must be a node without entities.
-    const leader = this.#options.leader();
-    if (leader !== undefined && !peers.some(({ nodeId }) => nodeId === leader))
-      candidates.push({ nodeId: leader, kinds: [] });
-    const lateKinds = late.flatMap((name) => this.#checks.get(name)?.kind ?? []);
-    const chosen = candidates
-      .map(({ nodeId, kinds }) => ({
-        nodeId,
-        hasLateLink: Number(late.includes(linkName(nodeId))),
-        hasLateKind: Number(lateKinds.some((kind) => kinds.includes(kind))),
-      }))
-      .sort((a, b) => a.hasLateLink - b.hasLateLink || b.hasLateKind - a.hasLateKind)
-      .slice(0, witnessesPerRound)
-      .map(({ nodeId }) => nodeId);
-    // A leader whose links are all slow makes every node late, and only the checks of its links show which one it is.
-    for (const nodeId of chosen) this.#watch(linkName(nodeId));
-    return chosen;
   }
 
   #linkCheck({ nodeId, progress }: PeerHost, roundMs: number): Check {

@@ -69,8 +69,8 @@ export class Withdrawal {
     this.#options.leaseHolder()?.resume();
   }
 
-  /** Ends the withdrawal if the other hosts are no longer enough. Call it whenever the shard table changes. */
-  onTableChanged(): void {
+  /** Ends the withdrawal if the other hosts are no longer enough. Call it whenever the hosts or their types change. */
+  review(): void {
     const { runtime, consensus, hosts } = this.#options;
     const hostIds = [...hosts()].map(({ nodeId }) => nodeId);
     if (hostIds.some((nodeId) => !this.#knownHosts.has(nodeId))) {

@@ -202,6 +202,25 @@ test('a probe that was lost in an outage for all nodes doesn’t count once the 
   expect(await unreadyUnderLoad('abc', 12)).toBe('');
 });
 
+test('a node that has given up returns for a new entity type that no other node hosts', async () => {
+  let cutOff = '';
+  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
+  cutOff = 'b';
+  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
+  const printers = world.node('b').entities(printer, { shards: 1 });
+  expect(await world.simulation.settle(printers.get('1').ask.ping())).toBe('pong');
+});
+
+test('a node whose store calls were lost for two seconds is back within half a minute', async () => {
+  let cutOff = '';
+  await startWithDatabase((name) => (name === cutOff ? new Promise(() => {}) : undefined));
+  cutOff = 'b';
+  world.simulation.after(2_000, () => (cutOff = ''));
+  await failuresOfCalls(world, 'abc', 8_000);
+  await world.simulation.advance(20_000);
+  expect(unready()).toBe('');
+});
+
 test('an impaired node that must keep its entities stays ready, and warns of what fails', async () => {
   let cutOff = '';
   await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
