@@ -4,7 +4,7 @@
 import type { ActorErrorCode, NodeId, Runtime } from '@actor/core';
 import type { Progress } from '../progress.ts';
 
-/** What fails on an impaired node. */
+/** The work at which an impaired node fails. */
 export interface Problem {
   readonly code: ActorErrorCode;
   /** A clause about the node, such as "its disk has stalled". */
@@ -25,6 +25,8 @@ export interface Check extends Problem {
 
 /** The number of rounds for which a result counts as recent. */
 export const recentRounds = 6;
+/** The number of rounds for which a late probe discredits a witness. A node that shares a rare fault often passes a few probes. */
+export const rememberedRounds = 20;
 
 interface Probe {
   readonly round: number;
@@ -75,7 +77,7 @@ export class WatchedCheck {
     const { startMs, tookMs } = this.#probe;
     if (tookMs !== undefined) this.#probe = undefined;
     const ms = tookMs ?? this.#runtime.monotonicMs() - startMs;
-    if (this.#recentMs.push(ms) > recentRounds) this.#recentMs.shift();
+    if (this.#recentMs.push(ms) > rememberedRounds) this.#recentMs.shift();
     return ms;
   }
 

@@ -4,7 +4,7 @@
 
 import type { NodeId, Runtime, Timer } from '@actor/core';
 import { isLate } from '../progress.ts';
-import { type Check, type Problem, recentRounds, WatchedCheck } from './check.ts';
+import { type Check, type Problem, recentRounds, rememberedRounds, WatchedCheck } from './check.ts';
 import { type Patience, Verdict } from './verdict.ts';
 import { chooseWitnesses, type PeerHost } from './witness-choice.ts';
 import { type Testimony, Witnesses, type WitnessesOptions } from './witnesses.ts';
@@ -64,7 +64,7 @@ export class SelfCheck {
     });
   }
 
-  /** What this node last failed at, while it is impaired. */
+  /** The work at which this node last failed, while it is impaired. */
   get problem(): Problem | undefined {
     return this.#problem;
   }
@@ -145,12 +145,12 @@ export class SelfCheck {
     const ms = this.#watched.get(name)?.endRound() ?? 0;
     const isProbeLate = isTooSlow(ms, roundMs);
     const isWorkLate = before !== undefined && isLate(progress, before.progress);
-    if (isProbeLate || isWorkLate) this.#watch(name).lateAtRound = this.#round;
+    if (isProbeLate || isWorkLate) this.#watch(name, rememberedRounds).lateAtRound = this.#round;
     // A busy event loop makes every probe late. That is load, which would overwhelm the next owner too.
     if (!isTooSlow(ms - turnsPerProbeMax * this.#turnMs, roundMs)) return false;
     // A group's leader reads quickly even if its bad link makes all followers late, so it is no witness for them.
     const testimonies = this.#askedWitnesses
-      .filter((nodeId) => peer !== undefined || !this.#wasLate(linkName(nodeId), 4 * recentRounds))
+      .filter((nodeId) => peer !== undefined || !this.#wasLate(linkName(nodeId), rememberedRounds))
       .flatMap((nodeId) => this.#witnesses.testimonyOf(nodeId, name, 2 * relayRounds * roundMs) ?? []);
     const better = testimonies.find(({ slowestMs }) => slowestMs * betterFactor < ms);
     if (better === undefined) return false;
@@ -204,10 +204,10 @@ export class SelfCheck {
     };
   }
 
-  #watch(name: string): WatchedCheck {
+  #watch(name: string, rounds: number = recentRounds): WatchedCheck {
     const watched = this.#watched.get(name) ?? new WatchedCheck(this.#options.runtime);
     this.#watched.set(name, watched);
-    watched.watchedUntilRound = this.#round + recentRounds;
+    watched.watchedUntilRound = Math.max(watched.watchedUntilRound, this.#round + rounds);
     return watched;
   }
 
