@@ -1,5 +1,5 @@
-// A check is one kind of work that a node must complete on time, such as its calls to one store. While that work keeps
-// up, a check costs nothing. Once it falls behind, the node watches the check: it runs one small probe per round.
+// A check is one kind of work that a node must complete on time, such as its calls to one store. Once that work falls
+// behind, the node watches the check: it runs one small probe per round.
 
 import type { ActorErrorCode, NodeId, Runtime } from '@actor/core';
 import type { Progress } from '../progress.ts';

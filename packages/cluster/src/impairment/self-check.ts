@@ -36,6 +36,9 @@ const betterFactor = 3;
 const turnsPerProbeMax = 10;
 /** The number of rounds that a message needs to reach the other end of a broken link through a witness, and return. */
 const relayRounds = 4;
+const roundsPerIdleProbe = 2;
+/** The part of its lease for which a node is promised to survive an outage. */
+const survivedLeaseFraction = 0.8;
 const stalledDisk: Problem = { code: 'ACTOR_STORAGE_UNAVAILABLE', description: 'its disk has stalled' };
 
 export class SelfCheck {
@@ -104,8 +107,9 @@ export class SelfCheck {
 
   get #patience(): Patience {
     const { leaseMs, timeoutMs, holdsLock } = this.#options;
-    // The lease is the outage that a node is promised to survive. Witnesses need a few rounds to notice a shared one.
-    return { patienceMs: Math.max(leaseMs(), relayRounds * timeoutMs()), holdsLock: holdsLock() };
+    // Witnesses need a few rounds to notice an outage that they share.
+    const patienceMs = Math.max(survivedLeaseFraction * leaseMs(), relayRounds * timeoutMs());
+    return { patienceMs, holdsLock: holdsLock() };
   }
 
   get #behindCount(): number {
@@ -136,6 +140,9 @@ export class SelfCheck {
     this.#report(problems);
     // A node that is behind probes all its links, so that it has the higher count if it is the end of several broken ones.
     if (this.#behindCount > 0) for (const { name } of links) this.#watch(name);
+    // A link without traffic is probed in turn, or the first call over it would be the one to find a fault.
+    const due = links[Math.floor(this.#round / roundsPerIdleProbe) % links.length];
+    if (due !== undefined && this.#round % roundsPerIdleProbe === 0) this.#watch(due.name, 0);
     this.#startProbes(peers);
   }
 
@@ -148,11 +155,9 @@ export class SelfCheck {
     if (isProbeLate || isWorkLate) this.#watch(name, rememberedRounds).lateAtRound = this.#round;
     // A busy event loop makes every probe late. That is load, which would overwhelm the next owner too.
     if (!isTooSlow(ms - turnsPerProbeMax * this.#turnMs, roundMs)) return false;
-    // A group's leader reads quickly even if its bad link makes all followers late, so it is no witness for them.
-    const testimonies = this.#askedWitnesses
-      .filter((nodeId) => peer !== undefined || !this.#wasLate(linkName(nodeId), rememberedRounds))
-      .flatMap((nodeId) => this.#witnesses.testimonyOf(nodeId, name, 2 * relayRounds * roundMs) ?? []);
-    const better = testimonies.find(({ slowestMs }) => slowestMs * betterFactor < ms);
+    const better = this.#usableTestimonies(check, roundMs).find(
+      ({ slowestMs }) => slowestMs * betterFactor < ms,
+    );
     if (better === undefined) return false;
     const roundsBehind = this.#watch(name).markBehind(this.#round);
     if (peer === undefined) return true;
@@ -162,6 +167,15 @@ export class SelfCheck {
     return (
       roundsBehind >= relayRounds && (!this.#options.isHost() || surplus > 0 || (surplus === 0 && isNewer))
     );
+  }
+
+  #usableTestimonies({ name, peer }: Check, roundMs: number): readonly Testimony[] {
+    return this.#witnesses.testimoniesOn(name).filter(({ nodeId, ageMs }) => {
+      // A group's leader reads quickly even if its bad link makes all followers late, so it is no witness for them.
+      if (peer === undefined && this.#wasLate(linkName(nodeId), rememberedRounds)) return false;
+      // Replies get lost on a bad link. But a former witness would not correct its reply, which therefore expires at once.
+      return ageMs <= (this.#askedWitnesses.includes(nodeId) ? 2 * relayRounds : 1) * roundMs;
+    });
   }
 
   #startProbes(peers: readonly PeerHost[]): void {

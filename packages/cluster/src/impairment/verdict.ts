@@ -1,8 +1,10 @@
 // Decides whether a node is impaired, from the time that it has spent behind the other nodes. That time adds up, so a
 // fault that comes and goes counts too, and it drains slowly, so that the node doesn't flap. This code has no I/O.
 
-/** A node that holds a lock waits this much longer, so that a hiccup which no caller would notice aborts no lock. */
-const lockPatienceMs = 4_000;
+/** The least patience of a node that holds a lock, so that a hiccup which no caller would notice aborts no lock. */
+const lockPatienceMs = 6_000;
+/** How far the sum can exceed the patience. It makes a node stay away for longer after a longer fault. */
+const excessMaxMs = 4_000;
 /** The time in which the largest possible sum drains. A node is impaired for at most this long after its fault. */
 const recoveryMaxMs = 30_000;
 
@@ -22,8 +24,8 @@ export class Verdict {
 
   /** Adds a period in which the node was behind. */
   recordBehind(ms: number, { patienceMs, holdsLock }: Patience): void {
-    this.#behindMs = Math.min(this.#behindMs + ms, patienceMs + lockPatienceMs);
-    this.#isImpaired ||= this.#behindMs >= patienceMs + (holdsLock ? lockPatienceMs : 0);
+    this.#behindMs = Math.min(this.#behindMs + ms, maxMsOf(patienceMs));
+    this.#isImpaired ||= this.#behindMs >= Math.max(patienceMs, holdsLock ? lockPatienceMs : 0);
   }
 
   /** Records a fault that is known to have lasted for long enough. */
@@ -33,8 +35,10 @@ export class Verdict {
 
   /** Adds a period in which the node kept up. */
   recordKeptUp(ms: number, { patienceMs }: Patience): void {
-    const maxMs = patienceMs + lockPatienceMs;
+    const maxMs = maxMsOf(patienceMs);
     this.#behindMs = Math.max(0, Math.min(this.#behindMs, maxMs) - (ms * maxMs) / recoveryMaxMs);
     this.#isImpaired &&= this.#behindMs > 0;
   }
 }
+
+const maxMsOf = (patienceMs: number): number => Math.max(patienceMs + excessMaxMs, lockPatienceMs);

@@ -48,7 +48,7 @@ export class Witnesses {
     this.#unsubscribe = options.channel.receive(({ nodeId }, bytes) => this.#receive(nodeId, bytes));
   }
 
-  /** Asks a node about checks. `testimonyOf` has the reply once it has arrived. Returns the id of the request. */
+  /** Asks a node about checks. `testimoniesOn` has the reply once it has arrived. Returns the id of the request. */
   ask(nodeId: NodeId, checks: readonly string[]): number {
     this.#send(nodeId, { id: (this.#lastId += 1), ask: checks.slice(0, checksPerRequestMax) });
     return this.#lastId;
@@ -70,10 +70,13 @@ export class Witnesses {
     });
   }
 
-  /** Returns what a witness has said about a check in its latest reply, unless that is too old. */
-  testimonyOf(nodeId: NodeId, check: string, ageMaxMs: number): Testimony | undefined {
-    const { atMs = -Infinity, checks } = this.#replies.get(nodeId) ?? {};
-    return this.#options.runtime.monotonicMs() - atMs <= ageMaxMs ? checks?.get(check) : undefined;
+  /** Returns what each witness has said about a check in its latest reply, and how long ago that arrived. */
+  testimoniesOn(check: string): readonly (Testimony & { readonly nodeId: NodeId; readonly ageMs: number })[] {
+    const nowMs = this.#options.runtime.monotonicMs();
+    return [...this.#replies].flatMap(([nodeId, { atMs, checks }]) => {
+      const testimony = checks.get(check);
+      return testimony === undefined ? [] : { ...testimony, nodeId, ageMs: nowMs - atMs };
+    });
   }
 
   /** Returns the number of checks on which a node was behind when it last sent a message. */

@@ -90,6 +90,14 @@ test('of two followers that can’t reach each other, one gives up, names the ot
   expect(await failuresOfCalls(world, 'abcde', 2_000)).toEqual([]);
 });
 
+test('a broken link is found before any call needs it', async () => {
+  await startCounters(world, 'abcd');
+  const [one = '', other = ''] = followersOf('abcd');
+  world.network.partition([one], [other]);
+  await world.simulation.advance(12_000);
+  expect(unready()).toBeOneOf([one, other]);
+});
+
 test('the node that is the end of two broken links gives up alone, although it is the oldest host', async () => {
   await startCounters(world, 'abcde');
   const hosts =
