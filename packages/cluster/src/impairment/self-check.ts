@@ -116,6 +116,10 @@ export class SelfCheck {
     return [...this.#watched.values()].filter((watched) => watched.isBehind(this.#round)).length;
   }
 
+  #behindCountOf(nodeId: NodeId): number {
+    return this.#witnesses.behindCountOf(nodeId, recentRounds * this.#options.timeoutMs());
+  }
+
   #wait(ms: number, then: () => void): void {
     const { runtime } = this.#options;
     const dueMs = runtime.monotonicMs() + ms;
@@ -132,14 +136,18 @@ export class SelfCheck {
     const checks = peers.length === 0 ? [] : [...this.#options.checks(), ...links];
     this.#checks = new Map(checks.map((check) => [check.name, check]));
     const failed = checks.filter((check) => this.#isFailing(check, before.get(check.name), peers, roundMs));
-    const problems = this.#isDiskStalled ? [stalledDisk, ...failed] : failed;
+    // A host that is further behind may be what makes this node late, for example as its leader, so it gives up first.
+    const ownCount = this.#behindCount;
+    const waitsForOther =
+      !this.#verdict.isImpaired && peers.some(({ nodeId }) => this.#behindCountOf(nodeId) > ownCount);
+    const problems = [...(this.#isDiskStalled ? [stalledDisk] : []), ...(waitsForOther ? [] : failed)];
     if (problems.length > 0) this.#verdict.recordBehind(roundMs, this.#patience);
     // A lossy link lets some probes through, which is no recovery.
-    else if (this.#behindCount === 0 || this.#verdict.isImpaired)
+    else if (ownCount === 0 || waitsForOther || this.#verdict.isImpaired)
       this.#verdict.recordKeptUp(roundMs, this.#patience);
     this.#report(problems);
     // A node that is behind probes all its links, so that it has the higher count if it is the end of several broken ones.
-    if (this.#behindCount > 0) for (const { name } of links) this.#watch(name);
+    if (ownCount > 0) for (const { name } of links) this.#watch(name);
     // A link without traffic is probed in turn, or the first call over it would be the one to find a fault.
     const due = links[Math.floor(this.#round / roundsPerIdleProbe) % links.length];
     if (due !== undefined && this.#round % roundsPerIdleProbe === 0) this.#watch(due.name, 0);
@@ -230,7 +238,7 @@ export class SelfCheck {
     if (check === undefined) return undefined;
     const { slowestMs } = this.#watch(name);
     if (isTooSlow(slowestMs, this.#options.timeoutMs())) return undefined;
-    const peerBehindCount = check.peer === undefined ? 0 : this.#witnesses.behindCountOf(check.peer);
+    const peerBehindCount = check.peer === undefined ? 0 : this.#behindCountOf(check.peer);
     return { slowestMs, peerBehindCount };
   }
 

@@ -33,7 +33,7 @@ const checksPerRequestMax = 16;
 export class Witnesses {
   readonly #options: WitnessesOptions;
   readonly #unsubscribe: () => void;
-  readonly #behindCounts = new Map<NodeId, number>();
+  readonly #behindCounts = new Map<NodeId, { readonly count: number; readonly atMs: number }>();
   /** The latest reply of each witness. */
   readonly #replies = new Map<NodeId, { readonly atMs: number; readonly checks: Map<string, Testimony> }>();
   readonly #pings = new Map<
@@ -79,9 +79,10 @@ export class Witnesses {
     });
   }
 
-  /** Returns the number of checks on which a node was behind when it last sent a message. */
-  behindCountOf(nodeId: NodeId): number {
-    return this.#behindCounts.get(nodeId) ?? 0;
+  /** Returns the number of checks on which a node was behind, if it has sent a message within the given time. */
+  behindCountOf(nodeId: NodeId, ageMaxMs: number): number {
+    const { count = 0, atMs = -Infinity } = this.#behindCounts.get(nodeId) ?? {};
+    return this.#options.runtime.monotonicMs() - atMs <= ageMaxMs ? count : 0;
   }
 
   /** Forgets what the other nodes have said. */
@@ -104,7 +105,7 @@ export class Witnesses {
     const { runtime, testify } = this.#options;
     const { id, ask, reply, behindCount } = decodeJson(bytes);
     if (typeof id !== 'number' || typeof behindCount !== 'number') return;
-    this.#behindCounts.set(from, behindCount);
+    this.#behindCounts.set(from, { count: behindCount, atMs: runtime.monotonicMs() });
     if (Array.isArray(ask)) {
       const checks = ask.slice(0, checksPerRequestMax).filter((name) => typeof name === 'string');
       const testimonies = checks.map((check) => ({ check, ...testify(check) }));
