@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 import { simulateLasting } from '../src/lasting/simulate.ts';
 
+test('a gossip node behind a very slow link makes no healthy node restart', async () => {
+  const job = { simulation: 'lasting', seed: 710_178_740_493, size: { faultsMs: 90_000 } } as const;
+  expect((await simulateLasting(job)).failure).toBeUndefined();
+});
+
 // The nightly run draws everything, and holds each fault for five minutes.
 test.each([
   { backend: 'memory', fault: 'broken-peer', victim: 'store-leader' },

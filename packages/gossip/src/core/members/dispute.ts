@@ -65,11 +65,14 @@ export class Dispute {
     return undefined;
   }
 
-  /** On a tie, a node that was paused loses, or else the side without the lowest node id. */
+  /** On a tie, a majority wins, and a node that was paused loses, or else the side without the lowest node id. */
   #losesWith(side: readonly NodeId[]): boolean {
     const { accused, accuser, accusation, hasLostContact } = this.options;
     const { members, first } = accusation;
     if (members !== side.length) return members > side.length;
+    // Two sides can't both be a majority. The accuser then counts members that it has yet to give up on.
+    const known = this.options.members.list();
+    if (known.some(({ nodeId }) => nodeId === accuser.nodeId) && 2 * side.length > known.length) return false;
     if (!hasLostContact) return true;
     const [ownFirst = ''] = [...side].sort();
     // If both report the same lowest id, the two nodes are not on separate sides. The lower id of the two wins.
