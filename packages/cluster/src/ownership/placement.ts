@@ -1,10 +1,11 @@
-// Computes shard assignments, as a pure function of the shard table and the healthy hosts. A shard moves only
-// if the hosts' shard counts differ by more than one or the load requires it, and only a few shards move at a
-// time.
+// Computes the shard assignments of one entity type from the shard table and the healthy hosts. A shard moves
+// only if the load requires it, or if the hosts' shard counts differ by more than one, for this type or over all
+// types. Only a few shards move at a time.
 
 import type { Metadata } from '@actor/core';
 import { homeOf } from '@actor/core/internal';
 import type { Shard } from './shard-table.ts';
+import { ShardTotals } from './shard-totals.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
 import { hostsEntityType, type Host, noStateVersion, stateVersionOf } from './host.ts';
 import type { Move } from './table-command.ts';
@@ -50,13 +51,18 @@ export interface PlacementInput {
    * @defaultValue shards are balanced only by their number per host
    */
   readonly loadAdvisor?: LoadAdvisor | undefined;
+  /** The hosts' shard counts over all entity types. The planned moves are added to them. */
+  readonly totals?: ShardTotals;
+  /** Whether a shard may also move to even out `totals`, as long as its own type stays balanced. */
+  readonly evensTotals?: boolean;
 }
 
 /**
  * Returns the next moves: an owner for every unowned shard, and a limited number of moves that improve the
  * balance.
  */
-export function planPlacement({ kind, shards, hosts, loadAdvisor }: PlacementInput): readonly Move[] {
+export function planPlacement(input: PlacementInput): readonly Move[] {
+  const { kind, shards, hosts, loadAdvisor, totals = new ShardTotals(), evensTotals = false } = input;
   const eligible = eligibleHosts(kind, hosts);
   const newest = newestHosts(eligible, kind.name);
   if (newest.length === 0) return [];
@@ -73,13 +79,23 @@ export function planPlacement({ kind, shards, hosts, loadAdvisor }: PlacementInp
     newest.map(({ nodeId }) => nodeId),
   );
   const candidates = [...newest.slice(firstIndex, firstIndex + 1), ...newest.toSpliced(firstIndex, 1)];
+  const compare = (one: number, other: number): number =>
+    countOf(one) - countOf(other) || totals.of(one) - totals.of(other);
   const withFewestShards = (among: readonly Host[]): number =>
-    among.reduce((best, host) => (countOf(host.id) < countOf(best.id) ? host : best)).id;
+    among.reduce((best, host) => (compare(host.id, best.id) < 0 ? host : best)).id;
+  // A host below the average would get another shard back later, so it gives none away for the totals.
+  const averageTotal = eligible.reduce((sum, { id }) => sum + totals.of(id), 0) / eligible.length;
+  const improvesBalance = (from: number, to: number): boolean => {
+    const surplus = countOf(from) - countOf(to);
+    if (surplus !== 1 || !evensTotals) return surplus >= 2;
+    return totals.of(from) > averageTotal && totals.of(from) - totals.of(to) >= 2;
+  };
   const moves = new Map<number, Move>();
   const move = (number: number, { epoch, owner }: Shard, to: number, reason: MoveReason): void => {
     const one: Move = [kind.name, number, epoch, to];
     moves.set(number, one);
     loadAdvisor?.recordMove(one, owner, reason);
+    totals.recordMove(kind.name, owner, to);
     counts.set(to, countOf(to) + 1);
     if (owner !== undefined && counts.has(owner)) counts.set(owner, countOf(owner) - 1);
   };
@@ -91,9 +107,7 @@ export function planPlacement({ kind, shards, hosts, loadAdvisor }: PlacementInp
       'forced',
     );
   for (const [number, shard] of shards.entries()) if (shard.owner === undefined) force(number, shard);
-  const moving = shards.filter(({ next }) => next !== undefined).length;
-  const limit =
-    moves.size + concurrentMovesMax - Math.max(0, moving - (loadAdvisor?.postponed?.(kind.name) ?? 0));
+  const limit = moves.size + concurrentMovesMax - countActiveMoves(kind.name, shards, loadAdvisor);
   for (const [, number, epoch, to] of loadAdvisor?.plannedMoves(kind.name) ?? []) {
     const shard = shards[number];
     const isAsPlanned = shard?.epoch === epoch && shard.next === undefined && !moves.has(number);
@@ -108,13 +122,19 @@ export function planPlacement({ kind, shards, hosts, loadAdvisor }: PlacementInp
     else {
       const targets = candidates.filter(
         ({ id }) =>
-          countOf(owner) - countOf(id) >= 2 &&
+          improvesBalance(owner, id) &&
           loadAdvisor?.allowsCountBalancingMove(kind.name, number, owner, id) !== false,
       );
       if (targets.length > 0) move(number, shard, withFewestShards(targets), 'count');
     }
   }
   return [...moves.values()];
+}
+
+/** Returns the number of the entity type's moves that are in progress and not postponed. */
+export function countActiveMoves(kind: string, shards: readonly Shard[], loadAdvisor?: LoadAdvisor): number {
+  const moving = shards.filter(({ next }) => next !== undefined).length;
+  return Math.max(0, moving - (loadAdvisor?.postponed?.(kind) ?? 0));
 }
 
 /** Returns the hosts that may receive shards of the entity type. */
