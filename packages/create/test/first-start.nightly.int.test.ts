@@ -40,6 +40,17 @@ test.skipIf(!hasServers)('the application runs behind PgBouncer, and its stateme
   expect(query(apps.databaseUrl, 'show statement_timeout')).toContain('"7s"');
 });
 
+test.skipIf(!hasPostgres)('a default server has connections for 15 busy nodes and a deploy', () => {
+  const script = `import { pool } from './dist/database.js';
+    await Promise.all(Array.from({ length: 20 }, () => pool.query('select pg_sleep(0.05)')));
+    console.log(String(pool.totalCount));
+    process.exit();`;
+  const command = [`DATABASE_URL=${apps.databaseUrl}`, process.execPath, '--input-type=module', '-e', script];
+  const perNode = Number(run(apps.folderOf('postgres'), 'env', ...command));
+  // Of the default 100 connections, 3 are reserved for superusers. A deploy adds a quarter of the nodes.
+  expect(perNode * Math.ceil(15 * 1.25)).toBeLessThanOrEqual(97);
+});
+
 test('two new nodes wait for the node with the data, instead of forming an empty cluster', async () => {
   const ports = (await freePorts(3)).map(String);
   const addresses = ports.map((port) => `127.0.0.1:${port}`);

@@ -8,6 +8,7 @@ import { settings } from './settings.ts';
 
 export const pool = new pg.Pool({
   connectionString: settings.databaseUrl,
+  max: 5, // PostgreSQL allows 100 by default, which is enough for 15 nodes and a deploy
   connectionTimeoutMillis: 5_000,
   query_timeout: 10_000, // the client stops waiting
   onConnect: setStatementTimeout,
