@@ -11,7 +11,7 @@ test('a new node warns of an unreachable leader only after it has had time to co
     runtime: simulation.runtime('new'),
     logger: { ...silentLogger, warn },
     rows: {
-      checkSupport: async () => ({ hasTable: true, detectsFailover: true }),
+      checkSupport: async () => ({ hasTable: true, detectsFailover: true, hiddenFunctions: [] }),
       list: async () => [],
       renew: async () => ({ term: 1, hearsLeader: false }),
     },

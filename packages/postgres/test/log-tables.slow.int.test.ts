@@ -219,12 +219,20 @@ describe.skipIf(!hasPostgres)('the SQL statements of the consensus', () => {
     expect([await renew(4), await renew(5, { host: floor + 1 })]).toEqual([false, true]);
   });
 
-  test("a node learns that it can't use the table of leases, or can't detect a failover", async () => {
+  test("a node learns that it can't use the table of leases", async () => {
     const { leases } = await beginLease();
-    expect(await leases.checkSupport()).toEqual({ hasTable: true, detectsFailover: true });
+    expect(await leases.checkSupport()).toEqual({
+      hasTable: true,
+      detectsFailover: true,
+      hiddenFunctions: [],
+    });
     // The role may have got the right to identify the server only after the log was created.
     await pool.query('update actor.cluster_head set server = null');
-    expect(await leases.checkSupport()).toEqual({ hasTable: true, detectsFailover: true });
+    expect(await leases.checkSupport()).toEqual({
+      hasTable: true,
+      detectsFailover: true,
+      hiddenFunctions: [],
+    });
     const client = await pool.connect();
     const query = async (_: string, text: string, ...values: unknown[]) =>
       (await client.query(text, [`late ${made}`, ...values])).rows;
@@ -233,9 +241,10 @@ describe.skipIf(!hasPostgres)('the SQL statements of the consensus', () => {
       await client.query(`begin; create role narrow; grant usage on schema actor to narrow;
         grant select, update on all tables in schema actor to narrow;
         revoke execute on function pg_control_system() from public; set local role narrow`);
-      expect(await checkSupport()).toEqual({ hasTable: false, detectsFailover: false });
+      // The server is identified with the privileges of the schema's owner.
+      expect(await checkSupport()).toMatchObject({ hasTable: false, detectsFailover: true });
       await client.query('rollback; begin; drop table actor.cluster_lease');
-      expect(await checkSupport()).toEqual({ hasTable: false, detectsFailover: true });
+      expect(await checkSupport()).toMatchObject({ hasTable: false, detectsFailover: true });
     } finally {
       client.release(true);
     }

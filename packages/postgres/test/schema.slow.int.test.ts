@@ -218,10 +218,10 @@ describe.skipIf(!hasPostgres)('the database schema', () => {
       'renamed',
     );
     await (await open(at('renamed'))).stop();
-    // PostgreSQL makes a changed row visible slightly before a changed function.
+    // PostgreSQL makes a changed row visible slightly before a changed function, such as that of step 5.
     const found = await sql(
-      `select server = actor.server_history() as is_same, head.xmin::text::bigint > function.xmin::text::bigint as is_later
-        from actor.cluster_head head, pg_proc function where function.oid = 'actor.server_history'::regproc`,
+      `select server = actor.server_history() as is_same, head.xmin::text::bigint > step.xmin::text::bigint as is_later
+        from actor.cluster_head head, actor.schema_step step where step.version = 5`,
       'renamed',
     );
     expect(found).toEqual([{ is_same: true, is_later: true }]);

@@ -355,7 +355,11 @@ export class SimulatedDatabase {
       },
       leases: {
         checkSupport: () =>
-          run(() => ({ hasTable: this.hasLeaseTable(client.nodeId), detectsFailover: true })),
+          run(() => ({
+            hasTable: this.hasLeaseTable(client.nodeId),
+            detectsFailover: true,
+            hiddenFunctions: [],
+          })),
         renew: ({ host, beat, leaseMs, knownIndex, heard, key, term: ownTerm, leadsForMs }) =>
           runFirst(() => {
             const head = rowOf('');

@@ -8,6 +8,7 @@ import type { Runtime } from '@actor/core';
 import { systemCode } from '@actor/core/plugin';
 import pg from 'pg';
 
+import { wasRejectedWithoutEffect } from './database-error.ts';
 import type { Connection, QueryResult } from './pool.ts';
 
 /** The maximum number of prepared statements per connection. Further statements are planned on each use. */
@@ -54,8 +55,14 @@ class PreparedStatements {
 
   /** A server reports its process id at the login, so that the client can cancel statements. A pooler makes one up. */
   async #isDirectConnection(): Promise<boolean> {
-    const { rows } = await this.#client.query<{ pid: unknown }>('select pg_backend_pid() as pid');
-    return 'processID' in this.#client && Number(rows[0]?.pid) === this.#client.processID;
+    try {
+      const { rows } = await this.#client.query<{ pid: unknown }>('select pg_backend_pid() as pid');
+      return 'processID' in this.#client && Number(rows[0]?.pid) === this.#client.processID;
+    } catch (error) {
+      // A managed service may hide the function.
+      if (wasRejectedWithoutEffect(error)) return false;
+      throw error;
+    }
   }
 
   #nameOf(text: string): string | undefined {

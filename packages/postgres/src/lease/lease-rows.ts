@@ -1,7 +1,7 @@
 // The statements on the table of leases. Renewing and closing are durable, because nodes act on them. Neither
 // takes effect after a database failover until the logs resume, because the failover may have lost either.
 
-import type { NodeId } from '@actor/core';
+import { isActorError, type NodeId } from '@actor/core';
 
 import { encodeArray } from '../connection/array-parameters.ts';
 import {
@@ -11,6 +11,7 @@ import {
   timestampAsTextSql,
 } from '../log/log-statements.ts';
 import type { ClusterQuery } from '../log/log-tables.ts';
+import { serverStartMark } from '../schema/schema-server-start.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
 
 export interface LeaseRow {
@@ -42,6 +43,22 @@ export interface RenewalResult {
   readonly createdAt: string | undefined;
 }
 
+export interface LeaseSupport {
+  /** Whether the role may use the table. */
+  readonly hasTable: boolean;
+  readonly detectsFailover: boolean;
+  /** The functions that would identify the server better, but that it rejects. */
+  readonly hiddenFunctions: readonly string[];
+}
+
+/** The functions that identify a server, each with its arguments. */
+const identifyingFunctions = {
+  pg_control_system: '',
+  pg_current_wal_lsn: '',
+  pg_walfile_name: "'0/1'",
+  pg_postmaster_start_time: '',
+};
+
 export class LeaseRows {
   readonly #query: ClusterQuery;
   readonly #urgentQuery: ClusterQuery;
@@ -57,18 +74,34 @@ export class LeaseRows {
       and ${isSameServerSql(schema)} and ${forceDurableCommitSql}`;
   }
 
-  /** Returns whether the role may use the table, and whether a database failover can be detected. */
-  async checkSupport(): Promise<{ readonly hasTable: boolean; readonly detectsFailover: boolean }> {
+  async checkSupport(): Promise<LeaseSupport> {
     // The log doesn't name its server if it was created before the role could identify one.
     const identify = `update ${this.#schema}.cluster_head set server = ${this.#schema}.server_history()
       where cluster = $1 and server is null and ${this.#schema}.server_history() is not null`;
     await this.#query('identifying the server', identify);
     const text = `select server is not null and ${this.#schema}.server_history() is not null as detects_failover,
+        ${this.#schema}.server_history() not like '${serverStartMark}%' as hides_nothing,
         (select bool_and(has_table_privilege(to_regclass($2), privilege))
           from unnest('{select,insert,update,delete}'::text[]) privilege) as has_table
       from ${this.#schema}.cluster_head where cluster = $1 and log = ''`;
     const [row] = await this.#query('checking the table of leases', text, `${this.#schema}.cluster_lease`);
-    return { hasTable: row?.['has_table'] === true, detectsFailover: row?.['detects_failover'] === true };
+    return {
+      hasTable: row?.['has_table'] === true,
+      detectsFailover: row?.['detects_failover'] === true,
+      hiddenFunctions: row?.['hides_nothing'] === true ? [] : await this.#findHiddenFunctions(),
+    };
+  }
+
+  async #findHiddenFunctions(): Promise<readonly string[]> {
+    const hidden: string[] = [];
+    for (const [name, values] of Object.entries(identifyingFunctions))
+      await this.#query(`calling ${name}()`, `select $1::text, ${name}(${values})::text`).catch(
+        (error: unknown) => {
+          if (isActorError(error, 'ACTOR_STORAGE_UNAVAILABLE')) throw error;
+          hidden.push(`${name}()`);
+        },
+      );
+    return hidden;
   }
 
   /**

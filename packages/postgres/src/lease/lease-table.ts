@@ -98,14 +98,18 @@ export class PostgresLeaseTable implements LeaseTable {
 
   async #decideUse(): Promise<boolean> {
     const { rows, logger, leadership } = this.#options;
-    const { hasTable, detectsFailover } = await rows.checkSupport();
+    const { hasTable, detectsFailover, hiddenFunctions } = await rows.checkSupport();
     if (hasTable && detectsFailover) {
+      if (hiddenFunctions.length > 0)
+        logger.warn(
+          {},
+          `PostgreSQL rejects ${hiddenFunctions.join(' and ')}, so each restart of the database counts as a failover, and pauses all entities for 1.2 times leaseMs`,
+        );
       leadership.markKey(leaseTableMark);
       return true;
     }
-    const remedy = hasTable
-      ? 'let the database role call pg_control_system()'
-      : 'migrate the schema and grant access to the table cluster_lease';
+    const calls = hiddenFunctions.length > 0 ? ` and let its owner call ${hiddenFunctions.join(' or ')}` : '';
+    const remedy = `migrate the schema${hasTable ? calls : ' and grant access to the table cluster_lease'}`;
     logger.warn(
       {},
       `the leader has to renew this node's lease, which fails sooner if event loops are busy; ${remedy}, and restart the node`,
