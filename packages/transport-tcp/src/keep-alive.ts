@@ -2,6 +2,9 @@
 // when it is silent, and the link is lost if any of them stays silent. Much earlier, the link is marked as
 // suspect if a ping on the control lane goes unanswered, because no large frame can delay that lane. A
 // suspect link is not closed, because the peer may only be busy.
+//
+// A node with many links waits longer before it pings a lane that it isn't using, so that its pings don't grow
+// with the cluster.
 
 import type { Runtime, Timer } from '@actor/core';
 import type { Lane } from '@actor/core/plugin';
@@ -11,6 +14,8 @@ export interface KeepAliveOptions {
   readonly runtime: Runtime;
   readonly keepAliveMs: number;
   readonly keepAliveMissesMax: number;
+  /** Returns the number of links that this node has. */
+  readonly linkCount: () => number;
 }
 
 export interface KeepAliveEvents {
@@ -25,17 +30,26 @@ interface LaneActivity {
   readonly connection: Connection;
   /** The connection's `activityCount` at the previous check. */
   activityCount: number;
-  /** The number of consecutive checks that saw no activity. */
+  /** The connection's `sentFrameCount` at the last check that saw activity. */
+  sentFrameCount: number;
+  /** The number of checks since then that were skipped, because the lane was unused. */
+  skippedChecks: number;
+  /** The number of other checks since then. */
   silentChecks: number;
   isPinged: boolean;
 }
 
 /** The longest interval between two checks, in milliseconds. */
 const checkIntervalMaxMs = 1_000;
+/** An unused lane may be silent for one `keepAliveMs` per this many links. */
+const linksPerInterval = 10;
+/** The most intervals for which it may be silent, because firewalls drop connections that are silent for minutes. */
+const unusedIntervalsMax = 20;
 
 export class KeepAlive {
   readonly #events: KeepAliveEvents;
   readonly #runtime: Runtime;
+  readonly #linkCount: () => number;
   readonly #checkIntervalMs: number;
   readonly #checksPerPing: number;
   readonly #silentChecksMax: number;
@@ -53,13 +67,21 @@ export class KeepAlive {
     const { runtime, keepAliveMs, keepAliveMissesMax } = options;
     this.#events = events;
     this.#runtime = runtime;
+    this.#linkCount = options.linkCount;
     this.#checksPerPing = Math.ceil(keepAliveMs / checkIntervalMaxMs);
     this.#checkIntervalMs = keepAliveMs / this.#checksPerPing;
     this.#silentChecksMax = this.#checksPerPing * (keepAliveMissesMax + 1);
     const watched = new Map(
       [...connections].map(([lane, connection]) => [
         lane,
-        { connection, activityCount: -1, silentChecks: 0, isPinged: false },
+        {
+          connection,
+          activityCount: -1,
+          sentFrameCount: 0,
+          skippedChecks: 0,
+          silentChecks: 0,
+          isPinged: false,
+        },
       ]),
     );
     this.#lanes = [...watched.values()];
@@ -108,11 +130,19 @@ export class KeepAlive {
   }
 
   #checkLane(lane: LaneActivity, isUrgent: boolean): void {
-    const { activityCount } = lane.connection;
+    const { activityCount, sentFrameCount } = lane.connection;
     if (activityCount !== lane.activityCount) {
       lane.activityCount = activityCount;
+      lane.sentFrameCount = sentFrameCount;
+      lane.skippedChecks = 0;
       lane.silentChecks = 0;
       lane.isPinged = false;
+      return;
+    }
+    const isUnused = !isUrgent && !lane.isPinged && sentFrameCount === lane.sentFrameCount;
+    const intervals = Math.min(this.#linkCount() / linksPerInterval, unusedIntervalsMax);
+    if (isUnused && lane.skippedChecks < (intervals - 1) * this.#checksPerPing) {
+      lane.skippedChecks += 1;
       return;
     }
     lane.silentChecks += 1;

@@ -19,7 +19,7 @@ export class LinkTable {
   }
 
   /** Applies new options to existing and future links. */
-  applyOptions(options: Omit<LinkOptions, 'runtime' | 'isForeignCluster'>): void {
+  applyOptions(options: Omit<LinkOptions, 'runtime' | 'isForeignCluster' | 'linkCount'>): void {
     this.#options = { ...this.#options, ...options };
     for (const link of this.all()) link.applyOptions(this.#options);
   }

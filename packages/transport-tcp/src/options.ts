@@ -82,7 +82,8 @@ export interface TcpOptions {
    */
   readonly linksMax?: number | undefined;
   /**
-   * How long a lane may be silent before it is pinged, in milliseconds.
+   * How long a lane may be silent before it is pinged, in milliseconds. A node with more than 10 links waits
+   * proportionally longer for a lane on which it sends nothing, up to 20 times as long.
    * @defaultValue 5000
    */
   readonly keepAliveMs?: number | undefined;

@@ -5,7 +5,7 @@ import type { Connection } from '../src/connection.ts';
 import { KeepAlive } from '../src/keep-alive.ts';
 
 /** Runs a KeepAlive on fake lanes whose traffic the test controls, and records its pings and events. */
-function watch(keepAliveMs: number) {
+function watch(keepAliveMs: number, linkCount = 1) {
   const simulation = new Simulation();
   const events: string[] = [];
   const lane = (name: Lane) => ({
@@ -18,7 +18,12 @@ function watch(keepAliveMs: number) {
     ['control', control],
     ['user', user],
   ]) as unknown as ReadonlyMap<Lane, Connection>;
-  const options = { runtime: simulation.runtime('a'), keepAliveMs, keepAliveMissesMax: 1 };
+  const options = {
+    runtime: simulation.runtime('a'),
+    keepAliveMs,
+    keepAliveMissesMax: 1,
+    linkCount: () => linkCount,
+  };
   const keepAlive = new KeepAlive(lanes, options, {
     onCheck: () => {},
     onSuspect: () => void events.push('suspect'),
@@ -62,6 +67,40 @@ describe('a link', () => {
     expect(keepAlive.isSuspect).toBe(false);
     await simulation.advance(10_000);
     expect(events).toEqual(['ping control', 'suspect']);
+  });
+
+  test.each([
+    [10, 3_000],
+    [100, 30_000],
+    [1_000, 60_000],
+  ])('on a node with %i links, an unused link is pinged after %i ms', async (linkCount, afterMs) => {
+    const { simulation, events } = watch(3_000, linkCount);
+    await simulation.advance(afterMs + 999);
+    expect(events).toEqual([]);
+    await simulation.advance(3_001);
+    expect(events).toEqual([
+      'ping control',
+      'ping user',
+      'suspect',
+      'suspect',
+      'ping control',
+      'ping user',
+      'lost',
+    ]);
+  });
+
+  test('a lane in use is pinged and lost just as soon on a node with many links', async () => {
+    const [few, many] = [watch(3_000), watch(3_000, 100)];
+    for (const { simulation, control, user } of [few, many]) {
+      await simulation.advance(1_000);
+      user.sentFrameCount += 1;
+      for (let second = 0; second < 6; second += 1) {
+        control.activityCount += 1;
+        await simulation.advance(1_000);
+      }
+    }
+    expect(few.events).toEqual(['ping user', 'ping user', 'lost']);
+    expect(many.events).toEqual(few.events);
   });
 
   test('a link with traffic in both directions is never pinged', async () => {

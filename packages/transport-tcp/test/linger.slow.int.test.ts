@@ -30,6 +30,7 @@ test('a closing link delivers a frame that arrives while the event loop is block
     keepAliveMs: 60_000,
     keepAliveMissesMax: 2,
     openTimeoutMs: 60_000,
+    linkCount: () => 1,
     isForeignCluster: () => false,
   };
   const [control, user, bulk] = [await connectPair(), await connectPair(), await connectPair()];

@@ -13,6 +13,7 @@ test('a destroyed link closes a socket that is added later', () => {
     keepAliveMs: 1_000,
     keepAliveMissesMax: 1,
     openTimeoutMs: 1_000,
+    linkCount: () => 1,
     isForeignCluster: () => false,
   };
   const link = new Link(rawHello('x'), false, options, {
