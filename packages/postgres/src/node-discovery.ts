@@ -52,6 +52,8 @@ export class NodeDiscovery implements Discovery {
   readonly #writerToken: string;
   readonly #registeredNodes = new Map<NodeId, NodeInfo>();
   readonly #stopController = new AbortController();
+  /** The last result of `discover`. The database returns the rows again only if their digest has changed. */
+  #discovered: { readonly digest: string; readonly nodes: readonly NodeInfo[] } = { digest: '', nodes: [] };
   #openPromise: Promise<Database> | undefined;
   #stopPromise: Promise<void> | undefined;
 
@@ -90,13 +92,23 @@ export class NodeDiscovery implements Discovery {
 
   async discover({ signal }: { readonly signal?: AbortSignal } = {}): Promise<readonly NodeInfo[]> {
     for (const each of [signal, this.#stopController.signal]) each?.throwIfAborted();
+    const known = this.#discovered;
     const { rows } = await this.#query('discovering nodes', {
-      text: `select node_id, incarnation, host, port, metadata::text as metadata from ${this.#table}
-        where cluster = $1 and seen_at > now() - $2 * interval '1 ms' order by node_id limit ${discoveredNodesMax}`,
-      values: [this.#options.clusterName, registrationExpiryMs],
+      text: `with live as (
+          select node_id, incarnation, host, port, metadata::text as metadata from ${this.#table}
+          where cluster = $1 and seen_at > now() - $2 * interval '1 ms' order by node_id limit ${discoveredNodesMax}
+        ), summary as (
+          select encode(sha256(convert_to(coalesce(string_agg(live::text, '' order by node_id), ''), 'UTF8')), 'hex') as digest from live
+        )
+        select * from summary left join live on digest <> $3 order by node_id`,
+      values: [this.#options.clusterName, registrationExpiryMs, known.digest],
     });
     signal?.throwIfAborted();
-    return rows.map(parseNode);
+    const digest = String(rows[0]?.['digest']);
+    const nodes =
+      digest === known.digest ? known.nodes : rows.filter((row) => row['node_id'] !== null).map(parseNode);
+    this.#discovered = { digest, nodes };
+    return [...nodes];
   }
 
   async *watch({ signal }: { readonly signal?: AbortSignal } = {}): AsyncIterable<readonly NodeInfo[]> {

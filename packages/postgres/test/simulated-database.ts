@@ -80,6 +80,9 @@ export class SimulatedDatabase {
   /** For each process, a function that returns the extra time that an append needs to reach the database. */
   readonly appendDelays = new Map<Runtime, (entries: Buffer) => number>();
 
+  /** The number of statements that each node has sent, and of the rows that it has received. */
+  readonly usage = new Map<string, { statements: number; rows: number }>();
+
   /** The consensus factory for every node of the run. */
   readonly consensus: ConsensusFactory<PostgresGuarantees> = (context) =>
     new PostgresConsensus(context, this.#storeOf(context));
@@ -147,6 +150,9 @@ export class SimulatedDatabase {
     const process = runtime as SimulatedRuntime;
     const random = this.#random;
     if (random === undefined) throw new Error('the simulation has not started');
+    const usage = this.usage.get(nodeId) ?? { statements: 0, rows: 0 };
+    this.usage.set(nodeId, usage);
+    usage.statements += 1;
     return new Promise((resolve, reject) => {
       const isLost = random.chance(0.002) && this.#world.nowMs < calmMs;
       const unavailable = (): void =>
@@ -172,6 +178,7 @@ export class SimulatedDatabase {
       }
       this.#world.after(requestMs + delayMs + this.statementMs + random.exponential(0.3), () => {
         const result = body();
+        usage.rows += Array.isArray(result) ? result.length : 1;
         if (isLost) process.input(random.chance(0.5) ? 1 : giveUpMs, unavailable);
         else process.input(responseMs + random.exponential(0.3), () => resolve(result));
       });
@@ -380,7 +387,8 @@ export class SimulatedDatabase {
             };
             return { term, leaderKey, hearsLeader, ...effects };
           }),
-        list: () => run(() => [...this.#content.leases.values()]),
+        list: (host) =>
+          run(() => [...this.#content.leases.values()].filter((row) => row.host === (host ?? row.host))),
         close: (host, beat) =>
           run(() => {
             const known = this.#content.leases.get(host);

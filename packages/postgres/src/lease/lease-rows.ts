@@ -135,9 +135,11 @@ export class LeaseRows {
     };
   }
 
-  async list(): Promise<readonly LeaseRow[]> {
-    const text = `select host, beat, lease_ms from ${this.#schema}.cluster_lease where cluster = $1`;
-    return (await this.#query('reading the leases', text)).map((row) => ({
+  /** Returns the row of the given host, or else all rows. */
+  async list(host?: number): Promise<readonly LeaseRow[]> {
+    const all = `select host, beat, lease_ms from ${this.#schema}.cluster_lease where cluster = $1`;
+    const [text, values] = host === undefined ? [all, []] : [`${all} and host = $2`, [host]];
+    return (await this.#query('reading the leases', text, ...values)).map((row) => ({
       host: Number(row['host']),
       beat: Number(row['beat']),
       leaseMs: Number(row['lease_ms']),

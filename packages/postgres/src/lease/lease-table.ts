@@ -23,7 +23,7 @@ export interface PostgresLeaseTableOptions extends Pick<PluginContext, 'runtime'
   readonly replica: Replica;
   readonly leadership: Leadership;
   readonly members: Pick<Members, 'isBarred' | 'mayLead'>;
-  readonly notifier: Pick<PeerNotifier, 'heardNodes'>;
+  readonly notifier: Pick<PeerNotifier, 'heardNodes' | 'steadyLeaderHost'>;
   readonly heartbeatTiming: Pick<HeartbeatTiming, 'leadsForMs' | 'busyTimeoutMs'>;
 }
 
@@ -33,6 +33,8 @@ export class PostgresLeaseTable implements LeaseTable {
   /** Whether this process uses the table. Undefined until it has reached the database. */
   #isUsed: boolean | undefined;
   #lastBeat = 0;
+  /** The host whose row this node has last tried to renew, or 0. */
+  #host = 0;
   /** The last successful renewal, if its leader used the table. */
   #lastRenewal: RenewalResult | undefined;
   #formerHosts: readonly number[] = [];
@@ -44,13 +46,21 @@ export class PostgresLeaseTable implements LeaseTable {
     this.#watch = new LeaseWatch(options.runtime);
   }
 
-  /** Reads the rows. It must succeed once before this node runs for leader. */
+  /** This node's host, or 0 if it has none. Undefined if any lease is overdue, so that all nodes must watch the rows. */
+  get steadyHost(): number | undefined {
+    return this.#watch.isAnyOverdue ? undefined : this.#host;
+  }
+
+  /**
+   * Reads the rows. A follower in a steady cluster reads only the leader's, because the leader watches the others.
+   * This must succeed once before this node runs for leader.
+   */
   async sync(): Promise<void> {
-    const { rows } = this.#options;
+    const { rows, notifier } = this.#options;
     this.#isUsed ??= await this.#decideUse();
     if (!this.#isUsed) return;
     if (this.#formerHosts.length > 0) await rows.delete(this.#formerHosts);
-    this.#watch.update(await rows.list());
+    this.#watch.update(await rows.list(notifier.steadyLeaderHost));
     this.#formerHosts = [];
   }
 
@@ -58,6 +68,7 @@ export class PostgresLeaseTable implements LeaseTable {
     if (this.#isUsed === undefined || this.#options.members.isBarred) return 'failed';
     if (!this.#isUsed) return 'needs-grant';
     const nowMs = this.#options.runtime.monotonicMs();
+    this.#host = host;
     this.#firstRenewalAtMs ??= nowMs;
     // A new node often reaches the database before it has connected to the leader.
     const mayBeConnecting = nowMs - this.#firstRenewalAtMs < this.#options.heartbeatTiming.busyTimeoutMs;

@@ -16,6 +16,8 @@ interface WatchedRow extends LeaseRow {
  * rows, the others probably can't renew them, and they need time to do that when the database is back.
  */
 const blindTimeMax = 0.5;
+/** The fraction of the lease after which a renewal is overdue. A host renews five times per lease. */
+const overdueFraction = 0.25;
 
 export class LeaseWatch {
   readonly #runtime: Pick<Runtime, 'monotonicMs'>;
@@ -28,6 +30,11 @@ export class LeaseWatch {
 
   get hosts(): readonly number[] {
     return [...this.#rows.keys()];
+  }
+
+  /** Whether any host had missed a renewal at the last read. */
+  get isAnyOverdue(): boolean {
+    return [...this.#rows.values()].some((row) => row.unchangedMs > row.leaseMs * overdueFraction);
   }
 
   /** Returns the last known beat of a host, or 0. */

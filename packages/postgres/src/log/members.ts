@@ -96,12 +96,17 @@ export class Members {
    * some node can always lead.
    */
   get #isOnSmallerPartition(): boolean {
-    const { heard, heartbeatTiming, nodeId: own } = this.#options;
+    const { heard, heartbeatTiming } = this.#options;
     const nodes = heard();
-    const isActive = ({ nodeId, isBarred, silentMs }: Member): boolean =>
-      nodeId !== own && !isBarred && silentMs < heartbeatTiming.inactiveAfterMs;
-    return this.#members.some(
-      (member) => isActive(member) && !nodes.has(member.nodeId) && member.hears > nodes.size,
+    const active = this.peersSeenWithin(heartbeatTiming.inactiveAfterMs);
+    return active.some(({ nodeId, hears }) => !nodes.has(nodeId) && hears > nodes.size);
+  }
+
+  /** Returns the other members whose last heartbeat was that recent when this node last read the table. */
+  peersSeenWithin(ms: number): readonly Member[] {
+    const { nodeId: own } = this.#options;
+    return this.#members.filter(
+      ({ nodeId, isBarred, silentMs }) => nodeId !== own && !isBarred && silentMs < ms,
     );
   }
 

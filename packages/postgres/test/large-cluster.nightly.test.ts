@@ -1,0 +1,12 @@
+import { expect, test } from 'vitest';
+
+import { startLargeCluster } from './large-cluster.ts';
+
+test('a hundred nodes that start at once form a cluster, and an idle follower does as little as among ten', async () => {
+  const small = await (await startLargeCluster(10)).countIdleWork();
+  const { startMs, warnings, countIdleWork } = await startLargeCluster(100);
+  expect(startMs).toBeLessThan(10_000);
+  const large = await countIdleWork();
+  for (const [name, count] of Object.entries(small)) expect(large[name], name).toBeLessThan(1.2 * count);
+  expect(warnings).toEqual([]);
+}, 600_000);

@@ -1,0 +1,69 @@
+// In a steady cluster, a follower hears only from the leader and watches only the leader's lease.
+
+import type { ConsensusContext } from '@actor/core/plugin';
+import { expect, test } from 'vitest';
+
+import { startLargeCluster } from './large-cluster.ts';
+
+test('an idle follower does as little among 16 nodes as among 4', async () => {
+  const small = await (await startLargeCluster(4)).countIdleWork();
+  const large = await (await startLargeCluster(16)).countIdleWork();
+  for (const [name, count] of Object.entries(small)) expect(large[name], name).toBeLessThan(1.2 * count);
+});
+
+test('a leader and a follower whose machines disappear together are both evicted after one lease', async () => {
+  const { simulation, network, leader, followers, measure } = await startLargeCluster(5);
+  for (const { name } of [leader, followers[0]!]) {
+    network.isolate(name);
+    simulation.kill(name);
+  }
+  expect(await measure(() => followers[1]!.hosts()?.length === 3)).toBeLessThan(13_500);
+});
+
+test.each([
+  ['crashed', 15_000],
+  ['lost the database', 17_500],
+])('a new leader does not wait another lease to evict a follower that has %s', async (fault, maxMs) => {
+  const { simulation, database, leader, followers, measure } = await startLargeCluster(5);
+  const { name } = followers[0]!;
+  if (fault === 'crashed') simulation.kill(name);
+  else database.disconnected.add(name);
+  simulation.after(9_000, () => void leader.cluster.stop());
+  expect(await measure(() => !followers[1]!.hosts()?.includes(name))).toBeLessThan(maxMs);
+});
+
+test('a leader on the smaller side of a partition is replaced by a node of the larger side', async () => {
+  const { network, leader, followers, measure } = await startLargeCluster(5);
+  const larger = followers.slice(1).map(({ name }) => name);
+  network.partition([leader.name, followers[0]!.name], larger);
+  expect(await measure(() => larger.includes(followers[1]!.cluster.leader() ?? ''))).toBeLessThan(5_000);
+});
+
+test('a node of a release that knows no steady state hears from all nodes every second', async () => {
+  const heard = new Set<string>();
+  const withKinds = (bytes: Uint8Array, kind: number): Uint8Array =>
+    bytes[0]! < 2 ? bytes : Uint8Array.of(kind, ...bytes.subarray(1));
+  /** Such a node sends `grown` periodically, and takes any unknown kind as a sign of life. */
+  const asEarlierRelease = (context: ConsensusContext): ConsensusContext => ({
+    ...context,
+    channel(...given) {
+      const channel = context.channel(...given);
+      return Object.assign(Object.create(channel) as typeof channel, {
+        onLink: channel.onLink.bind(channel),
+        send: (to: string, bytes: Uint8Array) => channel.send(to, withKinds(bytes, 0)),
+        receive: (listener: Parameters<typeof channel.receive>[0]) =>
+          channel.receive((from, bytes) => {
+            heard.add(from.nodeId);
+            listener(from, withKinds(bytes, 255));
+          }),
+      });
+    },
+  });
+  const { simulation, leader } = await startLargeCluster(5, (database, name) =>
+    name === 'n3' ? { consensus: (context) => database.consensus(asEarlierRelease(context)) } : {},
+  );
+  expect(leader.name).not.toBe('n3');
+  heard.clear();
+  await simulation.advance(1_100);
+  expect([...heard].sort()).toEqual(['n0', 'n1', 'n2', 'n4']);
+});
