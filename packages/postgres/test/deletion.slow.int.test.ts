@@ -1,18 +1,18 @@
 import { readFileSync } from 'node:fs';
 
 import { ClusterManager, type EntityEvent, type EntityEventsOptions } from '@actor/cluster';
-import { actor, ask, type Logger, protocol, silentLogger, systemRuntime } from '@actor/core';
+import { actor, ask, type Logger, protocol, silentLogger } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from 'pg';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
 import type { Statement } from '../src/connection/database.ts';
-import { EmptyRowSweeper } from '../src/store/empty-row-sweeper.ts';
 import { EntityStatements } from '../src/store/entity-statements.ts';
 import { postgres, type PostgresOptions } from '../src/index.ts';
 import { IndexNames } from '../src/store/index-names.ts';
 import { pruneRetainedEventBatch } from '../src/store/retained-events.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
+import { sweepWholeTable } from './sweep.int.ts';
 
 const Order = protocol('order', {
   add: ask<string, void>(),
@@ -93,9 +93,7 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
     };
     const dropEmptyRows = async (): Promise<void> => {
       await client.query(`update ${schema}.entity set changed_at = now() - interval '31 days'`);
-      await new EmptyRowSweeper({ database, schema, runtime: systemRuntime(), logger }).deleteEmptyRowsAfter(
-        Buffer.of(),
-      );
+      await sweepWholeTable(database, schema);
     };
     return { node, orders, schema, warnings, follow, tablesWith, dropEmptyRows };
   }

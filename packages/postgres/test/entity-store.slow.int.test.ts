@@ -4,10 +4,10 @@ import { Client } from 'pg';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import type { Statement } from '../src/connection/database.ts';
-import { EmptyRowSweeper } from '../src/store/empty-row-sweeper.ts';
 import { postgres } from '../src/index.ts';
 import { withoutRows } from './earlier.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
+import { sweepWholeTable } from './sweep.int.ts';
 
 const runtime = systemRuntime();
 const nothing = new Uint8Array(0);
@@ -111,9 +111,7 @@ describe.skipIf(!hasPostgres)('entities in PostgreSQL', () => {
     await store.load('late', 1);
 
     const query = (_: string, { text, values }: Statement) => client.query(text, [...(values ?? [])]);
-    const rows = new EmptyRowSweeper({ database: { query }, schema: 'actor', runtime, logger: silentLogger });
-    const last = await rows.deleteEmptyRowsAfter(Buffer.alloc(0));
-    expect(await rows.deleteEmptyRowsAfter(last ?? Buffer.alloc(0))).toBe(undefined);
+    await sweepWholeTable({ query }, 'actor');
     const { rows: left } = await client.query('select key from actor.entity order by key');
     expect(left).toEqual([{ key: 'full' }, { key: 'late' }]);
     await expect(store.save('empty', value, fence)).rejects.toMatchObject({ code: 'ACTOR_LEASE_LOST' });

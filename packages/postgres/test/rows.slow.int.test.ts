@@ -4,10 +4,10 @@ import { Pool } from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import type { Statement } from '../src/connection/database.ts';
-import { EmptyRowSweeper } from '../src/store/empty-row-sweeper.ts';
 import { postgres } from '../src/index.ts';
 import { EarlierReleaseStore, withoutBatches, withoutRows } from './earlier.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
+import { sweepWholeTable } from './sweep.int.ts';
 
 const runtime = systemRuntime();
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -289,12 +289,7 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
     await store.index.putTimes('k/done', { revision: 2 }, 1);
     await sql(`update swept.entity set changed_at = now() - interval '31 days'`);
     const query = (_: string, { text, values = [] }: Statement) => pool.query(text, [...values]);
-    await new EmptyRowSweeper({
-      database: { query },
-      schema: 'swept',
-      runtime,
-      logger: silentLogger,
-    }).deleteEmptyRowsAfter(Buffer.alloc(0));
+    await sweepWholeTable({ query }, 'swept');
     expect(await sql('select revision::int from swept.entity')).toEqual([{ revision: 1 }]);
     expect((await store.load('k/waits', 2)).times).toEqual(timesAt(5));
   });

@@ -73,6 +73,13 @@ export interface QueueHead extends Pick<QueuedMessage, 'receiver' | 'id' | 'sent
 export interface QueueHeadsOptions {
   /** The number of messages of one receiver at which the store may stop counting, from 1 to {@link queueCountMax}. */
   readonly countMax: number;
+  /**
+   * The positions that the caller needs, as ascending ranges that don't overlap. The store may omit the receivers
+   * outside them. `from` is inclusive and `to` exclusive, each has at most 64 hexadecimal digits, and a range without
+   * `to` extends to the end.
+   * @defaultValue all positions
+   */
+  readonly ranges?: readonly { readonly from: string; readonly to?: string | undefined }[] | undefined;
 }
 
 /** The number of messages of one receiver at which a store may stop counting. */

@@ -2,99 +2,106 @@
 // leaves an empty row. The row holds the current owner's epoch, so that the database can reject a delayed
 // write from a former owner. After 30 days no such write can arrive, and the row is deleted.
 //
-// The table is scanned page by page, because an index for finding these rows would slow down every save. The
-// same loop removes the events of deleted entities once their retention time has passed.
+// An index for finding these rows would slow down every save. Instead the nodes together read the table once a day,
+// whatever its size and their number. The day is divided into slots, and the node that claims slot n of 144 sweeps the
+// chunks n, n + 144 and so on. If that node stops halfway, the remaining chunks wait for the next day.
 
 import { Buffer } from 'node:buffer';
 
-import type { Logger, Runtime } from '@actor/core';
-import { pause } from '@actor/core/plugin';
+import type { Runtime } from '@actor/core';
 
 import type { Database } from '../connection/database.ts';
-import { pruneRetainedEventBatch } from './retained-events.ts';
+import { slotsPerSweep, sweepSlotMs } from '../schema/schema-background.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
 
 export interface EmptyRowSweeperOptions {
   readonly database: Pick<Database, 'query'>;
   readonly schema: string;
   readonly runtime: Runtime;
-  readonly logger: Logger;
-  /**
-   * Returns whether the schema has the tables that retain the events of deleted entities.
-   *
-   * @defaultValue none: no retained events are pruned
-   */
-  readonly hasDeletions?: () => Promise<boolean>;
+  /** Whether the schema can divide the slots among the nodes. Otherwise each node sweeps the slots of its own clock. */
+  readonly canClaimSlots: boolean;
 }
 
-const sweepIntervalMs = 60_000;
-const rowsPerPage = 10_000;
-/** The maximum number of batches of retained events to prune in one round. */
-const pruneBatchesMax = 100;
+/** The rows between two values of a column. */
+interface Chunk {
+  readonly column: 'ctid' | 'id';
+  readonly bounds: readonly unknown[];
+}
+
+/** A chunk has 512 kB, and at most about 4,000 rows. */
+const pagesPerChunk = 64;
+const idPrefixRange = 2 ** 48;
 
 export class EmptyRowSweeper {
   readonly #options: EmptyRowSweeperOptions;
-  readonly #stopController = new AbortController();
+  readonly #schema: string;
+  /** The chunks of the claimed slot that are still to sweep, with the next one last. */
+  #chunks: Chunk[] = [];
+  #lastClockSlot: number | undefined;
 
   constructor(options: EmptyRowSweeperOptions) {
     this.#options = options;
+    this.#schema = quoteIdentifier(options.schema);
   }
 
-  start(): void {
-    void this.#runLoop();
+  /** Sweeps one chunk, or claims the next slot. Resolves with false if nothing is due. */
+  async step(): Promise<boolean> {
+    const chunk = this.#chunks.pop();
+    if (chunk !== undefined) {
+      await this.#sweep(chunk);
+      return true;
+    }
+    const slot = await this.#claimSlot();
+    if (slot !== undefined) this.#chunks = (await this.#listChunks(slot)).toReversed();
+    return slot !== undefined;
   }
 
-  stop(): void {
-    this.#stopController.abort();
+  async #claimSlot(): Promise<number | undefined> {
+    const { database, runtime, canClaimSlots } = this.#options;
+    if (canClaimSlots) {
+      const text = `select ${this.#schema}.claim_sweep_slot() as slot`;
+      const slot = (await database.query('claiming a part of the sweep', { text })).rows[0]?.['slot'] ?? null;
+      return slot === null ? undefined : Number(slot);
+    }
+    const slot = Math.floor(runtime.wallMs() / sweepSlotMs);
+    return slot === this.#lastClockSlot ? undefined : (this.#lastClockSlot = slot);
   }
 
-  /**
-   * Deletes the old empty rows in one page. Returns the last id scanned, or undefined at the end of the
-   * table.
-   */
-  async deleteEmptyRowsAfter(id: Buffer): Promise<Buffer | undefined> {
-    const { database, schema } = this.#options;
-    const entity = `${quoteIdentifier(schema)}.entity`;
-    const { rows } = await database.query('deleting empty rows', {
-      text: `
-        with page as (
-          select id, changed_at, state is null and content is null and events = 0 as is_empty
-          from ${entity} where id > $1 order by id limit ${rowsPerPage}
-        ), dropped as (
-          delete from ${entity} as entity using page where entity.id = page.id and page.is_empty
-          and page.changed_at < now() - interval '30 days' and entity.changed_at = page.changed_at
-        )
-        select id from page order by id desc limit 1`,
-      values: [id],
+  async #listChunks(slot: number): Promise<readonly Chunk[]> {
+    const { rows } = await this.#options.database.query('measuring the table of entities', {
+      text: `select pg_relation_size($1::regclass) / current_setting('block_size')::bigint as pages,
+        current_setting('server_version_num')::integer >= 140000 as can_scan_pages`,
+      values: [`${this.#schema}.entity`],
     });
-    return rows[0]?.['id'] as Buffer | undefined;
+    const [{ pages, can_scan_pages: canScanPages } = {}] = rows;
+    const filledCount = Math.ceil(Number(pages) / pagesPerChunk);
+    // PostgreSQL 13 can't scan a range of pages. A power of two keeps the ranges of ids the same while the table grows.
+    const count = canScanPages === true ? filledCount : 2 ** Math.ceil(Math.log2(filledCount));
+    const chunks: Chunk[] = [];
+    for (let at = slot % slotsPerSweep; at < count; at += slotsPerSweep)
+      chunks.push(
+        canScanPages === true
+          ? { column: 'ctid', bounds: [at, at + 1].map((edge) => `(${edge * pagesPerChunk},0)`) }
+          : { column: 'id', bounds: [at, at + 1].map((edge) => idAtFraction(edge / count)) },
+      );
+    return chunks;
   }
 
-  async #runLoop(): Promise<void> {
-    const { runtime, logger } = this.#options;
-    // Start at a random id, so that nodes that start together scan different pages.
-    let last: Buffer | undefined = Buffer.of(Math.floor(runtime.random() * 256));
-    for (;;) {
-      await pause(runtime, sweepIntervalMs * (0.5 + runtime.random()), this.#stopController.signal);
-      if (this.#stopController.signal.aborted) return;
-      try {
-        last = await this.deleteEmptyRowsAfter(last ?? Buffer.alloc(0));
-      } catch (error) {
-        logger.debug({ err: error }, 'failed to delete empty rows; retrying later');
-      }
-      await this.#pruneRetainedEvents();
-    }
-  }
-
-  async #pruneRetainedEvents(): Promise<void> {
-    const { database, schema, logger, hasDeletions } = this.#options;
-    try {
-      if ((await hasDeletions?.()) !== true) return;
-      for (let count = 0; count < pruneBatchesMax && !this.#stopController.signal.aborted; count += 1)
-        if (!(await pruneRetainedEventBatch(database, schema))) return;
-    } catch (error) {
-      if (!this.#stopController.signal.aborted)
-        logger.warn({ err: error }, 'could not remove the retained events of deleted entities');
-    }
+  /** Skips locked rows, because waiting for one could deadlock with a batch of loads, which locks in another order. */
+  async #sweep({ column, bounds }: Chunk): Promise<void> {
+    await this.#options.database.query('deleting empty rows', {
+      text: `
+        delete from ${this.#schema}.entity where ctid = any (array(
+          select ctid from ${this.#schema}.entity where ${column} >= $1 and ${column} < $2
+          and state is null and content is null and events = 0 and changed_at < now() - interval '30 days' for update skip locked
+        ))`,
+      values: bounds,
+    });
   }
 }
+
+/** Returns the bound below which this fraction of all ids lies. An id is a hash of 32 bytes. */
+const idAtFraction = (fraction: number): Buffer =>
+  fraction === 1
+    ? Buffer.alloc(33, 0xff)
+    : Buffer.from((fraction * idPrefixRange).toString(16).padStart(12, '0'), 'hex');

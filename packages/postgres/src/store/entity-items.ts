@@ -2,9 +2,7 @@
 // collections. The SQL that writes items is in `change-calls.ts`.
 //
 // An entity's first keyed call reads items. Concurrent small reads share one statement, because they would otherwise
-// take all connections of the pool and delay the writes.
-
-import { Buffer } from 'node:buffer';
+// take all connections of the pool and delay the writes. Concurrent deletions share one statement and one commit.
 
 import type { Runtime } from '@actor/core';
 import type { ItemPage, ItemPageOptions, ItemRange, StateItems } from '@actor/core/plugin';
@@ -14,18 +12,29 @@ import type { Row } from '../connection/pool.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
 import { Batcher, type BatchItem, groupRowsByItem } from './batcher.ts';
 import type { ArrayColumn } from './message-columns.ts';
-import { callQueueFunction, type QueueTablesOptions, toBytes, toSqlIntegerLimit } from './queue-tables.ts';
+import {
+  callQueueFunction,
+  confirmationSql,
+  hasWrittenNothingSql,
+  type QueueTablesOptions,
+  toBytes,
+  toSqlIntegerLimit,
+} from './queue-tables.ts';
 
 interface Lookup extends BatchItem {
   readonly names: readonly Uint8Array[];
 }
 
+type Clear = BatchItem & ItemRange & Pick<ItemPageOptions, 'limit'>;
 type Page = BatchItem & ItemRange & ItemPageOptions;
 
-const pageColumns: readonly ArrayColumn<Page>[] = [
+const clearColumns: readonly ArrayColumn<Clear>[] = [
   ['bytea', ({ from }) => from],
   ['bytea', ({ to }) => to],
   ['bigint', ({ limit }) => toSqlIntegerLimit(limit)],
+];
+const pageColumns: readonly ArrayColumn<Page>[] = [
+  ...clearColumns,
   ['bigint', ({ maxBytes }) => toSqlIntegerLimit(maxBytes)],
   ['boolean', ({ reverse }) => reverse],
 ];
@@ -35,16 +44,20 @@ const sharedPageMaxBytes = 100_000;
 
 /** Counting this size for each name ends a batch at about 1,000 names, which a single lookup may also have. */
 const bytesPerName = 1_024;
+/** Counting this size for each item that a call may delete ends a batch at about 10,000 items. */
+const bytesPerClearedItem = 100;
 
 export class EntityItems implements StateItems {
   readonly #options: QueueTablesOptions;
   readonly #lookups: Batcher<Lookup, readonly Row[]>;
   readonly #smallPages: Batcher<Page, readonly Row[]>;
+  readonly #clears: Batcher<Clear, boolean>;
 
   constructor(options: QueueTablesOptions, runtime: Runtime) {
     this.#options = options;
     this.#lookups = new Batcher({ runtime, run: (lookups) => this.#lookUp(lookups) });
     this.#smallPages = new Batcher({ runtime, run: (pages) => this.#readPages(pages) });
+    this.#clears = new Batcher({ runtime, run: (clears) => this.#clearAll(clears) });
   }
 
   async get(names: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]> {
@@ -71,9 +84,23 @@ export class EntityItems implements StateItems {
   }
 
   async clear(range: ItemRange, limit: number): Promise<boolean> {
-    const values = [...rangeBoundParameters(range), toSqlIntegerLimit(limit)];
-    const [row] = await callQueueFunction(this.#options, 'deleting items', 'clear_items', values);
-    return row?.['clear_items'] !== false;
+    const [from, to] = [toBytes(range.from), toBytes(range.to)];
+    return this.#clears.add({ from, to, limit, sentBytes: limit * bytesPerClearedItem });
+  }
+
+  /** Clears the ranges in ascending order, so that concurrent statements lock rows in the same order. */
+  async #clearAll(clears: readonly Clear[]): Promise<readonly boolean[]> {
+    const { tables, schema, clusterName } = this.#options;
+    const { database, readiness } = tables();
+    if (!(await readiness.hasQueueTables())) return clears.map(() => true);
+    // A retried call finds nothing left to delete, but must still wait like a write.
+    const text = `
+      select nth, ${quoteIdentifier(schema)}.clear_items($1, first, before, count_max) as is_empty,
+        ${confirmationSql(this.#options, hasWrittenNothingSql)}
+      from unnest($2::bytea[], $3::bytea[], $4::bigint[]) with ordinality as given (first, before, count_max, nth) order by first`;
+    const values = [clusterName, ...clearColumns.map(([type, of]) => encodeArray(type, clears.map(of)))];
+    const { rows } = await database.query('deleting items', { text, values }, { isFrequent: true });
+    return groupRowsByItem(rows, clears.length).map(([row]) => row?.['is_empty'] === true);
   }
 
   async #lookUp(lookups: readonly Lookup[]): Promise<readonly (readonly Row[])[]> {
@@ -98,8 +125,3 @@ export class EntityItems implements StateItems {
     return groupRowsByItem(rows, pages.length);
   }
 }
-
-const rangeBoundParameters = ({ from, to }: ItemRange): readonly Buffer[] => [
-  Buffer.from(from),
-  Buffer.from(to),
-];

@@ -30,6 +30,11 @@ interface QueueReadRequest {
 const responseMaxBytes = 4_194_304;
 /** The number of hexadecimal digits of a queue position. */
 const queuePositionHexLength = 64;
+const afterAllPositions = 'f'.repeat(queuePositionHexLength + 2);
+
+/** Converts hexadecimal digits to the shortest bytes that compare with a hash as the digits do with its position. */
+const toHashBound = (digits: string): Buffer =>
+  Buffer.from(digits.length % 2 === 0 ? digits : `${digits}0`, 'hex');
 
 const byteaLiteral = (text: string): string => `\\x${Buffer.from(text).toString('hex')}`;
 
@@ -67,14 +72,26 @@ export class MessageQueue implements StateQueue {
   }
 
   async heads(after: string, limit: number, options?: QueueHeadsOptions): Promise<readonly QueueHead[]> {
-    const isLimited = options !== undefined && (await this.#options.tables().readiness.canLimitQueueCounts());
-    const values = [lowerBoundAfter(after), toSqlIntegerLimit(limit)];
-    const rows = await callQueueFunction(
-      this.#options,
-      'scanning the message queue',
-      isLimited ? 'scan_messages' : 'message_heads',
-      isLimited ? [...values, toSqlIntegerLimit(options.countMax)] : values,
-    );
+    const { readiness } = this.#options.tables();
+    const isLimited = options !== undefined && (await readiness.canLimitQueueCounts());
+    const values: unknown[] = [lowerBoundAfter(after), toSqlIntegerLimit(limit)];
+    let name = isLimited ? 'scan_messages' : 'message_heads';
+    if (isLimited) values.push(toSqlIntegerLimit(options.countMax));
+    if (options?.ranges !== undefined && readiness.hasBackgroundFunctions) {
+      const { ranges } = options;
+      name = 'scan_message_ranges';
+      values.push(
+        encodeArray(
+          'bytea',
+          ranges.map(({ from }) => toHashBound(from)),
+        ),
+        encodeArray(
+          'bytea',
+          ranges.map(({ to = afterAllPositions }) => toHashBound(to)),
+        ),
+      );
+    }
+    const rows = await callQueueFunction(this.#options, 'scanning the message queue', name, values);
     return rows.map((row) => ({
       receiver: (row['receiver'] as Buffer).toString(),
       position: (row['hash'] as Buffer).toString('hex'),

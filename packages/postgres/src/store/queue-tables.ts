@@ -15,14 +15,13 @@ export interface QueueTablesOptions {
   readonly clusterName: string;
 }
 
-const hasWrittenNothingSql = 'pg_current_xact_id_if_assigned() is null';
+export const hasWrittenNothingSql = 'pg_current_xact_id_if_assigned() is null';
 const hasStandbySql = "current_setting('synchronous_standby_names') <> ''";
 
-/** The functions whose result must be as durable as a write, each with the SQL condition under which that needs a lock. */
+/** The functions whose result must be as durable as a write, each with the SQL condition under which it isn't yet. */
 const confirmationConditions = new Map([
   // A retried call finds nothing left to change.
   ['update_messages', hasWrittenNothingSql],
-  ['clear_items', hasWrittenNothingSql],
   // If a failover lost a message after its delivery, the sender's retry would queue it again.
   ['read_messages', hasStandbySql],
   ['read_receiver', hasStandbySql],
@@ -33,21 +32,30 @@ const confirmationConditions = new Map([
  * has not been migrated, there are no messages or items, so the result has no rows.
  */
 export async function callQueueFunction(
-  { tables, schema, clusterName }: QueueTablesOptions,
+  options: QueueTablesOptions,
   operation: string,
   name: string,
   given: readonly unknown[],
 ): Promise<readonly Row[]> {
+  const { tables, schema, clusterName } = options;
   const { database, readiness, isReadOnly } = tables();
   if (!(await readiness.hasQueueTables())) return [];
   const values = [clusterName, ...given];
   const condition = isReadOnly === true ? undefined : confirmationConditions.get(name);
-  const confirmation =
-    condition === undefined
-      ? ''
-      : `, (select true from ${quoteIdentifier(schema)}.queue_cluster where cluster = $1 and ${condition} ${confirmingLockSql})`;
+  const confirmation = condition === undefined ? '' : `, ${confirmationSql(options, condition)}`;
   const text = `select *${confirmation} from ${quoteIdentifier(schema)}.${name}(${values.map((_, at) => `$${at + 1}`).join()})`;
   return (await database.query(operation, { text, values }, { isFrequent: true })).rows;
+}
+
+/**
+ * Returns a SQL expression that makes its statement wait like a write if the condition is true. The statement's first
+ * parameter must be the cluster's name. Only an older schema needs a lock, for which all nodes use the same row.
+ */
+export function confirmationSql({ tables, schema }: QueueTablesOptions, condition: string): string {
+  const name = quoteIdentifier(schema);
+  return tables().readiness.hasBackgroundFunctions
+    ? `(select ${name}.confirm_commit() where ${condition})`
+    : `(select true from ${name}.queue_cluster where cluster = $1 and ${condition} ${confirmingLockSql})`;
 }
 
 /** Converts a limit to a number that PostgreSQL accepts as an `integer`. */

@@ -44,6 +44,7 @@ export class SchemaStatus {
   #hasQueueTables = false;
   #canLimitQueueCounts = false;
   #hasSingleMessageFunctions = false;
+  #hasBackgroundFunctions = false;
   #isQueueEnabled = false;
 
   constructor(options: SchemaStatusOptions) {
@@ -69,6 +70,11 @@ export class SchemaStatus {
     return this.#hasSingleMessageFunctions;
   }
 
+  /** Whether the schema had the functions of `schema-background.ts` when the store started. */
+  get hasBackgroundFunctions(): boolean {
+    return this.#hasBackgroundFunctions;
+  }
+
   get isKnownUpgraded(): boolean {
     return this.#isUpgraded;
   }
@@ -82,6 +88,7 @@ export class SchemaStatus {
     const features = await readSchemaFeatures(this.#runStatement, this.#options.schema);
     this.#indexWriteMode = features.indexWriteMode;
     this.#hasSingleMessageFunctions = features.hasSingleMessageFunctions;
+    this.#hasBackgroundFunctions = features.hasBackgroundFunctions;
     const waitMs = await this.#tryBackfillPage();
     if (!this.#isBackfilled) void this.#runBackfill(waitMs);
   }

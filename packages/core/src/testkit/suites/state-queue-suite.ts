@@ -219,6 +219,30 @@ const readCases: readonly ChangesCase[] = [
     },
   },
   {
+    name: 'heads omits no receiver within the given ranges, on any page',
+    run: async (harness) => {
+      const writer = await harness.startStoreWithWriter();
+      const receivers = Array.from({ length: 20 }, (_, at) => `k/${at}`);
+      await writer.send(...receivers.map((receiver, at) => newMessage(`m${at}`, { receiver })));
+      const positions = receivers.map(queuePosition).sort();
+      const ranges = [
+        { from: '', to: '3' },
+        { from: positions[7] ?? '', to: positions[11] },
+        { from: 'd08' },
+      ];
+      const isWanted = (position: string): boolean =>
+        ranges.some(({ from, to }) => position >= from && (to === undefined || position < to));
+      await writer.assertEventually(async () => {
+        const found: string[] = [];
+        for (let pages = 0; found.length === 3 * pages && pages < receivers.length; pages += 1) {
+          const heads = await writer.queue.heads(found.at(-1) ?? '', 3, { countMax: 1, ranges });
+          found.push(...heads.map(({ position }) => position));
+        }
+        return found.filter(isWanted);
+      }, positions.filter(isWanted));
+    },
+  },
+  {
     name: 'one write can send or consume 1,000 messages',
     run: async (harness) => {
       const writer = await harness.startStoreWithWriter();

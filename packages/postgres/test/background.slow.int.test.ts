@@ -1,0 +1,234 @@
+// Tests what background work costs the database, by counting statements, rows and buffers.
+
+import { Buffer } from 'node:buffer';
+
+import { silentLogger, systemRuntime } from '@actor/core';
+import { Pool } from 'pg';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+
+import type { Statement } from '../src/connection/database.ts';
+import { postgres } from '../src/index.ts';
+import { slotsPerSweep, sweepSlotMs } from '../src/schema/schema-background.ts';
+import { EmptyRowSweeper } from '../src/store/empty-row-sweeper.ts';
+import { pruneRetainedEventBatch } from '../src/store/retained-events.ts';
+import { isBouncerWanted } from './bouncer.int.ts';
+import { allItems, bytes, changesOf, idsOf, messageTo, save, type Store } from './queue.int.ts';
+import { hasPostgres, PostgresServer } from './server.int.ts';
+import { dayLaterSql, sweepWholeTable } from './sweep.int.ts';
+
+const runtime = systemRuntime();
+
+describe.skipIf(!hasPostgres || isBouncerWanted)('background work in PostgreSQL', () => {
+  let server: PostgresServer;
+  let pool: Pool;
+  beforeAll(async () => {
+    server = new PostgresServer();
+    // The reads of messages then confirm their result as they do with a standby, but no commit waits for one.
+    await server.start('autovacuum=off', 'synchronous_standby_names=*', 'synchronous_commit=local');
+    pool = new Pool({ connectionString: server.connectionString });
+  });
+  afterAll(async () => {
+    await pool.end();
+    await server.remove();
+  });
+
+  const sql = async (text: string) => (await pool.query(text)).rows;
+  const countOf = async (from: string) => Number((await sql(`select count(*) from ${from}`))[0].count);
+  const database = { query: (_: string, { text, values = [] }: Statement) => pool.query(text, [...values]) };
+  const begin = async (text: string) => {
+    const client = await pool.connect();
+    onTestFinished(() => client.release(true));
+    await client.query(`begin ${text}`);
+  };
+  /** Runs a statement, and returns the number of buffers that it has used. */
+  const buffersOf = async ({ text, values = [] }: Statement): Promise<number> => {
+    const { rows } = await pool.query(`explain (analyze, buffers, format json) ${text}`, [...values]);
+    const [{ Plan: plan }] = rows[0]['QUERY PLAN'];
+    return plan['Shared Hit Blocks'] + plan['Shared Read Blocks'];
+  };
+
+  async function open(schema: string) {
+    const statements: Statement[] = [];
+    const connect = async () => {
+      const client = (await pool.connect()).setMaxListeners(0);
+      const query = (text: string, values: unknown[]) => {
+        statements.push({ text, values });
+        return client.query(text, values);
+      };
+      return new Proxy(client, {
+        get(_, name) {
+          const member: unknown = name === 'query' ? query : Reflect.get(client, name);
+          return typeof member === 'function' ? member.bind(client) : member;
+        },
+      });
+    };
+    const db = postgres({ pool: { connect }, schema });
+    const store = db.state({ runtime, clusterName: 'test', logger: silentLogger } as never) as Store;
+    onTestFinished(() => store.stop());
+    await store.start();
+    return { store, statementsWith: (word: string) => statements.filter(({ text }) => text.includes(word)) };
+  }
+
+  test('while a snapshot retains delivered messages, a scan passes only those in its ranges', async () => {
+    const { store, statementsWith } = await open('scanned');
+    await begin('isolation level repeatable read; select from scanned.entity');
+    await sql(`insert into scanned.entity_message (cluster, receiver_hash, id, receiver, sender, sent_ms, content)
+      select 'test', sha256(int4send(n)), n, 'k/to', 'k/from', 0, '{}' from generate_series(1, 8000) as n;
+      delete from scanned.entity_message`);
+    const ranges = [{ from: '1', to: '2' }, { from: 'f' }];
+    for (const options of [{ countMax: 1 }, { countMax: 1, ranges }]) await store.queue.heads('', 9, options);
+    const [whole = 0, eighth] = await Promise.all(statementsWith('.scan_message').map(buffersOf));
+    expect(whole).toBeGreaterThan(7_000);
+    expect(eighth).toBeLessThan(whole / 5);
+  });
+
+  test('concurrent clears share statements of at most about 10,000 items, and each gets its own result', async () => {
+    const { store, statementsWith } = await open('cleared');
+    // The range n has n % 3 items.
+    await sql(`insert into cleared.entity_item select 'test', int2send(n::int2) || int2send(item::int2), ''
+      from generate_series(0, 99) as n, generate_series(1, n % 3) as item`);
+    const numbers = Array.from({ length: 100 }, (_, at) => 99 - at);
+    const clearAll = (limit: number) =>
+      Promise.all(
+        numbers.map((n) => store.items.clear({ from: Buffer.of(0, n), to: Buffer.of(0, n + 1) }, limit)),
+      );
+    expect(await clearAll(1)).toEqual(numbers.map((n) => n % 3 < 2));
+    expect(await countOf('cleared.entity_item')).toBe(33);
+    const { length } = statementsWith('clear_items($1');
+    expect(length).toBeLessThan(5);
+    expect(await clearAll(1_000)).not.toContain(false);
+    expect(statementsWith('clear_items($1').length - length).toBeGreaterThanOrEqual(10);
+  });
+
+  test('reads of messages and cleanups that find nothing lock no row', async () => {
+    const { store } = await open('unlocked');
+    await save(store, 'k/1', changesOf({ send: [messageTo('k/to', 'a')] }));
+    await begin('; select from unlocked.queue_cluster, unlocked.entity_message for update');
+    expect(await Promise.all([idsOf(store), idsOf(store), idsOf(store), idsOf(store, 'k/idle')])).toEqual([
+      ['a'],
+      ['a'],
+      ['a'],
+      [],
+    ]);
+    await store.queue.update('k/to', [{ kind: 'delete', sequence: 9, id: 'gone' }]);
+    expect(await store.items.clear(allItems, 9)).toBe(true);
+  });
+
+  test('a node that may not migrate the schema still scans, reads and clears', async () => {
+    await (await open('older')).store.stop();
+    await sql(`drop function older.scan_message_ranges, older.confirm_commit, older.claim_sweep_slot;
+      delete from older.schema_step where version > 19;
+      create role clerk login; grant usage on schema older to clerk; grant all on all tables in schema older to clerk`);
+    const db = postgres({
+      connectionString: server.connectionString.replace('user=shop', 'user=clerk'),
+      schema: 'older',
+    });
+    const store = db.state({ runtime, clusterName: 'test', logger: silentLogger } as never) as Store;
+    onTestFinished(() => store.stop());
+    await store.start();
+    await save(
+      store,
+      'k/1',
+      changesOf({ send: [messageTo('k/to', 'a')], items: [{ name: bytes('b'), value: bytes('') }] }),
+    );
+    expect(await store.queue.heads('', 9, { countMax: 1, ranges: [{ from: '' }] })).toMatchObject([
+      { id: 'a' },
+    ]);
+    expect([await idsOf(store), await store.items.clear(allItems, 9)]).toEqual([['a'], true]);
+    expect(await countOf('older.entity_item')).toBe(0);
+  });
+
+  /** Stores entities of which every hundredth has left an expired empty row. */
+  async function fill(schema: string, count: number): Promise<void> {
+    await open(schema);
+    await sql(`insert into ${schema}.entity (id, cluster, owner, state, changed_at)
+      select sha256(int4send(n)), 'test', 1, case when n % 100 > 0 then '[0]'::json end, now() - interval '31 days'
+      from generate_series(1, ${count}) as n; analyze ${schema}.entity`);
+  }
+
+  test('three nodes divide the sweep of a day, and together read each page about once', async () => {
+    await fill('divided', 30_000);
+    const [{ pages, version }] = await sql(`select pg_relation_size('divided.entity')::int / 8192 as pages,
+      current_setting('server_version_num')::int as version`);
+    const nodes = [0, 1, 2].map(() => {
+      const buffers: number[] = [];
+      const query = async (operation: string, statement: Statement) => {
+        if (!statement.text.includes('delete')) return database.query(operation, statement);
+        buffers.push(await buffersOf(statement));
+        return { rows: [] } as never;
+      };
+      return {
+        buffers,
+        sweeper: new EmptyRowSweeper({
+          database: { query },
+          schema: 'divided',
+          runtime,
+          canClaimSlots: true,
+        }),
+      };
+    });
+    await sql(dayLaterSql('divided'));
+    for (let results = [true]; results.includes(true);) {
+      results = [];
+      for (const { sweeper } of nodes) results.push(await sweeper.step());
+    }
+    expect([await countOf('divided.entity'), await countOf('divided.entity where state is null')]).toEqual([
+      29_700, 0,
+    ]);
+    expect(nodes.map(({ buffers }) => buffers.length)).not.toContain(0);
+    const total = nodes.flatMap(({ buffers }) => buffers).reduce((sum, count) => sum + count);
+    // Each of the 300 deletions takes a few buffers. PostgreSQL 13 finds the rows by their ids.
+    expect(total).toBeLessThan((version >= 140_000 ? 1.3 * pages : 33_000) + 300 * 6);
+  });
+
+  test.each([
+    ['behind', -5_000],
+    ['ahead', 5_000],
+  ])('a sweep that is many days %s covers one day, and then waits', async (schema, offset) => {
+    await open(schema);
+    const [{ count }] = await sql(`select count(${schema}.claim_sweep_slot())::int from
+      (select setval('${schema}.sweep_slot', last_value + ${offset}) from ${schema}.sweep_slot offset 0) as moved, generate_series(1, 500)`);
+    expect(count).toBe(slotsPerSweep);
+  });
+
+  test('the sweep skips a locked row, and deletes it a day later', async () => {
+    await fill('locked', 200);
+    const client = await pool.connect();
+    await client.query('begin; select from locked.entity where state is null limit 1 for update');
+    await sweepWholeTable(database, 'locked');
+    expect(await countOf('locked.entity')).toBe(199);
+    client.release(true);
+    await sql('select from locked.entity for update');
+    await sweepWholeTable(database, 'locked');
+    expect(await countOf('locked.entity')).toBe(198);
+  });
+
+  test('a node sweeps by its own clock on an older schema, and by ranges of ids on PostgreSQL 13', async () => {
+    await fill('alone', 10_000);
+    let nowMs = 0;
+    const query = (operation: string, { text, values }: Statement) =>
+      database.query(operation, {
+        text: text.replace("current_setting('server_version_num')", "'130000'"),
+        values: values ?? [],
+      });
+    const sweeper = new EmptyRowSweeper({
+      database: { query },
+      schema: 'alone',
+      runtime: { wallMs: () => nowMs } as never,
+      canClaimSlots: false,
+    });
+    for (; nowMs < slotsPerSweep * sweepSlotMs; nowMs += sweepSlotMs) while (await sweeper.step());
+    expect(await countOf('alone.entity')).toBe(9_900);
+  });
+
+  test('a node prunes the retained events that no other node is pruning, 1,000 entities in two statements', async () => {
+    await open('pruned');
+    await sql(`insert into pruned.entity_deletion (id, version, cluster, key, position, kept_until)
+      select int4send(n), 2, 'test', 'k/' || n, n, to_timestamp(n) from generate_series(1, 2500) as n;
+      insert into pruned.entity_event (id, version) select id, 1 from pruned.entity_deletion`);
+    await begin('; select from pruned.entity_deletion where position <= 1000 for update');
+    expect(await pruneRetainedEventBatch(database, 'pruned')).toBe(true);
+    for (const table of ['entity_deletion', 'entity_event'])
+      expect(await countOf(`pruned.${table}`)).toBe(1_500);
+  });
+});
