@@ -7,20 +7,27 @@ import { Semaphore } from '@actor/core/plugin';
 export const concurrentDeliveriesMax = 50;
 /** An entity handles one reminder at a time. A few more let their outcomes share a write. */
 const deliveriesPerEntityMax = 10;
+/**
+ * The limit for first attempts to delete expired entities. A store's 100 concurrent loads limit how fast entities are
+ * created, and a deletion takes three round trips: a load, a read of the queue and a write.
+ */
+const concurrentExpiriesMax = 300;
 
 export class DeliveryPermits {
   readonly #firstAttempts = new Semaphore(concurrentDeliveriesMax);
+  readonly #expiries = new Semaphore(concurrentExpiriesMax);
   readonly #retries = new Semaphore(concurrentDeliveriesMax);
   /** The entities that hold a permit or wait for one, by id. */
   readonly #entities = new Map<string, { readonly permits: Semaphore; users: number }>();
 
   /** Waits for a permit, and resolves with the function that releases it. */
-  async acquire(id: string, isRetry: boolean): Promise<() => void> {
+  async acquire(id: string, isRetry: boolean, isExpiry = false): Promise<() => void> {
     const entity = this.#entities.get(id) ?? { permits: new Semaphore(deliveriesPerEntityMax), users: 0 };
     this.#entities.set(id, entity);
     entity.users += 1;
     const releaseOwn = await entity.permits.acquire();
-    const releaseShared = await (isRetry ? this.#retries : this.#firstAttempts).acquire();
+    const firstAttempts = isExpiry ? this.#expiries : this.#firstAttempts;
+    const releaseShared = await (isRetry ? this.#retries : firstAttempts).acquire();
     return () => {
       releaseShared();
       releaseOwn();

@@ -197,13 +197,14 @@ export class Dispatcher {
   /** Waits for a delivery permit, and resolves with the function that releases it. */
   #acquirePermit(alarm: Alarm): Promise<() => void> {
     const failures = this.#options.stores.findReminder(alarm)?.course.failures ?? 0;
+    const isRetry = failures + alarm.failedDeliveries > 0;
     return new Promise((resolve, reject) => {
       let hasSkipped = false;
       alarm.skipQueue = () => {
         [hasSkipped, alarm.skipQueue] = [true, undefined];
         resolve(() => {});
       };
-      this.#permits.acquire(alarm.id, failures + alarm.failedDeliveries > 0).then((done) => {
+      this.#permits.acquire(alarm.id, isRetry, alarm.name === expiryReminder.name).then((done) => {
         if (hasSkipped) return done();
         alarm.skipQueue = undefined;
         resolve(done);
