@@ -15,7 +15,7 @@ const listedReceiversMax = 100;
 
 /** Returns false for dead letters, and for the requests that remove deduplication keys and replies hours later. */
 const isAwaited = (receiver: string): boolean =>
-  receiver !== deadLetterReceiver && !receiver.startsWith('$cleanup/');
+  receiver !== deadLetterReceiver && !/^\$cleanup\/[1-9]/.test(receiver);
 
 /** Returns false for the cluster's own records, such as the shard count of an entity type. */
 const isEntityKey = (key: string): boolean => key.includes('/');
@@ -69,9 +69,12 @@ export class CrashingStore {
   /** Returns the first receivers that still have queued messages, and the number of dead letters. */
   async readQueue(): Promise<{ readonly receivers: readonly string[]; readonly deadLetters: number }> {
     const { queue } = this.#memory;
-    const heads = await queue.heads('', listedReceiversMax);
+    const heads = await queue.heads('', Infinity);
     return {
-      receivers: heads.map(({ receiver }) => receiver).filter(isAwaited),
+      receivers: heads
+        .map(({ receiver }) => receiver)
+        .filter(isAwaited)
+        .slice(0, listedReceiversMax),
       deadLetters: await queue.count(deadLetterReceiver),
     };
   }

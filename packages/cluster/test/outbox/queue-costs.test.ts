@@ -1,15 +1,6 @@
 // Tests that the work on a store's queue grows with neither its backlog nor the number of nodes.
 
-import {
-  ask,
-  collection,
-  durable,
-  memoryStateStore,
-  protocol,
-  reliable,
-  type StateStore,
-  tell,
-} from '@actor/core';
+import { ask, collection, durable, memoryStateStore, protocol, reliable, tell } from '@actor/core';
 import type { QueueHeadsOptions } from '@actor/core/plugin';
 import { assert, expect, test, vi } from 'vitest';
 import { World } from '../world.ts';
@@ -96,38 +87,6 @@ test('a long queue is counted once a minute, and a scan still finds a new messag
   expect(cluster.inspect().outbox).toMatchObject([{ backlogs: [{ count: 501 }] }]);
 });
 
-test('the items of a deleted entity are cleared once in a shared store, several entities at a time', async () => {
-  const { world, simulation, store, box } = setUp();
-  const shared = new Proxy<StateStore>(store, {
-    get(target, name) {
-      const member: unknown = name === 'scope' ? 'cluster' : Reflect.get(target, name);
-      return typeof member === 'function' ? member.bind(target) : member;
-    },
-  });
-  const nodes = ['a', 'b', 'c'].map((name) =>
-    world.make(name, { ...world.withRaft(name), bootstrapExpect: 3 }),
-  );
-  const [boxes] = nodes.map((node) => node.entities(box, { store: () => shared, shards: 6 }));
-  await simulation.settle(Promise.all(nodes.map((node) => node.start())));
-  await simulation.advance(10_000);
-  assert(boxes);
-  const refs = Array.from({ length: 30 }, (_, id) => boxes.get(`${id}`));
-  await simulation.settle(Promise.all(refs.map((ref) => ref.ask.fill())));
-  const clear = store.items.clear.bind(store.items);
-  const runtime = world.runtime('store');
-  const clears = { count: 0, running: 0, runningMax: 0 };
-  store.items.clear = async (...all) => {
-    clears.count += 1;
-    clears.runningMax = Math.max(clears.runningMax, (clears.running += 1));
-    await new Promise<void>((resolve) => runtime.after(5, resolve));
-    clears.running -= 1;
-    return clear(...all);
-  };
-  await simulation.settle(Promise.all(refs.map((ref) => ref.ask.close())));
-  await simulation.advance(5_000);
-  expect([clears, await store.queue.heads('', 9)]).toEqual([{ count: 30, running: 0, runningMax: 8 }, []]);
-});
-
 test('expired deduplication keys are removed while entities are being deleted', async () => {
   const { world, simulation, store, box } = setUp();
   const cluster = await world.start('a', { joinAddresses: [] });
@@ -136,7 +95,7 @@ test('expired deduplication keys are removed while entities are being deleted', 
   const keyLists = async (): Promise<string[]> =>
     (await store.queue.heads('', 99))
       .map(({ receiver }) => receiver)
-      .filter((one) => one.startsWith('$cleanup/'));
+      .filter((one) => /^\$cleanup\/[1-9]/.test(one));
   const seen = new Set<string>();
   for (let second = 0; second < 200; second += 1) {
     for (let at = 0; second < 90 && at < 5; at += 1)

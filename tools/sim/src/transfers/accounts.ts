@@ -46,7 +46,7 @@ async function inspectStores(stores: readonly StateStore[]): Promise<StoreConten
   let itemCount = 0;
   for (const { queue, items } of stores) {
     if (queue === undefined || items === undefined) throw new TypeError('A store has no queue.');
-    receivers.push(...(await queue.heads('', 100)).map(({ receiver }) => receiver));
+    receivers.push(...(await queue.heads('', 10_000)).map(({ receiver }) => receiver));
     const to = new Uint8Array(401).fill(0xff);
     for (let from = Uint8Array.of(0), hasMore = true; hasMore;) {
       const page = await items.range({ from, to }, { limit: 2_000, maxBytes: 1_000_000 });
@@ -56,7 +56,7 @@ async function inspectStores(stores: readonly StateStore[]): Promise<StoreConten
     }
   }
   // Such a request removes deduplication keys when they expire, which is hours later.
-  return { receivers: receivers.filter((receiver) => !receiver.startsWith('$cleanup/')), itemCount };
+  return { receivers: receivers.filter((receiver) => !/^\$cleanup\/[1-9]/.test(receiver)), itemCount };
 }
 
 async function sendTransfer(
