@@ -15,7 +15,7 @@ import {
 import { type ConsensusFactory, type DiscoveryFactory, joinCommit } from '@actor/core/plugin';
 
 import { guardPool } from './connection/connection-guard.ts';
-import { assertConnectionString } from './connection/connection-string.ts';
+import { addressOf, assertConnectionString } from './connection/connection-string.ts';
 import { SharedPool } from './connection/shared-pool.ts';
 import type { Database } from './connection/database.ts';
 import { halfOf, snapshotConnectionsOf } from './store/entity-snapshots.ts';
@@ -116,6 +116,7 @@ export class Postgres<C extends Connection = Connection> {
         runtime,
         logger,
         schema,
+        address: pool === undefined ? addressOf(connectionString) : undefined,
         valueMaxBytes,
         snapshotConnections,
         keepsEvents: keepEvents,

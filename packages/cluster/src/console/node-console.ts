@@ -147,7 +147,7 @@ export class NodeConsole {
     const { kind, id = '' } = question as ConsoleRequest<'reminders'>;
     const route = resolveRoute(name, question);
     const owner = incarnation().locate(entityAddress({ kind, id }));
-    const isHostedHere = kinds.has(kind);
+    const isHostedHere = kinds.has(kind) && incarnation().entities.storeOf(kind)?.proof.isProven !== false;
     if (owner === undefined || owner === self || (isHostedHere && route?.ownerTimeoutMs === undefined))
       return this.answer(name, question);
     const fallbackNode = isHostedHere
@@ -193,6 +193,7 @@ export class NodeConsole {
       throw new ActorError('ACTOR_CONFIG_INVALID', message, { details: { path: 'id' } });
     }
     return this.#runWithinRequestLimit(async () => {
+      await this.#options.incarnation().entities.storeOf(kind.name)?.proof.prove();
       const answer = await route.answer(this.#createContext(kind), question as never);
       const redact = kind.hooks?.redactConsoleReply;
       if (redact === undefined) return answer;

@@ -82,6 +82,7 @@ export async function* entityEvents(
   let knownPruned = after > 0 ? 0 : undefined;
   for (let from = after; ;) {
     signal?.throwIfAborted();
+    await typeStore?.proof.prove();
     const page = await read(from, { prefix, deletions });
     const { position, prunedThrough = 0 } = page;
     if (deletions && page.deletions === undefined) throw noDeletionsError(kind);

@@ -63,7 +63,7 @@ export class EntityQueries {
       nodeId: this.#options.context.nodeId,
       index,
       store: typeStore?.store,
-      importMarker: typeStore?.store.indexed && typeStore.importMarker,
+      gate: typeStore?.store.indexed && typeStore,
       owners: this.#shardOwnersOf(kind),
       shards,
       runtime,

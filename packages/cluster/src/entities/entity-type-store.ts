@@ -24,9 +24,10 @@ import type { ReminderStorage } from '../reminders/reminder-record.ts';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
 import { addDeletion, DeletedKeys } from '../deduplication/deleted-keys.ts';
 import { ImportMarker } from './import-marker.ts';
+import { StoreProof, type StoreProofOptions } from './store-proof.ts';
 import { applyChange, RememberedIds } from './remembered-ids.ts';
 
-export interface EntityTypeStoreOptions {
+export interface EntityTypeStoreOptions extends Pick<StoreProofOptions, 'bindings' | 'registration'> {
   readonly kind: string;
   /** Returns the number of shards. */
   readonly shards: () => number;
@@ -68,6 +69,7 @@ export class EntityTypeStore {
    */
   readonly payloadFormat: StateFormat;
   readonly importMarker: ImportMarker;
+  readonly proof: StoreProof;
   readonly #options: EntityTypeStoreOptions;
   readonly #serializer: Serializer;
   readonly #stateFormat: StateFormat;
@@ -81,6 +83,10 @@ export class EntityTypeStore {
     const { kind, actor, store, serializer, logger, ref } = options;
     this.store = store;
     this.importMarker = new ImportMarker(kind, store, options.isInMaintenance);
+    this.proof = new StoreProof({
+      ...options,
+      hasShardCount: async () => (await this.storedShardCount()) !== undefined,
+    });
     this.#options = options;
     this.#serializer = store.format === 'json' ? new TaggedJson(ref) : serializer;
     this.#logger = logger.child({ entities: kind });
@@ -105,6 +111,11 @@ export class EntityTypeStore {
   /** Returns the same formats and keys for another store, such as a snapshot, and optionally for another entity type. */
   withStore(store: StoreAdapter, kind: string = this.#options.kind): EntityTypeStore {
     return new EntityTypeStore({ ...this.#options, store, kind });
+  }
+
+  /** Runs `body` unless the store is the wrong one, or an import of the type is unfinished. */
+  ifOpen<T>(body: () => Promise<T>): Promise<T> {
+    return this.proof.ifProven(() => this.importMarker.ifOpen(body));
   }
 
   get shardCountKey(): string {
@@ -267,11 +278,11 @@ export class EntityTypeStore {
   /**
    * Loads a record with the shard's epoch. If the store rejects the load because it has seen a higher epoch,
    * the shard's epoch is raised so that the next attempt succeeds. Entities, reminders and remembered entities all
-   * start with such a load, so none of them runs while an import is unfinished.
+   * start with such a load, so none of them runs unless the type is open.
    */
   async #loadRecord({ number, epoch }: Shard, options: LoadStateOptions): Promise<EntityState> {
     try {
-      return await this.importMarker.ifOpen(() => EntityState.load(options, epoch));
+      return await this.ifOpen(() => EntityState.load(options, epoch));
     } catch (error) {
       const { epoch: seen } = isActorError(error, 'ACTOR_LEASE_LOST') ? error.details : {};
       if (epoch !== undefined && typeof seen === 'number') await this.#options.surpass(number, epoch, seen);

@@ -2,6 +2,7 @@
 // releases must be able to read it.
 
 import type { Metadata } from '@actor/core';
+import type { StoreBinding } from './store-binding.ts';
 
 /** The settings of an entity type that all nodes must agree on. */
 export interface EntityTypeSpec {
@@ -14,6 +15,8 @@ export interface EntityTypeSpec {
    * entities.
    */
   readonly group?: string | undefined;
+  /** The store that holds the entities' data. Earlier releases don't set this field. */
+  readonly binding?: StoreBinding | undefined;
 }
 
 /** The names of the entity types that a change affects, or undefined if it may affect all of them. */

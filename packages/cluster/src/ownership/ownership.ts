@@ -3,6 +3,7 @@
 
 import type { ActorError, NodeId, Unsubscribe } from '@actor/core';
 import type { ChangedKinds, EntityTypeSpec } from './entity-type-spec.ts';
+import type { StoreBindings } from './store-binding.ts';
 
 export interface Owner {
   readonly nodeId: NodeId;
@@ -48,6 +49,8 @@ export interface Ownership {
    * do. It may be called before `host`.
    */
   setAcceptsShards(kind: string, isAccepting: boolean): void;
+  /** The store of each entity type. Undefined without a consensus. */
+  readonly storeBindings?: StoreBindings;
   /** Subscribes to the evictions of this node. The listener is called before the node registers again. */
   onEvicted?(listener: () => void): Unsubscribe;
   /** Returns the names of the entity types that any node is known to host. A name may occur more than once. */

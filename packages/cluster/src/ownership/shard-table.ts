@@ -12,6 +12,7 @@ import {
 import { type Host, stateVersionOf } from './host.ts';
 import type { ChangedKinds, EntityTypeSpec } from './entity-type-spec.ts';
 import { type LockEvents, LockQueues } from './lock-queues.ts';
+import { withAgreedBinding } from './store-binding.ts';
 import {
   encode,
   type UnsupportedCommand,
@@ -337,8 +338,10 @@ export class ShardTable implements StateMachine {
     const known = incarnations.find(({ incarnation }) => incarnation === host.incarnation);
     const id = known?.id ?? index;
     if (replaces !== undefined && replaces !== id) this.#removeHost(replaces, index);
-    for (const kind of kinds) {
-      const before = this.#entityTypes.get(kind.name);
+    for (const offered of kinds) {
+      const before = this.#entityTypes.get(offered.name);
+      const kind = withAgreedBinding(before, offered);
+      if (before?.binding?.generation !== kind.binding?.generation) this.#changedEntityTypes?.add(kind.name);
       if (before === undefined || before.group !== kind.group || !isSameMetadata(before.where, kind.where))
         this.#changedEntityTypes?.add(kind.name);
       if (before === undefined)

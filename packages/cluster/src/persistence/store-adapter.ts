@@ -209,6 +209,15 @@ export class StoreAdapter implements StateStore {
     }
   }
 
+  /** Undefined if the store has no identity. */
+  get identify(): StateStore['identify'] {
+    // A wrapper around several stores may be moving the data from one to another.
+    const stores = this.backends.length === 1 ? [this.#store, ...this.backends] : [this.#store];
+    const store = stores.find(({ identify }) => typeof identify === 'function');
+    const identify = this.scope === 'node' ? undefined : store?.identify?.bind(store);
+    return identify && (() => this.#startAndCall('identify', 'none', identify));
+  }
+
   get saveWithin(): StateStore['saveWithin'] {
     return this.#store.saveWithin?.bind(this.#store);
   }

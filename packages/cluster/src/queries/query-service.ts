@@ -49,8 +49,8 @@ export interface QueryServiceOptions {
   readonly nodeId: NodeId;
   readonly index: IndexDefinition | undefined;
   readonly store: Pick<StoreAdapter, 'scope' | 'read' | 'indexed'> | undefined;
-  /** Rejects queries while an import of the type is unfinished. */
-  readonly importMarker?: { ifOpen(body: () => Promise<unknown>): Promise<unknown> } | undefined;
+  /** Rejects queries on the wrong store, and while an import of the type is unfinished. */
+  readonly gate?: { ifOpen(body: () => Promise<unknown>): Promise<unknown> } | undefined;
   readonly stateOf: StoredRowsOptions['stateOf'];
   /** Returns whether a record holds a state, as opposed to nothing or a tombstone. */
   readonly holdsState: (stored: Parameters<StoredRowsOptions['stateOf']>[1]) => boolean;
@@ -163,7 +163,7 @@ export class QueryService {
   async answer(request: Request, options?: AskOptions): Promise<unknown> {
     const answer = async (): Promise<unknown> => this.#answer(request, options);
     try {
-      return await (this.#options.importMarker?.ifOpen(answer) ?? answer());
+      return await (this.#options.gate?.ifOpen(answer) ?? answer());
     } catch (error) {
       options?.signal?.throwIfAborted();
       throw storageError(error, `finding entities of "${this.#options.kind}"`);

@@ -46,6 +46,7 @@ import {
   type StateWrite,
   StorageLife,
   type StoredState,
+  type StoreIdentity,
   unlessAborted,
   type WriteChanges,
 } from '@actor/core/plugin';
@@ -60,6 +61,7 @@ import {
   type StateCommand,
   type StateQuery,
 } from './state-codec.ts';
+import { replicatedIdentity } from '../ownership/store-binding.ts';
 import { createDiskGroupJoin, type DiskGroupContext, diskGroupOf } from './disk-group.ts';
 import { DiskStateMachine } from './disk-machine.ts';
 import { decodeIndexResult, encodeIndexQuery, encodeIndexedCommand } from './index-codec.ts';
@@ -147,6 +149,8 @@ export class ReplicatedState implements StateStore {
   readonly totalMaxBytes: number;
   readonly queue: StateQueue;
   readonly items: StateItems;
+  /** Identifies the store by its group, which is unique within the cluster. */
+  readonly identify = (): Promise<StoreIdentity> => Promise.resolve(replicatedIdentity(this.group));
   readonly #context: ReplicatedStateContext;
   readonly #limits: StateLimits;
   readonly #replicate: () => Promise<ConsensusGroup>;

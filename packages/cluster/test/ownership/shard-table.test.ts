@@ -49,6 +49,20 @@ class Log {
 }
 
 describe('the shard table', () => {
+  test('the first binding of a generation wins, until a node registers the type without one', async () => {
+    const log = new Log();
+    const register = (binding: EntityTypeSpec['binding']): string | undefined => {
+      log.do({ do: 'enter', host: host('a'), kinds: [{ ...cart, binding }] });
+      return log.table.kinds.get('cart')?.binding?.store?.id;
+    };
+    const bind = (generation: number, id: string) => register({ generation, store: { id, description: id } });
+    expect([bind(2, 'x'), bind(2, 'y'), register({ generation: 0 }), bind(3, 'z')]).toEqual([...'xxxz']);
+    const copy = new ShardTable(() => {});
+    await copy.restore(log.table.snapshot());
+    expect(copy.kinds.get('cart')?.binding?.store?.id).toBe('z');
+    expect(register(undefined)).toBeUndefined();
+  });
+
   test('each new owner of a shard gets a higher epoch', () => {
     const log = new Log();
     const [a, b] = [log.enter('a'), log.enter('b')];

@@ -28,6 +28,17 @@ export interface StoredState {
   readonly times?: StateTimes | undefined;
 }
 
+/** Tells one store's data from that of all others. */
+export interface StoreIdentity {
+  /**
+   * A string of 1 to 200 characters that is the same on all nodes, and differs for a store with other data. It must
+   * survive a restart, a failover and the restore of a backup, so store it with the data instead of using an address.
+   */
+  readonly id: string;
+  /** Says where the store is, such as `the database "shop" at db:5432`. It is logged, so it must hold no secret. */
+  readonly description: string;
+}
+
 /**
  * Stores states under arbitrary string keys. An implementation must guarantee:
  *
@@ -78,6 +89,13 @@ export interface StateStore extends Startable, CapacitySource {
    * @experimental
    */
   readonly replication?: { readonly group: string; readonly isOnDisk: boolean } | undefined;
+  /**
+   * Resolves with the identity of the store's data, once the store has started. The cluster binds each entity type to
+   * it, and a node whose store has another one refuses that type. It is ignored for the scope `node`. A wrapper around
+   * one store that calls `onCreated` has that store's identity.
+   * @defaultValue nodes don't check that they have the same store
+   */
+  readonly identify?: (() => Promise<StoreIdentity>) | undefined;
   /**
    * Takes ownership of the key for the epoch, and resolves with its stored state. The caller owns the
    * returned bytes.

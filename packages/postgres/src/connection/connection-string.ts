@@ -35,6 +35,13 @@ export function assertConnectionString(connectionString: string | undefined): vo
     throw invalidConnectionString('the port must be a number from 0 to 65535');
 }
 
+/** Returns the host and port to which a valid connection string leads. */
+export function addressOf(connectionString: string | undefined): string | undefined {
+  if (connectionString === undefined) return undefined;
+  const { host, port } = new pg.Client({ connectionString });
+  return `${host}:${port}`;
+}
+
 function invalidConnectionString(hint: string, cause?: unknown): ActorError {
   const message = `must have the form postgres://user:password@host:5432/database; ${hint}`;
   return optionsError([{ path: 'connectionString', message }], { cause });

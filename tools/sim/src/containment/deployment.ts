@@ -37,9 +37,9 @@ export class Deployment {
   readonly #simulation: Simulation;
   readonly #isReplicated: boolean;
   readonly #fabric = memoryFabric();
-  readonly #database = new Database(() => undefined);
-  readonly #boardDatabase = new Database(() => undefined);
-  readonly #profileDatabase = new Database(() => undefined);
+  readonly #database = new Database('main', () => undefined);
+  readonly #boardDatabase = new Database('boards', () => undefined);
+  readonly #profileDatabase = new Database('profiles', () => undefined);
   readonly #disks = new Map<string, SimulatedFiles>();
   readonly #clusters = new Map<string, ClusterManager>();
   #boardStallMs = 0;

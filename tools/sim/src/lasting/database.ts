@@ -21,7 +21,7 @@ export class LinkedDatabase {
   /** The nodes whose link is faulty, each with a function that draws its next trip. */
   readonly faultyLinks = new Map<string, () => Trip>();
   readonly #simulation: Simulation;
-  readonly #states = new Database(() => undefined);
+  readonly #states = new Database('main', () => undefined);
 
   constructor(simulation: Simulation) {
     this.#simulation = simulation;
@@ -45,6 +45,7 @@ export class LinkedDatabase {
       ) as T;
     const { index, queue, items } = store;
     const calls = overLink({
+      ...(store.identify !== undefined && { identify: store.identify }),
       load: store.load.bind(store),
       ...(store.read !== undefined && { read: store.read.bind(store) }),
       save: store.save.bind(store),

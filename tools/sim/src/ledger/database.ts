@@ -5,13 +5,15 @@ import { pause } from '@actor/core/plugin';
 
 export class Database {
   readonly #store = memoryStateStore()();
+  readonly #name: string;
   readonly #afterWrite: (node: string) => 'lost' | undefined;
 
   /**
    * @param afterWrite - Called when a node's write has been stored. Returning `'lost'` makes that write
    * report an unknown outcome.
    */
-  constructor(afterWrite: (node: string) => 'lost' | undefined) {
+  constructor(name: string, afterWrite: (node: string) => 'lost' | undefined) {
+    this.#name = name;
     this.#afterWrite = afterWrite;
   }
 
@@ -43,6 +45,7 @@ export class Database {
       start: () => store.start(),
       stop: close,
       [Symbol.asyncDispose]: close,
+      identify: remote(async () => ({ id: this.#name, description: `the database "${this.#name}"` })),
       load: remote(store.load.bind(store)),
       read: remote(store.read.bind(store)),
       save: remote(store.save.bind(store), true),

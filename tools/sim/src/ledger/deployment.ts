@@ -2,7 +2,7 @@
 // Workers are crashed, restarted and redeployed, one action at a time.
 import type { ClusterManager, EntityHandle } from '@actor/cluster';
 import { type Logger, silentLogger, type StateStore, type TransportFactory } from '@actor/core';
-import { FaultNetwork, SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
+import { FaultNetwork, type RandomStream, SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import type { StuckRun, Workflows } from '@actor/workflow';
 import { CallSites } from './call-sites.ts';
@@ -31,6 +31,8 @@ interface Process {
 const segmentBytes = 262_144;
 /** A crash that is scheduled for the next write happens after this time if there is no write. */
 const writeWaitMs = 1_000;
+/** How long a worker runs with the address of the wrong database. */
+const wrongAddressMs = 3_000;
 
 export class Deployment {
   readonly gateway: {
@@ -40,6 +42,7 @@ export class Deployment {
     readonly feeds: EntityHandle<typeof Feed> | undefined;
   };
   readonly #simulation: Simulation;
+  readonly #addressRandom: RandomStream;
   readonly #ledger: Ledger;
   readonly #settings: Settings;
   readonly #onStuck: (run: StuckRun) => void;
@@ -48,8 +51,11 @@ export class Deployment {
   readonly #sites = new CallSites();
   readonly #fabric = memoryFabric();
   readonly #transport: TransportFactory;
-  readonly #database = new Database((node) => this.#afterWrite(node));
-  readonly #otherDatabase = new Database((node) => this.#afterWrite(node));
+  readonly #database = new Database('main', (node) => this.#afterWrite(node));
+  readonly #otherDatabase = new Database('other', (node) => this.#afterWrite(node));
+  readonly #wrongDatabase = new Database('wrong', (node) => {
+    throw new Error(`${node} has written to the wrong database.`);
+  });
   readonly #disks = new Map<string, SimulatedFiles>();
   readonly #processes = new Map<string, Process>();
   /** The engine that the nodes start with. */
@@ -69,6 +75,7 @@ export class Deployment {
   ) {
     this.#engine = this.#firstEngine = settings.engine;
     this.#simulation = simulation;
+    this.#addressRandom = simulation.random('addresses');
     this.#ledger = ledger;
     this.#settings = settings;
     this.#release = this.#newest = settings.firstRelease;
@@ -161,11 +168,28 @@ export class Deployment {
     const recovered = this.#ledger.disrupt();
     this.#ledger.note(undefined, `${node} begins to stop`);
     this.#ledger.count('restarts');
+    const hasBoundStores =
+      this.#processes.get(node)?.cluster.health().ready === true && this.#settings.hasRaft;
+    await this.#stop(node);
+    // The releases that this simulation starts from may have recorded too little to tell the stores apart.
+    if (
+      hasBoundStores &&
+      !this.#firstEngine.isReleased &&
+      this.#addressRandom.chance(0.25)
+    ) {
+      this.#ledger.count('starts with a wrong database');
+      await this.#startWorker(node, 0, this.#wrongDatabase);
+      await new Promise<void>((resolve) => this.#simulation.after(wrongAddressMs, resolve));
+      await this.#stop(node);
+    }
+    await this.#startWorker(node, downMs);
+    recovered();
+  }
+
+  async #stop(node: string): Promise<void> {
     await this.#processes.get(node)?.cluster.stop();
     this.#ledger.note(undefined, `${node} has stopped`);
     this.#kill(node);
-    await this.#startWorker(node, downMs);
-    recovered();
   }
 
   #afterWrite(node: string): 'lost' | undefined {
@@ -183,7 +207,7 @@ export class Deployment {
     void this.#fabric.crash({ host: node, port: 1 });
   }
 
-  async #startWorker(node: string, afterMs = 0): Promise<void> {
+  async #startWorker(node: string, afterMs = 0, main = this.#database): Promise<void> {
     await new Promise<void>((resolve) => this.#simulation.after(afterMs, resolve));
     const engine = this.#engine;
     const { cluster, runtime } = this.#spawn(node, engine);
@@ -197,8 +221,7 @@ export class Deployment {
       release: this.#release,
     };
     this.#ledger.recordRelease(node, this.#release);
-    const database = (): StateStore =>
-      this.#database.connect(node, runtime, outbox !== 'none' || teller !== 'none');
+    const database = (): StateStore => main.connect(node, runtime, outbox !== 'none' || teller !== 'none');
     const otherDatabase = (): StateStore => this.#otherDatabase.connect(node, runtime, true);
     const runStore = store === 'replicated' ? engine.cluster.replicatedState() : database;
     engine.workflow.workflows(cluster, paymentWorkflow(environment, this.#settings.deadlineMs), {

@@ -409,6 +409,21 @@ const lifecycleCases: readonly CaseDefinition<StateStoreHarness, keyof StateStor
     },
   },
   {
+    name: 'a store with an identity has the same one on every node, and after writes',
+    requires: 'cluster',
+    run: async (harness) => {
+      const first = await harness.start();
+      if (first.identify === undefined) return;
+      const { id, description } = await harness.settle(first.identify());
+      assert.match(id, /^.{1,200}$/);
+      assert.match(description, /./);
+      await harness.load(first, 'k', 1);
+      await harness.save(first, 'k', 'value', 1, 1);
+      for (const store of [first, await harness.start()])
+        assert.equal((await harness.settle(Promise.resolve(store.identify?.())))?.id, id);
+    },
+  },
+  {
     name: 'a new owner on another node sees the earlier writes, and the old owner is rejected on every node',
     requires: 'cluster',
     run: async (harness) => {
