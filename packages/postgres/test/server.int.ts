@@ -7,6 +7,7 @@ import { chownSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import pg from 'pg';
 
 import { Bouncer, hasBouncer, isBouncerWanted } from './bouncer.int.ts';
 
@@ -120,6 +121,17 @@ export class PostgresServer {
   async remove(): Promise<void> {
     await Promise.all([this.stop(), this.#bouncer?.stop()]);
     rmSync(this.dir, { recursive: true, force: true });
+  }
+
+  /** Runs statements in the database `postgres`, one after the other. */
+  async execute(...statements: readonly string[]): Promise<void> {
+    const client = new pg.Client({ connectionString: this.connectionString });
+    await client.connect();
+    try {
+      for (const text of statements) await client.query(text);
+    } finally {
+      await client.end();
+    }
   }
 
   /** Runs a PostgreSQL client program against this server. */
