@@ -47,6 +47,9 @@ const outdatedTests = Object.values({
     'an async context propagates across awaits, timers and macrotasks',
   ],
   'a child has no user': ['runs are found by their user and label, until they are replaced or deleted'],
+  'one node runs all cleanups of a shared store, eight at a time': [
+    'the items of a deleted entity are cleared once in a shared store, several entities at a time',
+  ],
   'a stall of a disk costs a node its locks at once, and more time whenever it recurs': [
     'a node whose disk stalls again stays away for longer',
     'a stalled node loses its lock before another gets it',
