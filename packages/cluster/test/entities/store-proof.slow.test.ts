@@ -79,7 +79,10 @@ function setUp(seed = 1) {
     world,
     refusalOf,
     /** Starts or restarts the nodes, and waits until each is ready or refuses the wallets. */
-    async start(stores: Record<string, StateStoreFactory | undefined>, config: Partial<ClusterConfig> = {}) {
+    start: async (
+      stores: Record<string, StateStoreFactory | undefined>,
+      config: Partial<ClusterConfig> = {},
+    ) => {
       const names = Object.keys(stores);
       await simulation.settle(Promise.all(names.map(async (name) => world.seats.get(name)?.cluster.stop())));
       const nodes = Object.entries(stores).map(([name, store]) => {

@@ -16,13 +16,13 @@ const counting = { count: ask<void, number>(), add: tell() };
 const Audit = protocol('audit', counting);
 const Stock = protocol('stock', { ...counting, report: ask() });
 const Cart = protocol('cart', { buy: ask() });
-const cart = durable(Cart, { on: { buy: (ctx) => void ctx.outbox(Stock, ctx.entityId).tell.add() } });
+const cart = durable(Cart, { on: { buy: (ctx) => ctx.outbox(Stock, ctx.entityId).tell.add() } });
 const stock = durable(Stock, {
   state: () => ({ count: 0 }),
   on: {
     add: (ctx) => void (ctx.state.count += 1),
     count: (ctx) => ctx.state.count,
-    report: (ctx) => void ctx.outbox(Audit, 'all').tell.add(),
+    report: (ctx) => ctx.outbox(Audit, 'all').tell.add(),
   },
 });
 const audit = durable(Audit, {
