@@ -7,14 +7,13 @@ import { ActorError, type Logger } from '@actor/core';
 import type { StoreIdentity } from '@actor/core/plugin';
 import {
   freeBinding,
-  isReplicated,
   nextBinding,
-  replicatedIdentity,
   type StoreBinding,
   type StoreBindings,
   unknownBinding,
 } from '../ownership/store-binding.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
+import { isReplicated, replicatedIdentity } from '../replicated-identity.ts';
 
 export interface StoreProofOptions {
   readonly kind: string;

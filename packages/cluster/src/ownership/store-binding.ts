@@ -3,6 +3,7 @@
 // no identity: neither can tell where the data is.
 
 import type { StoreIdentity } from '@actor/core/plugin';
+import { replicatedIdentity } from '../replicated-identity.ts';
 
 /** This is a stored format. */
 export interface StoreBinding {
@@ -20,16 +21,6 @@ export const freeBinding: StoreBinding = { generation: 1 };
 export const nextBinding = (current: StoreBinding, store: StoreIdentity): StoreBinding => ({
   generation: Math.max(current.generation, freeBinding.generation) + 1,
   store,
-});
-
-const replicatedIdPrefix = 'group:';
-
-export const isReplicated = (store: StoreIdentity | undefined): boolean =>
-  store?.id.startsWith(replicatedIdPrefix) === true;
-
-export const replicatedIdentity = (group: string): StoreIdentity => ({
-  id: replicatedIdPrefix + group,
-  description: `the replicated store "${group}"`,
 });
 
 interface BindableType {

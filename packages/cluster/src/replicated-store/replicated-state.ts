@@ -61,7 +61,7 @@ import {
   type StateCommand,
   type StateQuery,
 } from './state-codec.ts';
-import { replicatedIdentity } from '../ownership/store-binding.ts';
+import { replicatedIdentity } from '../replicated-identity.ts';
 import { createDiskGroupJoin, type DiskGroupContext, diskGroupOf } from './disk-group.ts';
 import { DiskStateMachine } from './disk-machine.ts';
 import { decodeIndexResult, encodeIndexQuery, encodeIndexedCommand } from './index-codec.ts';
