@@ -1,0 +1,157 @@
+// Fixes what the common operations cost on three simulated nodes with Raft. CPU time follows these counts, so a change
+// that raises one needs a reason, and a change that lowers one lowers its budget.
+
+import { ClusterManager, replicatedState } from '@actor/cluster';
+import { ask, protocol, reliable, silentLogger, type StateStoreFactory, withHeaders } from '@actor/core';
+import type { RowOptions } from '@actor/core/plugin';
+import { Simulation } from '@actor/core/testkit';
+import { MemoryStorage, raft } from '@actor/raft';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import { workflow, workflows } from '@actor/workflow';
+import { createApp } from 'example-tickets/dist/app.js';
+import { beforeAll, expect, test } from 'vitest';
+
+const nothing = {
+  /** The saves, appends and deletions of entities. */
+  writes: 0,
+  /** The loads of entities, and the reads of their queues and collections. */
+  reads: 0,
+  /** The sort keys in the index rows that are written. */
+  indexEntries: 0,
+  /** The writes that also change an entity's reminders. */
+  reminderChanges: 0,
+  /** The size of the entries in the logs of all three nodes. */
+  logBytes: 0,
+};
+let cost = { ...nothing };
+
+/** Calls `observe` before each call of a method. */
+function spy<T extends object>(
+  target: T | undefined,
+  name: keyof T,
+  observe: (...given: never[]) => void,
+): void {
+  const original = target?.[name] as (...given: never[]) => unknown;
+  const wrapper = (...given: never[]): unknown => {
+    observe(...given);
+    return original.apply(target, given);
+  };
+  Object.assign(target ?? {}, { [name]: wrapper });
+}
+
+/** A shard's own records have a colon in their keys. They are loaded once, and not for each operation. */
+const isEntity = (key: string): boolean => !key.includes(':');
+
+function countWrite(key: string, { row, times }: RowOptions = {}): void {
+  if (!isEntity(key)) return;
+  cost.writes += 1;
+  if (typeof row === 'object') cost.indexEntries += Object.keys(row.places).length;
+  if (times !== undefined) cost.reminderChanges += 1;
+}
+
+function countingStore(): StateStoreFactory {
+  const create = replicatedState();
+  return (context) => {
+    const store = create(context);
+    for (const name of ['save', 'append'] as const)
+      spy(store, name, (key: string, _value, _fence, options?: RowOptions) => countWrite(key, options));
+    spy(store, 'delete', (key: string, _fence, options?: RowOptions) => countWrite(key, options));
+    spy(store, 'load', (key: string) => (cost.reads += Number(isEntity(key))));
+    spy(store.queue, 'read', () => (cost.reads += 1));
+    for (const name of ['get', 'range'] as const) spy(store.items, name, () => (cost.reads += 1));
+    return store;
+  };
+}
+
+class CountingLog extends MemoryStorage {
+  override append(writes: Parameters<MemoryStorage['append']>[0]): Promise<void> {
+    for (const { data } of writes.flatMap(({ entries = [] }) => entries)) cost.logBytes += data.length;
+    return super.append(writes);
+  }
+}
+
+const Job = protocol('job', { run: ask<number, number>() });
+const job = workflow(Job, (run, input) => run.step('work', () => input), { strict: true });
+
+const simulation = new Simulation();
+const fabric = memoryFabric();
+const ports = [7_001, 7_002, 7_003];
+
+function createNode(port: number) {
+  const cluster = new ClusterManager({
+    clusterName: 'budgets',
+    nodeName: `node-${port}`,
+    port,
+    joinAddresses: ports.map((one) => `127.0.0.1:${one}`),
+    transport: memory({ fabric }),
+    consensus: raft({ storage: () => new CountingLog(), bootstrapExpect: ports.length }),
+    runtime: simulation.runtime(`node-${port}`),
+    logger: silentLogger,
+  });
+  const storage = { store: countingStore(), stateLoss: 'accepted' } as const;
+  return { cluster, ...createApp(cluster, storage), jobs: workflows(cluster, job, storage) };
+}
+
+const nodes = ports.map(createNode);
+const { shows, wallets, purchases, jobs } = nodes[0]!;
+
+beforeAll(async () => {
+  await simulation.settle(Promise.all(nodes.map(({ cluster }) => cluster.start())));
+  await simulation.advance(5_000);
+  for (const user of ['ada', 'bob']) await simulation.settle(wallets.get(user).ask.topUp(100_000));
+});
+
+const subject = 'ada';
+
+const budgets: Record<string, typeof nothing & { operate: (nth: number) => Promise<unknown> }> = {
+  "the tutorial's hold and purchase": {
+    async operate(nth) {
+      const holdId = await withHeaders(shows.get('gala'), { subject }).ask.hold([nth]);
+      expect(await purchases.get(`order-${nth}`).run({ showId: 'gala', holdId }, { subject })).toBe('sold');
+    },
+    writes: 9,
+    reads: 9,
+    indexEntries: 19,
+    reminderChanges: 3,
+    logBytes: 122_000,
+  },
+  'a job with its own id': {
+    operate: (nth) => jobs.get(`job-${nth}`).start(nth),
+    writes: 2,
+    reads: 1,
+    indexEntries: 6,
+    reminderChanges: 2,
+    logBytes: 6_400,
+  },
+  'a transfer through the outbox': {
+    operate: () => wallets.get('ada').ask.give({ to: 'bob', cents: 1 }),
+    writes: 2,
+    reads: 1,
+    indexEntries: 0,
+    reminderChanges: 0,
+    logBytes: 1_550,
+  },
+  'a keyed ask to a new entity': {
+    operate: (nth) => reliable(wallets.get(`user-${nth}`)).ask.topUp(1, { key: `key-${nth}` }),
+    writes: 1,
+    reads: 2,
+    indexEntries: 0,
+    reminderChanges: 0,
+    logBytes: 1_650,
+  },
+};
+
+test.each(Object.entries(budgets))(
+  '%s costs what its budget says',
+  async (_, { operate, logBytes, ...counts }) => {
+    // The first operation also loads the entities that stay, and starts what they use.
+    for (const nth of [1, 2]) {
+      cost = { ...nothing };
+      await simulation.settle(operate(nth));
+      await simulation.advance(200);
+    }
+    expect(cost).toMatchObject(counts);
+    expect(cost.logBytes).toBeLessThanOrEqual(logBytes);
+    expect(cost.logBytes).toBeGreaterThan(0.9 * logBytes);
+  },
+);
