@@ -109,11 +109,11 @@ const budgets: Record<string, typeof nothing & { operate: (nth: number) => Promi
       const holdId = await withHeaders(shows.get('gala'), { subject }).ask.hold([nth]);
       expect(await purchases.get(`order-${nth}`).run({ showId: 'gala', holdId }, { subject })).toBe('sold');
     },
-    writes: 9,
+    writes: 8,
     reads: 9,
-    indexEntries: 19,
-    reminderChanges: 3,
-    logBytes: 122_000,
+    indexEntries: 15,
+    reminderChanges: 2,
+    logBytes: 118_000,
   },
   'a job with its own id': {
     operate: (nth) => jobs.get(`job-${nth}`).start(nth),

@@ -1,6 +1,9 @@
 // Buffers the changes to a loaded run's history, and writes them to the store. All changes from one pass of
 // the runner go into a single write, together with the times at which to wake and delete the run. A step
 // therefore costs one write, and a run with a single step costs two.
+//
+// The write that ends a run which expires at once stores the run's tombstone instead. In memory, the run is replaced only
+// by a request that arrives after that write. So no request can read a tombstone whose end a crash could still undo.
 
 import {
   type ActorError,
@@ -53,6 +56,8 @@ export class Journal {
   /** The calls that some of `#changes` record as sent, with their ids. */
   #unsentCalls: (readonly [string, Call])[] | undefined;
   #storedWakeAndDeleteTimes: Pick<History, 'wakeMs' | 'deleteMs'>;
+  /** The tombstone that the last write has stored in place of `stored`, until it also replaces the run in memory. */
+  #storedTombstone: History | undefined;
   #retryAbortController: AbortController | undefined;
   #isClosed = false;
 
@@ -140,6 +145,15 @@ export class Journal {
     this.applyChange({ is: 'woke' });
   }
 
+  /** Replaces the run in memory if the last write has stored its tombstone, and nothing has changed since. */
+  adoptStoredTombstone(): void {
+    const tombstone = this.#storedTombstone;
+    if (tombstone === undefined || this.hasPendingChanges) return;
+    this.#storedTombstone = undefined;
+    apply(this.history, { is: 'reset', retained: copyHistory(tombstone) });
+    this.stored = tombstone;
+  }
+
   /**
    * Writes the pending changes. Calls must not overlap.
    *
@@ -147,25 +161,42 @@ export class Journal {
    * stored runs again. To avoid that, a failed write is retried as long as a step is running or a step's
    * outcome is unsaved.
    * @param onStalled - Called after each failed attempt if the store is unlikely to recover quickly.
+   * @param tombstone - The history to store instead of the run, which has ended and expired.
    */
-  async write(isStepRunning: () => boolean, onStalled: (error: ActorError) => void): Promise<void> {
+  async write(
+    isStepRunning: () => boolean,
+    onStalled: (error: ActorError) => void,
+    tombstone?: History,
+  ): Promise<void> {
     const ctx = this.#ctx;
     const { history } = this;
     const changes = this.#changes;
-    const options = this.#buildSaveOptions();
-    const isSnapshot = isSmallHistory(history) || isLargeBatchChange(changes) || changes.some(needsSnapshot);
-    const stored = isSnapshot ? (ctx.state = withoutPagedValues(copyHistory(history))) : { ...history };
+    const options = this.#buildSaveOptions(history);
+    const isSnapshot =
+      (tombstone ?? this.#storedTombstone) !== undefined ||
+      isSmallHistory(history) ||
+      isLargeBatchChange(changes) ||
+      changes.some(needsSnapshot);
+    const stored = isSnapshot ? withoutPagedValues(copyHistory(history)) : { ...history };
+    let instead = tombstone && { state: tombstone, options: this.#buildSaveOptions(tombstone) };
     this.#changes = [];
     this.#reminders = [];
-    this.#storedWakeAndDeleteTimes = stored;
+    this.#storedTombstone = undefined;
+    this.#storedWakeAndDeleteTimes = tombstone ?? stored;
     if (this.#queuedMessages !== undefined)
       for (const queued of this.#queuedMessages.splice(0)) queued.consumeWithNextWrite();
     for (let writes = 1; ; writes += 1) {
       try {
-        await (isSnapshot ? ctx.save(options) : ctx.record(changes, options));
+        // Each attempt sets the state, because an interceptor that throws on an outbox message makes the actor roll it back.
+        if (isSnapshot) ctx.state = instead?.state ?? stored;
+        await (isSnapshot ? ctx.save(instead?.options ?? options) : ctx.record(changes, options));
         this.stored = stored;
+        this.#storedTombstone = instead?.state;
         return;
       } catch (error) {
+        // A tombstone has a short life, which could be over before the store is back. So a retry stores the run.
+        if (instead !== undefined) this.#storedWakeAndDeleteTimes = stored;
+        instead = undefined;
         const wouldRepeatStep =
           changes.some(preventsStepRerun) || this.#changes.some(preventsStepRerun) || isStepRunning();
         if (!wouldRepeatStep || this.#isClosed) throw error;
@@ -185,9 +216,6 @@ export class Journal {
           this.#retryAbortController.signal,
         );
         if (this.#isClosed) throw error;
-        // Set the state again before retrying. If an interceptor threw on an outbox message during the pause,
-        // the actor has rolled its state back.
-        if (isSnapshot) ctx.state = stored;
       }
     }
   }
@@ -198,9 +226,9 @@ export class Journal {
     this.#retryAbortController?.abort();
   }
 
-  #buildSaveOptions(): WakeOptions {
-    const { wakeMs, deleteMs } = this.history;
-    const remind = this.#reminders;
+  #buildSaveOptions(history: History): WakeOptions {
+    const { wakeMs, deleteMs } = history;
+    const remind = [...this.#reminders];
     if (wakeMs !== this.#storedWakeAndDeleteTimes.wakeMs) {
       // Set the reminder with a delay (`afterMs`) instead of an absolute time (`at`). If this node's clock is
       // ahead, an absolute time would make the reminder fire too late.
@@ -212,7 +240,7 @@ export class Journal {
           : { name, time: { afterMs }, message: message('workflow-wake', wakeMs) },
       );
     }
-    const at = getPendingDeadlineMs(this.history);
+    const at = getPendingDeadlineMs(history);
     if (at !== getPendingDeadlineMs(this.stored))
       remind.push(
         at === undefined

@@ -2,9 +2,10 @@
 // costs no extra write. If a retry of the call that started the run could still arrive after that time, the
 // run is woken instead and replaced by a tombstone: see tombstones.ts.
 
+import { nextDetachedCallMs } from '../history/detached-calls.ts';
 import type { History } from '../history/history.ts';
 import { retryGraceMs } from '../history/starts.ts';
-import { computeDeleteTimeMs, hasEarlyMessages } from '../history/waits.ts';
+import { computeDeleteTimeMs, computeWakeTimeMs, hasEarlyMessages } from '../history/waits.ts';
 
 const recheckMinMs = 5_000;
 const recheckMaxMs = 3_600_000;
@@ -12,10 +13,26 @@ const recheckMaxMs = 3_600_000;
 type RetentionTimes = Pick<History, 'wakeMs' | 'deleteMs'>;
 
 /**
+ * Returns when to wake the entity, for its work or its cleanup, and when the store may delete it.
+ * @param isLeaving - True if this activation is stopping.
+ */
+export function computeTimes(
+  history: History,
+  keepMs: number,
+  nowMs: number,
+  isLeaving: boolean,
+): RetentionTimes {
+  const { wakeMs: cleanUpMs, deleteMs } = computeRetentionTimes(history, keepMs, nowMs);
+  const wakeMs = computeWakeTimeMs(history, nowMs, isLeaving) ?? cleanUpMs;
+  if (history.detachedCalls === undefined) return { wakeMs, deleteMs };
+  return { wakeMs: Math.min(wakeMs ?? Infinity, nextDetachedCallMs(history, nowMs)), deleteMs };
+}
+
+/**
  * Returns the time at which to wake the entity for cleanup, or the time at which the store may delete it.
  * Returns neither for an active run.
  */
-export function computeRetentionTimes(history: History, keepMs: number, nowMs: number): RetentionTimes {
+function computeRetentionTimes(history: History, keepMs: number, nowMs: number): RetentionTimes {
   const { summary, sinceMs, starts, schedule, seats, round, inbox, receipts } = history;
   const deleteMs = computeDeleteTimeMs(history, keepMs);
   if (schedule !== undefined && summary.state === 'stuck')

@@ -1,7 +1,7 @@
 // Turns a run into a tombstone when `keepMs` expires, on `delete()`, or when a new run replaces it. The id is
 // then free for a new call, while retries of earlier calls are still recognized.
 
-import { hasEnded, type History } from '../history/history.ts';
+import { copyHistory, emptyHistory, hasEnded, type History } from '../history/history.ts';
 import {
   deletedRunStepMarker,
   hashInputs,
@@ -16,6 +16,7 @@ import {
 import type { RunError, RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { expireEarlyMessages } from './early-messages.ts';
+import { computeTimes } from './retention.ts';
 import type { Runner } from './runner.ts';
 
 /**
@@ -111,21 +112,34 @@ const deletedSummary = { state: 'new', step: deletedRunStepMarker } as const;
 export const isEndStoredAndReported = ({ journal: { history, stored } }: Runner): boolean =>
   hasEnded(history.summary) && hasEnded(stored.summary) && history.isUntold !== true;
 
-/** Turns a run into a tombstone if its `keepMs` has expired and the store is not set to delete it. */
+/**
+ * Returns the history that remains of a run whose `keepMs` has expired, even if its end is not stored yet. Returns
+ * undefined if the run is still needed, or the store is set to delete it.
+ */
+export function buildExpiredHistory(runner: Runner): History | undefined {
+  const { history } = runner.journal;
+  const { round, summary, sinceMs, deleteMs, isUntold, receipts, evictedReceiptMs, detachedCalls } = history;
+  if (round === undefined || deleteMs !== undefined || !hasEnded(summary) || isUntold === true)
+    return undefined;
+  const { host, nowMs } = runner;
+  const expiredMs = sinceMs + host.keepMs;
+  if (expiredMs > nowMs || host.node.gate.isPaused) return undefined;
+  const starts = replaceCurrentRunWithTombstone(runner, expiredMs);
+  const retained = { summary: deletedSummary, starts, receipts, evictedReceiptMs, detachedCalls };
+  const expired = copyHistory({ ...emptyHistory(), ...retained });
+  return Object.assign(expired, computeTimes(expired, host.keepMs, nowMs, false));
+}
+
+/** Turns a run into a tombstone if its end is stored and its `keepMs` has expired. */
 export function expireIfDue(runner: Runner): void {
-  if (runner.host.node.gate.isPaused) return;
+  const { journal, host } = runner;
+  journal.adoptStoredTombstone();
+  if (host.node.gate.isPaused) return;
   const remaining = expireEarlyMessages(runner);
   if (remaining !== undefined) resetHistory(runner, remaining);
-  const { round, sinceMs, deleteMs, receipts, evictedReceiptMs } = runner.journal.history;
-  if (round === undefined || deleteMs !== undefined || !isEndStoredAndReported(runner)) return;
-  const expiredMs = sinceMs + runner.host.keepMs;
-  if (expiredMs > runner.nowMs) return;
-  resetHistory(runner, {
-    summary: deletedSummary,
-    starts: replaceCurrentRunWithTombstone(runner, expiredMs),
-    receipts,
-    evictedReceiptMs,
-  });
+  const expired = hasEnded(journal.stored.summary) ? buildExpiredHistory(runner) : undefined;
+  if (expired === undefined) return;
+  resetHistory(runner, expired);
   runner.flush().catch(() => {});
 }
 
