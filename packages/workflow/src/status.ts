@@ -106,7 +106,10 @@ export interface UnreadMessage {
 export interface RunFields {
   readonly state: RunState;
   readonly since: Date;
-  /** The name of the step that the run is waiting for or stuck at. It is null while the run is running. */
+  /**
+   * The name of the step that the run is waiting for or stuck at. It is null while the run is running, and for up to
+   * five seconds after it has called an entity.
+   */
   readonly step: string | null;
   /** The first 200 characters of the error's message. */
   readonly error: string | null;

@@ -111,9 +111,9 @@ const budgets: Record<string, typeof nothing & { operate: (nth: number) => Promi
     },
     writes: 8,
     reads: 9,
-    indexEntries: 15,
-    reminderChanges: 2,
-    logBytes: 118_000,
+    indexEntries: 7,
+    reminderChanges: 3,
+    logBytes: 116_000,
   },
   'a job with its own id': {
     operate: (nth) => jobs.get(`job-${nth}`).start(nth),

@@ -7,7 +7,8 @@
 import { ActorError, isActorErrorCode } from '@actor/core';
 import type { QueuedReply } from '@actor/core/internal';
 import type { Change, History } from './history.ts';
-import type { CallRecord } from './records.ts';
+import type { CallRecord, Summary } from './records.ts';
+import { parseStepId } from './step-id.ts';
 import type { Serialized, ValueCodec } from './values.ts';
 
 export interface Call {
@@ -33,6 +34,11 @@ export const isInFlight = ({ outcome }: CallRecord): boolean => outcome === unde
 
 export const hasCallInFlight = ({ waits }: History, step: string): boolean =>
   waits[step]?.calls?.some(isInFlight) === true;
+
+/** Returns true if the step that the summary names is a call that awaits its reply. */
+export const isWaitingForCall = (history: History, { state, step }: Summary): boolean =>
+  state === 'waiting' &&
+  Object.keys(history.waits).some((id) => hasCallInFlight(history, id) && parseStepId(id).name === step);
 
 export const countCalls = ({ waits }: History): number =>
   Object.values(waits).reduce((sum, { calls = [] }) => sum + calls.length, 0);

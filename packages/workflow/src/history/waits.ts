@@ -36,6 +36,8 @@ const crashRecoveryReminderMaxMs = 30_000;
  * is waiting for newer code to be deployed.
  */
 const notifyRetryMaxMs = 3_600_000;
+/** How long a run can wait for a call before its index row names that call. */
+const recentCallMaxMs = 5_000;
 /** A reminder that is overdue by this much may have been dropped, so it is set again. */
 const reminderOverdueMs = 60_000;
 
@@ -109,12 +111,13 @@ export const isSameSummary = (a: Summary, b: Summary): boolean =>
  */
 export function computeWakeTimeMs(history: History, nowMs: number, isLeaving: boolean): number | undefined {
   const { summary, isUntold, wakeMs, wakes = 0 } = history;
-  const { state, needsVersion } = summary;
+  const { state, needsVersion, isRecentCall } = summary;
   const dueMs = nextReplayAtMs(summary);
   if (isLeaving && (state === 'running' || dueMs - nowMs <= inMemoryWaitMaxMs))
     return state === 'running' ? Math.min(wakeMs ?? nowMs, nowMs) : dueMs;
   const isAwaited = isUntold === true || needsVersion !== undefined;
-  const maxMs = state === 'running' ? crashRecoveryReminderMaxMs : isAwaited ? notifyRetryMaxMs : undefined;
+  const waitingMaxMs = isRecentCall === true ? recentCallMaxMs : isAwaited ? notifyRetryMaxMs : undefined;
+  const maxMs = state === 'running' ? crashRecoveryReminderMaxMs : waitingMaxMs;
   const checkMs =
     maxMs === undefined
       ? Infinity

@@ -143,6 +143,8 @@ export class Journal {
     this.#storedWakeAndDeleteTimes = { deleteMs: this.#storedWakeAndDeleteTimes.deleteMs, wakeMs: NaN };
     this.applyChange({ is: 'times', deleteMs: this.history.deleteMs });
     this.applyChange({ is: 'woke' });
+    const { isRecentCall, ...summary } = this.history.summary;
+    if (isRecentCall === true) this.applyChange({ is: 'summary', summary, atMs: this.history.sinceMs });
   }
 
   /** Replaces the run in memory if the last write has stored its tombstone, and nothing has changed since. */

@@ -1,6 +1,9 @@
 // The index row of a workflow run, which queries read without loading the run. The rows whose `limit` is set
 // make up the queue of that limit. A running run's row stays the same from one step to the next, so storing a
 // step's result doesn't update any index.
+//
+// The same holds from one call to the next, because the row names a call only once the run's reminder has fired during
+// the wait. An earlier release sets no such reminder, so a row without a reminder always names the call.
 
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
@@ -10,10 +13,17 @@ import { truncate } from '../history/values.ts';
 import type { RunFields } from '../status.ts';
 
 export const runIndex: IndexOptions<History, RunFields> = {
-  fields: ({ summary: { state, step, error, dueMs, limit, turn }, sinceMs, first, round, schedule }) => ({
+  fields: ({
+    summary: { state, step, isRecentCall, error, dueMs, limit, turn },
+    sinceMs,
+    wakeMs,
+    first,
+    round,
+    schedule,
+  }) => ({
     state,
     since: new Date(sinceMs),
-    step: step ?? null,
+    step: isRecentCall === true && wakeMs !== undefined ? null : (step ?? null),
     error: error === undefined ? null : truncate(error.message, 200),
     due: dueMs === undefined ? null : new Date(dueMs),
     limit: limit ?? null,
