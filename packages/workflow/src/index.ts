@@ -7,6 +7,7 @@ export type { LimitStatus } from './limits/limit-actor.ts';
 export { type LimitHandle, type Limits, limits } from './limits.ts';
 export type * from './run.ts';
 export type {
+  EnqueueOptions,
   EveryOptions,
   RunHandle,
   Schedule,

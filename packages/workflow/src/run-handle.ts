@@ -77,6 +77,9 @@ export interface StartOptions extends WaitOptions {
   readonly label?: string | undefined;
 }
 
+/** The options of `enqueue`. With `afterMs`, `at`, `subject` or `label`, the job shares no batch. */
+export type EnqueueOptions = Omit<StartOptions, 'replace'>;
+
 /** The result of `start`: the status of the run, and whether this call started it. */
 export interface StartResult<R = unknown> extends RunStatus<R> {
   /**
@@ -267,6 +270,9 @@ export const delayOptions: OptionTable<
   exclusiveStartTimeRule,
 );
 
+export const enqueueOptions: OptionTable<EnqueueOptions, 'signal' | 'afterMs' | 'at' | 'subject' | 'label'> =
+  new OptionTable({ ...delayOptions.rows, ...runTagOptions.rows }, exclusiveStartTimeRule);
+
 const startOptions: OptionTable<StartOptions, 'signal' | 'afterMs' | 'at' | 'subject' | 'label'> =
   new OptionTable(
     {
@@ -321,16 +327,16 @@ type SendMethodsByMessageName = Readonly<
   Record<string, (payload?: unknown, options?: SendOptions) => Promise<unknown>>
 >;
 
-/** The call of a gateway's client, for which a handle is created. */
+/** The one call for which a handle is created, such as that of a gateway's client. */
 interface ClientCall {
   readonly call: RunCall;
   /** True if the client may repeat the call, so that the handle's attempts are not the only ones. */
-  readonly isReliable: boolean;
+  readonly isReliable?: boolean;
   /** The hash of the payload of a reliable ask. */
-  readonly digest: string | undefined;
+  readonly digest?: string | undefined;
   /** Say which schemas the gateway applies itself, so that their transforms don't run twice. */
-  readonly isPayloadParsed: boolean;
-  readonly isReplyParsedLater: boolean;
+  readonly isPayloadParsed?: boolean;
+  readonly isReplyParsedLater?: boolean;
 }
 
 export class RemoteRunHandle {

@@ -2,9 +2,10 @@
 // name of the workflow's protocol.
 
 import type { ClusterManager, EntityFinder, EntityOptions } from '@actor/cluster';
-import type { Protocol, StateStoreFactory } from '@actor/core';
+import type { Arguments, Protocol, StateStoreFactory } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { type ArgsOption, withArgs } from './args.ts';
+import { Enqueuer } from './batches/enqueuer.ts';
 import { batchPositionOf, runIdAt } from './batches/ids.ts';
 import { startAll, type StartAllOptions } from './batches/start-all.ts';
 import { hideQuotedErrors } from './console-errors.ts';
@@ -17,7 +18,7 @@ import { pageActor, pageProtocol } from './page-actor.ts';
 import { PublicRunHandle, toClientProtocol } from './public-run-handle.ts';
 import { isNewWork, resultWaitMs } from './retry-ask.ts';
 import { runActor } from './run-actor.ts';
-import type { RunHandle } from './run-handle.ts';
+import type { EnqueueOptions, RunHandle } from './run-handle.ts';
 import type { InputOf, WorkflowMessages } from './run.ts';
 import { runIndex } from './runs/row.ts';
 import { registerRunGauge } from './runs/run-metrics.ts';
@@ -151,6 +152,16 @@ export interface Workflows<M extends WorkflowMessages = WorkflowMessages> extend
    */
   get(id: string): RunHandle<M>;
   /**
+   * Starts a run with a new id, and resolves with that id once the run is stored. Concurrent calls share a batch, as in
+   * `startAll`, unless they are made in an actor's handler or the node has a `send` interceptor. Each call starts
+   * another run, so use `start` for a call that you may repeat.
+   * @throws ACTOR_PAYLOAD_INVALID or WORKFLOW_TOO_LARGE for this input. If an error's `outcome` is unknown, the run with
+   * the id `details.id` may have started.
+   * @example
+   * const id = await mails.enqueue({ to: 'ann' });
+   */
+  enqueue(...input: Arguments<InputOf<M>, EnqueueOptions>): Promise<string>;
+  /**
    * Starts one run for each of up to 100,000 inputs, and resolves with their ids once all are stored. Short
    * jobs share their writes, which is many times faster than calling `start` for each. If the call fails,
    * some runs may have started, so repeat it with the same `key`.
@@ -201,7 +212,9 @@ export function workflows(
     refOf: (id: string) => runs.get(id),
   };
   const clientProtocol = toClientProtocol(protocol, isHosted, target.values);
+  const enqueuer = new Enqueuer(target, cluster.system.interceptors);
   return {
+    enqueue: (input?: unknown, settings?: EnqueueOptions) => enqueuer.enqueue(input, settings),
     startAll: (inputs, settings) => startAll(target, inputs, settings),
     get: (id) => new PublicRunHandle({ id, ref: runs.get(id), protocol, clientProtocol, runtime }),
     ...withoutTombstones(runs),

@@ -123,6 +123,14 @@ const budgets: Record<string, typeof nothing & { operate: (nth: number) => Promi
     reminderChanges: 2,
     logBytes: 6_400,
   },
+  '32 jobs that are enqueued concurrently': {
+    operate: () => Promise.all(Array.from({ length: 32 }, (_, at) => jobs.enqueue(at))),
+    writes: 2,
+    reads: 1,
+    indexEntries: 6,
+    reminderChanges: 2,
+    logBytes: 14_400,
+  },
   'a transfer through the outbox': {
     operate: () => wallets.get('ada').ask.give({ to: 'bob', cents: 1 }),
     writes: 2,

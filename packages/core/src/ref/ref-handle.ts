@@ -205,6 +205,14 @@ export function waitForTurn(ref: ActorRef): Promise<void> {
 }
 
 /**
+ * Returns true if the calling code belongs to an actor of the ref's system, so that its messages have that sender.
+ * @experimental
+ */
+export function isInHandler(ref: ActorRef): boolean {
+  return RefHandle.kernelOf(ref).caller() !== undefined;
+}
+
+/**
  * Returns the ref without the headers that `withHeaders` has added, for a request that several users share.
  * @experimental
  */

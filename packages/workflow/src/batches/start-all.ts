@@ -82,10 +82,7 @@ export async function startAll(
 }
 
 /** Validates and serializes all inputs, so that one invalid input rejects the call before any run starts. */
-function serializeInputs(
-  { protocol, values }: StartAllTarget,
-  inputs: Iterable<unknown>,
-): readonly SerializedInput[] {
+function serializeInputs(target: StartAllTarget, inputs: Iterable<unknown>): readonly SerializedInput[] {
   if (typeof inputs !== 'object' || !(Symbol.iterator in Object(inputs)))
     throw optionsError([
       { path: 'inputs', message: `must be an array or another iterable, not ${shown(inputs)}` },
@@ -97,14 +94,28 @@ function serializeInputs(
         'ACTOR_CONFIG_INVALID',
         `inputs: startAll() accepts at most ${inputsMax} inputs. Split them over several calls.`,
       );
-    const what = `The input at index ${serialized.length}`;
-    const checked = validatePayload(protocol, 'run', input, what);
-    const text = values.write(input, what) ?? '';
-    const checkedBytes = checked === input ? 0 : serializedByteLength(values.write(checked, what));
-    serialized.push({ text, bytes: Math.max(serializedByteLength(text), checkedBytes) });
+    serialized.push(serializeInput(target, input, `The input at index ${serialized.length}`));
   }
   return serialized;
 }
+
+/**
+ * @param what - The subject of an error message.
+ * @throws ACTOR_PAYLOAD_INVALID, ACTOR_NOT_SERIALIZABLE, WORKFLOW_TOO_LARGE
+ */
+export function serializeInput(
+  { protocol, values }: StartAllTarget,
+  input: unknown,
+  what: string,
+): SerializedInput {
+  const checked = validatePayload(protocol, 'run', input, what);
+  const text = values.write(input, what) ?? '';
+  const checkedBytes = checked === input ? 0 : serializedByteLength(values.write(checked, what));
+  return { text, bytes: Math.max(serializedByteLength(text), checkedBytes) };
+}
+
+export const fitsInBatch = (count: number, bytes: number): boolean =>
+  count <= batchSizeMax && bytes <= batchMaxBytes;
 
 function splitIntoBatches(inputs: readonly SerializedInput[]): readonly (readonly string[])[] {
   const batches: string[][] = [];
@@ -112,7 +123,7 @@ function splitIntoBatches(inputs: readonly SerializedInput[]): readonly (readonl
   for (const input of inputs) {
     const last = batches.at(-1);
     bytes += input.bytes;
-    if (last !== undefined && last.length < batchSizeMax && bytes <= batchMaxBytes) last.push(input.text);
+    if (last !== undefined && fitsInBatch(last.length + 1, bytes)) last.push(input.text);
     else {
       batches.push([input.text]);
       bytes = input.bytes;

@@ -102,6 +102,7 @@ export class TestNode implements AsyncDisposable {
     const runs = workflows(this.#cluster, protocol);
     return {
       get: (id) => this.#wrapHandle(runs.get(id)) as unknown as RunHandle<M>,
+      enqueue: (...given) => this.#simulateUntilSettled(runs.enqueue(...given)),
       startAll: (...given) => this.#simulateUntilSettled(runs.startAll(...given)),
       find: (...query) => this.#simulateUntilSettled(runs.find(...query)),
       count: (...query) => this.#simulateUntilSettled(runs.count(...query)),

@@ -5,12 +5,11 @@ import { inParallel, type PreparedWorkload, quantile, repeat } from '../workload
 import type { Jobs, JobOptions } from './contender.ts';
 import { type DatabaseServer, startCostMeter } from './costs.ts';
 
-export interface JobLoad {
+export interface JobLoad extends Omit<JobOptions, 'work'> {
   readonly senders: number;
   /** The number of jobs that a sender enqueues with one call. */
   readonly each: number;
   readonly burstJobs: number;
-  readonly isLimited: boolean;
 }
 
 /** Tracks each job from its enqueue until it runs. */
@@ -42,10 +41,10 @@ class JobLog {
 export async function jobBenchmark(
   server: DatabaseServer,
   start: (options: JobOptions) => Promise<Jobs>,
-  { senders, each, burstJobs, isLimited }: JobLoad,
+  { senders, each, burstJobs, ...options }: JobLoad,
 ): Promise<PreparedWorkload> {
   const log = new JobLog();
-  const jobs = await start({ isLimited, work: (number) => log.recordRun(number) });
+  const jobs = await start({ ...options, work: (number) => log.recordRun(number) });
   const burst = async (): Promise<number> => {
     const end = log.sent + burstJobs;
     await inParallel(senders, async () => {

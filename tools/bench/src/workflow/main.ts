@@ -22,6 +22,7 @@ const jobsOf: Readonly<Record<string, (database: Database, options: JobOptions) 
 const callersOf: Readonly<Record<string, number>> = { stepsOne: 1, stepsFifty: 50 };
 const jobLoads: Readonly<Record<string, JobLoad>> = {
   jobsSingly: { senders, each: 1, burstJobs: 1_000, isLimited: false },
+  jobsEnqueued: { senders, each: 1, burstJobs: 1_000, isLimited: false, hasOwnId: false },
   jobsOneSender: { senders: 1, each: 1, burstJobs: 200, isLimited: false },
   jobsLimited: { senders, each: 1, burstJobs: 1_000, isLimited: true },
   jobsInBulk: { senders: 1, each: 1_000, burstJobs: 1_000, isLimited: false },

@@ -37,7 +37,7 @@ export async function ourRuns(connectionString: string): Promise<Runs> {
 
 export async function ourJobs(
   database: Database,
-  { isLimited, work }: JobOptions,
+  { isLimited, hasOwnId = true, work }: JobOptions,
 ): Promise<Jobs & { areUnloaded(): boolean }> {
   const limit = isLimited ? { name: 'all', atOnce } : undefined;
   const { runtime, skip } = skippingRuntime();
@@ -47,8 +47,10 @@ export async function ourJobs(
   };
   const { runs, areUnloaded, stop } = await host(database.connectionString, job, runtime);
   return {
-    enqueue: ([first = 0, ...more]) =>
-      more.length === 0 ? runs.get(crypto.randomUUID()).start(first) : runs.startAll([first, ...more]),
+    enqueue([first = 0, ...more]) {
+      if (more.length > 0) return runs.startAll([first, ...more]);
+      return hasOwnId ? runs.get(crypto.randomUUID()).start(first) : runs.enqueue(first);
+    },
     areDone: async () => (await runs.find({ where: { state: 'running' }, limit: 1 })).items.length === 0,
     // Skip to just before the first run expires, so that runs are deleted at the pace at which they ended. A
     // shorter `keepMs` would measure something else, because it needs an extra write for a tombstone.

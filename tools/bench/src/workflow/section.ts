@@ -61,6 +61,7 @@ export const jobs: Section = {
   ],
   workloads: [
     jobWorkload('jobsSingly', `${senders} senders`, 1),
+    jobWorkload('jobsEnqueued', `${senders} senders, with enqueue()`, 1),
     jobWorkload('jobsOneSender', 'one sender', 1.5),
     jobWorkload('jobsInBulk', '1,000 enqueued together', 2),
     {

@@ -29,6 +29,7 @@ export const features = [
   'messages',
   'asks',
   'batches',
+  'enqueues',
   'retries',
   'cancels',
   'short-keep',

@@ -285,6 +285,9 @@ export class Operator {
     if (features.has('crashes') || features.has('lost-writes')) for (const job of jobs) job.batch = jobs;
     const [first] = jobs;
     if (first === undefined || (isRepeat && jobs.some((job) => this.#mayBeDeleted(job)))) return;
+    // The callers may run a release that lacks `enqueue`.
+    if (features.has('enqueues') && root === 'jobs-2' && Object.hasOwn(runs, 'enqueue'))
+      return isRepeat ? undefined : this.#enqueue(jobs);
     ledger.count(isRepeat ? 'repeated batches' : 'batches');
     this.#call(first, 'startAll()', async () => {
       const paths = jobs.map(({ path }) => path);
@@ -296,6 +299,17 @@ export class Operator {
         if (job.id !== ids[at]) ledger.violate('key', job, `The job has two ids: ${job.id} and ${ids[at]}.`);
       }
     });
+  }
+
+  /** Enqueues the jobs concurrently, so that they share a batch. */
+  #enqueue(jobs: readonly RunRecord[]): void {
+    const { ledger, runs } = this.#options;
+    for (const job of jobs)
+      this.#call(job, 'enqueue()', async () => {
+        const id = await runs.enqueue(job.path, noTimeout);
+        ledger.count('enqueued jobs');
+        if ((job.id ??= id) !== id) ledger.violate('key', job, `The job has two ids: ${job.id} and ${id}.`);
+      });
   }
 
   #cancel(run: RunRecord, undo: boolean): void {
