@@ -120,6 +120,26 @@ export interface CalledEntities<A> {
   get(id: string): { readonly ask: A };
 }
 
+/** The entities of one type, as a workflow function uses them. */
+export interface RunEntities<E extends Messages> extends CalledEntities<Calls<E>> {
+  get(id: string): { readonly ask: Calls<E>; readonly read: Reads<E> };
+}
+
+/** The views of a protocol, as a workflow function reads them. A read carries no user, so there is no `userView`. */
+export type Reads<E extends Messages> = {
+  readonly [
+    K in keyof E as E[K] extends { readonly view: { readonly perUser: false } } ? K : never
+  ]: E[K] extends ViewSpec<infer P, infer T, unknown, boolean, unknown, unknown>
+    ? (
+        ...args: undefined extends P
+          ? [params?: P, options?: ReadOptions]
+          : [params: P, options?: ReadOptions]
+      ) => Promise<T>
+    : never;
+};
+
+export type ReadOptions = Pick<CallOptions<unknown>, 'name'>;
+
 /** The asks of a protocol, as a workflow function calls them. */
 export type Calls<E extends Messages> = {
   readonly [K in keyof E as E[K] extends AskSpec<unknown, unknown> ? K : never]: E[K] extends AskSpec<
@@ -319,13 +339,17 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
   /**
    * Calls `durable()` entities from a strict run. Each ask is a step that takes effect exactly once, after an outage of
    * any length. A refusal is a final failure, which `isRefusal` recognizes.
+   *
+   * `read` returns the value of a view, and costs no write: the value is stored with the run's next write, before
+   * anything that depends on it leaves the run. After an earlier crash, the view is read again.
    * @throws ACTOR_CONFIG_INVALID if the run is not strict.
    * @example
+   * const cents = await run.entities(Show).get('gala').read.price(hold);
    * await run.entities(Wallet).get(buyer).ask.pay(cents, {
    *   undo: (paid, { entities }) => entities(Wallet).get(buyer).ask.refund(paid),
    * });
    */
-  entities<E extends Messages>(protocol: Protocol<E>): CalledEntities<Calls<E>>;
+  entities<E extends Messages>(protocol: Protocol<E>): RunEntities<E>;
   /**
    * Waits for the given number of milliseconds, or until a date. The wait survives crashes and deploys.
    * @example

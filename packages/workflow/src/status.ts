@@ -124,7 +124,7 @@ export interface RunFields {
 }
 
 /**
- * The kind of a history entry. `call` asks an entity, `child` starts a child, `result` waits for the child's outcome, and `undo`
+ * The kind of a history entry. `call` asks or reads an entity, `child` starts a child, `result` waits for the child's outcome, and `undo`
  * undoes the step, call or child with that name.
  */
 export type StepKind = 'step' | 'call' | 'sleep' | 'until' | 'child' | 'result' | 'undo';

@@ -109,11 +109,11 @@ const budgets: Record<string, typeof nothing & { operate: (nth: number) => Promi
       const holdId = await withHeaders(shows.get('gala'), { subject }).ask.hold([nth]);
       expect(await purchases.get(`order-${nth}`).run({ showId: 'gala', holdId }, { subject })).toBe('sold');
     },
-    writes: 8,
-    reads: 9,
+    writes: 6,
+    reads: 7,
     indexEntries: 7,
     reminderChanges: 3,
-    logBytes: 116_000,
+    logBytes: 80_000,
   },
   'a job with its own id': {
     operate: (nth) => jobs.get(`job-${nth}`).start(nth),

@@ -86,8 +86,14 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
       committed: this.followCommits(),
       memory: () => this.context,
       isHandling: () => this.isAwaitingHandler,
+      whenWritten: () => this.whenWritten(),
       onFailure,
     });
+  }
+
+  /** See {@link ViewedActor.whenWritten}. Only a `durable()` entity replies through its outbox. */
+  protected whenWritten(): Promise<boolean> | undefined {
+    return undefined;
   }
 
   /** Returns the stored state for the views. The constructor calls it, before the fields of a subclass exist. */

@@ -24,6 +24,8 @@ export interface ViewedActor {
   readonly memory: () => { readonly state: unknown; readonly local: unknown } | undefined;
   /** Returns true while a handler is awaiting something. */
   readonly isHandling: () => boolean;
+  /** Resolves with true when the write in flight is stored, or with false if it may not be. Undefined if there is none. */
+  readonly whenWritten: () => Promise<boolean> | undefined;
   /** Called once for each error of a view, however many callers receive it. */
   readonly onFailure: (error: unknown, view: string) => void;
 }

@@ -17,7 +17,7 @@ import type { ViewCall } from '../contract/prepared-view.ts';
 import type { SendResult } from '../contract/ref.ts';
 import type { ReplySink, StreamSink } from '../contract/reply.ts';
 import { conform } from '../contract/standard-schema.ts';
-import { viewMethodsOf, type ViewPosition } from '../contract/view-frame.ts';
+import { afterWritesHeader, viewMethodsOf, type ViewPosition } from '../contract/view-frame.ts';
 import { toWire } from '../contract/wire-value.ts';
 import type { ActorError } from '../errors.ts';
 import { outcomeOf } from '../kernel/counts.ts';
@@ -220,7 +220,12 @@ export class Views {
       release();
       return series.frameFrom(undefined);
     });
+    const written =
+      request.headers?.[afterWritesHeader] === undefined ? undefined : this.#actor.whenWritten();
     try {
+      // After a failed write, the entity stops, and the reader asks its next activation.
+      if (written !== undefined && !(await written))
+        return reply.reject(streamEndedError(address, { kind: 'stopped' }));
       reply.resolve(await kernel.runIsolated(read));
       counts.getOrCreate(name).ok += 1;
     } catch (error) {

@@ -29,6 +29,13 @@ export interface ViewFrame extends ViewPosition {
   readonly patch: string;
 }
 
+/**
+ * The header with which a read waits for the write that a `durable()` entity has in flight. A reader needs it if it has
+ * got an outbox message from that write, because the store can show the message before the entity has its acknowledgement.
+ * @experimental
+ */
+export const afterWritesHeader = 'view-after-writes';
+
 /** The requests that read one view. */
 export interface ViewMethods {
   readonly watch: Method;

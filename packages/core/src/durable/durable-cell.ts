@@ -79,6 +79,10 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
     return new FrozenCopy(() => (this.#isDeleted ? this.initialState() : this.context?.peekState()));
   }
 
+  protected override whenWritten(): Promise<boolean> | undefined {
+    return this.#runner.whenWritten();
+  }
+
   override enqueueCommand(command: SystemCommand): void {
     if (command.kind === 'stop' && command.reason.kind === 'deleted') {
       this.#isDeleted = true;

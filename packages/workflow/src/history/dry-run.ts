@@ -34,7 +34,13 @@ const never = (): Promise<never> => new Promise(() => {});
  */
 export async function dryRun(options: DryRunOptions): Promise<Replay> {
   const { workflow, id, round, history, values, runtime, lateMs, bounds, onReply = () => {} } = options;
-  const services: RunServices = { values, isInStep: () => false, startChild: never, cancelChild: never };
+  const services: RunServices = {
+    values,
+    isInStep: () => false,
+    readView: never,
+    startChild: never,
+    cancelChild: never,
+  };
   let changed = new AbortController();
   const replay = new Replay(history, workflow.version, bounds, () => changed.abort());
   RunApi.start({

@@ -9,16 +9,18 @@ import { truncate } from './values.ts';
 
 /** Applies the reply schema of an ask, as the caller of a plain ask does. @throws ACTOR_PAYLOAD_INVALID */
 type ParseReply = (reply: unknown) => unknown;
-type Ask = (
+export type Ask = (
   call: Omit<Call, 'payload'>,
   payload: unknown,
   options: unknown,
   parse: ParseReply,
 ) => Promise<unknown>;
 
+type Read = (call: Omit<Call, 'payload'>, params: unknown, options: unknown) => Promise<unknown>;
+
 const shownIdMaxChars = 64;
 
-export function createEntityCalls(protocol: Protocol, ask: Ask): object {
+export function createEntityCalls(protocol: Protocol, ask: Ask, read?: Read): object {
   if (!((protocol as Partial<Protocol> | undefined)?.methods instanceof Map))
     throw optionsError([{ path: 'protocol', message: `must be a protocol, not ${shown(protocol)}` }]);
   const methods = [...protocol.methods.values()].filter(({ kind }) => kind === 'ask');
@@ -39,9 +41,21 @@ export function createEntityCalls(protocol: Protocol, ask: Ask): object {
             throw new ActorError('ACTOR_PAYLOAD_INVALID', why, { outcome: 'unknown' });
           }),
       ]);
-      return { ask: Object.fromEntries(entries) as object };
+      const calls = { ask: Object.fromEntries(entries) as object };
+      return read === undefined ? calls : { ...calls, read: bindViews(protocol, to, read) };
     },
   };
+}
+
+/** A read carries no user, so it can't read a `userView`. */
+function bindViews({ methods }: Protocol, to: Call['to'], read: Read): object {
+  const views = [...methods.values()].filter(({ view }) => view?.perUser === false);
+  return Object.fromEntries(
+    views.map(({ name: method }) => [
+      method,
+      (params: unknown, options: unknown) => read({ name: nameOf(to, method), to, method }, params, options),
+    ]),
+  );
 }
 
 /** Returns the name of a call in the history. It has the id, so that parallel calls to different entities differ. */

@@ -25,8 +25,10 @@ export interface StepWork {
   readonly timeoutMs: number;
   readonly limit: Limit | undefined;
   readonly priority: number;
-  /** True for the engine's own tasks, which only start or cancel another run. */
+  /** True for the engine's own tasks, which only start or cancel another run, or read a view. */
   readonly isInternal?: boolean | undefined;
+  /** True for the read of a view. It has no effect, so nothing has to be stored before it starts. */
+  readonly isRead?: boolean | undefined;
   /** For an undo, the calls to entities that its body makes. */
   readonly calls?: UndoAttempt | undefined;
 }

@@ -2,7 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import type { CallOptions, ChildOptions, Limit, RetryOptions, StepOptions } from '../run.ts';
+import type { CallOptions, ChildOptions, Limit, ReadOptions, RetryOptions, StepOptions } from '../run.ts';
 
 export const priorityMax = 1_000;
 
@@ -63,6 +63,8 @@ export const callOptions: OptionTable<CallOptions<unknown>, 'name' | 'retry' | '
   retry: { rule: retryOptions.rule },
   undo: { rule: rules.callable },
 });
+
+export const readOptions: OptionTable<ReadOptions, 'name'> = new OptionTable({ name: callOptions.rows.name });
 
 export const isEntityId = (value: unknown): boolean =>
   typeof value === 'string' && /^\P{Surrogate}+$/u.test(value) && Buffer.byteLength(value) <= 1_024;

@@ -2,11 +2,21 @@
 // limits and access to other runs.
 
 import type { ClusterManager, EntityHandle, WorkGate } from '@actor/cluster';
-import { type ActorRef, isActorError, type Protocol, type Runtime, type RunTags } from '@actor/core';
-import { createWorkReporter } from '@actor/core/internal';
+import {
+  type ActorRef,
+  isActorError,
+  live,
+  type LiveView,
+  type Protocol,
+  type Runtime,
+  type RunTags,
+  withHeaders,
+} from '@actor/core';
+import { afterWritesHeader, createWorkReporter } from '@actor/core/internal';
 import type { AsyncContext } from '@actor/core/plugin';
 import { WorkflowDirectory } from '../directory.ts';
 import type { HistoryBounds } from '../history/bounds.ts';
+import type { Call } from '../history/calls.ts';
 import { hasEnded } from '../history/history.ts';
 import type { Child, RunServices } from '../history/run-api.ts';
 import { ValueCodec } from '../history/values.ts';
@@ -152,6 +162,12 @@ export class WorkflowNode implements RunServices {
 
   getEntityRef(protocol: Protocol, id: string): ActorRef {
     return this.#cluster.entities(protocol).get(id);
+  }
+
+  readView(protocol: Protocol, { to, method, payload }: Call, signal: AbortSignal): Promise<unknown> {
+    const ref = withHeaders(this.getEntityRef(protocol, to.id), { [afterWritesHeader]: '1' });
+    const view = Reflect.get(live(ref), method) as (params: unknown) => LiveView<unknown>;
+    return view(this.values.read(payload)).get({ signal });
   }
 
   clusterSupportsHashedKeys(): boolean {

@@ -214,6 +214,7 @@ export class Deployment {
     const { store, outbox, teller, keepMs, stepsMax, stopTimeoutMs } = this.#settings;
     const environment = {
       engine,
+      hasReads: this.#settings.hasReads,
       ledger: this.#ledger,
       provider: this.#provider,
       sites: this.#sites,

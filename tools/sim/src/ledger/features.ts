@@ -24,6 +24,7 @@ export const features = [
   'calls',
   'unawaited',
   'refusals',
+  'reads',
   'deadlines',
   // Actions of callers and the operator.
   'messages',
@@ -102,7 +103,8 @@ export function drawFeatures(seed: number, { without = [], strict = false, relea
   if (!drawn.has('strict')) drawn.delete('adds-strict');
   // Only a strict run can call entities.
   if (!drawn.has('strict') || drawn.has('adds-strict')) drawn.delete('calls');
-  if (!drawn.has('calls')) for (const feature of ['unawaited', 'refusals'] as const) drawn.delete(feature);
+  if (!drawn.has('calls'))
+    for (const feature of ['unawaited', 'refusals', 'reads'] as const) drawn.delete(feature);
   // A release up to 0b41224a never ends a flooded run, so only today's code may finish such a seed.
   if (release !== undefined && endsOnRelease(seed)) drawn.delete('feeds');
   return drawn;

@@ -5,6 +5,7 @@ import { ask, protocol, tell } from '@actor/core';
 import { errorHead, pause } from '@actor/core/plugin';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import type {
+  Reads,
   RetryOptions,
   Run,
   RunStepContext,
@@ -74,6 +75,8 @@ export interface Environment {
   readonly sites: CallSites;
   readonly runtime: SimulatedRuntime;
   readonly release: Release;
+  /** True if each round begins and ends with reads of the tellers. */
+  readonly hasReads: boolean;
 }
 
 export const paymentWorkflow = (
@@ -89,6 +92,8 @@ export const paymentWorkflow = (
       deadlineMs,
     },
   );
+
+const tellerOf = ({ line }: Step): string => String(line % 3);
 
 const retryOptionsOf = (step: Step): RetryOptions => ({
   max: retriesOf(step),
@@ -113,6 +118,9 @@ class Interpreter {
   /** The errors that cancel a strict run unless the function catches them. */
   readonly #finalFailures = new Set<unknown>();
   #versionAtStart = 1;
+  #rate: number | undefined;
+  /** The calls of this round whose results the function has received. */
+  readonly #charges: { readonly teller: string; readonly receipt: string }[] = [];
 
   constructor(environment: Environment, run: Run<Messages>, input: string) {
     const { ledger, release } = environment;
@@ -152,10 +160,27 @@ class Interpreter {
     const usesCache = (one: Statement): boolean =>
       one.kind === 'step' && one.usesCachedVersion && this.#hasChangeOf(one);
     if (statementsOf(block).some(usesCache)) this.#versionAtStart = this.#run.version;
+    if (this.#environment.hasReads) this.#rate = await this.#readerOf('0').rate(undefined, { name: 'rate' });
     await this.#uncaught(block, '');
+    if (this.#environment.hasReads) await this.#checkLastCharge();
     execution.result = `${record.path} ${execution.results.join(' ')}`;
     this.#ledger.note(this.#record, 'the function returns');
     return execution.result;
+  }
+
+  /** A release without reads asks instead, so its deploy and its rollback must exchange the two. */
+  #readerOf(teller: string): Reads<(typeof Teller)['messages']> {
+    const { ask, read } = this.#run.entities(Teller).get(teller);
+    if (this.#environment.engine.isReleased) return { rate: ask.askRate, isCharged: ask.askIsCharged };
+    this.#ledger.count('reads of views');
+    return read;
+  }
+
+  async #checkLastCharge(): Promise<void> {
+    const { teller, receipt } = this.#charges.at(-1) ?? {};
+    if (teller === undefined || receipt === undefined) return;
+    if (!(await this.#readerOf(teller).isCharged(receipt, { name: 'check' })))
+      this.#ledger.violate('result', this.#record, `A read has missed the run's own charge ${receipt}.`);
   }
 
   /** Runs a block whose error reaches the engine: the whole function, or a branch that nothing awaits yet. */
@@ -332,6 +357,11 @@ class Interpreter {
     }
     if (value === receiptOf(run, id)) results.push(id);
     else this.#ledger.violate('result', run, `${id} got the result ${JSON.stringify(value)}.`);
+    if (isCall(step)) {
+      this.#charges.push({ teller: tellerOf(step), receipt: receiptOf(run, id) });
+      if (operation.rate !== this.#rate)
+        this.#ledger.violate('result', run, `${id} was charged at another rate than the run has read.`);
+    }
     if (hasCredits(step)) checkCredits(call);
     if (step.unawaited === 'tip') this.#tip(call);
   }
@@ -346,7 +376,7 @@ class Interpreter {
   #callTeller(step: Step, name: string, payer: Payer): Promise<unknown> {
     const { operation } = payer;
     const order = { path: this.#record.path, id: operation.id };
-    const teller = String(step.line % 3);
+    const teller = tellerOf(step);
     const hasOutage = step.undo?.hasOutage === true;
     const seats = step.releases === undefined ? [] : [1, 2, 3];
     const undo = async (receipt: string, context: RunUndoContext): Promise<void> => {
@@ -371,11 +401,14 @@ class Interpreter {
     return this.#run
       .entities(Teller)
       .get(teller)
-      .ask.charge(order, {
-        name,
-        retry: retryOptionsOf(step),
-        undo: step.undo && undo,
-      });
+      .ask.charge(
+        { ...order, rate: this.#rate },
+        {
+          name,
+          retry: retryOptionsOf(step),
+          undo: step.undo && undo,
+        },
+      );
   }
 
   async #child({ line, name, body }: Child, turn: string): Promise<void> {

@@ -69,6 +69,8 @@ export interface Operation {
   undoStartedMs?: number;
   /** True once a later round has started, after which a cancellation no longer has to undo the operation. */
   isFinal?: boolean;
+  /** The rate that the run had read when the teller handled its call. */
+  rate?: number | undefined;
   /** The items that the purse has paid for the operation: see purse.ts. */
   paid?: Set<string>;
   /** True once the step's body has called the purse. */

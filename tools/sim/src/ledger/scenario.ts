@@ -44,6 +44,7 @@ export interface Settings {
   readonly outbox: 'none' | 'same-store' | 'other-store';
   /** The store of the entity that runs call: that of the runs, or a second database. */
   readonly teller: 'none' | 'same-store' | 'other-store';
+  readonly hasReads: boolean;
   /** True if the entities of feeds.ts run in the database of `outbox`. */
   readonly hasFeeds: boolean;
   readonly keepMs: number;
@@ -69,6 +70,7 @@ export function drawSettings(seed: number, features: Features): Settings {
     hasRaft: features.has('raft'),
     store,
     outbox: features.has('outbox') && store === 'database' ? outbox : 'none',
+    hasReads: features.has('reads'),
     teller: features.has('calls')
       ? new RandomStream(seed).fork('teller').pick(['same-store', 'other-store'] as const)
       : 'none',

@@ -1,7 +1,7 @@
 // The `durable()` entity that a generated step calls with `run.entities`. Its stored state shows whether a charge or a
 // refund is applied twice. A handler that returns is certain to be stored in the end, although it may run again first,
 // so it reports its effect to the ledger at once.
-import { ask, type Entity, protocol } from '@actor/core';
+import { ask, type Entity, protocol, view } from '@actor/core';
 import type { Engine } from './engine.ts';
 import { type Ledger, mayCancel } from './ledger.ts';
 import { injected, receiptOf } from './provider.ts';
@@ -13,7 +13,13 @@ interface Order {
 
 /** The name of a refusal is the receipt of its operation, in angle brackets. */
 export const Teller = protocol('teller', {
-  charge: ask<Order, string, Record<string, void>>(),
+  /** The number of the teller's records, which changes all the time. */
+  rate: view<void, number>(),
+  isCharged: view<string, boolean>(),
+  /** The same as asks, for a release that can't read views. */
+  askRate: ask<void, number>(),
+  askIsCharged: ask<string, boolean>(),
+  charge: ask<Order & { readonly rate?: number | undefined }, string, Record<string, void>>(),
   release: ask<Order & { readonly seat: number; readonly hasOutage: boolean }>(),
   refund: ask<
     Order & { readonly receipt: string; readonly seats: readonly number[]; readonly hasOutage: boolean }
@@ -28,7 +34,13 @@ export function createTeller(
 ): Entity<(typeof Teller)['messages'], Charges, void> {
   return core.durable(Teller, {
     state: (): Charges => ({}),
+    views: {
+      rate: ({ state }) => Object.keys(state).length,
+      isCharged: ({ state }, receipt) => state[receipt] !== undefined,
+    },
     on: {
+      askRate: ({ state }) => Object.keys(state).length,
+      askIsCharged: ({ state }, receipt) => state[receipt] !== undefined,
       charge({ state }, order) {
         const [run, operation] = ledger.findOperation(order);
         const { id, failure, lastCall } = operation;
@@ -38,6 +50,7 @@ export function createTeller(
         if (operation.isFinal !== true && [...run.operations.values()].some(({ undo }) => undo !== undefined))
           ledger.violate('cancel', run, `${id} was handled after its run had begun to undo.`);
         state[receipt] = 'charged';
+        operation.rate = order.rate;
         run.isStartStored = true;
         operation.lastCall = { atMs: ledger.nowMs };
         if (

@@ -1,0 +1,35 @@
+// Delays a run's write while the run reads a view, so that the write also stores the result and what follows from it.
+// Nothing is lost meanwhile, because no reply, call or step leaves the run before its write.
+
+import type { Runtime, Timer } from '@actor/core';
+
+/** The longest delay of one write, however many reads follow each other. */
+const delayMaxMs = 250;
+
+export class WriteDelay {
+  readonly #runtime: Runtime;
+  readonly #onElapsed: () => void;
+  #timer: Timer | undefined;
+  #hasElapsed = false;
+
+  constructor(runtime: Runtime, onElapsed: () => void) {
+    this.#runtime = runtime;
+    this.#onElapsed = onElapsed;
+  }
+
+  /** Starts the delay of the next write if necessary, and returns true until it has elapsed. */
+  hold(): boolean {
+    this.#timer ??= this.#runtime.after(delayMaxMs, () => {
+      this.#hasElapsed = true;
+      this.#onElapsed();
+    });
+    return !this.#hasElapsed;
+  }
+
+  /** Ends the delay, because the write has started or the run has stopped. */
+  reset(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#hasElapsed = false;
+  }
+}
