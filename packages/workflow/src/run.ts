@@ -138,6 +138,7 @@ export type Reads<E extends Messages> = {
     : never;
 };
 
+/** The options of a read. Its `name` is in the same namespace as those of calls. */
 export type ReadOptions = Pick<CallOptions<unknown>, 'name'>;
 
 /** The asks of a protocol, as a workflow function calls them. */

@@ -27,11 +27,13 @@ const shop = durable(Shop, {
 
 const shopOf = (run: JobRun) => run.entities(Shop).get('main');
 
-const buy = strict(async (run) => {
+async function payPrice(run: JobRun): Promise<number> {
   const cents = await shopOf(run).read.price();
   await pay(run, cents);
   return cents;
-});
+}
+
+const buy = strict(payPrice);
 
 class ShopWorld extends WalletWorld {
   open(code: Workflow<(typeof Job)['messages']>) {
@@ -71,7 +73,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])(
     const world = new ShopWorld();
     const code = strict(async (run) => {
       await run.until('note');
-      return buy.body(run, '');
+      return payPrice(run);
     });
     const run = (await world.open(code)).get('1');
     await world.settle(run.start(''));

@@ -75,7 +75,7 @@ const job = workflow(Job, (run, input) => run.step('work', () => input), { stric
 
 const simulation = new Simulation();
 const fabric = memoryFabric();
-const ports = [7_001, 7_002, 7_003];
+const ports = [7_001, 7_002, 7_003] as const;
 
 function createNode(port: number) {
   const cluster = new ClusterManager({
@@ -92,8 +92,8 @@ function createNode(port: number) {
   return { cluster, ...createApp(cluster, storage), jobs: workflows(cluster, job, storage) };
 }
 
-const nodes = ports.map(createNode);
-const { shows, wallets, purchases, jobs } = nodes[0]!;
+const nodes = [createNode(ports[0]), ...ports.slice(1).map(createNode)] as const;
+const [{ shows, wallets, purchases, jobs }] = nodes;
 
 beforeAll(async () => {
   await simulation.settle(Promise.all(nodes.map(({ cluster }) => cluster.start())));

@@ -23,6 +23,7 @@ import { recordDetachedOutcome } from '../history/detached-calls.ts';
 import { apply, type Change, copyHistory, hasEnded, type History, batchSizeMax } from '../history/history.ts';
 import { withoutPagedValues } from '../history/paged.ts';
 import { stageCall } from './call-requests.ts';
+import { buildExpiredHistory } from './expired-history.ts';
 import { Replies } from './replies.ts';
 import type { WorkflowHost } from './workflow-node.ts';
 
@@ -163,17 +164,14 @@ export class Journal {
    * stored runs again. To avoid that, a failed write is retried as long as a step is running or a step's
    * outcome is unsaved.
    * @param onStalled - Called after each failed attempt if the store is unlikely to recover quickly.
-   * @param tombstone - The history to store instead of the run, which has ended and expired.
    */
-  async write(
-    isStepRunning: () => boolean,
-    onStalled: (error: ActorError) => void,
-    tombstone?: History,
-  ): Promise<void> {
+  async write(isStepRunning: () => boolean, onStalled: (error: ActorError) => void): Promise<void> {
     const ctx = this.#ctx;
     const { history } = this;
     const changes = this.#changes;
     const options = this.#buildSaveOptions(history);
+    // A run with pages is stored once more, because the pages are deleted after the write that drops their ids.
+    const tombstone = history.pages === undefined ? buildExpiredHistory(history, this.#host) : undefined;
     const isSnapshot =
       (tombstone ?? this.#storedTombstone) !== undefined ||
       isSmallHistory(history) ||

@@ -20,6 +20,7 @@ import {
   recordKey,
   rejectExpiredRetry,
 } from './call-keys.ts';
+import { replaceCurrentRunWithTombstone } from './expired-history.ts';
 import { prepareRemoval } from './removal.ts';
 import {
   resolveStartTimeMs,
@@ -32,7 +33,6 @@ import {
 } from './requests.ts';
 import type { Runner } from './runner.ts';
 import {
-  replaceCurrentRunWithTombstone,
   isEndStoredAndReported,
   describeRun,
   outcomeOfTombstone,
@@ -168,7 +168,7 @@ function startNewRun(runner: Runner, request: StartRequest, input: Serialized): 
     ];
     const { evictedReceiptMs } = history;
     resetHistory(runner, {
-      starts: replaceCurrentRunWithTombstone(runner),
+      starts: replaceCurrentRunWithTombstone(history, nowMs),
       inbox,
       receipts,
       evictedReceiptMs,

@@ -1,22 +1,12 @@
 // Turns a run into a tombstone when `keepMs` expires, on `delete()`, or when a new run replaces it. The id is
 // then free for a new call, while retries of earlier calls are still recognized.
 
-import { copyHistory, emptyHistory, hasEnded, type History } from '../history/history.ts';
-import {
-  deletedRunStepMarker,
-  hashInputs,
-  hashUser,
-  withoutResult,
-  retryGraceMs,
-  liveTombstones,
-  type StartCallLog,
-  type Tombstone,
-  withTombstone,
-} from '../history/starts.ts';
+import { hasEnded, type History } from '../history/history.ts';
+import { withoutResult, retryGraceMs, liveTombstones, type Tombstone } from '../history/starts.ts';
 import type { RunError, RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { expireEarlyMessages } from './early-messages.ts';
-import { computeTimes } from './retention.ts';
+import { buildExpiredHistory, deletedSummary, replaceCurrentRunWithTombstone } from './expired-history.ts';
 import type { Runner } from './runner.ts';
 
 /**
@@ -63,72 +53,15 @@ export function outcomeOfTombstone(runner: Runner, tombstone: Tombstone | undefi
   );
 }
 
-/**
- * Returns the id's record of start calls, with a tombstone in place of the current run. If that run has not
- * ended, the tombstone says that it was cancelled because a later start replaced it.
- */
-export function replaceCurrentRunWithTombstone(
-  { journal: { history }, nowMs }: Runner,
-  expiredMs?: number,
-): StartCallLog {
-  const { starts, summary, cancellation, parent, receipts } = history;
-  const first = history.first ?? history.round;
-  if (first === undefined) return starts ?? {};
-  const {
-    key = parent?.key,
-    untilMs = 0,
-    digest = hashInputs([first.input]),
-    holder,
-  } = starts?.current ?? {};
-  const joins = receipts.filter(({ token }) => token === first.token);
-  return withTombstone(starts, {
-    key,
-    digest,
-    holder,
-    token: first.token,
-    user: hashUser(first.startedBy),
-    atMs: nowMs,
-    untilMs: Math.max(untilMs, nowMs + retryGraceMs, ...joins.map((join) => join.untilMs ?? 0)),
-    expiredMs,
-    ...(summary.state === 'done'
-      ? { state: 'done', result: summary.result }
-      : {
-          state: 'cancelled',
-          failure: cancellation?.failure,
-          cancelled: cancellation?.why ?? 'it was replaced by a later start',
-        }),
-  });
-}
-
 /** Empties the history, except for `retained`. By default the unfinished calls stay with the id, and are still retried. */
 export function resetHistory({ journal }: Runner, retained: Partial<History>): void {
   const { wakeMs, deleteMs, detachedCalls } = journal.history;
   journal.applyChange({ is: 'reset', retained: { detachedCalls, ...retained, wakeMs, deleteMs } });
 }
 
-const deletedSummary = { state: 'new', step: deletedRunStepMarker } as const;
-
 /** Returns true if the run's end is stored and its parent has been notified. */
 export const isEndStoredAndReported = ({ journal: { history, stored } }: Runner): boolean =>
   hasEnded(history.summary) && hasEnded(stored.summary) && history.isUntold !== true;
-
-/**
- * Returns the history that remains of a run whose `keepMs` has expired, even if its end is not stored yet. Returns
- * undefined if the run is still needed, or the store is set to delete it.
- */
-export function buildExpiredHistory(runner: Runner): History | undefined {
-  const { history } = runner.journal;
-  const { round, summary, sinceMs, deleteMs, isUntold, receipts, evictedReceiptMs, detachedCalls } = history;
-  if (round === undefined || deleteMs !== undefined || !hasEnded(summary) || isUntold === true)
-    return undefined;
-  const { host, nowMs } = runner;
-  const expiredMs = sinceMs + host.keepMs;
-  if (expiredMs > nowMs || host.node.gate.isPaused) return undefined;
-  const starts = replaceCurrentRunWithTombstone(runner, expiredMs);
-  const retained = { summary: deletedSummary, starts, receipts, evictedReceiptMs, detachedCalls };
-  const expired = copyHistory({ ...emptyHistory(), ...retained });
-  return Object.assign(expired, computeTimes(expired, host.keepMs, nowMs, false));
-}
 
 /** Turns a run into a tombstone if its end is stored and its `keepMs` has expired. */
 export function expireIfDue(runner: Runner): void {
@@ -137,7 +70,7 @@ export function expireIfDue(runner: Runner): void {
   if (host.node.gate.isPaused) return;
   const remaining = expireEarlyMessages(runner);
   if (remaining !== undefined) resetHistory(runner, remaining);
-  const expired = hasEnded(journal.stored.summary) ? buildExpiredHistory(runner) : undefined;
+  const expired = hasEnded(journal.stored.summary) ? buildExpiredHistory(journal.history, host) : undefined;
   if (expired === undefined) return;
   resetHistory(runner, expired);
   runner.flush().catch(() => {});
@@ -152,7 +85,7 @@ export function eraseRunData(runner: Runner): void {
       { count: detachedCalls.length },
       'removing a run whose unfinished calls will not be retried',
     );
-  const starts = replaceCurrentRunWithTombstone(runner);
+  const starts = replaceCurrentRunWithTombstone(runner.journal.history, runner.nowMs);
   resetHistory(runner, {
     detachedCalls: undefined,
     summary: deletedSummary,

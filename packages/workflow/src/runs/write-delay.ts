@@ -17,8 +17,9 @@ export class WriteDelay {
     this.#onElapsed = onElapsed;
   }
 
-  /** Starts the delay of the next write if necessary, and returns true until it has elapsed. */
-  hold(): boolean {
+  /** Returns true if the next write should still wait for one of these tasks. The first such call starts the delay. */
+  holdFor(executions: Iterable<{ readonly isRead: boolean }>): boolean {
+    if (![...executions].some(({ isRead }) => isRead)) return false;
     this.#timer ??= this.#runtime.after(delayMaxMs, () => {
       this.#hasElapsed = true;
       this.#onElapsed();

@@ -28,19 +28,20 @@ export const Teller = protocol('teller', {
 
 type Charges = Record<string, 'charged' | 'released' | 'refunded'>;
 
+const rate = ({ state }: { readonly state: Readonly<Charges> }): number => Object.keys(state).length;
+const isCharged = ({ state }: { readonly state: Readonly<Charges> }, receipt: string): boolean =>
+  state[receipt] !== undefined;
+
 export function createTeller(
   { core }: Engine,
   ledger: Ledger,
 ): Entity<(typeof Teller)['messages'], Charges, void> {
   return core.durable(Teller, {
     state: (): Charges => ({}),
-    views: {
-      rate: ({ state }) => Object.keys(state).length,
-      isCharged: ({ state }, receipt) => state[receipt] !== undefined,
-    },
+    views: { rate, isCharged },
     on: {
-      askRate: ({ state }) => Object.keys(state).length,
-      askIsCharged: ({ state }, receipt) => state[receipt] !== undefined,
+      askRate: rate,
+      askIsCharged: isCharged,
       charge({ state }, order) {
         const [run, operation] = ledger.findOperation(order);
         const { id, failure, lastCall } = operation;
