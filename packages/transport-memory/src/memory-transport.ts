@@ -147,6 +147,10 @@ export class MemoryTransport implements Transport {
     return this.#dialFailedListeners.add(listener);
   }
 
+  async isRefused(address: NodeAddress): Promise<boolean> {
+    return this.#fabric.find(address) === undefined;
+  }
+
   get #self(): MemoryEndpoint {
     if (this.#endpoint !== undefined) return this.#endpoint;
     throw new ActorError('ACTOR_NODE_NOT_STARTED', 'The transport has no address until it has started.');

@@ -38,6 +38,9 @@ export class CrossIncarnationContext {
       },
       connect: async (address, options) => currentAddresses().connect(address, options),
       nodeAt: (address) => this.#currentContext?.addresses.nodeAt(address),
+      isRefused:
+        first.addresses.isRefused &&
+        (async (address) => (await this.#currentContext?.addresses.isRefused?.(address)) === true),
       learn: (nodeId, address) => {
         this.#learnedAddresses.set(nodeId, address);
         this.#currentContext?.addresses.learn(nodeId, address);

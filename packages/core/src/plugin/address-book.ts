@@ -33,6 +33,7 @@ const identifyReplyKind = 2;
 const rejectionCodes: ReadonlySet<string> = new Set(['ACTOR_UNAUTHENTICATED', 'ACTOR_PROTOCOL_MISMATCH']);
 
 export class NodeAddressBook implements AddressBook {
+  readonly isRefused: AddressBook['isRefused'];
   readonly #options: NodeAddressBookOptions;
   readonly #entries = new Map<NodeId, AddressEntry>();
   /** The node that last replied at each dialled address. */
@@ -43,6 +44,7 @@ export class NodeAddressBook implements AddressBook {
 
   constructor(options: NodeAddressBookOptions) {
     this.#options = options;
+    this.isRefused = options.transport.isRefused?.bind(options.transport);
     this.#nonce = firstRequestId(options.runtime);
     options.channels.onLink((peer, up) => {
       if (up) this.#onLinkUp(peer);

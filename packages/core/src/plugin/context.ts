@@ -117,6 +117,8 @@ export interface AddressBook {
   ): Promise<PeerIdentity>;
   /** Returns the node that replied when this address was last dialled, which may be this node itself. */
   nodeAt(address: NodeAddress): NodeId | undefined;
+  /** Resolves with true if no process listens at the address. It is present if the transport has `isRefused`. */
+  readonly isRefused?: ((address: NodeAddress) => Promise<boolean>) | undefined;
   /** Sets the address to which messages for the node are sent. */
   learn(nodeId: NodeId, address: NodeAddress): void;
   forget(nodeId: NodeId): void;

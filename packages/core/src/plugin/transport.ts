@@ -91,6 +91,13 @@ export interface Transport extends Startable, Reconfigurable, CapacitySource {
    * @defaultValue unknown, so a restarted node waits for the lease of its previous run to expire
    */
   isFree?(address: NodeAddress): Promise<boolean>;
+  /**
+   * Tries a new connection, and resolves with true only if the machine at the address replies that no process listens
+   * there. A busy or frozen process, a partition and any other failure give false. It never rejects, and its time is
+   * limited.
+   * @defaultValue unknown, so the other nodes wait for the lease of a crashed node to expire
+   */
+  isRefused?(address: NodeAddress): Promise<boolean>;
 }
 
 /**

@@ -106,6 +106,12 @@ export class FaultTransport implements Transport {
     return subscribe(this.#dialFailedListeners, listener);
   }
 
+  async isRefused(address: NodeAddress): Promise<boolean> {
+    const peer = this.#network.nodeAt(address);
+    if (peer !== undefined && this.#isCutFrom(peer)) return false;
+    return (await this.#innerTransport.isRefused?.(address)) === true;
+  }
+
   /** @internal */
   reset(peer: NodeId): void {
     this.#links.get(peer)?.reset();
