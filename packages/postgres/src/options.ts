@@ -42,6 +42,14 @@ export interface PostgresOptions<P extends Pool = Pool> {
    * @defaultValue 604_800_000, seven days
    */
   readonly keepDeletedEventsMs?: number | undefined;
+  /**
+   * Whether `consensus` replaces a killed process in about a second, instead of waiting for its lease. If a running node
+   * loses both its port and its database session, as when its sidecar proxy crashes, its entities can then run on two
+   * nodes until its lease ends, although only the new owner's writes are stored. It has no effect behind a pooler, or for
+   * a node that holds a lock.
+   * @defaultValue false
+   */
+  readonly fastFailover?: boolean | undefined;
 }
 
 /**
@@ -122,6 +130,11 @@ export const postgresOptions: OptionTable<PostgresOptions, 'connectionString' | 
       rule: rules.whole(0, 3_155_760_000_000),
       default: 604_800_000,
       change: { restart: 'the value is fixed when the stores are created' },
+    },
+    fastFailover: {
+      rule: rules.flag,
+      default: false,
+      change: { restart: 'the value is fixed when the consensus is created' },
     },
   },
   {

@@ -89,8 +89,9 @@ export class Postgres<C extends Connection = Connection> {
 
   /** Creates the plugins for one database. Applications call {@link postgres} instead. */
   constructor(options: PostgresOptions) {
+    const settings = postgresOptions.read(options);
     const { pool, connectionString, schema, connectionsMax, valueMaxBytes, keepEvents, keepDeletedEventsMs } =
-      postgresOptions.read(options);
+      settings;
     if (pool !== undefined) guardPool(pool);
     assertConnectionString(connectionString);
     this.#schema = schema;
@@ -148,6 +149,7 @@ export class Postgres<C extends Connection = Connection> {
             consensusPool.open(context.runtime, context.logger, consensusTimeoutMs(context.leaseMs)),
           close: () => consensusPool.close(),
         }),
+        settings,
       );
     this.consensus = Object.assign(consensus, { order: 'total', leaseMs: defaultLeaseMs } as const);
   }

@@ -66,6 +66,27 @@ describe('five nodes with consensus through a database', () => {
     },
   );
 
+  test.each(seeds({ first: 801, count: 4 }))(
+    'all cluster invariants hold with fastFailover on all nodes or during a deploy, with seed %i',
+    async (seed) => {
+      const isMixed = seed % 4 === 0;
+      const { violations, epochs } = await run(
+        seed,
+        {
+          ...withoutStore,
+          durationMs: 45_000,
+          fastShare: seed % 2 === 0 ? 0.7 : 1,
+          isMixed,
+          renewals: isMixed,
+        },
+        { restarts: seed % 3 === 0, losses: seed % 5 === 0, disconnects: ['node-1', 'node-2', 'node-3'] },
+        8_000,
+      );
+      expect(violations).toEqual([]);
+      expect(epochs.length).toBeGreaterThan(0);
+    },
+  );
+
   test.each(seeds({ first: 501, count: 1 }))(
     'the simulation reports a lease violation if the write pause after database data loss is disabled, with seed %i',
     async (seed) => {

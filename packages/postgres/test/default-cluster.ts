@@ -23,6 +23,14 @@ export async function startCluster(
   database.begin(simulation);
   const fabric = memoryFabric();
   const network = new FaultNetwork({ seed: 1, noticeMs });
+  /** The hosts whose ports refuse connections although their nodes run, as behind a firewall that rejects them. */
+  const closedPorts = new Set<string>();
+  const transport: ClusterConfig['transport'] = (context) => {
+    const inner = network.wrap(memory({ fabric }))(context);
+    const probe = inner.isRefused!.bind(inner);
+    inner.isRefused = async (address) => closedPorts.has(address.host) || probe(address);
+    return inner;
+  };
   let activations = 0;
   const configOf = (name: string, runtime = simulation.runtime(name)): ClusterConfig => ({
     clusterName: 'shop',
@@ -30,7 +38,7 @@ export async function startCluster(
     host: name,
     port: 1,
     joinAddresses: names.map((host) => ({ host, port: 1 })),
-    transport: network.wrap(memory({ fabric })),
+    transport,
     consensus: database.consensus,
     leaseMs: defaultLeaseMs,
     runtime,
@@ -85,5 +93,5 @@ export async function startCluster(
     return [...losers];
   }
   const actions = { configOf, measure, crash, overload, leaseLossesWithin };
-  return { simulation, database, network, nodes, leader, follower, other, ...actions };
+  return { simulation, database, network, closedPorts, nodes, leader, follower, other, ...actions };
 }

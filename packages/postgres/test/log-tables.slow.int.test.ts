@@ -236,7 +236,7 @@ describe.skipIf(!hasPostgres)('the SQL statements of the consensus', () => {
     const client = await pool.connect();
     const query = async (_: string, text: string, ...values: unknown[]) =>
       (await client.query(text, [`late ${made}`, ...values])).rows;
-    const checkSupport = () => new LeaseRows(query, query, 'actor').checkSupport();
+    const checkSupport = () => new LeaseRows(query, query, query, 'actor').checkSupport();
     try {
       await client.query(`begin; create role narrow; grant usage on schema actor to narrow;
         grant select, update on all tables in schema actor to narrow;

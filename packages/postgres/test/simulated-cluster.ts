@@ -12,17 +12,20 @@ const isDuring = (cut: Fault, other: Fault): boolean =>
 interface RunOptions extends Partial<SimulateOptions> {
   /** Whether about half of the processes don't use the table of leases, as during a deploy or a rollback. */
   readonly isMixed?: boolean;
+  /** The share of the processes that have the option `fastFailover`. */
+  readonly fastShare?: number;
 }
 
 export async function run(
   seed: number,
-  { config, isMixed = false, ...options }: RunOptions,
+  { config, isMixed = false, fastShare = 0, ...options }: RunOptions,
   faults: DatabaseFaults,
   leaseMs = shortLeaseMs,
 ) {
   const database = new SimulatedDatabase();
   const random = new RandomStream(seed);
   if (isMixed) database.hasLeaseTable = () => random.chance(0.5);
+  if (fastShare > 0) database.hasFastFailover = () => random.chance(fastShare);
   const result = await simulate({
     seed,
     nodes: 5,

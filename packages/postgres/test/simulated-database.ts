@@ -1,11 +1,12 @@
 // An in-memory simulation of the consensus tables. Each statement is atomic, has network latency in both
 // directions, and sometimes loses its response. The database has its own clock.
 
-import { ActorError, type ConsensusFactory, type Runtime } from '@actor/core';
+import { ActorError, type ConsensusFactory, formatAddress, type Runtime } from '@actor/core';
 import type { ConsensusContext } from '@actor/core/plugin';
 import type { RandomStream, SimulatedRuntime, Simulation } from '@actor/core/testkit';
 
 import type { LeaseRow } from '../src/lease/lease-rows.ts';
+import type { LeaseProcess, RecordedLease } from '../src/lease/process-rows.ts';
 import type { ClusterStore } from '../src/log/cluster-tables.ts';
 import { PostgresConsensus, type PostgresGuarantees } from '../src/log/consensus.ts';
 import { decodeEntries } from '../src/log/entries.ts';
@@ -13,6 +14,7 @@ import type { Batch, LogHead } from '../src/log/head.ts';
 import { leaseTableMark } from '../src/log/leader-table.ts';
 import type { Member } from '../src/log/member-table.ts';
 import { StatementQueue } from '../src/log/statement-queue.ts';
+import { SimulatedSessions, type SessionRecord } from './simulated-sessions.ts';
 
 interface LogRow extends Omit<LogHead, 'leaderLeftMs' | 'leaderUntil' | 'isSameServer' | 'members'> {
   readonly server: number;
@@ -22,7 +24,11 @@ interface LogRow extends Omit<LogHead, 'leaderLeftMs' | 'leaderUntil' | 'isSameS
 
 type Client = Pick<ConsensusContext, 'runtime' | 'nodeId'>;
 type SimulatedMember = Omit<Member, 'silentMs' | 'seenAt'> & { readonly seenMs: number };
-type SimulatedLease = LeaseRow & { readonly isClosed: boolean; readonly createdAt: string };
+type SimulatedLease = LeaseRow & {
+  readonly isClosed: boolean;
+  readonly createdAt: string;
+  readonly process?: (LeaseProcess & SessionRecord) | undefined;
+};
 
 /** The contents of the database. They are immutable, so a snapshot is free. */
 interface Content {
@@ -69,6 +75,13 @@ export class SimulatedDatabase {
   readonly disconnected = new Set<string>();
   /** Decides for each process whether it may use the table of leases. */
   hasLeaseTable = (_nodeId: string): boolean => true;
+  /** Decides for each process whether it has the option `fastFailover`. */
+  hasFastFailover = (_nodeId: string): boolean => false;
+  /** Decides for each process whether it connects through a pooler. */
+  isPooled = (_nodeId: string): boolean => false;
+  readonly sessions = new SimulatedSessions();
+  /** The nodes whose leases were ended early, in order. */
+  readonly endedEarly: string[] = [];
   /** The share of statements that take effect only after their sender has given up. */
   lateRate = 0;
   /** The minimum round-trip time of a statement. */
@@ -85,7 +98,9 @@ export class SimulatedDatabase {
 
   /** The consensus factory for every node of the run. */
   readonly consensus: ConsensusFactory<PostgresGuarantees> = (context) =>
-    new PostgresConsensus(context, this.#storeOf(context));
+    new PostgresConsensus(context, this.#storeOf(context), {
+      fastFailover: this.hasFastFailover(context.nodeId),
+    });
 
   begin(simulation: Simulation, faults: DatabaseFaults = {}): void {
     this.#simulation = simulation;
@@ -97,7 +112,10 @@ export class SimulatedDatabase {
         simulation.after(atMs, () => this.stop(random.below(3_000)));
     for (const nodeId of faults.disconnects ?? []) {
       const atMs = 3_000 + random.below(calmMs - 3_000);
-      simulation.after(atMs, () => this.disconnected.add(nodeId));
+      simulation.after(atMs, () => {
+        this.disconnected.add(nodeId);
+        this.sessions.terminate(nodeId);
+      });
       simulation.after(atMs + random.below(6_000), () => this.disconnected.delete(nodeId));
     }
     if (faults.losses === true)
@@ -111,6 +129,7 @@ export class SimulatedDatabase {
 
   stop(forMs: number): void {
     this.#isDown = true;
+    this.sessions.restart();
     this.#world.after(forMs, () => (this.#isDown = false));
   }
 
@@ -122,6 +141,7 @@ export class SimulatedDatabase {
 
   /** Simulates a failover that loses no data but changes the server's identity. */
   replace(): void {
+    this.sessions.restart();
     this.#server += 1;
   }
 
@@ -136,7 +156,7 @@ export class SimulatedDatabase {
     this.#world.after(lagMs, () => {
       this.hasLost = content.logs.size > 0;
       this.#content = content;
-      this.#server += 1;
+      this.replace();
     });
   }
 
@@ -165,6 +185,7 @@ export class SimulatedDatabase {
         process.input(random.chance(0.5) ? 1 : giveUpMs, unavailable);
         return;
       }
+      this.sessions.open(nodeId, process);
       if (this.lateRate > 0 && random.chance(this.lateRate)) {
         process.input(random.chance(0.5) ? 1 : giveUpMs, unavailable);
         this.#world.after(random.below(10_000), body);
@@ -211,6 +232,14 @@ export class SimulatedDatabase {
       change(leases);
       this.#content = { ...this.#content, leases };
     };
+    const isPooled = this.isPooled(client.nodeId);
+    const recordedLeases = (): RecordedLease[] =>
+      [...this.#content.leases.values()].flatMap(({ host, beat, isClosed, process }) => {
+        const member = process && this.#content.members.get(process.nodeId);
+        if (isClosed || process === undefined || member === undefined) return [];
+        const hasSessionEnded = this.sessions.hasEnded(process);
+        return { ...process, host, beat, hasSessionEnded, seenAt: String(member.seenMs) };
+      });
     /** Returns the key and snapshot id of each chunk of a log. */
     const chunksOf = (log: string): readonly (readonly string[])[] =>
       [...this.#content.chunks.keys()]
@@ -367,7 +396,7 @@ export class SimulatedDatabase {
             detectsFailover: true,
             hiddenFunctions: [],
           })),
-        renew: ({ host, beat, leaseMs, knownIndex, heard, key, term: ownTerm, leadsForMs }) =>
+        renew: ({ host, beat, leaseMs, knownIndex, heard, key, term: ownTerm, leadsForMs, process: own }) =>
           runFirst(() => {
             const head = rowOf('');
             const leads = head?.leaderKey === key && head.term === ownTerm;
@@ -379,8 +408,12 @@ export class SimulatedDatabase {
             const row = this.#content.leases.get(host);
             const isRenewed = hearsLeader && floor <= host && !row?.isClosed && (row?.beat ?? 0) < beat;
             const createdAt = row?.createdAt ?? String(nowMs());
+            const session = isPooled ? undefined : this.sessions.recordOf(client.runtime);
+            const process = own && session && { ...own, ...session };
             if (isRenewed)
-              setLeases((leases) => leases.set(host, { host, beat, leaseMs, createdAt, isClosed: false }));
+              setLeases((leases) =>
+                leases.set(host, { host, beat, leaseMs, createdAt, process, isClosed: false }),
+              );
             const effects = {
               isLeadershipRenewed: leads,
               createdAt: isRenewed ? createdAt : undefined,
@@ -398,6 +431,27 @@ export class SimulatedDatabase {
             return true;
           }),
         delete: (hosts) => run(() => setLeases((leases) => hosts.forEach((host) => leases.delete(host)))),
+      },
+      processes: {
+        isDirect: () => run(() => !isPooled),
+        list: (addresses) => run(() => recordedLeases().filter(({ address }) => addresses.includes(address))),
+        end: ({ host, beat, seenAt }, address) =>
+          run(() => {
+            const row = this.#content.leases.get(host);
+            if (row?.process === undefined || row.beat !== beat || row.isClosed) return false;
+            if (!isWritable(rowOf('')) || !this.sessions.hasEnded(row.process)) return false;
+            const { nodeId, key } = row.process;
+            setLeases((leases) => leases.set(host, { ...row, isClosed: true, leaseMs: 0 }));
+            if (rowOf('')?.leaderKey === key)
+              this.#change('', () => ({ leader: undefined, leaderKey: leaseTableMark, leaderUntilMs: 0 }));
+            setMembers((members) => {
+              const member = members.get(nodeId);
+              if (member === undefined || member.isBarred || String(member.seenMs) !== seenAt) return;
+              if (formatAddress(member.address) === formatAddress(address)) members.delete(nodeId);
+            });
+            this.endedEarly.push(nodeId);
+            return true;
+          }),
       },
       members: {
         list: () =>

@@ -8,12 +8,15 @@ import type { ClusterSettingsState } from './agreement.ts';
 import type { Host } from './host.ts';
 import { encodeLease, type LeaseMessage } from './lease-message.ts';
 import { Lease } from './lease.ts';
+import type { Locks } from './locks.ts';
 import { encode, type TableCommand } from './table-command.ts';
 
 export interface LeaseRenewerOptions {
   readonly host: { readonly nodeId: NodeId };
   readonly consensus: Consensus;
-  readonly leaseTable?: Pick<LeaseTable, 'renew'> | undefined;
+  readonly leaseTable?: Pick<LeaseTable, 'renew' | 'canEndEarly'> | undefined;
+  /** The locks of this node. While it has one, the lease table must not end its lease early. */
+  readonly locks?: Pick<Locks, 'isAnyGranted' | 'review'> | undefined;
   readonly channel: Pick<Channel, 'send'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
@@ -60,6 +63,8 @@ export class LeaseRenewer {
   #isConfirmingSettings = false;
   /** The renewal in the lease table that is in flight, and whether the next one has become due meanwhile. */
   #tableRenewal: { isNextDue: boolean } | undefined;
+  /** True if a renewal has ruled out an early end of the lease, and no later one has allowed it. */
+  #isFull = false;
   #wasHeld = false;
   #renewalTimer: Timer | undefined;
   #expiryTimer: Timer | undefined;
@@ -88,6 +93,7 @@ export class LeaseRenewer {
   /** Starts to renew the lease of a host that registered under the given version of the settings. */
   start(hostId: number, settingsVersion: number): void {
     this.#hostId = hostId;
+    this.#isFull = false;
     this.#settingsVersionMin = settingsVersion;
     this.renew();
   }
@@ -110,6 +116,13 @@ export class LeaseRenewer {
     if (leaseTable === undefined) this.#askLeader(host, this.#recordRequest());
     else if (this.#tableRenewal === undefined) void this.#renewInTable(leaseTable, host);
     else this.#tableRenewal.isNextDue = true;
+  }
+
+  /** Returns true if the lease can't end early. Otherwise requests such a lease, and has the locks reviewed then. */
+  requireFullLease(): boolean {
+    if (this.#isFull || this.#options.leaseTable?.canEndEarly !== true) return true;
+    this.renew();
+    return false;
   }
 
   handleReply({ kind, host, number }: LeaseMessage): void {
@@ -139,18 +152,25 @@ export class LeaseRenewer {
     return number;
   }
 
-  async #renewInTable(table: Pick<LeaseTable, 'renew'>, host: number): Promise<void> {
+  async #renewInTable(table: Pick<LeaseTable, 'renew' | 'canEndEarly'>, host: number): Promise<void> {
     const renewal = (this.#tableRenewal = { isNextDue: false });
     const number = this.#recordRequest();
     // After `leaseMs` was lowered, the row must still cover the longer leases from earlier requests.
     const lengths = [...this.#pendingRenewals.values()].map(({ leaseMs }) => leaseMs);
-    const result = await table.renew(host, Math.max(this.#lease.remainingMs, ...lengths));
+    const mayEndEarly = table.canEndEarly === true && this.#options.locks?.isAnyGranted !== true;
+    if (mayEndEarly) this.#isFull = false;
+    const result = await table.renew(host, Math.max(this.#lease.remainingMs, ...lengths), mayEndEarly);
     this.#tableRenewal = undefined;
     const isRegistered = [...this.#options.hosts()].some(({ id }) => id === host);
     if (!isRegistered) this.handleReply({ kind: 'evicted', host, number });
     else if (result === 'renewed') this.handleReply({ kind: 'granted', host, number });
     // The leader gets the request even if no grant is needed, because it gives shards only to hosts that it hears from.
-    if (host === this.#hostId && result !== 'failed') this.#askLeader(host, number);
+    const isRenewed = host === this.#hostId && result !== 'failed';
+    if (isRenewed) this.#askLeader(host, number);
+    if (isRenewed && table.canEndEarly === true && !mayEndEarly && !this.#isFull) {
+      this.#isFull = true;
+      this.#options.locks?.review();
+    }
     if (renewal.isNextDue) this.renew();
     else if (result === 'failed') this.#renewIn(renewalRetryMs);
   }

@@ -26,7 +26,7 @@ import {
   readTransactionStatus,
   type TransactionStatus,
 } from './transaction-status.ts';
-import type { Connection, Pool, QueryResult } from './pool.ts';
+import { type Connection, loginPidOf, type Pool, type QueryResult } from './pool.ts';
 
 export interface DatabaseOptions {
   readonly pool: Pool;
@@ -41,6 +41,11 @@ export interface DatabaseOptions {
 export interface Statement {
   readonly text: string;
   readonly values?: readonly unknown[];
+  /**
+   * Appends one more value: the process id that the connection was given at its login, or null if the driver doesn't
+   * tell. It equals `pg_backend_pid()` unless a pooler has made it up.
+   */
+  readonly passesLoginPid?: boolean;
 }
 
 export interface QueryOptions {
@@ -261,10 +266,11 @@ export class Session {
    * @param outcomeIfLost - The outcome to report if the connection is lost before the response arrives.
    */
   async run(
-    { text, values = [] }: Statement,
+    { text, values: given = [], passesLoginPid = false }: Statement,
     outcomeIfLost: Outcome,
     isPrepared = false,
   ): Promise<QueryResult> {
+    const values = passesLoginPid ? [...given, loginPidOf(this.connection)] : given;
     try {
       const response = rejectCancelledWait(this.connection, () =>
         isPrepared

@@ -22,6 +22,10 @@ export interface Connection {
   getTransactionStatus?(): string | null;
 }
 
+/** Returns the process id that a `pg` client was given at its login, or null for another kind of connection. */
+export const loginPidOf = (connection: Connection): unknown =>
+  'processID' in connection ? connection.processID : null;
+
 export interface Pool {
   connect(): Promise<Connection>;
   readonly options?: { readonly max?: number | undefined } | undefined;

@@ -3,7 +3,7 @@
 // connection is replaced on the next use.
 
 import { checkOutConnection } from './connection-guard.ts';
-import type { Connection, Pool } from './pool.ts';
+import { type Connection, loginPidOf, type Pool } from './pool.ts';
 
 export class ReservedConnection implements Pool {
   readonly #pool: Pool;
@@ -56,7 +56,8 @@ export class ReservedConnection implements Pool {
       connection.off('error', onError);
       connection.release(error);
     };
-    const reserved: Connection & { readonly readyForQuery: unknown } = {
+    const reserved: Connection & { readonly readyForQuery: unknown; readonly processID: unknown } = {
+      processID: loginPidOf(connection),
       get readyForQuery(): unknown {
         return 'readyForQuery' in connection && connection.readyForQuery;
       },

@@ -4,15 +4,11 @@
 import { isActorError, type NodeId } from '@actor/core';
 
 import { encodeArray } from '../connection/array-parameters.ts';
-import {
-  forceDurableCommitSql,
-  isNotPausedSql,
-  isSameServerSql,
-  timestampAsTextSql,
-} from '../log/log-statements.ts';
+import { intactHeadSql, timestampAsTextSql } from '../log/log-statements.ts';
 import type { ClusterQuery } from '../log/log-tables.ts';
 import { serverStartMark } from '../schema/schema-server-start.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
+import { type LeaseProcess, processRecordSql } from './process-rows.ts';
 
 export interface LeaseRow {
   readonly host: number;
@@ -31,6 +27,8 @@ export interface RenewalRequest extends LeaseRow {
   /** The term in which this process leads, if it does. The statement then renews the leader lease too. */
   readonly term: number | undefined;
   readonly leadsForMs: number;
+  /** If set, the row records this process, which allows other nodes to end the lease early. */
+  readonly process?: LeaseProcess | undefined;
 }
 
 /** The state of the control log just before a renewal, and the effects of that renewal. */
@@ -62,16 +60,22 @@ const identifyingFunctions = {
 export class LeaseRows {
   readonly #query: ClusterQuery;
   readonly #urgentQuery: ClusterQuery;
+  readonly #urgentQueryWithPid: ClusterQuery;
   readonly #schema: string;
-  /** Selects the head of the control log, unless the database may have lost writes. */
   readonly #intactHeadSql: string;
 
-  constructor(query: ClusterQuery, urgentQuery: ClusterQuery, schema: string) {
+  /** @param urgentQueryWithPid - Passes the process id of the connection's login as the last parameter. */
+  constructor(
+    query: ClusterQuery,
+    urgentQuery: ClusterQuery,
+    urgentQueryWithPid: ClusterQuery,
+    schema: string,
+  ) {
     this.#query = query;
     this.#urgentQuery = urgentQuery;
+    this.#urgentQueryWithPid = urgentQueryWithPid;
     this.#schema = quoteIdentifier(schema);
-    this.#intactHeadSql = `select * from ${this.#schema}.cluster_head where cluster = $1 and log = '' and ${isNotPausedSql}
-      and ${isSameServerSql(schema)} and ${forceDurableCommitSql}`;
+    this.#intactHeadSql = intactHeadSql(schema);
   }
 
   async checkSupport(): Promise<LeaseSupport> {
@@ -109,13 +113,19 @@ export class LeaseRows {
    * a database failover have no effect. Returns undefined if the database may have lost writes.
    */
   async renew(request: RenewalRequest): Promise<RenewalResult | undefined> {
+    const { process } = request;
+    // Without a process, the statement also works on a schema that lacks the column.
+    const [column, value, change] =
+      process === undefined
+        ? ['', '', '']
+        : [', process', `, ${processRecordSql('$10', '$3', '$11')}`, ', process = excluded.process'];
     const text = `with head as (
         select *, leader is null or leader_until <= clock_timestamp() or leader_key = $7 or leader = any ($6::text[]) as hears_leader
         from (${this.#intactHeadSql} and last_index >= $5) intact
       ), own as (
-        insert into ${this.#schema}.cluster_lease as lease (cluster, host, beat, lease_ms)
-        select $1, $2, $3, $4 from head where floor <= $2 and hears_leader
-        on conflict (cluster, host) do update set beat = $3, lease_ms = $4 where lease.beat < $3 and not lease.is_closed
+        insert into ${this.#schema}.cluster_lease as lease (cluster, host, beat, lease_ms${column})
+        select $1, $2, $3, $4${value} from head where floor <= $2 and hears_leader
+        on conflict (cluster, host) do update set beat = $3, lease_ms = $4${change} where lease.beat < $3 and not lease.is_closed
         returning ${timestampAsTextSql('created_at')} as created_at
       ), leadership as (
         update ${this.#schema}.cluster_head set leader_until = clock_timestamp() + $9 * interval '1 ms'
@@ -124,7 +134,9 @@ export class LeaseRows {
       select term, leader_key, hears_leader, (select created_at from own), exists (select from leadership) as leads from head`;
     const { host, beat, leaseMs, knownIndex, heard, key, term = null, leadsForMs } = request;
     const values = [host, beat, leaseMs, knownIndex, encodeArray('text', heard), key, term, leadsForMs];
-    const [row] = await this.#urgentQuery('renewing the lease', text, ...values);
+    const [row] = await (process === undefined
+      ? this.#urgentQuery('renewing the lease', text, ...values)
+      : this.#urgentQueryWithPid('renewing the lease', text, ...values, JSON.stringify(process)));
     if (row === undefined) return undefined;
     return {
       term: Number(row['term']),

@@ -14,6 +14,7 @@ import type { Leadership } from '../log/leadership.ts';
 import type { Members } from '../log/members.ts';
 import type { PeerNotifier } from '../log/peer-notifier.ts';
 import type { Replica } from '../log/replica.ts';
+import type { FastFailover } from './fast-failover.ts';
 import type { RenewalResult } from './lease-rows.ts';
 import { LeaseWatch } from './lease-watch.ts';
 
@@ -25,6 +26,7 @@ export interface PostgresLeaseTableOptions extends Pick<PluginContext, 'runtime'
   readonly members: Pick<Members, 'isBarred' | 'mayLead'>;
   readonly notifier: Pick<PeerNotifier, 'heardNodes' | 'steadyLeaderHost'>;
   readonly heartbeatTiming: Pick<HeartbeatTiming, 'leadsForMs' | 'busyTimeoutMs'>;
+  readonly fastFailover?: FastFailover | undefined;
 }
 
 export class PostgresLeaseTable implements LeaseTable {
@@ -40,10 +42,19 @@ export class PostgresLeaseTable implements LeaseTable {
   #formerHosts: readonly number[] = [];
   #firstRenewalAtMs: number | undefined;
   #hasWarned = false;
+  #onEndedEarly: (() => void) | undefined;
 
   constructor(options: PostgresLeaseTableOptions) {
     this.#options = options;
     this.#watch = new LeaseWatch(options.runtime);
+  }
+
+  get canEndEarly(): boolean {
+    return this.#options.fastFailover?.isActive === true;
+  }
+
+  onEndedEarly(listener: () => void): void {
+    this.#onEndedEarly = listener;
   }
 
   /** This node's host, or 0 if it has none. Undefined if any lease is overdue, so that all nodes must watch the rows. */
@@ -62,9 +73,10 @@ export class PostgresLeaseTable implements LeaseTable {
     if (this.#formerHosts.length > 0) await rows.delete(this.#formerHosts);
     this.#watch.update(await rows.list(notifier.steadyLeaderHost));
     this.#formerHosts = [];
+    if (this.#watch.hasEndedLease) this.#onEndedEarly?.();
   }
 
-  async renew(host: number, leaseMs: number): Promise<LeaseRenewal> {
+  async renew(host: number, leaseMs: number, mayEndEarly = false): Promise<LeaseRenewal> {
     if (this.#isUsed === undefined || this.#options.members.isBarred) return 'failed';
     if (!this.#isUsed) return 'needs-grant';
     const nowMs = this.#options.runtime.monotonicMs();
@@ -73,7 +85,7 @@ export class PostgresLeaseTable implements LeaseTable {
     // A new node often reaches the database before it has connected to the leader.
     const mayBeConnecting = nowMs - this.#firstRenewalAtMs < this.#options.heartbeatTiming.busyTimeoutMs;
     try {
-      const result = await this.#renewRow(host, leaseMs);
+      const result = await this.#renewRow(host, leaseMs, mayEndEarly && this.canEndEarly);
       if (result?.hearsLeader === false && !mayBeConnecting)
         this.#warnOnce({}, "this node can't reach the leader, so it doesn't renew its lease");
       if (result?.createdAt === undefined) return 'failed';
@@ -111,6 +123,7 @@ export class PostgresLeaseTable implements LeaseTable {
     const { rows, logger, leadership } = this.#options;
     const { hasTable, detectsFailover, hiddenFunctions } = await rows.checkSupport();
     if (hasTable && detectsFailover) {
+      await this.#options.fastFailover?.start();
       if (hiddenFunctions.length > 0)
         logger.warn(
           {},
@@ -129,7 +142,7 @@ export class PostgresLeaseTable implements LeaseTable {
   }
 
   /** Renews the row, and with it the leader lease, for which the heartbeat of a busy node is too slow. */
-  async #renewRow(host: number, leaseMs: number): Promise<RenewalResult | undefined> {
+  async #renewRow(host: number, leaseMs: number, mayEndEarly: boolean): Promise<RenewalResult | undefined> {
     const { rows, replica, leadership, members, notifier, heartbeatTiming, runtime } = this.#options;
     const { leadsForMs } = heartbeatTiming;
     const sent = momentOf(runtime);
@@ -142,6 +155,7 @@ export class PostgresLeaseTable implements LeaseTable {
       heard: notifier.heardNodes,
       term: members.mayLead ? leadership.renewableTerm : undefined,
       leadsForMs,
+      process: mayEndEarly ? this.#options.fastFailover?.describeProcess(leadership.key) : undefined,
     });
     if (result?.isLeadershipRenewed === true) leadership.extend(result.term, { ...sent, leadsForMs });
     return result;

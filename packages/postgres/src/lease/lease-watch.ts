@@ -37,6 +37,11 @@ export class LeaseWatch {
     return [...this.#rows.values()].some((row) => row.unchangedMs > row.leaseMs * overdueFraction);
   }
 
+  /** True if a lease that was in use has been ended early. */
+  get hasEndedLease(): boolean {
+    return [...this.#rows.values()].some(({ beat, leaseMs }) => beat > 0 && leaseMs === 0);
+  }
+
   /** Returns the last known beat of a host, or 0. */
   beatOf(host: number): number {
     return this.#rows.get(host)?.beat ?? 0;

@@ -28,6 +28,11 @@ export const isNotPausedSql = 'paused_until <= to_timestamp(0)';
 export const isSameServerSql = (schema: string): string =>
   `coalesce(server = (select ${quoteIdentifier(schema)}.server_history()), true)`;
 
+/** Returns SQL that selects the head of the control log, unless the database may have lost writes. */
+export const intactHeadSql = (schema: string): string =>
+  `select * from ${quoteIdentifier(schema)}.cluster_head where cluster = $1 and log = '' and ${isNotPausedSql}
+      and ${isSameServerSql(schema)} and ${forceDurableCommitSql}`;
+
 const batchesPerReadMax = 256;
 
 type SqlTexts<Name extends string> = Readonly<Record<Name, string>>;
