@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { cluster, failoverWithDefaults } from './cluster/section.ts';
+import { cluster, failoverWithDefaults, fastFailover } from './cluster/section.ts';
 import { keyCost, purchaseCost } from './cost/section.ts';
 import { durableSection, viewerSection } from './durable/section.ts';
 import { local } from './local/section.ts';
@@ -39,7 +39,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
   raft: [raft, raftInOneProcess],
   storage: [storage],
   cluster: [cluster],
-  failover: [failoverWithDefaults],
+  failover: [failoverWithDefaults, fastFailover],
   postgres: [postgres],
   index: [indexedSaves],
   find: [pages],
@@ -64,6 +64,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
     storage,
     cluster,
     failoverWithDefaults,
+    fastFailover,
     postgres,
     indexedSaves,
     pages,

@@ -18,6 +18,9 @@ export interface NodeConfig {
   readonly bundle: string;
   readonly connectionString: string | undefined;
   readonly leaseMs: number | undefined;
+  readonly hasFastFailover: boolean;
+  /** A node that holds a lock is never replaced early, so with `fastFailover` only some nodes compete for locks. */
+  readonly usesLocks: boolean;
   /** If true, counters acknowledge an add without saving it. */
   readonly isSabotaged: boolean;
 }

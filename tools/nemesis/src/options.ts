@@ -15,6 +15,8 @@ export const usage = `Usage: pnpm nemesis raft|postgres [options]
   --rate N                  client calls per second (default: 10)
   --external-store          with raft, stores half of the counters in PostgreSQL
   --disk                    with raft, keeps the replicas of the store in LMDB
+  --fast-failover           with postgres, gives the nodes of the current code the option fastFailover
+  --pgbouncer               connects the nodes to PostgreSQL through PgBouncer in transaction mode
   --check-growth            fails a run of at least 10 minutes if memory or disk usage keeps growing
   --sabotage                skips saves, to show that the run then fails
   --keep                    keeps the logs and the history of a run that passes
@@ -30,6 +32,8 @@ export interface Options {
   readonly consensus: 'raft' | 'postgres';
   readonly hasDatabase: boolean;
   readonly isOnDisk: boolean;
+  readonly hasFastFailover: boolean;
+  readonly hasPooler: boolean;
   readonly durationMs: number;
   readonly seed: number;
   readonly release: string | undefined;
@@ -55,6 +59,8 @@ const faultFlags = {
   faults: string,
   'gap-seconds': string,
   'external-store': flag,
+  'fast-failover': flag,
+  pgbouncer: flag,
   'check-growth': flag,
 };
 const plannedFlags = { planned: flag, operations: string, entities: string, 'state-bytes': string };
@@ -90,6 +96,11 @@ export function parseOptions(args: string[]): Options {
   const { release } = values;
   if (values.disk && (consensus !== 'raft' || isOldestRelease(release)))
     throw new TypeError('--disk needs raft, and a release that has replicas on disk.');
+  const hasDatabase = consensus === 'postgres' || values['external-store'];
+  if (values['fast-failover'] && consensus !== 'postgres')
+    throw new TypeError('--fast-failover needs postgres.');
+  if (values.pgbouncer && !hasDatabase)
+    throw new TypeError('--pgbouncer needs postgres or --external-store.');
   const bundle = new URL(`../../released/releases/${release}/packages.mjs.br`, import.meta.url);
   if (release !== undefined && !existsSync(bundle))
     throw new TypeError(`The release "${release}" has no packages.mjs.br in tools/released/releases.`);
@@ -102,7 +113,9 @@ export function parseOptions(args: string[]): Options {
   });
   return {
     consensus,
-    hasDatabase: consensus === 'postgres' || values['external-store'],
+    hasDatabase,
+    hasFastFailover: values['fast-failover'],
+    hasPooler: values.pgbouncer,
     isOnDisk: values.disk,
     durationMs,
     seed: numberOf('seed') ?? randomInt(1_000_000),

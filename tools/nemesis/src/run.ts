@@ -1,4 +1,5 @@
 // One run: starts the cluster and its load, injects faults until the time is over or a rule is violated, and audits.
+import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RandomStream } from '@actor/core/testkit';
 import { checkCoverage } from './checks/coverage.ts';
@@ -57,6 +58,7 @@ export class Run {
     await this.#load.auditAll();
     history.violate(...history.holders.check());
     this.#checkCoverage();
+    if (this.#options.hasFastFailover) this.#countFastFailovers();
     const { checksGrowth, durationMs } = this.#options;
     if (checksGrowth && durationMs >= warmUpMs) history.violate(...checkGrowth(history.usages));
   }
@@ -138,6 +140,16 @@ export class Run {
       this.#history.usages.push(response.value);
       this.#history.write('usage', { node: node.name, ...response.value });
     }
+  }
+
+  #countFastFailovers(): void {
+    const history = this.#history;
+    const logs = readdirSync(history.dir).filter((name) => name.startsWith('node-'));
+    const lines = logs.flatMap((name) => readFileSync(history.fileOf(name), 'utf8').split('\n'));
+    const count = lines.filter((line) => line.includes('fastFailover has ended')).length;
+    history.observed.counts.set('fast failovers', count);
+    if (this.#options.hasPooler && count > 0)
+      history.violate({ rule: 'pooler', details: `${count} leases were ended early behind PgBouncer` });
   }
 
   #checkCoverage(): void {

@@ -57,6 +57,8 @@ export interface Size {
   readonly disk?: boolean;
   /** True to start a node twice, and to restart it with a clock that is behind. Requires PostgreSQL. */
   readonly duplicates?: boolean;
+  /** True to give the nodes the option `fastFailover`. Requires PostgreSQL. */
+  readonly fastFailover?: boolean;
   /** True if every seed of the ledger simulation has strict workflows. */
   readonly strict?: boolean;
   /** The release from which the ledger simulation deploys today's code, and to which it rolls back. */
@@ -111,6 +113,7 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const calls = size?.calls === true ? ' --calls' : '';
   const disk = size?.disk === true ? ' --disk' : '';
   const duplicates = size?.duplicates === true ? ' --duplicates' : '';
+  const fastFailover = size?.fastFailover === true ? ' --fast-failover' : '';
   const strict = size?.strict === true ? ' --strict' : '';
   const release = size?.release === undefined ? '' : ` --release ${size.release}`;
   const without = size?.without === undefined ? '' : ` --without ${size.without.join(',')}`;
@@ -119,5 +122,5 @@ export function replayCommand({ simulation, seed, size }: Job): string {
     .join('');
   const seconds =
     simulation === 'lasting' && size?.faultsMs !== undefined ? ` --seconds ${size.faultsMs / 1_000}` : '';
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${calls}${disk}${duplicates}${strict}${release}${without}${lasting}${seconds}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${calls}${disk}${duplicates}${fastFailover}${strict}${release}${without}${lasting}${seconds}`;
 }

@@ -36,6 +36,7 @@ const usage = `Usage:
   pnpm sim ledger --without a,b          disables features: ${features.join(', ')}
   pnpm sim postgres [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   processes on a real PostgreSQL, in real time
   pnpm sim postgres --duplicates         a node is started twice, or restarts with a clock that is behind
+  pnpm sim postgres --fast-failover      the nodes have the option fastFailover; with every fourth seed, only some do
   pnpm sim replay FILE                   replays the output of --json or --shrink
   pnpm sim gossip [--nodes n] [--row links]   prints each measurement with its target
   pnpm sim gossip --grid                 measures a grid of stalls, with and without Lifeguard
@@ -64,6 +65,7 @@ const options = {
   calls: { type: 'boolean' },
   disk: { type: 'boolean' },
   duplicates: { type: 'boolean' },
+  'fast-failover': { type: 'boolean' },
   strict: { type: 'boolean' },
   release: { type: 'string' },
   without: { type: 'string' },
@@ -123,12 +125,15 @@ async function main(): Promise<boolean> {
     throw new TypeError('--observers applies only to "pnpm sim cluster".');
   if (values.duplicates === true && simulation !== 'postgres')
     throw new TypeError('--duplicates applies only to "pnpm sim postgres".');
+  if (values['fast-failover'] === true && (simulation !== 'postgres' || values.duplicates === true))
+    throw new TypeError('--fast-failover applies only to "pnpm sim postgres", without --duplicates.');
   for (const flag of ['backend', 'fault', 'victim', 'seconds'] as const)
     if (values[flag] !== undefined && simulation !== 'lasting')
       throw new TypeError(`--${flag} applies only to "pnpm sim lasting".`);
   const seconds = number('seconds', undefined);
   const size = {
     ...sizeOf(number('nodes', undefined), values),
+    ...(values['fast-failover'] === true && { fastFailover: true }),
     ...(seconds !== undefined && { faultsMs: seconds * 1_000 }),
   };
   // Drawing a plan rejects flags that don't fit together, before any worker starts.

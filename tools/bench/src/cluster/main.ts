@@ -31,6 +31,8 @@ const workloads: Readonly<Record<string, ClusterWorkload>> = {
   failoverOfLeaderFast: { preset: 'fast', size: 3, round: (cluster) => cluster.failOver('leader') },
   follower: settledFailover('follower'),
   leader: settledFailover('leader'),
+  fastFollower: settledFailover('follower'),
+  fastLeader: settledFailover('leader'),
   leave: { preset: 'default', size: 3, round: (cluster) => cluster.leave() },
   activate: {
     preset: 'default',
@@ -57,11 +59,17 @@ serveBenchmark(({ contender, workload }) => {
   const { preset, size, round, reusesCluster = false } = chosen;
   return withDataDir(async (dir) => {
     let started = 0;
-    const server = contender === 'postgres' ? await Server.start(dir) : undefined;
+    const fastFailover = contender === 'postgres-fast';
+    const mode = fastFailover ? 'postgres' : (contender as Mode);
+    const server = mode === 'postgres' ? await Server.start(dir) : undefined;
     const start = (): Promise<Cluster> => {
       started += 1;
-      const database = server && { connectionString: server.connectionString, schema: `round_${started}` };
-      return Cluster.start({ mode: contender as Mode, preset, size, database, dir: `${dir}/${started}` });
+      const database = server && {
+        connectionString: server.connectionString,
+        schema: `round_${started}`,
+        fastFailover,
+      };
+      return Cluster.start({ mode, preset, size, database, dir: `${dir}/${started}` });
     };
     const sharedCluster = reusesCluster ? await start() : undefined;
     return {

@@ -9,7 +9,7 @@ import {
 } from '@actor/cluster';
 import { actor, type ActorRef, ask, protocol, silentLogger } from '@actor/core';
 import { gossip } from '@actor/gossip';
-import { postgres } from '@actor/postgres';
+import { postgres, type PostgresOptions } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 import { memoryBytes } from '../memory.ts';
@@ -26,7 +26,7 @@ export interface NodeOptions {
   readonly self: number;
   readonly dir: string;
   /** The cluster's database, in the mode `postgres`. */
-  readonly database?: { readonly connectionString: string; readonly schema: string } | undefined;
+  readonly database?: Pick<PostgresOptions, 'connectionString' | 'schema' | 'fastFailover'> | undefined;
 }
 
 /**

@@ -116,9 +116,9 @@ export const cluster: Section = {
   comparisons: [],
 };
 
-const killed = (name: string, label: string): Workload => ({
+const killed = (name: string, label: string, goal?: Measure['goal']): Workload => ({
   name,
-  measures: [{ key: 'lostMs', label, unit: 'ms', scale: 1, better: 'less' }],
+  measures: [{ key: 'lostMs', label, unit: 'ms', scale: 1, better: 'less', ...(goal && { goal }) }],
 });
 
 export const failoverWithDefaults: Section = {
@@ -129,5 +129,16 @@ export const failoverWithDefaults: Section = {
     { name: 'ours, PostgreSQL', role: 'ours', contender: 'postgres', shapes: 'one' },
   ],
   workloads: [killed('follower', 'the owner is a follower'), killed('leader', 'the owner is the leader')],
+  comparisons: [],
+};
+
+export const fastFailover: Section = {
+  title: 'From kill -9 until an entity replies, three nodes on PostgreSQL with fastFailover',
+  process: cluster.process,
+  columns: [{ name: 'ours', role: 'ours', contender: 'postgres-fast', shapes: 'one' }],
+  workloads: [
+    killed('fastFollower', 'the owner is a follower', { at: 1_500 }),
+    killed('fastLeader', 'the owner is the leader', { at: 1_500 }),
+  ],
   comparisons: [],
 };

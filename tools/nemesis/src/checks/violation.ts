@@ -6,7 +6,7 @@ type Rule =
   | ('two-holders' | 'token-order')
   | ('unfinished' | 'wrong-result' | 'step-repeated' | 'step-key')
   | ('failed-call' | 'lost-lease' | 'incomplete')
-  | ('crash' | 'progress' | 'too-few' | 'growth');
+  | ('crash' | 'progress' | 'too-few' | 'growth' | 'pooler');
 
 export interface Violation {
   readonly rule: Rule;

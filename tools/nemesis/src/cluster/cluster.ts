@@ -9,6 +9,7 @@ import { bundleCurrentPackages } from './bundle.ts';
 import { Database } from './database.ts';
 import { Network, slots } from './network.ts';
 import { NodeProcess } from './node-process.ts';
+import { Pooler } from './pooler.ts';
 import { serverEnvironment } from './postgres-process.ts';
 import { Scratch } from './scratch.ts';
 
@@ -25,6 +26,7 @@ export class Cluster {
   /** The slots of the nodes, including those that are down for a restart. */
   readonly #usedSlots = new Set(slots.slice(0, 3));
   #database: Database | undefined;
+  #pooler: Pooler | undefined;
   #nameCount = 0;
   #isClosed = false;
 
@@ -47,10 +49,13 @@ export class Cluster {
     await bundleCurrentPackages(this.#bundle);
     if (this.#options.hasDatabase) {
       const logFile = this.#history.fileOf('postgres.log');
-      this.#database = new Database(await serverEnvironment(this.#scratch.databaseDir, logFile), hasStandby);
+      const environment = await serverEnvironment(this.#scratch.databaseDir, logFile);
+      this.#database = new Database(environment, hasStandby);
       await this.#database.start();
+      if (this.#options.hasPooler) this.#pooler = new Pooler(environment, this.#database);
+      await this.#pooler?.start(this.#history.fileOf('pgbouncer.log'));
     }
-    await this.network.open(this.#database);
+    await this.network.open(this.#pooler ?? this.#database);
     for (let count = 0; count < 3; count += 1) this.add(this.#options.release);
   }
 
@@ -66,11 +71,13 @@ export class Cluster {
   /** Starts a process. A node with the same name has the same disk. */
   start({ name, slot, release }: NodeIdentity): NodeProcess {
     if (this.#isClosed) throw new Error('The run has ended.');
-    const { consensus, leaseMs, isSabotaged, hasDatabase, isOnDisk } = this.#options;
+    const { consensus, leaseMs, isSabotaged, hasDatabase, isOnDisk, hasFastFailover } = this.#options;
     const dataDir = join(this.#scratch.nodesDir, name);
     mkdirSync(dataDir, { recursive: true });
     const config = {
       ...{ name, release, consensus, leaseMs, isSabotaged, dataDir, isOnDisk },
+      hasFastFailover: hasFastFailover && release === undefined,
+      usesLocks: !hasFastFailover || slot !== 0,
       port: this.network.portOf(slot),
       routes: this.network.routesOf(slot),
       joinPorts: [...this.#usedSlots].filter((one) => one !== slot).map((one) => this.network.portOf(one)),
@@ -132,6 +139,7 @@ export class Cluster {
     this.#isClosed = true;
     await Promise.all(this.nodes.map((node) => this.end(node, 'SIGKILL')));
     this.network.close();
+    await this.#pooler?.stop();
     await this.#database?.stop();
     await this.#scratch.remove();
   }

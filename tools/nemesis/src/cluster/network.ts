@@ -25,7 +25,7 @@ export class Network {
     this.#socketDir = socketDir;
   }
 
-  async open(database: Database | undefined): Promise<void> {
+  async open(database: Pick<Database, 'socket'> | undefined): Promise<void> {
     this.#ports = await reservePorts(slots.length);
     for (const from of slots) {
       for (const to of slots.filter((slot) => slot !== from)) {

@@ -8,7 +8,7 @@ import pg from 'pg';
 import { pollUntil } from '../clock.ts';
 
 /** The result of `findPostgres`. */
-interface Installation {
+export interface Installation {
   readonly folder?: string;
   readonly libraries?: string;
   readonly user?: { readonly uid?: number; readonly gid?: number };

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 
 /** Waits until its stdin closes, stops the database servers that still run, and removes the directories. */
 const guardScript = `read _
-for file in "$2"/*/postmaster.pid; do [ -f "$file" ] && kill -QUIT "$(head -n 1 "$file")"; done
+for file in "$2"/*/postmaster.pid "$2"/pgbouncer.pid; do [ -f "$file" ] && kill -QUIT "$(head -n 1 "$file")"; done
 for attempt in 1 2 3 4 5; do rm -rf "$1" "$2" && break; sleep 1; done`;
 
 export class Scratch {

@@ -13,6 +13,8 @@ import { FaultProxy } from './fault-proxy.ts';
 export interface GroupOptions extends Pick<NodeOptions, 'subscriptions'> {
   readonly names: readonly string[];
   readonly hasTransfers: boolean;
+  /** Decides for each new process whether it has the option `fastFailover`. */
+  readonly hasFastFailover: () => boolean;
   /** Set if the transfers run on `durable()`. */
   readonly deploys: Deploys | undefined;
   readonly observe: (observation: Observation) => void;
@@ -32,6 +34,8 @@ interface Member {
 
 export class Group {
   readonly server: DatabaseServer = new DatabaseServer();
+  /** The number of leases that `fastFailover` has ended, according to the nodes' logs. */
+  fastFailoverCount = 0;
   readonly #options: GroupOptions;
   readonly #members: ReadonlyMap<string, Member>;
   /** The number of active faults that keep the server down. */
@@ -170,6 +174,7 @@ export class Group {
         aheadMs,
         after,
         program,
+        fastFailover: this.#options.hasFastFailover(),
         subscriptions,
         transfers: hasTransfers
           ? { hostsAllTypes: name !== 'node-3', definition: deploys?.next(name) }
@@ -182,6 +187,7 @@ export class Group {
 
   #handleReport(name: string, report: Report): void {
     const { invariants, tell, observe } = this.#options;
+    if (report.kind === 'said' && report.text.includes('fastFailover has ended')) this.fastFailoverCount += 1;
     if (report.kind === 'holding') invariants.held(report.holding);
     else if (report.kind === 'event') invariants.read(name, report.event);
     else if (report.kind === 'broken') invariants.broken(report.why);

@@ -83,6 +83,7 @@ export interface NodeOptions {
   readonly subscriptions: { readonly earlyMaxMs: number } | undefined;
   /** Set in runs with money transfers. */
   readonly transfers: Pick<AccountsOptions, 'hostsAllTypes' | 'definition'> | undefined;
+  readonly fastFailover?: boolean | undefined;
   readonly leaseMs?: number | undefined;
   /** Set if several processes use this node's name. They all advertise this port. */
   readonly sharedPort?: number | undefined;

@@ -52,7 +52,8 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   const transfers = new TransferClients({ nowMs: Date.now, broken, hasDurable: !!deploys, readRows });
   const buyers = new BuyerClients(broken);
   const observe = (observation: Observation): void => transfers.observe(observation);
-  const workload = { subscriptions: expiry, hasTransfers, deploys, observe };
+  const hasFastFailover = (): boolean => size.fastFailover === true && (seed % 4 !== 0 || random.chance(0.7));
+  const workload = { subscriptions: expiry, hasTransfers, hasFastFailover, deploys, observe };
   const group: Group = new Group({ names, random, invariants, tell, ...workload });
   let calls = 0;
   try {
@@ -99,7 +100,11 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     job: { ...job, size: { ...size, nodes, clients: count, faultsMs }, schedule },
     traceHash: '',
     stats,
-    counts: { ...transfers.counts, ...buyers.counts },
+    counts: {
+      ...transfers.counts,
+      ...buyers.counts,
+      ...(size.fastFailover === true && { 'fast failovers': group.fastFailoverCount }),
+    },
     ...(deploys && { expected: [...expected, ...Object.keys(buyers.counts)] }),
     failure: violations.length === 0 ? undefined : describeViolations(job, violations, faults),
     ...(isTold === true ? { story } : {}),
