@@ -25,7 +25,8 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('background work in PostgreSQL'
     server = new PostgresServer();
     // The reads of messages then confirm their result as they do with a standby, but no commit waits for one.
     await server.start('autovacuum=off', 'synchronous_standby_names=*', 'synchronous_commit=local');
-    pool = new Pool({ connectionString: server.connectionString });
+    // The pool's end doesn't wait for its sockets to close, so the server's shutdown may still reach them.
+    pool = new Pool({ connectionString: server.connectionString }).on('error', () => {});
   });
   afterAll(async () => {
     await pool.end();
