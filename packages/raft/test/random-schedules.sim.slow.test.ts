@@ -100,13 +100,15 @@ class Schedule {
     else this.#cluster.deliver(message);
   }
 
-  /** Proposes a command or requests a read, usually on a leader so that it is accepted. */
+  /** Proposes a command or requests a read on any node. A proposal usually goes to a leader, so that it is accepted. */
   #clientRequest(any: Node): void {
     const leader = this.#pick(this.#cluster.leaders);
-    const node = leader === undefined || this.#random() < 0.2 ? any : this.#cluster.node(leader);
+    const isProposal = this.#random() < 0.5;
+    const isAnywhere = this.#random() < (isProposal ? 0.2 : 0.7);
+    const node = leader === undefined || isAnywhere ? any : this.#cluster.node(leader);
     if (!node.isUp) return;
     const { raft } = node;
-    if (this.#random() < 0.6) {
+    if (isProposal) {
       this.#cluster.propose(raft.id, `c${++this.#commands}`);
       return;
     }

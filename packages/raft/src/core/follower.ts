@@ -3,7 +3,7 @@
 import { assert } from '@actor/core/plugin';
 import type { SnapshotMark } from './entry.ts';
 import type { Log } from './log.ts';
-import type { AppendEntries, AppendReply } from './message.ts';
+import type { AppendEntries, AppendReply, ReadReply } from './message.ts';
 import type { WriteTracker } from './write-tracker.ts';
 
 export type AppendResult = Pick<AppendReply, 'index' | 'isRejected' | 'hintIndex' | 'hintTerm'>;
@@ -79,4 +79,12 @@ export function commitFromHeartbeat(log: Log, commit: number, isDamaged: boolean
     `entry ${commit} was acknowledged, but the log ends at ${log.last}`,
   );
   log.commitTo(Math.min(commit, log.last));
+}
+
+/**
+ * Advances the follower's commit index to a read index, so that the read needn't wait for the leader's next message.
+ * If the entry at that index is of the leader's term, the log matches the leader's up to there (Raft §5.3).
+ */
+export function commitFromReadReply(log: Log, { index, term }: ReadReply): void {
+  if (log.termAt(index) === term) log.commitTo(index);
 }

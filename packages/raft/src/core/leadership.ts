@@ -5,7 +5,7 @@ import { isVoter, membersOf, type Configuration } from './configuration.ts';
 import { sizeOf, type Entry } from './entry.ts';
 import { nobody, type PeerId } from './peer.ts';
 import type { Log } from './log.ts';
-import type { AppendReply, HeartbeatReply } from './message.ts';
+import type { AppendReply, HeartbeatReply, ReadRequest } from './message.ts';
 import type { SendQueue } from './send-queue.ts';
 import { Progress } from './progress.ts';
 import { committedIndex, voteResult } from './quorum.ts';
@@ -196,8 +196,20 @@ export class Leadership {
     this.#followerProgress.get(id)?.snapshotReported(isInstalled);
   }
 
-  enqueueRead(from: PeerId, id: number): boolean {
-    return this.#readQueue.add(from, id);
+  enqueueOwnRead(id: number): boolean {
+    return this.#readQueue.add(this.#id, id);
+  }
+
+  /**
+   * Handles the read of another member. Like a heartbeat reply, the request shows that its sender was still in this
+   * term after the read began. If the sender and the leader are a quorum, the read therefore needs no heartbeat round.
+   */
+  onReadRequest({ from, id }: ReadRequest): void {
+    const { sendQueue, term, log } = this.#context;
+    const isQuorum = voteResult(this.#configuration, (one) => one === this.#id || one === from) === 'won';
+    if (isQuorum && this.hasCommittedInTerm)
+      sendQueue.send({ kind: 'read-reply', from: this.#id, to: from, term, id, index: log.commit });
+    else this.#readQueue.add(from, id);
   }
 
   /** Invalidates the lease. Only a heartbeat round that starts after this call can renew it. */

@@ -13,6 +13,7 @@ import {
   createAcceptedResult,
   hasNewEntriesOrCommit,
   commitFromHeartbeat,
+  commitFromReadReply,
   appendFromLeader,
   restoreFromSnapshot,
   type AppendResult,
@@ -243,7 +244,7 @@ export class Raft {
    * Requests an index at which a read is linearizable (ReadIndex). The result appears in a batch once that
    * index is applied. With `reliesOnLease`, a leader that holds a valid lease skips the heartbeat round.
    * @param id - An id that this node has never used for another read, even before a restart. Otherwise a
-   * delayed reply could confirm a stale index.
+   * delayed request or reply could confirm a stale index.
    */
   readIndex(id: number, reliesOnLease: boolean = this.#settings.lease): Accepted | Refusal {
     assert(Number.isSafeInteger(id), 'the id of a read must be an integer');
@@ -259,7 +260,7 @@ export class Raft {
       this.#localReads.add(id, Number.MAX_SAFE_INTEGER);
       this.#localReads.confirm(id, this.#log.commit);
     } else {
-      if (!leadership.enqueueRead(this.id, id)) return this.#createRefusal('full');
+      if (!leadership.enqueueOwnRead(id)) return this.#createRefusal('full');
       // The read needs no timeout, because a leader that loses its quorum steps down and drops it.
       this.#localReads.add(id, Number.MAX_SAFE_INTEGER);
     }
@@ -562,9 +563,9 @@ export class Raft {
         if (this.#canCampaign()) this.#startElection(true);
         return;
       case 'read-request':
-        this.#leadership?.enqueueRead(message.from, message.id);
-        return;
+        return this.#leadership?.onReadRequest(message);
       case 'read-reply':
+        commitFromReadReply(this.#log, message);
         return this.#localReads.confirm(message.id, message.index);
     }
   }

@@ -1,6 +1,6 @@
 // Linearizable reads that don't write to the log (ReadIndex, thesis §6.4). The leader records its commit
 // index and confirms its leadership with one heartbeat round. The reader then waits until that index is
-// applied.
+// applied. A follower that forms a quorum with the leader needs no round: see `Leadership.onReadRequest`.
 import type { PeerId } from './peer.ts';
 
 /** The result of a read request. A read that was not served can be retried. */
