@@ -1,11 +1,16 @@
-// Implements `cluster.upgrade()`, which finalizes a rolling upgrade. The upgrade has two steps, called
-// levels: the first enables the state index, and the second enables the outbox and collections.
+// Implements `cluster.upgrade()`, which finalizes a rolling upgrade. The upgrade has three steps, called
+// levels. They enable the state index, the outbox and collections, and patches in the log of a replicated store.
 //
 // Each step first commits a consensus log entry that makes nodes of older releases stop. Only then do the
 // stores start to write data that those nodes would misread.
 
 import { ActorError, type NodeId } from '@actor/core';
-import { indexUpgradeLevel, queueUpgradeLevel, type UpgradeLevel } from '../ownership/upgrade-level.ts';
+import {
+  indexUpgradeLevel,
+  patchUpgradeLevel,
+  queueUpgradeLevel,
+  type UpgradeLevel,
+} from '../ownership/upgrade-level.ts';
 import {
   type ClusterChangeContext,
   type ClusterChangeOptions,
@@ -25,8 +30,8 @@ export interface ClusterUpgrade {
    */
   readonly unnamed: number;
   /**
-   * The nodes that block the last step of the upgrade, because they run an earlier release or are unreachable. That step enables the outbox
-   * and collections, and makes `replicatedState()` drop the ids of deleted entities. Call `upgrade()` again once these nodes run this
+   * The nodes that block a later step of the upgrade, because they run an earlier release or are unreachable. Those steps enable the outbox
+   * and collections, and make `replicatedState()` drop the ids of deleted entities and write patches to its log. Call `upgrade()` again once these nodes run this
    * release. Undefined if the upgrade is complete.
    */
   readonly blockedBy?: readonly NodeId[] | undefined;
@@ -54,11 +59,17 @@ export async function upgradeCluster(
   const deadline = { untilMs: runtime.monotonicMs() + timeoutMs, signal };
   await excludeOldReleases(indexUpgradeLevel, node, deadline);
   const stores = mergeSharedStores(await upgradeStores(node, deadline, indexUpgradeLevel));
-  // All members have just replied to the first upgrade step, so their releases are known. The second step
-  // therefore doesn't wait for handshakes.
-  const { outdated, unresponsive } = await tryExclude(queueUpgradeLevel, node, deadline);
-  const blockers = [...new Set([...outdated, ...unresponsive])].sort();
-  if (blockers.length === 0) await upgradeStores(node, deadline, queueUpgradeLevel);
+  // All members have just replied to the first upgrade step, so their releases are known. The later steps
+  // therefore don't wait for handshakes.
+  const blockersOf = async (level: UpgradeLevel): Promise<readonly NodeId[]> => {
+    const { outdated, unresponsive } = await tryExclude(level, node, deadline);
+    return [...new Set([...outdated, ...unresponsive])].sort();
+  };
+  let blockers = await blockersOf(queueUpgradeLevel);
+  if (blockers.length === 0) {
+    await upgradeStores(node, deadline, queueUpgradeLevel);
+    if (stores.some(({ group }) => group !== undefined)) blockers = await blockersOf(patchUpgradeLevel);
+  }
   const unnamed = stores.reduce((sum, store) => sum + store.unnamed, 0);
   const pending = blockers.length > 0 && { blockedBy: blockers };
   logger.info({ stores: stores.length, unnamed, ...pending }, 'the cluster is upgraded');
@@ -98,6 +109,20 @@ export async function excludeOldReleasesForStore(
     'some members of the new cluster did not report their release; replicated states are not upgraded until cluster.upgrade() is called',
   );
   return false;
+}
+
+/** Creates the function {@link StateStoreContext.mayWritePatches}. */
+export function createPatchGate(node: ClusterChangeContext): () => boolean {
+  let isAttempted = false;
+  return () => {
+    const compatibility = node.coordination?.ownership.compatibilityWith(patchUpgradeLevel);
+    if (compatibility === 'new' && !isAttempted) {
+      isAttempted = true;
+      // After a failure, such as the loss of the quorum, the next call tries again.
+      excludeOldReleasesForStore(patchUpgradeLevel, 'if-new', node).catch(() => (isAttempted = false));
+    }
+    return compatibility === 'upgraded';
+  };
 }
 
 /**

@@ -5,15 +5,10 @@ import { isActorError } from '@actor/core';
 import type { SettingsChange } from './agreement.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
 import type { Host } from './host.ts';
-import {
-  diskUpgradeLevel,
-  indexUpgradeLevel,
-  queueUpgradeLevel,
-  type UpgradeLevel,
-} from './upgrade-level.ts';
+import { type UpgradeLevel, upgradeLevels } from './upgrade-level.ts';
 
 /** The highest command version that this release supports. */
-export const tableVersion = 7;
+export const tableVersion = 8;
 /** The shard table version that added the value which the application sets with `propose`. */
 export const applicationValueTableVersion = 5;
 /**
@@ -166,8 +161,7 @@ function isCommand(command: Fields): boolean {
       : command['do'] === 'adopt' &&
           isNonNegativeInteger(command['host']) &&
           isNonNegativeInteger(command['version']);
-  if ([indexUpgradeLevel, queueUpgradeLevel, diskUpgradeLevel].some((level) => command['since'] === level))
-    return command['do'] === 'upgrade';
+  if (upgradeLevels.some((level) => command['since'] === level)) return command['do'] === 'upgrade';
   if (command['since'] === 5) return command['do'] === 'enable-value';
   switch (command['do']) {
     case 'enter':

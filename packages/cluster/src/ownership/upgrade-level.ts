@@ -17,5 +17,16 @@ export const queueUpgradeLevel = 6;
  * and `cluster.upgrade()` doesn't.
  */
 export const diskUpgradeLevel = 7;
+/**
+ * The upgrade level that lets `replicatedState()` write patches to its log, which an earlier release would skip.
+ * `cluster.upgrade()` raises only a cluster with such a store to it.
+ */
+export const patchUpgradeLevel = 8;
 
-export type UpgradeLevel = typeof indexUpgradeLevel | typeof queueUpgradeLevel | typeof diskUpgradeLevel;
+export const upgradeLevels: readonly [4, 6, 7, 8] = [
+  indexUpgradeLevel,
+  queueUpgradeLevel,
+  diskUpgradeLevel,
+  patchUpgradeLevel,
+];
+export type UpgradeLevel = (typeof upgradeLevels)[number];

@@ -9,6 +9,7 @@ import { isListOf, isRecord, isString, isNonNegativeInteger } from '../ownership
 import {
   diskUpgradeLevel,
   indexUpgradeLevel,
+  patchUpgradeLevel,
   queueUpgradeLevel,
   type UpgradeLevel,
 } from '../ownership/upgrade-level.ts';
@@ -29,6 +30,7 @@ const featuresByUpgradeLevel: Readonly<Record<UpgradeLevel, string>> = {
   [indexUpgradeLevel]: 'state-rows',
   [queueUpgradeLevel]: 'state-queue',
   [diskUpgradeLevel]: 'state-disk',
+  [patchUpgradeLevel]: 'state-patches',
 };
 
 /** The result of `cluster.upgrade()` for one store. */
@@ -104,6 +106,7 @@ export class StoreUpgrades {
     });
     options.features.offer(featuresByUpgradeLevel[queueUpgradeLevel]);
     options.features.offer(featuresByUpgradeLevel[diskUpgradeLevel]);
+    options.features.offer(featuresByUpgradeLevel[patchUpgradeLevel]);
   }
 
   /** Returns whether the peer's release supports the upgrade level. */

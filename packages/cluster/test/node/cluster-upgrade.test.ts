@@ -128,6 +128,43 @@ test.each([true, false])(
   },
 );
 
+/** Starts a cluster with a replicated store, and returns a function that asks each node whether it may write patches. */
+async function startWithPatchGates(): Promise<() => Promise<readonly unknown[]>> {
+  const gates = new Map<string, (() => boolean) | undefined>();
+  await startCluster((name) => (context) => {
+    gates.set(name, context.mayWritePatches);
+    return replicatedState()(context);
+  });
+  return async () => {
+    await world.simulation.advance(1_000);
+    // A node of an earlier release has no gate, so "c" is never asked.
+    return [...'ab'].map((name) => gates.get(name)?.());
+  };
+}
+
+test('a new cluster allows patches soon after a store first wants to write one', async () => {
+  const askNodes = await startWithPatchGates();
+  expect(await askNodes()).toEqual([false, false]);
+  expect(await askNodes()).toEqual([true, true]);
+});
+
+test('a cluster with a member too old for patches allows them only after it is replaced and upgrade() is called', async () => {
+  const earlier = mockEarlierRelease('c', ['state-patches']);
+  const askNodes = await startWithPatchGates();
+  await askNodes();
+  expect((await settle(world.node('a').upgrade())).blockedBy).toEqual(['c']);
+  earlier.mockRestore();
+  expect(await askNodes()).toEqual([false, false]);
+  expect(await settle(world.node('a').upgrade())).not.toHaveProperty('blockedBy');
+  expect(await askNodes()).toEqual([true, true]);
+});
+
+test('a member too old for patches does not block the upgrade of a cluster without a replicated store', async () => {
+  mockEarlierRelease('c', ['state-patches']);
+  const a = await startCluster(() => memoryStateStore());
+  expect(await settle(a.upgrade())).not.toHaveProperty('blockedBy');
+});
+
 test('upgrade() is rejected while a node of the consensus is down', async () => {
   const a = await startCluster(() => memoryStateStore());
   world.crash('c');

@@ -340,6 +340,12 @@ export interface StateStoreContext extends Pick<
    */
   readonly excludeNodesWithoutDiskReplicas?: ((when: 'now' | 'if-new') => Promise<boolean>) | undefined;
   /**
+   * Returns true once the releases whose `replicatedState()` can't apply a patch are permanently excluded from the
+   * cluster. If no node of such a release was ever a member, the first call starts to exclude them.
+   * @defaultValue the store writes no patches
+   */
+  readonly mayWritePatches?: (() => boolean) | undefined;
+  /**
    * A callback that a store factory calls with the store that it has created. It matters if the application
    * wraps the store, for example to encrypt values. The node then still knows the inner store, so it can
    * report that store's capacity, and can detect that reminders and index rows don't pass through the

@@ -21,7 +21,7 @@ export async function runUpgrade(command: Command, endpoint: AdminClient, shell:
       : [
           'The cluster is partly upgraded: its stores support queries and reminders.',
           ...lines,
-          `Pending: outboxes, collections and removing the ids of deleted entities need this release to run on ${result.blockedBy.join(', ')}. Then run this command again.`,
+          `Pending: outboxes, collections and removing the ids of deleted entities (unless an earlier upgrade enabled them), and patches in the Raft log, need this release to run on ${result.blockedBy.join(', ')}. Then run this command again.`,
         ];
   shell.print(`${command.isJson ? JSON.stringify(result) : messages.map(sanitizeText).join('\n')}\n`);
   return exitCode.ok;
