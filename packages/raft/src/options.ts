@@ -84,7 +84,7 @@ export interface RaftOptions {
   /**
    * The amount of memory, in bytes, that the entries applied since the last snapshot may use before a new
    * snapshot is taken. If the last snapshot was larger, its size is the limit instead. Each entry counts as its
-   * length plus 160 bytes.
+   * length plus 160 bytes, and a patch also counts as the size of the state that it changes.
    * @defaultValue 67_108_864
    */
   readonly snapshotAfterBytes?: number | undefined;

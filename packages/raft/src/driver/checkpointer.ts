@@ -8,12 +8,10 @@ import { CompactionPolicy, type CompactionPolicyOptions } from './compaction-pol
 import type { Compaction } from './compactor.ts';
 import { stoppedError } from './leader-tracker.ts';
 import type { LogRetention } from './log-retention.ts';
-import type { Replica } from './replica.ts';
 import type { StoredState } from './stored-state.ts';
 
 export interface CheckpointerOptions extends CompactionPolicyOptions {
   readonly number: number;
-  readonly replica: Replica;
   readonly store: SnapshotStore;
   readonly runtime: Runtime;
   readonly onFailure: (error: unknown) => void;

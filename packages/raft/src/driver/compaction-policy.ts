@@ -4,10 +4,12 @@
 import { heldBytesOf, type Entry } from '../core/entry.ts';
 import type { Raft } from '../core/raft.ts';
 import type { Journal } from './journal.ts';
+import type { Replica } from './replica.ts';
 
 export interface CompactionPolicyOptions {
   readonly core: Raft;
   readonly journal: Journal;
+  readonly replica: Replica;
   /** The minimum size of the entries to apply between two compactions, in bytes. */
   readonly snapshotAfterBytes: number;
   /** The number of compacted entries to retain in memory for slow followers. */
@@ -31,6 +33,7 @@ const idleMinAppendFraction = 1 / 8;
 export class CompactionPolicy {
   readonly #options: CompactionPolicyOptions;
   #appliedBytes = 0;
+  #countedExpandedBytes = 0;
   /** The total bytes that all groups had written at the last compaction. */
   #journalBytesAtCompaction = 0;
 
@@ -38,8 +41,12 @@ export class CompactionPolicy {
     this.#options = options;
   }
 
+  /** Counts applied entries, and the data that the machine has rebuilt from them, since a restart repeats that work. */
   count(entries: readonly Entry[]): void {
+    const { expandedBytes } = this.#options.replica;
     for (const entry of entries) this.#appliedBytes += heldBytesOf(entry);
+    this.#appliedBytes += expandedBytes - this.#countedExpandedBytes;
+    this.#countedExpandedBytes = expandedBytes;
   }
 
   /**

@@ -6,7 +6,6 @@ import type { SnapshotStore } from '../snapshot/store.ts';
 import { CompactionPolicy, type CompactionPolicyOptions } from './compaction-policy.ts';
 import { stoppedError } from './leader-tracker.ts';
 import { toStoredMark } from './log-codec.ts';
-import type { Replica } from './replica.ts';
 
 /** Saves and restores the state of one replica, so that its log can be discarded. */
 export interface Compaction {
@@ -26,7 +25,6 @@ export interface Compaction {
 
 export interface CompactorOptions extends CompactionPolicyOptions {
   readonly number: number;
-  readonly replica: Replica;
   readonly store: SnapshotStore;
   readonly logger: Logger;
   readonly onFailure: (error: unknown) => void;

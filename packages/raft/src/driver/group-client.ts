@@ -90,11 +90,15 @@ export class GroupClient implements ConsensusGroup {
     return this.#pendingBytes;
   }
 
+  get proposalMaxBytes(): number {
+    const { proposalMaxBytes, commandMaxBytes } = this.#options;
+    return Math.min(proposalMaxBytes, commandMaxBytes - commandOverheadBytes);
+  }
+
   async propose(value: Uint8Array, given?: ProposeOptions): Promise<Committed> {
     const options = checkedProposeOptions(given);
     const { session } = options;
-    const { proposalMaxBytes, commandMaxBytes } = this.#options;
-    const limitBytes = Math.min(proposalMaxBytes, commandMaxBytes - commandOverheadBytes);
+    const limitBytes = this.proposalMaxBytes;
     if (value.length > limitBytes) throw tooLargeError(value.length, limitBytes);
     if (session === undefined) return this.commit({ kind: 'value', value }, options);
     const command: Command = { kind: 'once', session, value };

@@ -1,18 +1,21 @@
 // Drops committed entries from the log on disk, in a group whose machine has its own storage. A snapshot of such
 // a group may take minutes to send, so entries stay on disk after they have left memory: always a fixed amount,
 // and up to a limit what a member needs to catch up. Sizes count the writes of all groups, which share the files.
+// They also count the data that the machine rebuilt from its entries, which bounds the time of a catch-up.
 import type { Logger, NodeId } from '@actor/core';
 import type { LogPosition, LogStorage } from '@actor/core/plugin';
 import type { SnapshotMark } from '../core/entry.ts';
 import type { Raft } from '../core/raft.ts';
 import type { Journal } from './journal.ts';
 import { toStoredMark } from './log-codec.ts';
+import type { Replica } from './replica.ts';
 
 export interface LogRetentionOptions {
   readonly number: number;
   readonly core: Raft;
   readonly log: LogStorage;
   readonly journal: Journal;
+  readonly replica: Replica;
   readonly logger: Logger;
   readonly snapshotAfterBytes: number;
 }
@@ -26,7 +29,7 @@ export interface LogReader {
 }
 
 interface Commit extends LogPosition {
-  /** The journal's total at the time of the commit. */
+  /** The total of the journal and of the rebuilt data at the time of the commit. */
   readonly writtenBytes: number;
 }
 
@@ -55,10 +58,14 @@ export class LogRetention {
     this.add(core.markAt(core.appliedIndex));
   }
 
+  get #writtenBytes(): number {
+    return this.#options.journal.writtenBytes + this.#options.replica.expandedBytes;
+  }
+
   /** Records a commit of the machine's storage in the log. */
   add(mark: SnapshotMark): void {
     const { number: group, journal } = this.#options;
-    this.#commits.push({ index: mark.index, term: mark.term, writtenBytes: journal.writtenBytes });
+    this.#commits.push({ index: mark.index, term: mark.term, writtenBytes: this.#writtenBytes });
     if (mark.index <= this.#markedIndex) return;
     this.#markedIndex = mark.index;
     journal.write({ group, snapshot: toStoredMark(mark) });
@@ -66,9 +73,9 @@ export class LogRetention {
 
   /** Forgets the earlier commits after a snapshot was installed, because it may have replaced the log. */
   restart(): void {
-    const { number, log, journal } = this.#options;
+    const { number, log } = this.#options;
     const { base } = log.state(number);
-    this.#commits = [{ index: base.index, term: base.term, writtenBytes: journal.writtenBytes }];
+    this.#commits = [{ index: base.index, term: base.term, writtenBytes: this.#writtenBytes }];
     this.#droppedIndex = Math.max(this.#droppedIndex, base.index);
   }
 
@@ -77,7 +84,7 @@ export class LogRetention {
     const { number: group, core, journal, logger, snapshotAfterBytes } = this.#options;
     if (core.isRestoring) return [];
     const served = readers.filter(({ index }) => index >= this.#droppedIndex);
-    const ageOf = ({ writtenBytes }: Commit): number => journal.writtenBytes - writtenBytes;
+    const ageOf = ({ writtenBytes }: Commit): number => this.#writtenBytes - writtenBytes;
     const limitOf = ({ snapshotBytes }: LogReader): number =>
       limitMultipliers.snapshotAfterBytes * snapshotAfterBytes + limitMultipliers.snapshot * snapshotBytes;
     const canDropThrough = (commit: Commit | undefined): boolean =>

@@ -50,6 +50,11 @@ export class Replica {
     return this.#snapshotReader?.readBytes ?? 0;
   }
 
+  /** See {@link StateMachine.expandedBytes}. */
+  get expandedBytes(): number {
+    return this.#machine.expandedBytes ?? 0;
+  }
+
   group(name: string): NamedGroup | undefined {
     return this.#namedGroups.get(name);
   }
