@@ -19,6 +19,7 @@ import { kept } from './targets/kept.ts';
 import { loads } from './targets/loads.ts';
 import { segments } from './targets/logs.ts';
 import { packets } from './targets/packets.ts';
+import { patches } from './targets/patches.ts';
 import { payloads } from './targets/payloads.ts';
 import { records } from './targets/records.ts';
 import { replicas } from './targets/replicas.ts';
@@ -48,6 +49,7 @@ export const targets: Readonly<Record<string, FuzzTarget>> = {
   replicas,
   shards,
   states,
+  patches,
   kept,
   tables,
   segments,

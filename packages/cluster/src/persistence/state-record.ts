@@ -80,9 +80,10 @@ export class StateRecord {
   ): Promise<ReminderWriteWrapper | undefined> {
     const events = this.parts.events.length;
     const validJson = this.#bytesIfJsonStore(value);
+    const replaces = this.parts.snapshot && { value: this.parts.snapshot, by: value };
     const undo = await this.writer.write(
       ({ store, key }, fence, times) =>
-        store.save(key, value, fence, { events, times, validJson, ...options }),
+        store.save(key, value, fence, { events, times, validJson, replaces, ...options }),
       options.history === undefined ? writing : { ...writing, historyCount: options.history.length },
     );
     this.#recordSnapshotWritten(value, options.row);

@@ -6,12 +6,13 @@ import { assert, type ReplicaTable, type StateReplica } from '@actor/core/plugin
 import { decodeIndexCommand } from './index-codec.ts';
 import { decodeQueueCommand } from './queue-codec.ts';
 import { type CommandResult, decodeCommand, encodeResult } from './state-codec.ts';
-import { executeQueueCommand, executeStateCommand } from './table-commands.ts';
+import { executeQueueCommand, StateCommandExecutor } from './table-commands.ts';
 import { TableQueries } from './table-queries.ts';
 
 export class DiskStateMachine implements StateMachine {
   readonly storage: StateReplica;
   readonly #onQueryFailure: () => void;
+  readonly #executor = new StateCommandExecutor();
   readonly #queries = new TableQueries({
     table: () => this.#table,
     status: () => ({
@@ -36,6 +37,10 @@ export class DiskStateMachine implements StateMachine {
 
   capacity(): readonly CapacityUsage[] {
     return this.storage.capacity?.() ?? [];
+  }
+
+  get expandedBytes(): number {
+    return this.#executor.expandedBytes;
   }
 
   apply(entry: Uint8Array): Uint8Array {
@@ -77,7 +82,7 @@ export class DiskStateMachine implements StateMachine {
     const command = decodeCommand(listed?.command ?? entry);
     if (command === undefined) return 'unknown';
     if (command.kind !== 'claim' && listed?.change.name === undefined) return 'unnamed';
-    return executeStateCommand(this.#table, command, listed?.change, queued?.changes);
+    return this.#executor.execute(this.#table, command, listed?.change, queued?.changes);
   }
 }
 

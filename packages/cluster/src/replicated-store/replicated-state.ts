@@ -34,6 +34,7 @@ import {
   rowAndTimesOf,
   type ReplicaStorage,
   type RowOptions,
+  type SaveWriteOptions,
   type StateIndex,
   type StateItems,
   type StateLimits,
@@ -71,6 +72,7 @@ import { openReplicaView } from './replicated-snapshot.ts';
 import { addsData, EntityStateMachine, storedOnDiskError } from './state-machine.ts';
 import { propose, proposalRetryMs, unsupportedCommandError } from './state-proposal.ts';
 import { UpgradeGate } from './upgrade-gate.ts';
+import { createPatch, patchedValueMinBytes } from './value-patch.ts';
 
 /** The options of {@link replicatedState}. */
 export interface ReplicatedStateOptions extends StateStoreOptions {
@@ -95,6 +97,7 @@ export type ReplicatedStateContext = Pick<
   | 'machineOf'
   | 'excludeEarlier'
   | 'excludeNodesWithoutQueue'
+  | 'mayWritePatches'
   | 'onCreated'
 > &
   // Only a store with `storage` needs these.
@@ -267,8 +270,10 @@ export class ReplicatedState implements StateStore {
     return { ...view, store: this, read: async (key) => toStoredState(await readOwned(key)) };
   };
 
-  save(key: string, value: Uint8Array, fence: Fence, options?: RowOptions & ChangeOptions): Promise<void> {
-    return this.#write(key, { kind: 'save', bytes: value }, fence, options);
+  save(key: string, value: Uint8Array, fence: Fence, options?: SaveWriteOptions): Promise<void> {
+    const replaces = options?.replaces;
+    const base = value.length >= patchedValueMinBytes && replaces?.by === value ? replaces.value : undefined;
+    return this.#write(key, { kind: 'save', bytes: value }, fence, options, base);
   }
 
   append(key: string, event: Uint8Array, fence: Fence, options?: RowOptions & ChangeOptions): Promise<void> {
@@ -291,11 +296,13 @@ export class ReplicatedState implements StateStore {
     return decodeIndexResult(await this.#lifecycle.store.read({ query, level: 'linearizable' }));
   }
 
+  /** @param base - The stored value, if the write may be sent as a patch against it. */
   async #write(
     name: string,
     write: StateWrite,
     fence: Fence,
     options: (RowOptions & ChangeOptions) | undefined,
+    base?: Uint8Array,
   ): Promise<void> {
     const limits = this.#limits;
     // Reject an oversized value locally: the group would reject it anyway, and it may not fit in a proposal.
@@ -303,7 +310,7 @@ export class ReplicatedState implements StateStore {
       throw stateRefused('too-large', limits);
     const change = listingChangeOf(options);
     const command = { kind: 'write', key: hashKey(name), write, fence, limits } as const;
-    return this.#proposeChange(name, command, change, change?.times && 'keep times', options?.changes);
+    return this.#proposeChange(name, command, change, change?.times && 'keep times', options?.changes, base);
   }
 
   async #putIndexData(
@@ -319,38 +326,51 @@ export class ReplicatedState implements StateStore {
   /**
    * Proposes a write. The key's name is normally included only if the write adds data, so that deleting an
    * entity doesn't put its id into the log. If the state machine replies that it needs the name, the write is
-   * proposed again with it.
+   * proposed again with it. A rejected patch is proposed again as a whole value, which also recognizes a patch
+   * that an earlier attempt has applied.
    * @param needsUpgradeTo - Describes the operation for the error message, if it requires the state index.
    */
   async #proposeChange(
     name: string,
-    command: StateCommand,
+    command: Exclude<StateCommand, { kind: 'claim' }>,
     change: ListingChange | undefined,
     needsUpgradeTo: string | undefined,
     changes?: WriteChanges,
+    base?: Uint8Array,
   ): Promise<void> {
     const [group, gate] = [this.#lifecycle.store, this.#upgradeGate];
-    const [header, content] = [encodeCommand(command, noContent), contentOf(command)];
     const named = { name: toIndexedName(name), ...change };
-    // Encode before the first await, because the caller may reuse its buffer after that.
-    let entry: Uint8Array;
-    if (changes !== undefined) {
+    const encode = (one: StateCommand): Uint8Array => {
+      if (changes === undefined && !gate.isOpen && needsUpgradeTo === undefined) return encodeCommand(one);
       // A write with outbox messages or collection items is always a save or an append, so it includes the
       // key's name from the start, and never has to be proposed a second time.
+      const listing = this.isOnDisk || addsData(one, change) ? named : (change ?? {});
+      const [header, content] = [encodeCommand(one, noContent), contentOf(one)];
+      if (changes === undefined) return encodeIndexedCommand(listing, header, content);
       const write = { changes: { receiver: name, ...changes }, command: encodeIndexedCommand(named, header) };
-      entry = encodeQueueCommand({ kind: 'write', ...write }, content);
-    } else if (gate.isOpen || needsUpgradeTo !== undefined) {
-      const isNamed = this.isOnDisk || addsData(command, change);
-      entry = encodeIndexedCommand(isNamed ? named : (change ?? {}), header, content);
-    } else entry = encodeCommand(command);
-    const contentOffset = entry.length - content.length;
+      return encodeQueueCommand({ kind: 'write', ...write }, content);
+    };
+    // Encode before the first await, because the caller may reuse its buffer after that.
+    const entry = encode(command);
+    const contentOffset = entry.length - contentOf(command).length;
+    const patch = base && this.#mayPatch(group, entry) ? createPatch(base, contentOf(command)) : undefined;
+    const { key, fence, limits } = command;
+    const patchEntry = patch && encode({ kind: 'patch', key, patch, fence, limits });
     if (changes !== undefined && !gate.isQueueOpen && !(await gate.isQueueEnabled())) throw queueNotEnabled();
     if (needsUpgradeTo !== undefined && !gate.isOpen) await this.#assertStoreIsUpgraded(needsUpgradeTo);
-    const [result, outcome] = await propose(this.#context, group, entry);
+    let [result, outcome] = await propose(this.#context, group, patchEntry ?? entry);
+    if (patchEntry !== undefined && result !== 'taken')
+      [result, outcome] = await propose(this.#context, group, entry, undefined, outcome);
     if (result !== 'unnamed' || changes !== undefined) return this.#assertAccepted(result, outcome);
     gate.markOpen();
+    const header = encodeCommand(command, noContent);
     const withName = encodeIndexedCommand(named, header, entry.subarray(contentOffset));
     return this.#assertAccepted(...(await propose(this.#context, group, withName, undefined, outcome)));
+  }
+
+  /** An entry that is too large gets no patch, because its state could then never be written whole again. */
+  #mayPatch({ proposalMaxBytes = 0 }: ConsensusGroup, entry: Uint8Array): boolean {
+    return entry.length <= proposalMaxBytes && this.#context.mayWritePatches?.() === true;
   }
 
   async #assertStoreIsUpgraded(operation: string): Promise<void> {

@@ -1,7 +1,8 @@
 // The binary formats of the replicated state store. Numbers below are sizes in bytes. Integers are
 // big-endian, and 8-byte fields are doubles, which hold every safe integer.
 //
-// - command: type 1 | key hash 32 | epoch 8 | version 8 | valueMaxBytes 8 | totalMaxBytes 8 | content
+// - command: type 1 | key hash 32 | epoch 8 | version 8 | valueMaxBytes 8 | totalMaxBytes 8 | content, which is
+//   a state, an event or a patch
 // - query: type 1 | key hash 32
 // - state: owner 8 | epoch 8 | version 8 | flags 1 | { length 4 | bytes } for each of key name (UTF-16),
 //   index row, reminders and value that is present, and for each event
@@ -39,6 +40,14 @@ export type StateCommand =
        */
       readonly limits: StateLimits;
     }
+  /** A save whose value is given as a patch against the stored one. See value-patch.ts. */
+  | {
+      readonly kind: 'patch';
+      readonly key: string;
+      readonly patch: Uint8Array;
+      readonly fence: Fence;
+      readonly limits: StateLimits;
+    }
   /**
    * Updates only a key's index row (`row`) or its reminders (`times`), and not its state. This command is
    * wrapped in a `listed` command (see index-codec.ts), which holds the new data. An update of reminders
@@ -72,7 +81,7 @@ export interface StateQuery {
  */
 export type SnapshotMark = keyof typeof snapshotMarkers;
 
-const commandKinds = ['claim', 'save', 'append', 'delete', 'row', 'times'] as const;
+const commandKinds = ['claim', 'save', 'append', 'delete', 'row', 'times', 'patch'] as const;
 const queryKinds = ['owner', 'state'] as const;
 const resultCodes: readonly CommandResult[] = [
   'taken',
@@ -101,9 +110,11 @@ export const hashKey = (key: string): string => hash('sha256', Buffer.from(key, 
 
 export const noContent: Uint8Array = new Uint8Array(0);
 
-/** Returns the state or event that a command stores. */
-export const contentOf = (command: StateCommand): Uint8Array =>
-  command.kind === 'write' && command.write.kind !== 'delete' ? command.write.bytes : noContent;
+/** Returns the state, event or patch that a command carries. */
+export function contentOf(command: StateCommand): Uint8Array {
+  if (command.kind === 'patch') return command.patch;
+  return command.kind === 'write' && command.write.kind !== 'delete' ? command.write.bytes : noContent;
+}
 
 /**
  * Encodes a command. Its content is also the end of each command that wraps this one. To copy a large state only once,
@@ -140,6 +151,7 @@ export function decodeCommand(entry: Uint8Array): StateCommand | undefined {
   const fence = { epoch: count(0), version: count(1) };
   const limits = { valueMaxBytes: count(2), totalMaxBytes: count(3) };
   if (kind === 'row' || kind === 'times') return { kind, key, fence, limits };
+  if (kind === 'patch') return { kind, key, patch: entry.subarray(writeHeaderBytes), fence, limits };
   const write = kind === 'delete' ? { kind } : { kind, bytes: entry.subarray(writeHeaderBytes) };
   return { kind: 'write', key, write, fence, limits };
 }

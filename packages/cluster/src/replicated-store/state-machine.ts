@@ -24,7 +24,7 @@ import {
   type CommandResult,
   type StateCommand,
 } from './state-codec.ts';
-import { executeQueueCommand, executeStateCommand } from './table-commands.ts';
+import { executeQueueCommand, StateCommandExecutor } from './table-commands.ts';
 import { TableQueries } from './table-queries.ts';
 
 /** The size of a snapshot chunk, unless one state is larger. The reader can pause between chunks. */
@@ -38,7 +38,8 @@ const createTable = (): StateTable => new StateTable({ retainsWrites: true });
  * needs the key's name for the index.
  */
 export function addsData(command: StateCommand, change: ListingChange | undefined): boolean {
-  if (command.kind === 'row' || (command.kind === 'write' && command.write.kind !== 'delete')) return true;
+  if (command.kind === 'row' || command.kind === 'patch') return true;
+  if (command.kind === 'write' && command.write.kind !== 'delete') return true;
   return change?.times !== undefined && hasWake(change.times);
 }
 
@@ -50,6 +51,7 @@ export function storedOnDiskError(): ActorError {
 }
 
 export class EntityStateMachine implements StateMachine {
+  readonly #executor = new StateCommandExecutor();
   readonly #queries = new TableQueries({
     table: () => {
       if (this.#isOnDisk) throw storedOnDiskError();
@@ -76,6 +78,10 @@ export class EntityStateMachine implements StateMachine {
   /** The bytes that count towards `totalMaxBytes`. */
   get heldBytes(): number {
     return this.#table.heldBytes;
+  }
+
+  get expandedBytes(): number {
+    return this.#executor.expandedBytes;
   }
 
   apply(entry: Uint8Array): Uint8Array {
@@ -158,6 +164,6 @@ export class EntityStateMachine implements StateMachine {
     if (command === undefined) return 'unknown';
     const mayNeedName = this.#isUpgraded && command.kind !== 'claim' && change?.name === undefined;
     if (mayNeedName && table.needsName(command.key, addsData(command, change))) return 'unnamed';
-    return executeStateCommand(table, command, change, changes);
+    return this.#executor.execute(table, command, change, changes);
   }
 }

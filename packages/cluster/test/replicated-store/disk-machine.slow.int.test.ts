@@ -35,6 +35,7 @@ import {
   hashKey,
 } from '../../src/replicated-store/state-codec.ts';
 import { EntityStateMachine } from '../../src/replicated-store/state-machine.ts';
+import { createPatch } from '../../src/replicated-store/value-patch.ts';
 
 const limits = { valueMaxBytes: 2_000, totalMaxBytes: 1e9 };
 const at = { index: 1, term: 1 };
@@ -288,6 +289,23 @@ test('a corrupt record stops the replica, and the reader is told that it is unav
     message: expect.stringContaining(`${root}/group-g has stopped`),
   };
   expect(() => machine.apply(claim('k/2'))).toThrow(expect.objectContaining(corrupt));
+});
+
+test('a patch against a corrupt record stops the replica, instead of being rejected there alone', async () => {
+  const machine = await open(lmdbReplica({ dir: root }));
+  const base = 'precious'.padEnd(1_000, '.');
+  for (const entry of [claim('k/1'), save('k/1', base)]) machine.apply(entry);
+  await machine.storage.commit(checkpoint);
+  await machine.storage.close();
+  const path = `${root}/group-g/replica.mdb`;
+  await writeFile(path, (await readFile(path, 'latin1')).replaceAll('precious', 'previous'), 'latin1');
+  await machine.storage.open();
+  const patch = createPatch(Buffer.from(base), Buffer.from(`${base}!`)) as Uint8Array;
+  const fence = { epoch: 1, version: 2 };
+  const command = encodeCommand({ kind: 'patch', key: hashKey('k/1'), patch, fence, limits });
+  expect(() => machine.apply(encodeIndexedCommand({ name: 'k/1' }, command))).toThrow(
+    expect.objectContaining({ code: 'ACTOR_STORAGE_CORRUPT' }),
+  );
 });
 
 test('a commit on a full disk rejects, and leaves the last commit', async () => {

@@ -239,6 +239,11 @@ export interface SaveWriteOptions extends RowOptions, ChangeOptions, HistoryOpti
    * the store, such as one that encrypts, may pass these options on with different bytes.
    */
   readonly validJson?: Uint8Array | undefined;
+  /**
+   * The key's last saved `value`, if the caller has it. It is only a hint, which lets a store transfer less. As with
+   * `validJson`, it holds only if `by` is the very array that is being written.
+   */
+  readonly replaces?: { readonly value: Uint8Array; readonly by: Uint8Array } | undefined;
 }
 
 export interface AppendOptions extends RowOptions, ChangeOptions {

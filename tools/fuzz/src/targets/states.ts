@@ -6,12 +6,14 @@ import {
   encodeState,
 } from '../../../../packages/cluster/src/replicated-store/state-codec.ts';
 import { EntityStateMachine } from '../../../../packages/cluster/src/replicated-store/state-machine.ts';
+import { createPatch } from '../../../../packages/cluster/src/replicated-store/value-patch.ts';
 import { chunksOf, concatChunks, assertThat, allDecoders, roundTrip } from '../reading.ts';
 import type { FuzzTarget } from '../target.ts';
 
 const key = hashKey('cart/1');
 const limits = { valueMaxBytes: 1_000, totalMaxBytes: 10_000 };
-const bytes = Buffer.from('state');
+const bytes = Buffer.from('state'.repeat(25));
+const patch = createPatch(bytes, Buffer.concat([bytes, Buffer.from('!')])) as Uint8Array;
 const write = (version: number) => ({ kind: 'write', key, fence: { epoch: 3, version }, limits }) as const;
 const commands = [
   encodeCommand({ kind: 'claim', key, epoch: 3 }),
@@ -39,6 +41,7 @@ async function assertSnapshotRoundTrip(machine: EntityStateMachine): Promise<voi
 export const states: FuzzTarget = {
   seeds: [
     ...commands,
+    encodeCommand({ ...write(2), kind: 'patch', patch }),
     await concatChunks(machineAfter(3).snapshot()),
     encodeState({ owner: 3, fence: { epoch: 3, version: 2 }, value: bytes, events: [bytes] }),
   ],
