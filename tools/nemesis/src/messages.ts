@@ -46,6 +46,8 @@ export interface AccountState {
   /** The ids of the transfers that were credited, in order. */
   received: number[];
   isClosed: boolean;
+  /** Makes the state so large that `replicatedState()` writes its changes as patches. */
+  padding: string;
 }
 
 /** A reliable ask to a till. `id` is also its key. */
@@ -61,6 +63,13 @@ export interface ResourceUsage {
   readonly heapBytes: number;
   readonly diskBytes: number;
   readonly files: number;
+}
+
+export interface ReplicaReport {
+  /** The hash of the replica's content after the last marker that this process has applied. */
+  readonly digest: { readonly index: number; readonly hash: string } | undefined;
+  /** The number of patches that this process has applied. */
+  readonly patchCount: number;
 }
 
 interface NodeStatus {
@@ -97,6 +106,11 @@ interface Requests {
   releaseLocks(input: undefined): void;
   overload(input: { readonly turnMs: number; readonly forMs: number }): void;
   setDiskFull(isFull: boolean): void;
+  /** Appends a marker to the store's log, after which every node hashes its replica. Returns the marker's index. */
+  markReplicas(input: undefined): number;
+  replica(input: undefined): ReplicaReport;
+  /** Calls `cluster.upgrade()`, and returns the nodes that block it. */
+  upgrade(input: undefined): readonly string[];
   status(input: undefined): NodeStatus;
   usage(input: undefined): ResourceUsage;
 }

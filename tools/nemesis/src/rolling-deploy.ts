@@ -28,8 +28,7 @@ export class RollingDeploy {
   }
 
   /** Restarts one node with the other version. */
-  async step(): Promise<void> {
-    const isRollback = this.#passCount % 2 === 1;
+  async step(isRollback: boolean = this.#passCount % 2 === 1): Promise<void> {
     const release = isRollback ? this.#release : undefined;
     const remaining = this.#cluster.nodes.filter((node) => node.release !== release);
     const leader = await this.#cluster.leader();

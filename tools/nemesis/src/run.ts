@@ -5,11 +5,13 @@ import { RandomStream } from '@actor/core/testkit';
 import { checkCoverage } from './checks/coverage.ts';
 import { checkGrowth } from './checks/growth.ts';
 import { checkProgress } from './checks/progress.ts';
-import { nowMs } from './clock.ts';
+import { checkReplicas } from './checks/replicas.ts';
+import { nowMs, pollUntil } from './clock.ts';
 import { Cluster } from './cluster/cluster.ts';
 import { killDuringTransfer, restart } from './faults.ts';
 import type { History } from './history.ts';
 import { Load } from './load.ts';
+import type { ReplicaReport } from './messages.ts';
 import type { Options } from './options.ts';
 import { RollingDeploy } from './rolling-deploy.ts';
 import { callMixFor } from './round.ts';
@@ -18,6 +20,9 @@ import type { Schedule } from './schedule.ts';
 /** The cluster has recovered when every node is ready, and this many operations of each kind have succeeded. */
 const recoveryOperations = 3;
 const recoveryTimeoutMs = 120_000;
+/** How long the nodes get to hash their replicas, before the marker is repeated. A snapshot may have skipped it. */
+const hashTimeoutMs = 3_000;
+const replicaEvents = { compared: 'replica comparisons', patched: 'replica comparisons after patches' };
 /** In a shorter run, memory and disk usage have not levelled off. */
 const warmUpMs = 600_000;
 
@@ -29,6 +34,7 @@ export class Run {
   readonly #load: Load;
   readonly #operations: readonly string[];
   readonly #deploy: RollingDeploy | undefined;
+  #mayHavePatches: boolean;
 
   constructor(options: Options, schedule: Schedule, history: History) {
     this.#options = options;
@@ -37,6 +43,7 @@ export class Run {
     this.#cluster = new Cluster(options, history);
     this.#load = new Load(this.#cluster, history, new RandomStream(options.seed).fork('load'));
     const { release } = options;
+    this.#mayHavePatches = release === undefined;
     this.#operations = [...new Set(callMixFor(release)), 'lock'];
     this.#deploy = release === undefined ? undefined : new RollingDeploy(release, this.#cluster, history);
   }
@@ -50,11 +57,13 @@ export class Run {
     this.#load.start(callMixFor(this.#options.release), this.#options.callsPerSecond);
     await this.#recover('the start');
     await this.#injectFaults();
+    await this.#finishDeploy();
     this.#load.stop();
     if (history.hasFailed) return;
     // Killing all nodes makes the last audits read what is stored.
     await restart(cluster, cluster.nodes, 'SIGKILL');
     if (!(await this.#waitUntilReady('the last restart'))) return;
+    await this.#compareReplicas('the last restart');
     await this.#load.auditAll();
     history.violate(...history.holders.check());
     this.#checkCoverage();
@@ -79,6 +88,23 @@ export class Run {
       if (nowMs() < endMs) await this.#injectFault();
       this.#history.violate(...this.#history.holders.check());
     }
+  }
+
+  /** Deploys the current code for good and upgrades the store, so that a run with a release also writes patches. */
+  async #finishDeploy(): Promise<void> {
+    const [cluster, history, deploy] = [this.#cluster, this.#history, this.#deploy];
+    if (deploy === undefined || this.#options.consensus !== 'raft') return;
+    while (!history.hasFailed && cluster.nodes.some(({ release }) => release !== undefined)) {
+      await deploy.step(false);
+      await this.#recover('the last deploy');
+    }
+    this.#mayHavePatches = true;
+    const findBlockers = async (): Promise<string[]> => {
+      const response = await cluster.request('upgrade', undefined);
+      return response.isOk ? [...response.value] : [response.code];
+    };
+    if (await this.#waitUntilNone(findBlockers, 'the upgrade does not finish'))
+      await this.#recover('the upgrade');
   }
 
   async #injectFault(): Promise<void> {
@@ -120,6 +146,35 @@ export class Run {
     if (!(await this.#waitUntilReady(cause))) return;
     this.#history.write('recovered', { cause });
     await this.#deploy?.observeLeader();
+    await this.#compareReplicas(cause);
+  }
+
+  async #compareReplicas(cause: string): Promise<void> {
+    if (this.#options.consensus !== 'raft') return;
+    const [cluster, history] = [this.#cluster, this.#history];
+    const reports = new Map<string, ReplicaReport>();
+    const missing = (): string[] =>
+      cluster.nodes.map(({ name }) => name).filter((name) => !reports.has(name));
+    const findUnhashed = async (): Promise<string[]> => {
+      reports.clear();
+      const marked = await cluster.request('markReplicas', undefined);
+      if (!marked.isOk) return [marked.code];
+      const collect = async (): Promise<boolean> => {
+        for (const node of cluster.nodes) {
+          const response = await node.request('replica', undefined);
+          if (response.isOk && response.value.digest?.index === marked.value)
+            reports.set(node.name, response.value);
+        }
+        return missing().length === 0;
+      };
+      await pollUntil(collect, hashTimeoutMs, 50);
+      return missing();
+    };
+    if (!(await this.#waitUntilNone(findUnhashed, `replicas don't catch up after ${cause}`))) return;
+    history.violate(...checkReplicas(reports, this.#mayHavePatches));
+    history.observed.add(replicaEvents.compared);
+    if ([...reports.values()].some(({ patchCount }) => patchCount > 0))
+      history.observed.add(replicaEvents.patched);
   }
 
   #waitUntilReady(cause: string): Promise<boolean> {
@@ -161,6 +216,7 @@ export class Run {
     const minimums = [
       [killDuringTransfer, Math.floor(transferFaults / 2)] as const,
       ...[...this.#operations, ...samples].map((event) => [event, minimum] as const),
+      ...(this.#options.consensus === 'raft' ? [[replicaEvents.patched, 1] as const] : []),
       ...(this.#deploy?.requiredEvents ?? []).map((event) => [event, 1] as const),
     ];
     this.#history.violate(...checkCoverage(new Map([...acknowledged.counts, ...observed.counts]), minimums));

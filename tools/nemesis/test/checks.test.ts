@@ -6,6 +6,7 @@ import { checkCoverage } from '../src/checks/coverage.ts';
 import { checkGrowth } from '../src/checks/growth.ts';
 import { Holders } from '../src/checks/holders.ts';
 import { checkProgress } from '../src/checks/progress.ts';
+import { checkReplicas } from '../src/checks/replicas.ts';
 import { checkTill, type SaleCalls, type TillHistory } from '../src/checks/sales.ts';
 import { checkTransfers, type TransferCall } from '../src/checks/transfers.ts';
 import type { Violation } from '../src/checks/violation.ts';
@@ -167,4 +168,16 @@ test.each(['heapBytes', 'diskBytes', 'files'])('a run fails if %s keeps growing'
     values.map((value) => ({ heapBytes: 1, diskBytes: 1, files: 1, [field]: value }));
   expect(checkGrowth(usages([1, 8, 10, 11]))).toEqual([]);
   expect(rulesOf(checkGrowth(usages([1, 8, 10, 16])))).toEqual(['growth']);
+});
+
+test('replicas must have the same hash, and no patches before the upgrade', () => {
+  const rulesFor = (hash: string, patchCount: number, mayHavePatches: boolean): string[] => {
+    const reports = new Map([
+      ['a', { digest: { index: 7, hash: 'x' }, patchCount: 0 }],
+      ['b', { digest: { index: 7, hash }, patchCount }],
+    ]);
+    return rulesOf(checkReplicas(reports, mayHavePatches));
+  };
+  expect([rulesFor('x', 0, false), rulesFor('x', 1, true)]).toEqual([[], []]);
+  expect([rulesFor('y', 0, true), rulesFor('x', 1, false)]).toEqual([['unequal-replicas'], ['early-patch']]);
 });

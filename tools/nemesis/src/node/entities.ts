@@ -5,6 +5,7 @@ import type { Packages } from './packages.ts';
 import { sampleIf } from './report.ts';
 
 const beaconIntervalMs = 250;
+const padding = Array.from({ length: 600 }, (_, at) => at).join();
 
 export function counterEntity({ core }: Packages, type: CounterType, isSabotaged: boolean) {
   const Counter = core.protocol(type, {
@@ -50,7 +51,7 @@ export function accountEntity({ core }: Packages) {
     credit: core.tell<Transfer>(),
     close: core.ask<void, AccountState>(),
   });
-  const state = (): AccountState => ({ cents: 0, sent: [], received: [], isClosed: false });
+  const state = (): AccountState => ({ cents: 0, sent: [], received: [], isClosed: false, padding });
   if (Object.hasOwn(core, 'durable'))
     return core.durable(Account, {
       state,

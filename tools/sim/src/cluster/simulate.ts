@@ -1,16 +1,18 @@
 // Simulates a whole cluster in one of four modes: without plugins, with Raft, with gossip, or with both.
+import { replicatedState } from '@actor/cluster';
 import type { StateStoreFactory } from '@actor/core';
 import { type Fault, type FaultSchedule, planFaults, RandomStream } from '@actor/core/testkit';
 import { gossip } from '@actor/gossip';
 import { fileStorage, raft } from '@actor/raft';
-import { describeFailure, simulate, type SimulatedConfig } from '@actor/testkit';
+import { simulatedReplica } from '@actor/storage-lmdb';
+import { describeFailure, simulate, type SimulatedConfig, type Violation } from '@actor/testkit';
 import { callSituations } from '../calls/fetch-clients.ts';
 import { type Job, type Outcome, replayCommand, type Size } from '../job.ts';
+import { ReplicaCheck } from '../replica-check.ts';
 import { eagerBalancing } from '../subscriptions/subscription.ts';
 import { Deploys } from '../transfers/deploys.ts';
 import { situations } from '../transfers/transfer.ts';
 import { callRun } from './call-run.ts';
-import { diskSituations, diskStore } from './disk-store.ts';
 import { PermanentObservers } from './permanent-observers.ts';
 import { subscriptionRun, withOneWrongClock } from './subscription-run.ts';
 import { type Program, ticketRun } from './ticket-run.ts';
@@ -20,9 +22,15 @@ import { workflowRun } from './workflow-run.ts';
 
 const storage = fileStorage({ dir: 'data', segmentBytes: 65_536 });
 const consensus = raft({ storage });
-/** Its log is so short that a node needs a snapshot after many faults. Tickets write far more than the rest. */
-const consensusWithShortLog = (tickets: boolean) =>
-  raft({ storage, snapshotAfterBytes: tickets ? 50_000 : 2_000, keepEntries: 10 });
+/** Its log is so short that a node needs a snapshot after many faults. Tickets and transfers have large states. */
+const consensusWithShortLog = (tickets: boolean, transfers: boolean) =>
+  raft({ storage, snapshotAfterBytes: tickets ? 200_000 : transfers ? 10_000 : 2_000, keepEntries: 10 });
+
+/** `replicatedState()` on the stand-in for LMDB. Each node commits at moments of its own. */
+const diskStore: StateStoreFactory = (context) => {
+  const pendingMaxBytes = Math.ceil(20_000 * 20 ** context.runtime.random());
+  return replicatedState({ storage: simulatedReplica({ dir: 'states', pendingMaxBytes }) })(context);
+};
 
 const modes: Readonly<Record<string, Partial<SimulatedConfig>>> = {
   alone: {},
@@ -176,8 +184,14 @@ function planOf(job: Job) {
       : undefined) ??
     (subscriptions ? subscriptionFaults : isDeploy ? planRollingDeploy : undefined)?.(seed, nodes, faultsMs);
   const durationMs = faultsMs + (config.gossip === undefined ? faultFreeMs : gossipFaultFreeMs);
+  const hasPatches = config.consensus !== undefined && (tickets || transfers || durable);
+  // Replicas in memory also patch values that they have restored from a snapshot.
+  const hasShortLog = size.disk === true || (hasPatches && new RandomStream(seed).fork('log').chance(0.5));
   return {
-    config: size.disk === true ? { ...config, consensus: consensusWithShortLog(tickets) } : config,
+    config: hasShortLog
+      ? { ...config, consensus: consensusWithShortLog(tickets, transfers || durable) }
+      : config,
+    hasPatches,
     nodes,
     faultsMs,
     durationMs,
@@ -213,8 +227,9 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
   const { seed, size = {} } = job;
   const plan = planOf(job);
   const { config, nodes, durationMs, faults, renewals, images, reconfigure, subscriptions, deploys } = plan;
-  const disk = size.disk === true ? diskStore() : undefined;
-  const program = programOf(plan, disk?.store);
+  const program = programOf(plan, size.disk === true ? diskStore : undefined);
+  const replicas = new ReplicaCheck();
+  const observed = { ...config, ...(config.consensus && { consensus: replicas.observe(config.consensus) }) };
   const hasValues = program !== undefined && !plan.transfers && config.consensus !== undefined;
   const { workload, check, judged } = hasValues ? withValues(program) : (program ?? {});
   const transport = chooseTransport(job);
@@ -224,17 +239,21 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     transport,
     nodes,
     durationMs,
-    config: observers.applyTo(subscriptions ? { ...config, ...eagerBalancing } : config),
+    config: observers.applyTo(subscriptions ? { ...observed, ...eagerBalancing } : observed),
     outside: program?.outside,
     renewals,
     images,
     reconfigure,
     faults,
     workload,
-    check,
+    async check(calm) {
+      await check?.(calm);
+      await replicas.compareAtEnd(calm.processes.keys());
+    },
     onViolation: 'return',
   });
-  const violations = [...(disk?.violations ?? []), ...observers.violations, ...ran.violations];
+  const unequal = replicas.violations.map((text): Violation => ({ promise: 'check', text }));
+  const violations = [...unequal, ...observers.violations, ...ran.violations];
   const compared = { ...ran, violations, ok: ran.ok && violations.length === ran.violations.length };
   const result = judged?.(compared) ?? compared;
   const { traceHash, stats } = result;
@@ -244,9 +263,11 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     traceHash,
     stats,
     failure,
-    ...(program?.counts && { counts: program.counts }),
-    ...(plan.calls && { expected: callSituations }),
-    ...(deploys && { expected: situations }),
-    ...(disk && { counts: disk.counts, expected: diskSituations }),
+    counts: { ...program?.counts, ...replicas.counts },
+    expected: [
+      ...(plan.calls ? callSituations : []),
+      ...(size.disk === true ? ['replicas reopened', 'snapshots installed'] : deploys ? situations : []),
+      ...(plan.hasPatches ? ['replicas compared', 'patches applied'] : []),
+    ],
   };
 }

@@ -5,6 +5,7 @@ import { type Logger, silentLogger, type StateStore, type TransportFactory } fro
 import { FaultNetwork, type RandomStream, SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import type { StuckRun, Workflows } from '@actor/workflow';
+import { ReplicaCheck } from '../replica-check.ts';
 import { CallSites } from './call-sites.ts';
 import { Database } from './database.ts';
 import { currentEngine, type Engine } from './engine.ts';
@@ -49,6 +50,7 @@ export class Deployment {
   readonly #provider: Provider;
   readonly #workers: readonly string[];
   readonly #sites = new CallSites();
+  readonly #replicas = new ReplicaCheck();
   readonly #fabric = memoryFabric();
   readonly #transport: TransportFactory;
   readonly #database = new Database('main', (node) => this.#afterWrite(node));
@@ -116,6 +118,14 @@ export class Deployment {
     if (this.#engine.isReleased && !endsOnRelease(this.#simulation.seed))
       await this.#switchTo(currentEngine, 10);
     if (this.#release.version < this.#newest.version) await this.#deploy(this.#newest, 10);
+  }
+
+  /** Reports the differences between the replicas. Call it after `heal`. */
+  async compareReplicas(): Promise<void> {
+    const { violations, counts } = this.#replicas;
+    await this.#replicas.compareAtEnd(this.#processes.keys());
+    for (const text of violations) this.#ledger.violate('replicas', undefined, text);
+    for (const name of Object.keys(counts)) this.#ledger.count(`seeds with ${name}`);
   }
 
   async #perform(action: Action & Exclude<NodeAction, { kind: 'lost-write' }>): Promise<void> {
@@ -263,7 +273,7 @@ export class Deployment {
       joinAddresses: ['gateway', ...this.#workers].map((host) => ({ host, port: 1 })),
       logger: this.#logger({}),
       ...(this.#settings.hasRaft && {
-        consensus: raft({ storage: fileStorage({ dir: 'data', segmentBytes }) }),
+        consensus: this.#replicas.observe(raft({ storage: fileStorage({ dir: 'data', segmentBytes }) })),
       }),
     });
     this.#processes.set(node, { cluster, runtime });

@@ -25,6 +25,7 @@ export type Rule =
   | 'deadline'
   | 'notice'
   | 'progress'
+  | 'replicas'
   | 'process';
 
 export type Finding = readonly [Rule, string];

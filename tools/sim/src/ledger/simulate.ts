@@ -65,6 +65,7 @@ export async function simulateLedger(job: Job): Promise<Outcome> {
         );
     if (features.has('unawaited')) await simulation.advance(lastCallsMs);
     for (const run of ledger.runs.values()) checkRun(ledger, run, hasFinalRetries(features));
+    await simulation.settle(deployment.compareReplicas(), { withinMs: finishMaxMs });
   } catch (error) {
     onUncaught(error);
   } finally {

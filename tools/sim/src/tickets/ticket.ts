@@ -2,6 +2,7 @@
 // state saved with it. Two application versions index it differently, as during a deploy.
 import type { ClusterManager, FindQuery } from '@actor/cluster';
 import { actor, ask, message, protocol, type SaveOptions, type StateStoreFactory, tell } from '@actor/core';
+import { padding } from '../padding.ts';
 
 export type Program = 1 | 2;
 
@@ -82,7 +83,7 @@ const Ticket = protocol('ticket', {
 
 function defineTicket({ transact, broken, early }: TicketsOptions) {
   return actor(Ticket, {
-    state: (): State => ({ ...emptyState }),
+    state: (): State & { readonly padding: string } => ({ ...emptyState, padding }),
     apply: (state, patch: Partial<State>) => void Object.assign(state, patch),
     on: {
       async change(ctx, change) {

@@ -13,6 +13,7 @@ import {
   type StateStoreFactory,
   tell,
 } from '@actor/core';
+import { padding } from '../padding.ts';
 import {
   type AccountType,
   advance,
@@ -59,6 +60,7 @@ export interface AccountState {
   position: Position;
   /** The log of an account whose store has no collections. */
   entries: Entry[];
+  readonly padding: string;
 }
 
 export const walletLifeMs = 200;
@@ -100,6 +102,7 @@ export const emptyAccount = (): AccountState => ({
   balance: 0,
   position: { count: 0, digest: 0 },
   entries: [],
+  padding,
 });
 
 export function applyEntry(type: AccountType, state: AccountState, entry: Entry): void {
