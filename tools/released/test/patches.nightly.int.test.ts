@@ -16,7 +16,7 @@ type Packages = typeof current;
 
 const folder = mkdtempSync(join(tmpdir(), 'patches-'));
 afterAll(() => rmSync(folder, { recursive: true }));
-const released = (await releasedPackages('0b41224a', folder)) as Packages;
+const released = await releasedPackages('0b41224a', folder);
 const shows = ['1', '2', '3', '4', '5', '6'];
 const refusal =
   /uses version 8 of the shard table, but this node supports only version 7\. Upgrade this node/;

@@ -184,14 +184,8 @@ function planOf(job: Job) {
       : undefined) ??
     (subscriptions ? subscriptionFaults : isDeploy ? planRollingDeploy : undefined)?.(seed, nodes, faultsMs);
   const durationMs = faultsMs + (config.gossip === undefined ? faultFreeMs : gossipFaultFreeMs);
-  const hasPatches = config.consensus !== undefined && (tickets || transfers || durable);
-  // Replicas in memory also patch values that they have restored from a snapshot.
-  const hasShortLog = size.disk === true || (hasPatches && new RandomStream(seed).fork('log').chance(0.5));
   return {
-    config: hasShortLog
-      ? { ...config, consensus: consensusWithShortLog(tickets, transfers || durable) }
-      : config,
-    hasPatches,
+    config,
     nodes,
     faultsMs,
     durationMs,
@@ -206,6 +200,16 @@ function planOf(job: Job) {
     deploys,
     transfers: transfers || durable,
   };
+}
+
+/** Returns true if the run has a replicated store with large states. */
+const hasPatches = ({ config, tickets, transfers }: ReturnType<typeof planOf>): boolean =>
+  config.consensus !== undefined && (tickets || transfers);
+
+/** Returns the consensus of a run. With a short log, replicas also patch values that they got from a snapshot. */
+function consensusOf({ seed, size }: Job, plan: ReturnType<typeof planOf>): SimulatedConfig['consensus'] {
+  const isShort = size?.disk === true || (hasPatches(plan) && new RandomStream(seed).fork('log').chance(0.5));
+  return isShort ? consensusWithShortLog(plan.tickets, plan.transfers) : plan.config.consensus;
 }
 
 /** Returns the test application of a run, or undefined for the default workload. */
@@ -229,7 +233,8 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
   const { config, nodes, durationMs, faults, renewals, images, reconfigure, subscriptions, deploys } = plan;
   const program = programOf(plan, size.disk === true ? diskStore : undefined);
   const replicas = new ReplicaCheck();
-  const observed = { ...config, ...(config.consensus && { consensus: replicas.observe(config.consensus) }) };
+  const chosen = consensusOf(job, plan);
+  const observed = { ...config, ...(chosen && { consensus: replicas.observe(chosen) }) };
   const hasValues = program !== undefined && !plan.transfers && config.consensus !== undefined;
   const { workload, check, judged } = hasValues ? withValues(program) : (program ?? {});
   const transport = chooseTransport(job);
@@ -267,7 +272,7 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     expected: [
       ...(plan.calls ? callSituations : []),
       ...(size.disk === true ? ['replicas reopened', 'snapshots installed'] : deploys ? situations : []),
-      ...(plan.hasPatches ? ['replicas compared', 'patches applied'] : []),
+      ...(hasPatches(plan) ? ['replicas compared', 'patches applied'] : []),
     ],
   };
 }
