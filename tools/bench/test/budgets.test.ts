@@ -113,7 +113,7 @@ const budgets: Record<string, typeof nothing & { operate: (nth: number) => Promi
     reads: 7,
     indexEntries: 7,
     reminderChanges: 3,
-    logBytes: 80_000,
+    logBytes: 18_500,
   },
   'a job with its own id': {
     operate: (nth) => jobs.get(`job-${nth}`).start(nth),
