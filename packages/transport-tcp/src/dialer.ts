@@ -6,6 +6,7 @@ import { type ActorError, formatAddress, type NodeAddress, type Runtime } from '
 import { type Backoff, type Lane } from '@actor/core/plugin';
 import { checkPeer, confirmOutgoing } from './admission.ts';
 import type { CircuitBreaker } from './circuit-breaker.ts';
+import { DialQueue } from './dial-queue.ts';
 import type { Frame } from './frame.ts';
 import { attemptConnection, refusalError } from './handshake.ts';
 import { type Hello, createHello, type LocalNode } from './hello.ts';
@@ -52,9 +53,11 @@ export class Dialer {
   readonly #routes = new Map<string, Route>();
   /** The outgoing links that are still opening, and the route that dialed each. */
   readonly #openingLinks = new Map<Link, Route>();
+  readonly #dialQueue: DialQueue<Route>;
 
   constructor(options: DialerOptions) {
     this.#options = options;
+    this.#dialQueue = new DialQueue(options.runtime, (route) => this.#dial(route));
   }
 
   applySettings(settings: DialSettings): void {
@@ -80,7 +83,7 @@ export class Dialer {
       if (this.#options.breaker.isOpen(key)) return false;
       route = this.#createRoute(key, to);
       const started = route;
-      this.#options.runtime.microtask(() => this.#dial(started));
+      this.#options.runtime.microtask(() => this.#dialQueue.add(started));
     }
     const isQueued = route.queues[lane].push(frame);
     route.queues[lane].copyBorrowedFrames();
@@ -109,7 +112,7 @@ export class Dialer {
     if (this.#routes.has(key) || this.#options.breaker.isOpen(key)) return;
     const route = this.#createRoute(key, peer.address);
     route.nodeId = peer.nodeId;
-    this.#dial(route);
+    this.#dialQueue.add(route);
   }
 
   /**
@@ -146,6 +149,7 @@ export class Dialer {
   }
 
   stop(): void {
+    this.#dialQueue.stop();
     for (const route of this.#routes.values()) route.end();
     this.#routes.clear();
   }
@@ -285,7 +289,7 @@ export class Dialer {
   #retryLater(route: Route, failures: number): void {
     const { runtime, backoff } = this.#options;
     const delayMs = retryDelayMs(backoff, failures, runtime.random());
-    route.setRetryTimer(runtime.after(delayMs, () => this.#dial(route)));
+    route.setRetryTimer(runtime.after(delayMs, () => this.#dialQueue.add(route)));
   }
 
   #closeCircuit(key: string): void {
