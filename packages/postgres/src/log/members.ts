@@ -62,13 +62,13 @@ export class Members {
   }
 
   list(): readonly ConsensusNode[] {
-    return this.#members.flatMap(({ nodeId, address, isBarred }) =>
-      isBarred ? [] : { nodeId, address, isVoter: true },
-    );
+    return this.#members
+      .filter(({ isBarred }) => !isBarred)
+      .map(({ nodeId, address }) => ({ nodeId, address, isVoter: true }));
   }
 
   has(nodeId: NodeId): boolean {
-    return this.list().some((member) => member.nodeId === nodeId);
+    return this.#members.some((member) => member.nodeId === nodeId && !member.isBarred);
   }
 
   /** True if this node has been removed from the cluster. */
