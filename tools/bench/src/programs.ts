@@ -3,6 +3,7 @@ export const programNames: readonly string[] = [
   'balance',
   'growth',
   'large',
+  'nodes',
   'replay',
   'rolling',
   'space',

@@ -188,6 +188,16 @@ test(
   timeoutMs,
 );
 
+test.skipIf(!hasPostgres)(
+  'the nodes benchmark counts the statements and frames of real and simulated nodes',
+  () => {
+    const printed = run(process.execPath, 'dist/cli.js', 'nodes', '2', '3-simulated', '--quick');
+    expect(printed).toMatch(/\| keyed call: statements( +\| +[1-9][\d.]*){2} \|/);
+    expect(printed).toMatch(/\| idle: frames per second( +\| +[1-9][\d.]*){2} \|/);
+  },
+  timeoutMs,
+);
+
 test(
   'no client message is lost or duplicated during a rolling restart',
   () => {

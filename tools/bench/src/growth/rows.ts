@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ClusterManager, type ClusterConfig, replicatedState } from '@actor/cluster';
-import { actor, ActorSystem, ask, durable, protocol, silentLogger, tell } from '@actor/core';
+import { actor, ActorSystem, ask, durable, protocol, reliable, silentLogger, tell } from '@actor/core';
 import { gossip } from '@actor/gossip';
 import { raft } from '@actor/raft';
 import { lmdbStateStore } from '@actor/storage-lmdb';
@@ -109,6 +109,7 @@ const transactional = durable(Text, {
 async function loadedEntities(
   count: number,
   definition: typeof saving | typeof transactional,
+  key?: string,
 ): Promise<Cost> {
   const dir = await mkdtemp(`${tmpdir()}/growth-`);
   try {
@@ -117,10 +118,12 @@ async function loadedEntities(
       store: lmdbStateStore({ dir }),
       stateLoss: 'accepted',
     });
-    await entities.get('first').ask.set('x', longTimeout);
-    return await measureWithMemory(count, () =>
-      runConcurrently(count, (at) => entities.get(`e${at}`).ask.set('x', longTimeout)),
-    );
+    const set = (id: string): Promise<void> =>
+      key === undefined
+        ? entities.get(id).ask.set('x', longTimeout)
+        : reliable(entities.get(id)).ask.set('x', { ...longTimeout, key });
+    await set('first');
+    return await measureWithMemory(count, () => runConcurrently(count, (at) => set(`e${at}`)));
   } finally {
     await rm(dir, { recursive: true });
   }
@@ -148,6 +151,11 @@ export const rows: Readonly<Record<string, Row>> = {
     title: 'loaded durable() entities, each saved once to LMDB',
     usual: 3_000,
     measure: (count) => loadedEntities(count, transactional),
+  },
+  keyed: {
+    title: 'loaded durable() entities, each saved to LMDB by one call with a key',
+    usual: 3_000,
+    measure: (count) => loadedEntities(count, transactional, crypto.randomUUID()),
   },
   kinds: {
     title: 'entity types, registered and asked sequentially, with Raft',
