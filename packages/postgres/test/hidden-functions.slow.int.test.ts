@@ -18,7 +18,9 @@ describe.skipIf(!hasPostgres)('a server that hides functions', () => {
   async function sql(text: string, url = server.connectionString) {
     const client = new Client(url);
     await client.connect();
-    return (await client.query(text).finally(() => client.end())).rows;
+    const { rows } = await client.query(text);
+    await client.end();
+    return rows;
   }
   beforeAll(async () => {
     await server.start();

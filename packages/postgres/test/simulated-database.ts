@@ -1,43 +1,18 @@
 // An in-memory simulation of the consensus tables. Each statement is atomic, has network latency in both
 // directions, and sometimes loses its response. The database has its own clock.
 
-import { ActorError, type ConsensusFactory, formatAddress, type Runtime } from '@actor/core';
-import type { ConsensusContext } from '@actor/core/plugin';
+import { ActorError, type ConsensusFactory, type Runtime } from '@actor/core';
 import type { RandomStream, SimulatedRuntime, Simulation } from '@actor/core/testkit';
 
-import type { LeaseRow } from '../src/lease/lease-rows.ts';
-import type { LeaseProcess, RecordedLease } from '../src/lease/process-rows.ts';
 import type { ClusterStore } from '../src/log/cluster-tables.ts';
 import { PostgresConsensus, type PostgresGuarantees } from '../src/log/consensus.ts';
 import { decodeEntries } from '../src/log/entries.ts';
-import type { Batch, LogHead } from '../src/log/head.ts';
+import type { LogHead } from '../src/log/head.ts';
 import { leaseTableMark } from '../src/log/leader-table.ts';
-import type { Member } from '../src/log/member-table.ts';
 import { StatementQueue } from '../src/log/statement-queue.ts';
-import { SimulatedSessions, type SessionRecord } from './simulated-sessions.ts';
-
-interface LogRow extends Omit<LogHead, 'leaderLeftMs' | 'leaderUntil' | 'isSameServer' | 'members'> {
-  readonly server: number;
-  readonly leaderUntilMs: number;
-  readonly batches: readonly Batch[];
-}
-
-type Client = Pick<ConsensusContext, 'runtime' | 'nodeId'>;
-type SimulatedMember = Omit<Member, 'silentMs' | 'seenAt'> & { readonly seenMs: number };
-type SimulatedLease = LeaseRow & {
-  readonly isClosed: boolean;
-  readonly createdAt: string;
-  readonly process?: (LeaseProcess & SessionRecord) | undefined;
-};
-
-/** The contents of the database. They are immutable, so a snapshot is free. */
-interface Content {
-  readonly logs: ReadonlyMap<string, LogRow>;
-  readonly chunks: ReadonlyMap<string, Uint8Array>;
-  readonly members: ReadonlyMap<string, SimulatedMember>;
-  readonly leases: ReadonlyMap<number, SimulatedLease>;
-  readonly changes: number;
-}
+import type { Client, Content, LogRow, SimulatedMember } from './simulated-content.ts';
+import { simulatedLeases } from './simulated-leases.ts';
+import { SimulatedSessions } from './simulated-sessions.ts';
 
 export interface DatabaseFaults {
   readonly restarts?: boolean;
@@ -227,19 +202,6 @@ export class SimulatedDatabase {
       change(members);
       this.#content = { ...this.#content, members, changes: this.#content.changes + 1 };
     };
-    const setLeases = (change: (leases: Map<number, SimulatedLease>) => void): void => {
-      const leases = new Map(this.#content.leases);
-      change(leases);
-      this.#content = { ...this.#content, leases };
-    };
-    const isPooled = this.isPooled(client.nodeId);
-    const recordedLeases = (): RecordedLease[] =>
-      [...this.#content.leases.values()].flatMap(({ host, beat, isClosed, process }) => {
-        const member = process && this.#content.members.get(process.nodeId);
-        if (isClosed || process === undefined || member === undefined) return [];
-        const hasSessionEnded = this.sessions.hasEnded(process);
-        return { ...process, host, beat, hasSessionEnded, seenAt: String(member.seenMs) };
-      });
     /** Returns the key and snapshot id of each chunk of a log. */
     const chunksOf = (log: string): readonly (readonly string[])[] =>
       [...this.#content.chunks.keys()]
@@ -389,70 +351,12 @@ export class SimulatedDatabase {
               this.#change('', () => ({ leader: undefined, leaderKey, leaderUntilMs: 0 }));
           }),
       },
-      leases: {
-        checkSupport: () =>
-          run(() => ({
-            hasTable: this.hasLeaseTable(client.nodeId),
-            detectsFailover: true,
-            hiddenFunctions: [],
-          })),
-        renew: ({ host, beat, leaseMs, knownIndex, heard, key, term: ownTerm, leadsForMs, process: own }) =>
-          runFirst(() => {
-            const head = rowOf('');
-            const leads = head?.leaderKey === key && head.term === ownTerm;
-            if (leads) this.#change('', () => ({ leaderUntilMs: nowMs() + leadsForMs }));
-            if (!isWritable(head) || head.lastIndex < knownIndex) return undefined;
-            const { term, leader, leaderKey, leaderUntilMs, floor } = head;
-            const hearsLeader =
-              leader === undefined || leaderUntilMs <= nowMs() || leaderKey === key || heard.includes(leader);
-            const row = this.#content.leases.get(host);
-            const isRenewed = hearsLeader && floor <= host && !row?.isClosed && (row?.beat ?? 0) < beat;
-            const createdAt = row?.createdAt ?? String(nowMs());
-            const session = isPooled ? undefined : this.sessions.recordOf(client.runtime);
-            const process = own && session && { ...own, ...session };
-            if (isRenewed)
-              setLeases((leases) =>
-                leases.set(host, { host, beat, leaseMs, createdAt, process, isClosed: false }),
-              );
-            const effects = {
-              isLeadershipRenewed: leads,
-              createdAt: isRenewed ? createdAt : undefined,
-            };
-            return { term, leaderKey, hearsLeader, ...effects };
-          }),
-        list: (host) =>
-          run(() => [...this.#content.leases.values()].filter((row) => row.host === (host ?? row.host))),
-        close: (host, beat) =>
-          run(() => {
-            const known = this.#content.leases.get(host);
-            if (!isWritable(rowOf('')) || (known !== undefined && known.beat !== beat)) return false;
-            const row = known ?? { host, beat: 0, leaseMs: 0, createdAt: String(nowMs()) };
-            setLeases((leases) => leases.set(host, { ...row, isClosed: true }));
-            return true;
-          }),
-        delete: (hosts) => run(() => setLeases((leases) => hosts.forEach((host) => leases.delete(host)))),
-      },
-      processes: {
-        isDirect: () => run(() => !isPooled),
-        list: (addresses) => run(() => recordedLeases().filter(({ address }) => addresses.includes(address))),
-        end: ({ host, beat, seenAt }, address) =>
-          run(() => {
-            const row = this.#content.leases.get(host);
-            if (row?.process === undefined || row.beat !== beat || row.isClosed) return false;
-            if (!isWritable(rowOf('')) || !this.sessions.hasEnded(row.process)) return false;
-            const { nodeId, key } = row.process;
-            setLeases((leases) => leases.set(host, { ...row, isClosed: true, leaseMs: 0 }));
-            if (rowOf('')?.leaderKey === key)
-              this.#change('', () => ({ leader: undefined, leaderKey: leaseTableMark, leaderUntilMs: 0 }));
-            setMembers((members) => {
-              const member = members.get(nodeId);
-              if (member === undefined || member.isBarred || String(member.seenMs) !== seenAt) return;
-              if (formatAddress(member.address) === formatAddress(address)) members.delete(nodeId);
-            });
-            this.endedEarly.push(nodeId);
-            return true;
-          }),
-      },
+      ...simulatedLeases(this, client, {
+        ...{ run, runFirst, nowMs, isWritable, setMembers },
+        content: () => this.#content,
+        changeHead: (change) => this.#change('', () => change),
+        storeLeases: (leases) => (this.#content = { ...this.#content, leases }),
+      }),
       members: {
         list: () =>
           run(() =>

@@ -13,8 +13,8 @@ import { FaultProxy } from './fault-proxy.ts';
 export interface GroupOptions extends Pick<NodeOptions, 'subscriptions'> {
   readonly names: readonly string[];
   readonly hasTransfers: boolean;
-  /** Decides for each new process whether it has the option `fastFailover`. */
-  readonly hasFastFailover: () => boolean;
+  /** The share of the processes that have the option `fastFailover`. */
+  readonly fastShare: number;
   /** Set if the transfers run on `durable()`. */
   readonly deploys: Deploys | undefined;
   readonly observe: (observation: Observation) => void;
@@ -35,7 +35,7 @@ interface Member {
 export class Group {
   readonly server: DatabaseServer = new DatabaseServer();
   /** The number of leases that `fastFailover` has ended, according to the nodes' logs. */
-  fastFailoverCount = 0;
+  #fastFailoverCount = 0;
   readonly #options: GroupOptions;
   readonly #members: ReadonlyMap<string, Member>;
   /** The number of active faults that keep the server down. */
@@ -58,6 +58,10 @@ export class Group {
 
   get names(): readonly string[] {
     return this.#options.names;
+  }
+
+  get counts(): Readonly<Record<string, number>> {
+    return this.#options.fastShare > 0 ? { 'fast failovers': this.#fastFailoverCount } : {};
   }
 
   /** The running nodes. */
@@ -161,7 +165,7 @@ export class Group {
   }
 
   #startNode(member: Member): NodeProcess {
-    const { invariants, subscriptions, hasTransfers, deploys, random } = this.#options;
+    const { invariants, subscriptions, hasTransfers, fastShare, deploys, random } = this.#options;
     const { name, proxy, aheadMs } = member;
     const onReport = (report: Report): void => this.#handleReport(name, report);
     const after = invariants.lastPosition(name);
@@ -174,7 +178,7 @@ export class Group {
         aheadMs,
         after,
         program,
-        fastFailover: this.#options.hasFastFailover(),
+        fastFailover: fastShare > 0 && random.chance(fastShare),
         subscriptions,
         transfers: hasTransfers
           ? { hostsAllTypes: name !== 'node-3', definition: deploys?.next(name) }
@@ -187,7 +191,8 @@ export class Group {
 
   #handleReport(name: string, report: Report): void {
     const { invariants, tell, observe } = this.#options;
-    if (report.kind === 'said' && report.text.includes('fastFailover has ended')) this.fastFailoverCount += 1;
+    if (report.kind === 'said' && report.text.includes('fastFailover has ended'))
+      this.#fastFailoverCount += 1;
     if (report.kind === 'holding') invariants.held(report.holding);
     else if (report.kind === 'event') invariants.read(name, report.event);
     else if (report.kind === 'broken') invariants.broken(report.why);

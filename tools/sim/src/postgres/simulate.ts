@@ -38,7 +38,7 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   if (size.duplicates === true) return simulateDuplicates(job);
   const { nodes = 3, clients: count = 6, faultsMs = 12_000 } = size;
   const names = Array.from({ length: nodes }, (_, at) => `node-${at + 1}`);
-  const { hasSubscriptions, hasTransfers, deploys, schedule } = planOf(job, names, faultsMs);
+  const { hasSubscriptions, hasTransfers, fastShare, deploys, schedule } = planOf(job, names, faultsMs);
   const errors = clockErrorsOf(schedule, names);
   const story: string[] = [];
   const startedMs = performance.now();
@@ -52,8 +52,7 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   const transfers = new TransferClients({ nowMs: Date.now, broken, hasDurable: !!deploys, readRows });
   const buyers = new BuyerClients(broken);
   const observe = (observation: Observation): void => transfers.observe(observation);
-  const hasFastFailover = (): boolean => size.fastFailover === true && (seed % 4 !== 0 || random.chance(0.7));
-  const workload = { subscriptions: expiry, hasTransfers, hasFastFailover, deploys, observe };
+  const workload = { subscriptions: expiry, hasTransfers, fastShare, deploys, observe };
   const group: Group = new Group({ names, random, invariants, tell, ...workload });
   let calls = 0;
   try {
@@ -100,11 +99,7 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     job: { ...job, size: { ...size, nodes, clients: count, faultsMs }, schedule },
     traceHash: '',
     stats,
-    counts: {
-      ...transfers.counts,
-      ...buyers.counts,
-      ...(size.fastFailover === true && { 'fast failovers': group.fastFailoverCount }),
-    },
+    counts: { ...transfers.counts, ...buyers.counts, ...group.counts },
     ...(deploys && { expected: [...expected, ...Object.keys(buyers.counts)] }),
     failure: violations.length === 0 ? undefined : describeViolations(job, violations, faults),
     ...(isTold === true ? { story } : {}),
@@ -153,6 +148,7 @@ function planOf({ seed, size, schedule }: Job, nodes: readonly string[], faultsM
   return {
     hasSubscriptions,
     hasTransfers,
+    fastShare: size?.fastFailover !== true ? 0 : seed % 4 === 0 ? 0.7 : 1,
     deploys,
     schedule: (schedule as FaultSchedule<DatabaseFault> | undefined) ?? own,
   };
