@@ -89,11 +89,11 @@ export async function measure(world: World, nodeCount: number, idleMs: number): 
       await world.wait(100);
     }
     const startMs = world.nowMs() - sinceMs;
+    // The warm-up waits for the shards to load, and starts a session with each node.
+    await callNewEntities('warm-up', 5);
     await world.wait(idleMs);
     const [idle, idleSeconds] = await countDuring(() => world.wait(idleMs));
     const idleConnections = perNode(await world.countConnections());
-    // The first call to each node also starts a session with it.
-    await callNewEntities('warm-up', 5);
     const [busy, busySeconds] = await countDuring(() => callNewEntities('measured', 1));
     return {
       startMs,
