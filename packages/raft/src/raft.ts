@@ -300,6 +300,11 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
     this.#groupHost?.setImpaired(isImpaired);
   }
 
+  /** Returns how long this node has been waiting for a write to its log. The cluster calls this method. */
+  logWaitMs(): number {
+    return this.#groupHost?.logWaitMs ?? 0;
+  }
+
   nodes(): readonly ConsensusNode[] {
     return this.#controlGroup?.members.list() ?? [];
   }

@@ -25,6 +25,8 @@ export interface SelfCheckOptions extends Pick<WitnessesOptions, 'channel' | 'fe
   /** Returns whether other nodes could take over this node's entities. */
   readonly isReplaceable: () => boolean;
   readonly holdsLock: () => boolean;
+  /** Returns how long this node has been waiting for a write to its consensus log. */
+  readonly logWaitMs: () => number;
   /** Called in each round in which this node is impaired and still fails. */
   readonly onImpaired: (problem: Problem) => void;
   readonly onRecovered: () => void;
@@ -52,6 +54,7 @@ export class SelfCheck {
   #round = 0;
   /** The longest wait for the event loop, which halves with each round. */
   #turnMs = 0;
+  #logSlowAtRound = -Infinity;
   #isDiskStalled = false;
   #isStopped = false;
   #problem: Problem | undefined;
@@ -63,6 +66,7 @@ export class SelfCheck {
       ...options,
       // A node that must keep its entities reports no failures, so that the other end of a broken link gives up.
       behindCount: () => (this.#behindCount > 0 && options.isReplaceable() ? this.#behindCount : 0),
+      isLogSlow: () => this.#isLogSlow,
       testify: (name) => this.#testify(name),
     });
   }
@@ -100,7 +104,7 @@ export class SelfCheck {
   /** Takes the consensus's report that this node's disk has stalled while a quorum goes on, or that it has recovered. */
   setDiskStalled(isStalled: boolean): void {
     this.#isDiskStalled = isStalled;
-    if (!isStalled || this.#isStopped) return;
+    if (!this.#isOnlyStalledDisk() || this.#isStopped) return;
     this.#verdict.recordLastingFault(this.#patience);
     this.#report([stalledDisk]);
   }
@@ -110,6 +114,16 @@ export class SelfCheck {
     // Witnesses need a few rounds to notice an outage that they share.
     const patienceMs = Math.max(survivedLeaseFraction * leaseMs(), relayRounds * timeoutMs());
     return { patienceMs, holdsLock: holdsLock() };
+  }
+
+  get #isLogSlow(): boolean {
+    return this.#round - this.#logSlowAtRound <= rememberedRounds;
+  }
+
+  /** If all logs are slow, a node that receives entries late also sees a quorum go on without it. */
+  #isOnlyStalledDisk(): boolean {
+    const areAllSlow = this.#witnesses.areAllLogsSlow(rememberedRounds * this.#options.timeoutMs());
+    return this.#isDiskStalled && !areAllSlow;
   }
 
   get #behindCount(): number {
@@ -131,6 +145,7 @@ export class SelfCheck {
 
   #runRound(roundMs: number): void {
     const peers = this.#options.peers();
+    if (this.#options.logWaitMs() > roundMs / 2) this.#logSlowAtRound = this.#round;
     const before = this.#checks;
     const links = peers.map((peer) => this.#linkCheck(peer, roundMs));
     const checks = peers.length === 0 ? [] : [...this.#options.checks(), ...links];
@@ -140,7 +155,7 @@ export class SelfCheck {
     const ownCount = this.#behindCount;
     const waitsForOther =
       !this.#verdict.isImpaired && peers.some(({ nodeId }) => this.#behindCountOf(nodeId) > ownCount);
-    const problems = [...(this.#isDiskStalled ? [stalledDisk] : []), ...(waitsForOther ? [] : failed)];
+    const problems = [...(this.#isOnlyStalledDisk() ? [stalledDisk] : []), ...(waitsForOther ? [] : failed)];
     if (problems.length > 0) this.#verdict.recordBehind(roundMs, this.#patience);
     // A lossy link lets some probes through, which is no recovery.
     else if (ownCount === 0 || waitsForOther || this.#verdict.isImpaired)
@@ -238,6 +253,8 @@ export class SelfCheck {
     if (check === undefined) return undefined;
     const { slowestMs } = this.#watch(name);
     if (isTooSlow(slowestMs, this.#options.timeoutMs())) return undefined;
+    // If all logs are slow, reads are quick on the nodes whose write happens to end first, although they do no better.
+    if (check.peer === undefined && this.#isLogSlow) return undefined;
     const peerBehindCount = check.peer === undefined ? 0 : this.#behindCountOf(check.peer);
     return { slowestMs, peerBehindCount };
   }

@@ -23,6 +23,8 @@ export interface WitnessesOptions {
   readonly features: Features | undefined;
   /** Returns the number of checks on which this node is behind. Every message carries it. */
   readonly behindCount: () => number;
+  /** Returns whether a write to this node's consensus log has recently been slow. Every message carries it. */
+  readonly isLogSlow: () => boolean;
   /** Starts to watch a check for another node, and returns how this node does on it. */
   readonly testify: (check: string) => Testimony | undefined;
 }
@@ -34,6 +36,7 @@ export class Witnesses {
   readonly #options: WitnessesOptions;
   readonly #unsubscribe: () => void;
   readonly #behindCounts = new Map<NodeId, { readonly count: number; readonly atMs: number }>();
+  readonly #logReports = new Map<NodeId, { readonly isSlow: boolean; readonly atMs: number }>();
   /** The latest reply of each witness. */
   readonly #replies = new Map<NodeId, { readonly atMs: number; readonly checks: Map<string, Testimony> }>();
   readonly #pings = new Map<
@@ -85,7 +88,14 @@ export class Witnesses {
     return this.#options.runtime.monotonicMs() - atMs <= ageMaxMs ? count : 0;
   }
 
-  /** Forgets what the other nodes have said. */
+  /** Returns true if some nodes have sent a message within the given time, and all of them have a slow log. */
+  areAllLogsSlow(ageMaxMs: number): boolean {
+    const sinceMs = this.#options.runtime.monotonicMs() - ageMaxMs;
+    for (const [nodeId, { atMs }] of this.#logReports) if (atMs < sinceMs) this.#logReports.delete(nodeId);
+    return this.#logReports.size > 0 && [...this.#logReports.values()].every(({ isSlow }) => isSlow);
+  }
+
+  /** Forgets what the other nodes have said about checks. */
   clear(): void {
     this.#behindCounts.clear();
     this.#replies.clear();
@@ -97,15 +107,16 @@ export class Witnesses {
   }
 
   #send(nodeId: NodeId, message: object): void {
-    const { channel, behindCount } = this.#options;
-    channel.send(nodeId, encodeJson({ ...message, behindCount: behindCount() }));
+    const { channel, behindCount, isLogSlow } = this.#options;
+    channel.send(nodeId, encodeJson({ ...message, behindCount: behindCount(), isLogSlow: isLogSlow() }));
   }
 
   #receive(from: NodeId, bytes: Uint8Array): void {
     const { runtime, testify } = this.#options;
-    const { id, ask, reply, behindCount } = decodeJson(bytes);
+    const { id, ask, reply, behindCount, isLogSlow } = decodeJson(bytes);
     if (typeof id !== 'number' || typeof behindCount !== 'number') return;
     this.#behindCounts.set(from, { count: behindCount, atMs: runtime.monotonicMs() });
+    this.#logReports.set(from, { isSlow: isLogSlow === true, atMs: runtime.monotonicMs() });
     if (Array.isArray(ask)) {
       const checks = ask.slice(0, checksPerRequestMax).filter((name) => typeof name === 'string');
       const testimonies = checks.map((check) => ({ check, ...testify(check) }));

@@ -59,6 +59,7 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
     isHost: () => ownership.hostId !== undefined,
     isReplaceable: () => ownership.isReplaceable,
     holdsLock: () => ownership.locks.isAnyHeld,
+    logWaitMs: () => consensus.logWaitMs?.() ?? 0,
     onImpaired: ({ code, description }) => {
       consensus.setImpaired?.(true);
       const why = `The node ${nodeId} runs no entities, because ${description}, unlike on other nodes. It resumes once that has ended.`;

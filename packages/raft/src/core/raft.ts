@@ -136,6 +136,10 @@ export class Raft {
   get areAllDisksSlow(): boolean {
     return this.#leadership?.areAllDisksSlow === true;
   }
+  /** The number of ticks for which writes have been in flight without any of them completing. */
+  get writeWaitTicks(): number {
+    return this.#writeTracker.stalledTicks;
+  }
   /** The highest log index that is durable on this node. */
   get durableIndex(): number {
     return this.#writeTracker.durable;
