@@ -5,7 +5,7 @@
 
 import type { Host } from './host.ts';
 import type { ChangedKinds } from './entity-type-spec.ts';
-import { countActiveMoves, type LoadAdvisor, planPlacement } from './placement.ts';
+import { countActiveMoves, eligibleHosts, type LoadAdvisor, planPlacement } from './placement.ts';
 import type { ShardTable } from './shard-table.ts';
 import { ShardTotals } from './shard-totals.ts';
 import type { Move } from './table-command.ts';
@@ -49,37 +49,55 @@ export class PlacementQueue {
     if (hostIds !== this.#lastHostIds) for (const name of kinds.keys()) this.#pendingKinds.add(name);
     this.#lastHostIds = hostIds;
     if (this.#pendingKinds.size === 0) return [];
-    for (const name of this.#pendingKinds) this.#recount(name);
-    const moves = this.#planPendingKinds(hosts, false);
-    const totals = hosts.map(({ id }) => this.#totals.of(id));
-    if (moves.length > 0 || this.#movingKinds.size > 0 || Math.max(...totals) - Math.min(...totals) < 2)
-      return moves;
-    // A singleton (a type with one shard) is left out, because applications rely on it staying on its node.
-    for (const { name, shards } of kinds.values()) if (shards > 1) this.#pendingKinds.add(name);
-    return this.#planPendingKinds(hosts, true);
+    const changed = [...this.#pendingKinds];
+    for (const name of changed) this.#recount(name, hosts);
+    const moves = this.#planPendingKinds(hosts);
+    return moves.length > 0 || this.#movingKinds.size > 0 ? moves : this.#planTotals(hosts, changed);
   }
 
-  #recount(name: string): void {
-    const shards = this.#table.shards(name);
-    this.#totals.recount(name, shards);
+  #recount(name: string, hosts: readonly Host[]): void {
+    const [kind, shards] = [this.#table.kinds.get(name), this.#table.shards(name)];
+    this.#totals.recount(name, shards, kind === undefined ? [] : eligibleHosts(kind, hosts));
     if (countActiveMoves(name, shards, this.#loadAdvisor) > 0) this.#movingKinds.add(name);
     else this.#movingKinds.delete(name);
   }
 
-  #planPendingKinds(hosts: readonly Host[], evensTotals: boolean): readonly Move[] {
-    const shared = { hosts, loadAdvisor: this.#loadAdvisor, totals: this.#totals, evensTotals };
-    const moving = new Map<string, readonly Move[]>();
-    let count = 0;
-    for (const name of this.#pendingKinds) {
-      if (count >= movesPerCommand) break;
+  #planPendingKinds(hosts: readonly Host[]): readonly Move[] {
+    const moves: Move[] = [];
+    for (const name of [...this.#pendingKinds]) {
+      if (moves.length >= movesPerCommand) break;
       this.#pendingKinds.delete(name);
-      const kind = this.#table.kinds.get(name);
-      if (kind === undefined) continue;
-      const moves = planPlacement({ ...shared, kind, shards: this.#table.shards(name) });
-      if (moves.length > 0) moving.set(name, moves);
-      count += moves.length;
+      for (const move of this.#plan(name, hosts, false)) moves.push(move);
     }
-    for (const name of moving.keys()) this.#pendingKinds.add(name);
-    return [...moving.values()].flat();
+    return moves;
+  }
+
+  /** Tries the types that have just changed first, so that a new type moves no shards of the others. */
+  #planTotals(hosts: readonly Host[], changed: readonly string[]): readonly Move[] {
+    const hostsWithTypes = hosts.filter(({ kinds }) => kinds.length > 0);
+    const moves: Move[] = [];
+    for (const names of [changed, this.#table.kinds.keys()])
+      for (const name of names) {
+        if (moves.length >= movesPerCommand || this.#totals.isEven(hostsWithTypes)) return moves;
+        // A singleton (a type with one shard) is left out, because applications rely on it staying on its node.
+        if (this.#table.kinds.get(name)?.shards !== 1 && !this.#pendingKinds.has(name))
+          moves.push(...this.#plan(name, hosts, true));
+      }
+    return moves;
+  }
+
+  #plan(name: string, hosts: readonly Host[], evensTotals: boolean): readonly Move[] {
+    const [kind, shards] = [this.#table.kinds.get(name), this.#table.shards(name)];
+    if (kind === undefined) return [];
+    const moves = planPlacement({
+      kind,
+      shards,
+      hosts,
+      loadAdvisor: this.#loadAdvisor,
+      totals: this.#totals,
+      evensTotals,
+    });
+    if (moves.length > 0) this.#pendingKinds.add(name);
+    return moves;
   }
 }

@@ -142,7 +142,8 @@ export function targetHosts(kind: EntityTypeSpec, hosts: readonly Host[]): reado
   return newestHosts(eligibleHosts(kind, hosts), kind.name);
 }
 
-function eligibleHosts(kind: EntityTypeSpec, hosts: readonly Host[]): readonly Host[] {
+/** Returns the hosts that may own shards of the entity type. */
+export function eligibleHosts(kind: EntityTypeSpec, hosts: readonly Host[]): readonly Host[] {
   const willing = hosts.filter(
     (host) => hostsEntityType(host, kind.name) && hasMetadata(host.metadata, kind.where),
   );

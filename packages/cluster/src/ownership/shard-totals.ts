@@ -1,6 +1,8 @@
-// Counts the shards of each host over all entity types, so that placement can balance the types together.
-// A shard that is moving counts for its next owner.
+// Counts the shards of each host over all entity types, so that placement can balance the types together. Only the
+// shards above the share that every host of a type has are counted. A type that only some hosts run, for example
+// during a deploy, therefore moves no shards of other types. A shard that is moving counts for its next owner.
 
+import type { Host } from './host.ts';
 import type { Shard } from './shard-table.ts';
 
 export class ShardTotals {
@@ -11,19 +13,30 @@ export class ShardTotals {
     return this.#totals.get(host) ?? 0;
   }
 
-  /** Replaces the counts of one entity type, including its planned moves, with those of the shard table. */
-  recount(kind: string, shards: readonly Shard[]): void {
-    for (const [host, count] of this.#countsByKind.get(kind) ?? []) add(this.#totals, host, -count);
-    this.#countsByKind.delete(kind);
-    for (const { owner, next } of shards) this.recordMove(kind, undefined, next ?? owner);
+  /** Returns true if no host has two shards more than another. */
+  isEven(hosts: readonly Host[]): boolean {
+    const totals = hosts.map(({ id }) => this.of(id));
+    return Math.max(...totals) - Math.min(...totals) < 2;
   }
 
-  recordMove(kind: string, from: number | undefined, to: number | undefined): void {
-    const counts = this.#countsByKind.get(kind) ?? new Map<number, number>();
+  /**
+   * Replaces the counts of one entity type, including its planned moves, with those of the shard table.
+   * @param hosts - The hosts that may own the type's shards.
+   */
+  recount(kind: string, shards: readonly Shard[], hosts: readonly Host[]): void {
+    for (const [host, count] of this.#countsByKind.get(kind) ?? []) add(this.#totals, host, -count);
+    const all = new Map<number | undefined, number>();
+    for (const { owner, next } of shards) all.set(next ?? owner, (all.get(next ?? owner) ?? 0) + 1);
+    const share = Math.min(...hosts.map(({ id }) => all.get(id) ?? 0));
+    const counts = new Map(hosts.map(({ id }) => [id, (all.get(id) ?? 0) - share]));
+    for (const [host, count] of counts) add(this.#totals, host, count);
     this.#countsByKind.set(kind, counts);
-    for (const map of [counts, this.#totals]) {
-      if (from !== undefined) add(map, from, -1);
-      if (to !== undefined) add(map, to, 1);
+  }
+
+  recordMove(kind: string, from: number | undefined, to: number): void {
+    for (const counts of [this.#countsByKind.get(kind) ?? new Map<number, number>(), this.#totals]) {
+      if (from !== undefined) add(counts, from, -1);
+      add(counts, to, 1);
     }
   }
 }
