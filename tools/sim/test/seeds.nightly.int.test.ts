@@ -42,6 +42,14 @@ test(
   timeoutMs,
 );
 
+test(
+  'no node gives up when every Raft log takes ten seconds for each sync',
+  () => {
+    expect(sim('lasting', '--seeds', '1', '--first-seed', '258803995311').status).toBe(0);
+  },
+  timeoutMs,
+);
+
 describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
   const ledgerSim = (...args: readonly string[]): ReturnType<typeof sim> =>
     sim('ledger', '--workers', '1', ...args);
