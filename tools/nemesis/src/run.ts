@@ -103,8 +103,13 @@ export class Run {
       const response = await cluster.request('upgrade', undefined);
       return response.isOk ? [...response.value] : [response.code];
     };
-    if (await this.#waitUntilNone(findBlockers, 'the upgrade does not finish'))
-      await this.#recover('the upgrade');
+    const findUnpatched = async (): Promise<string[]> => {
+      const response = await cluster.request('replica', undefined);
+      return response.isOk && response.value.patchCount > 0 ? [] : ['no patch was applied'];
+    };
+    await this.#waitUntilNone(findBlockers, 'the upgrade does not finish');
+    await this.#waitUntilNone(findUnpatched, 'the upgrade has no effect');
+    await this.#recover('the upgrade');
   }
 
   async #injectFault(): Promise<void> {
