@@ -11,7 +11,9 @@ import { tcp } from '@actor/transport-tcp';
 import { cacheDir } from '../on-disk.ts';
 import { formatTable } from '../table.ts';
 
-const { values } = parseArgs({ options: { changes: { type: 'string', default: '100000' } } });
+const { values } = parseArgs({
+  options: { changes: { type: 'string', default: '100000' }, disk: { type: 'boolean', default: false } },
+});
 const changeCount = Number(values.changes);
 if (!Number.isSafeInteger(changeCount) || changeCount < 1)
   throw new TypeError('--changes must be a positive integer.');
@@ -22,6 +24,8 @@ const key = 'large';
 
 /** A node opens only the store of an entity type. */
 const idle = durable(protocol('idle', { touch: ask() }), { state: () => ({}), on: { touch() {} } });
+
+const cpuMs = (): number => (process.cpuUsage().user + process.cpuUsage().system) / 1_000;
 
 async function startNode(dir: string, isOnDisk: boolean) {
   const cluster = new ClusterManager({
@@ -55,40 +59,42 @@ async function measure(dir: string, isOnDisk: boolean): Promise<string[]> {
   let value = randomBytes(stateBytes);
   await first.store.load(key, 1);
   await first.store.save(key, value, { epoch: 1, version: 1 });
+  let next = Buffer.from(value);
   const saves: Promise<void>[] = [];
-  const cpuBefore = process.cpuUsage();
+  const cpuBeforeMs = cpuMs();
   for (let change = 1; change <= changeCount; change += 1) {
-    const next = Buffer.from(value);
-    next.writeUInt32BE(change, (change * 7_919) % (stateBytes - 4));
+    const at = (change * 7_919) % (stateBytes - 4);
+    next.writeUInt32BE(change, at);
     saves.push(
       first.store.save(key, next, { epoch: 1, version: change + 1 }, { replaces: { value, by: next } }),
     );
-    value = next;
+    // The store has copied the bytes, so the two buffers can swap roles.
+    value.writeUInt32BE(change, at);
+    [value, next] = [next, value];
     if (saves.length === batchSize || change === changeCount) await Promise.all(saves.splice(0));
   }
-  const { user, system } = process.cpuUsage(cpuBefore);
+  const changeMs = (cpuMs() - cpuBeforeMs) / changeCount;
   await first.cluster.stop();
 
-  const startedMs = performance.now();
+  const [startedMs, startedCpuMs] = [performance.now(), cpuMs()];
   const second = await startNode(dir, isOnDisk);
   const stored = await second.store.read(key);
-  const restartMs = performance.now() - startedMs;
+  const restartMs = [performance.now() - startedMs, cpuMs() - startedCpuMs].map((ms) => ms.toFixed(0));
   await second.cluster.stop();
   if (!value.equals(stored.value ?? new Uint8Array()))
     throw new Error('The restarted node has another state.');
-  const changeMs = (user + system) / 1_000 / changeCount;
-  return [`${first.patchCount()}`, changeMs.toFixed(2), `${second.patchCount()}`, restartMs.toFixed(0)];
+  return [`${first.patchCount()}`, changeMs.toFixed(2), `${second.patchCount()}`, ...restartMs];
 }
 
 await mkdir(cacheDir, { recursive: true });
 const dir = await mkdtemp(`${cacheDir}replay-`);
 try {
-  const rows = [
-    ['in memory', ...(await measure(`${dir}/memory`, false))],
-    ['on disk', ...(await measure(`${dir}/disk`, true))],
-  ];
+  const rows = [[values.disk ? 'on disk' : 'in memory', ...(await measure(dir, values.disk))]];
   console.log(
-    formatTable(['replica', 'patches written', 'CPU per change, ms', 'replayed', 'restart, ms'], rows),
+    formatTable(
+      ['replica', 'patches written', 'CPU per change, ms', 'replayed', 'restart, ms', 'its CPU, ms'],
+      rows,
+    ),
   );
 } finally {
   await rm(dir, { recursive: true });
