@@ -101,6 +101,28 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('while the synchronous standby 
     ]);
   });
 
+  test.each(['message', 'item'])(
+    'a retried removal of one %s is not acknowledged after it has waited for the lock of the first attempt',
+    async (what) => {
+      const messages = await store.queue.read(key, { limit: 1, maxBytes: 1_000 });
+      const updates = messages.map(({ sequence, id }) => ({ kind: 'delete', sequence, id }) as const);
+      const remove = (): Promise<unknown> =>
+        what === 'item'
+          ? store.items.clear({ from: bytes(key), to: bytes(`${key}.`) }, 10)
+          : store.queue.update(key, updates);
+      isStandbyRequired = true;
+      const attempts: Promise<unknown>[] = [];
+      for (const event of ['SyncRep', 'transactionid']) {
+        attempts.push(remove().catch((error: unknown) => error));
+        while (
+          (await local.query('select from pg_stat_activity where wait_event = $1', [event])).rowCount === 0
+        );
+      }
+      await interrupt(() => Promise.all(attempts));
+      expect(await Promise.all(attempts)).toMatchObject([unknownOutcome, unknownOutcome]);
+    },
+  );
+
   test.each<[string, () => Promise<unknown>]>([
     ['statement', () => store.save(key, bytes('[2]'), fence)],
     ['transaction', () => db.once(key, async () => 'done')],

@@ -15,7 +15,6 @@ import type { ArrayColumn } from './message-columns.ts';
 import {
   callQueueFunction,
   confirmationSql,
-  hasWrittenNothingSql,
   type QueueTablesOptions,
   toBytes,
   toSqlIntegerLimit,
@@ -96,7 +95,7 @@ export class EntityItems implements StateItems {
     // A retried call finds nothing left to delete, but must still wait like a write.
     const text = `
       select nth, ${quoteIdentifier(schema)}.clear_items($1, first, before, count_max) as is_empty,
-        ${confirmationSql(this.#options, hasWrittenNothingSql)}
+        ${confirmationSql(this.#options, 'true')}
       from unnest($2::bytea[], $3::bytea[], $4::bigint[]) with ordinality as given (first, before, count_max, nth) order by first`;
     const values = [clusterName, ...clearColumns.map(([type, of]) => encodeArray(type, clears.map(of)))];
     const { rows } = await database.query('deleting items', { text, values }, { isFrequent: true });

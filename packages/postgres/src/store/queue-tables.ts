@@ -15,13 +15,12 @@ export interface QueueTablesOptions {
   readonly clusterName: string;
 }
 
-export const hasWrittenNothingSql = 'pg_current_xact_id_if_assigned() is null';
 const hasStandbySql = "current_setting('synchronous_standby_names') <> ''";
 
-/** The functions whose result must be as durable as a write, each with the SQL condition under which it isn't yet. */
+/** The functions whose result must be as durable as a write, each with the SQL condition under which it may not be. */
 const confirmationConditions = new Map([
-  // A retried call finds nothing left to change.
-  ['update_messages', hasWrittenNothingSql],
+  // A retried call finds nothing left to change. If it has waited for a row's lock, it still has a transaction id.
+  ['update_messages', 'true'],
   // If a failover lost a message after its delivery, the sender's retry would queue it again.
   ['read_messages', hasStandbySql],
   ['read_receiver', hasStandbySql],
