@@ -3,7 +3,7 @@
 
 import type { Logger, Runtime } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
-import { type ItemRange, pause } from '@actor/core/plugin';
+import { pause, type QueuedMessage } from '@actor/core/plugin';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 import type { WorkGate } from '../work-gate.ts';
 import { rangeOfCleanup } from './item-cleanup.ts';
@@ -68,28 +68,39 @@ export class CleanupRunner {
   async #runPage(list: string, after: number | undefined): Promise<number | undefined> {
     const { queue } = this.#options.store;
     const requests = await queue.read(list, { ...requestPage, after });
-    if (requests.length === 0) return undefined;
-    await this.#clearAll(requests.map(rangeOfCleanup));
+    const finished = await this.#clearAll([...requests]);
+    if (finished.size === 0) return undefined;
+    // Nodes that run the same list during a handoff must lock its rows in the same order.
     await queue.update(
       list,
-      requests.map(({ sequence, id }) => ({ kind: 'delete', sequence, id })),
+      requests
+        .filter((request) => finished.has(request))
+        .map(({ sequence, id }) => ({ kind: 'delete', sequence, id })),
     );
     return requests[requestPage.limit - 1]?.sequence;
   }
 
-  async #clearAll(pending: ItemRange[]): Promise<void> {
-    const { store, runtime, signal } = this.#options;
+  /** Resolves with the requests that are finished. One that fails stays in its list until a later scan. */
+  async #clearAll(pending: QueuedMessage[]): Promise<ReadonlySet<QueuedMessage>> {
+    const { store, runtime, logger, signal } = this.#options;
+    const finished = new Set<QueuedMessage>();
     while (pending.length > 0) {
       await yieldIfDue(runtime);
-      const ranges = pending.splice(0, rangesPerRoundMax);
-      const limit = Math.min(itemsPerClearMax, Math.floor(itemsPerRoundMax / ranges.length));
-      const clears = ranges.map((range) => store.items.clear(range, limit));
-      // All calls must end before a failure lets the next page start.
-      await Promise.allSettled(clears);
-      const isEmpty = await Promise.all(clears);
-      pending.push(...ranges.filter((_, at) => isEmpty[at] !== true));
-      if (isEmpty.includes(false)) await pause(runtime, roundPauseMs, signal);
+      const round = pending.splice(0, rangesPerRoundMax);
+      const limit = Math.min(itemsPerClearMax, Math.floor(itemsPerRoundMax / round.length));
+      const waitingCount = pending.length;
+      const results = await Promise.allSettled(
+        round.map(async (request) => {
+          if (await store.items.clear(rangeOfCleanup(request), limit)) finished.add(request);
+          else pending.push(request);
+        }),
+      );
+      const failure = results.find((result) => result.status === 'rejected');
+      if (failure !== undefined)
+        logger.debug({ err: failure.reason as unknown }, 'failed to remove a range of items');
+      if (pending.length > waitingCount) await pause(runtime, roundPauseMs, signal);
       signal.throwIfAborted();
     }
+    return finished;
   }
 }

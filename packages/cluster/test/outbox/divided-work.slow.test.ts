@@ -124,6 +124,30 @@ test.each(['$cleanup', '$cleanup/1'])(
   },
 );
 
+test('a range that can never be cleared holds back no other request of its list', async () => {
+  const { simulation, store, first } = await start(['a']);
+  const hex = (number: number): string => number.toString(16).padStart(4, '0');
+  await store.load('cart/writer', 1);
+  const send = Array.from({ length: 600 }, (_, at): NewMessage => {
+    const content = Buffer.from(JSON.stringify({ from: hex(at), to: hex(at + 1) }));
+    return { id: `m${at}`, receiver: '$cleanup/0.0', sender: '$cleanup', sentMs: 1, content };
+  });
+  const changes = { send, consume: [], items: [] };
+  await store.save('cart/writer', Buffer.from('[0]'), { epoch: 1, version: 1 }, { changes });
+  const clear = vi.spyOn(store.items, 'clear').mockImplementation(async ({ from }) => {
+    if (Buffer.from(from).toString('hex') === hex(7)) throw new Error('damaged page');
+    return true;
+  });
+  const readIds = async (): Promise<readonly string[]> =>
+    (await store.queue.read('$cleanup/0.0', { limit: 9, maxBytes: 10_000 })).map(({ id }) => id);
+  await simulation.advance(10_000);
+  expect(await readIds()).toEqual(['m7']);
+  expect([...first.rounds.values()].flat().length).toBeLessThan(610);
+  clear.mockRestore();
+  await simulation.advance(3_000);
+  expect(await readIds()).toEqual([]);
+});
+
 test('the ranges that the nodes ask a store to scan cover each position once', async () => {
   const { nodes } = await start(['a', 'b', 'c']);
   const ranges = nodes
