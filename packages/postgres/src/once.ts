@@ -44,10 +44,28 @@ const resultMaxBytes = 1_000_000;
  * expired keys don't accumulate.
  */
 const expiredKeysPerCallMax = 4;
+/** The number of calls after which one searches from the start, for keys that had expired when they were committed. */
+const callsPerFullSearch = 1_000;
 const resultSerializer = new TaggedJson();
 
+/**
+ * Where the search for expired keys starts. While a snapshot is open, PostgreSQL retains the deleted keys, and a search
+ * from the start passes all of them.
+ */
+export interface ExpiryCursor {
+  /** The expiry time of the oldest expired key that a call has seen, in milliseconds since the Unix epoch. */
+  fromMs: number;
+  callCount: number;
+}
+
+interface OnceTable {
+  readonly database: Pick<Database, 'transaction'>;
+  readonly schema: string;
+  readonly cursor: ExpiryCursor;
+}
+
 export async function once<T>(
-  { database, schema }: { readonly database: Pick<Database, 'transaction'>; readonly schema: string },
+  { database, schema, cursor }: OnceTable,
   key: string,
   body: (tx: Connection) => Promise<T>,
   options: OnceOptions | undefined,
@@ -56,21 +74,27 @@ export async function once<T>(
   rejectUndoneKey('db.once', key);
   const { keepMs } = onceOptions.read(options);
   const table = `${quoteIdentifier(schema)}.once`;
+  const expired = `from ${table} where kept_until >= to_timestamp($3::float8 / 1000) and kept_until < now() and key <> $1
+    order by kept_until`;
   return database.transaction('running a db.once transaction', async (run, connection) => {
+    cursor.callCount += 1;
+    const isFullSearch = cursor.callCount % callsPerFullSearch === 0;
+    const fromMs = isFullSearch ? 0 : cursor.fromMs;
     // If a concurrent transaction has inserted the same key, this insert waits for it to finish. The
     // statement returns the stored result of an earlier call, or null if the key is new.
     const { rows } = await run({
       text: `
         with removed as (
-          delete from ${table} where key = any (array(
-            select key from ${table} where kept_until < now() and key <> $1
-            order by kept_until limit ${expiredKeysPerCallMax} for update skip locked
-          ))
+          delete from ${table} where key = any (array(select key ${expired} limit ${expiredKeysPerCallMax} for update skip locked))
         )
         insert into ${table} as once (key, kept_until) values ($1, now() + $2 * interval '1 millisecond')
-        on conflict (key) do update set result = once.result returning result`,
-      values: [key, keepMs],
+        on conflict (key) do update set result = once.result
+        returning result, (select floor(extract(epoch from kept_until) * 1000) ${expired} limit 1) as oldest_ms`,
+      values: [key, keepMs, fromMs],
     });
+    // The oldest key includes locked ones, whose deletion may be rolled back. A concurrent call must not undo a full search.
+    const oldestMs = rows[0]?.['oldest_ms'] ?? null;
+    if (oldestMs !== null && (isFullSearch || cursor.fromMs === fromMs)) cursor.fromMs = Number(oldestMs);
     const storedResult = rows[0]?.['result'];
     if (typeof storedResult === 'string') return resultSerializer.decode(Buffer.from(storedResult)) as T;
     const { text, copy } = serializeResult(await body(connection));

@@ -24,7 +24,7 @@ import { ClusterTables } from './log/cluster-tables.ts';
 import { PostgresConsensus, type PostgresGuarantees } from './log/consensus.ts';
 import { defaultLeaseMs } from './log/heartbeat-timing.ts';
 import { NodeDiscovery } from './node-discovery.ts';
-import { once, type OnceOptions } from './once.ts';
+import { type ExpiryCursor, once, type OnceOptions } from './once.ts';
 import { type PostgresOptions, postgresOptions } from './options.ts';
 import { type Queryable, type SqlOutbox, sqlOutbox, type SqlOutboxOptions } from './outbox.ts';
 import type { Connection, ConnectionOf, Pool } from './connection/pool.ts';
@@ -86,6 +86,7 @@ export class Postgres<C extends Connection = Connection> {
   readonly #connections: SharedPool;
   readonly #schema: string;
   readonly #valueMaxBytes: number;
+  readonly #onceCursor: ExpiryCursor = { fromMs: 0, callCount: 0 };
 
   /** Creates the plugins for one database. Applications call {@link postgres} instead. */
   constructor(options: PostgresOptions) {
@@ -225,7 +226,7 @@ export class Postgres<C extends Connection = Connection> {
    */
   async once<T>(key: string, body: TransactionBody<C, T>, options?: OnceOptions): Promise<T> {
     return once(
-      { database: this.#database, schema: this.#schema },
+      { database: this.#database, schema: this.#schema, cursor: this.#onceCursor },
       key,
       body as TransactionBody<Connection, T>,
       options,

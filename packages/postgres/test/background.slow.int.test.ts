@@ -6,10 +6,12 @@ import { silentLogger, systemRuntime } from '@actor/core';
 import { Pool } from 'pg';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
-import type { Statement } from '../src/connection/database.ts';
+import { Database, type Statement } from '../src/connection/database.ts';
 import { postgres } from '../src/index.ts';
-import { slotsPerSweep, sweepSlotMs } from '../src/schema/schema-background.ts';
+import { once } from '../src/once.ts';
+import { backgroundMigrationSql, slotsPerSweep, sweepSlotMs } from '../src/schema/schema-background.ts';
 import { EmptyRowSweeper } from '../src/store/empty-row-sweeper.ts';
+import { readRetainedEvents } from '../src/store/past-events.ts';
 import { pruneRetainedEventBatch } from '../src/store/retained-events.ts';
 import { isBouncerWanted } from './bouncer.int.ts';
 import { allItems, bytes, changesOf, idsOf, messageTo, save, type Store } from './queue.int.ts';
@@ -40,6 +42,7 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('background work in PostgreSQL'
     const client = await pool.connect();
     onTestFinished(() => client.release(true));
     await client.query(`begin ${text}`);
+    return client;
   };
   /** Runs a statement, and returns the number of buffers that it has used. */
   const buffersOf = async ({ text, values = [] }: Statement): Promise<number> => {
@@ -67,7 +70,11 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('background work in PostgreSQL'
     const store = db.state({ runtime, clusterName: 'test', logger: silentLogger } as never) as Store;
     onTestFinished(() => store.stop());
     await store.start();
-    return { store, statementsWith: (word: string) => statements.filter(({ text }) => text.includes(word)) };
+    return {
+      db,
+      store,
+      statementsWith: (word: string) => statements.filter(({ text }) => text.includes(word)),
+    };
   }
 
   test('while a snapshot retains delivered messages, a scan passes only those in its ranges', async () => {
@@ -231,5 +238,84 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('background work in PostgreSQL'
     expect(await pruneRetainedEventBatch(database, 'pruned')).toBe(true);
     for (const table of ['entity_deletion', 'entity_event'])
       expect(await countOf(`pruned.${table}`)).toBe(1_500);
+    // A node that continued after a short batch would follow a steady stream of deletions with a commit for each.
+    expect(await pruneRetainedEventBatch(database, 'pruned')).toBe(false);
+    expect(await countOf('pruned.entity_deletion')).toBe(1_000);
+  });
+
+  test('pruning continues until an entity with more events than one batch has none left', async () => {
+    await open('long');
+    await sql(`insert into long.entity_deletion (id, version, cluster, key, position, kept_until) values ('a', 20000, 'test', 'k/a', 1, now());
+      insert into long.entity_event (id, version) select 'a', generate_series(1, 10001)`);
+    while (await pruneRetainedEventBatch(database, 'long'));
+    expect([await countOf('long.entity_event'), await countOf('long.entity_deletion')]).toEqual([0, 0]);
+  });
+
+  test('a follower of events does not wait while another numbers them, and gets them afterwards', async () => {
+    await open('followed');
+    await sql(`insert into followed.entity_deletion (id, version, cluster, key, position, kept_until)
+      values ('a', 1, 'test', 'k/a', -1, now())`);
+    const [first, second] = [await begin(''), await begin('; set local lock_timeout = 1')];
+    const read = async (client: typeof first) => {
+      const query = (_: string, { text, values = [] }: Statement) => client.query(text, [...values]);
+      const history = { schema: 'followed', clusterName: 'test', hasDeletions: true, isRetaining: true };
+      return readRetainedEvents(
+        { ...history, database: { query } },
+        { position: 0, prefix: 'k/', deletions: true },
+      );
+    };
+    const page = await read(first);
+    expect(page.deletions).toHaveLength(1);
+    expect(await read(second)).toMatchObject({ position: 0, deletions: [] });
+    await first.query('commit');
+    expect(await read(second)).toEqual(page);
+  });
+
+  test('while a snapshot retains deleted keys, db.once passes them only once', async () => {
+    const { db, statementsWith } = await open('booked');
+    await sql(`insert into booked.once select n, '', to_timestamp(n) from generate_series(1, 20020) as n order by md5(n::text);
+      analyze booked.once`);
+    await begin('isolation level repeatable read; select from booked.once');
+    await sql('delete from booked.once where kept_until <= to_timestamp(20000)');
+    for (const key of ['a', 'b']) await db.once(key, async () => key);
+    const [first = 0, second] = await Promise.all(statementsWith('"booked".once as once').map(buffersOf));
+    expect(first).toBeGreaterThan(10_000);
+    expect(second).toBeLessThan(200);
+  });
+
+  test('db.once deletes the keys that a failed call had locked, and those that were committed after their expiry', async () => {
+    await open('late');
+    const cursor = { fromMs: 0, callCount: 0 };
+    const table = { database: new Database({ pool, runtime, timeoutMs: 8_000 }), schema: 'late', cursor };
+    const call = () => once(table, 'same', async () => {}, {});
+    const expiredCount = () => countOf('late.once where kept_until < now()');
+    await sql(`insert into late.once select n, '', to_timestamp(n) from generate_series(1, 12) as n`);
+    const fail = async () => {
+      await call();
+      await call();
+      throw new Error('declined');
+    };
+    await expect(once(table, 'failing', fail, {})).rejects.toThrow('declined');
+    await call();
+    expect(await expiredCount()).toBe(0);
+    await sql(`insert into late.once select n, '', to_timestamp(0) from generate_series(1, 12) as n`);
+    cursor.callCount = 999;
+    for (let count = 0; count < 3; count += 1) await call();
+    expect(await expiredCount()).toBe(0);
+  });
+
+  test('a role that got its privileges before the upgrade may call the new functions', async () => {
+    await (await open('granted')).store.stop();
+    await sql(`drop function granted.scan_message_ranges, granted.confirm_commit, granted.claim_sweep_slot;
+      drop sequence granted.commit_confirmation, granted.sweep_slot;
+      create role teller; grant usage on schema granted to teller;
+      grant select, insert, update, delete on all tables in schema granted to teller;
+      grant usage on all sequences in schema granted to teller;
+      begin; set local search_path = granted; ${backgroundMigrationSql}; commit;
+      revoke execute on all functions in schema granted from public`);
+    const client = await begin('; set local role teller');
+    const { rows } = await client.query(`select granted.confirm_commit(), granted.claim_sweep_slot(),
+      (select count(*) from granted.scan_message_ranges('test', '', 1, 1, '{a}', '{b}'))`);
+    expect(rows).toMatchObject([{ confirm_commit: true }]);
   });
 });

@@ -126,7 +126,7 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
     const [first, paid] = await follow();
     expect(await pruneRetainedEventBatch(database, schema)).toBe(false);
     await client.query(`update ${schema}.entity_deletion set kept_until = kept_until - interval '7 days'`);
-    expect(await pruneRetainedEventBatch(database, schema)).toBe(true);
+    expect(await pruneRetainedEventBatch(database, schema)).toBe(false);
     expect(await tablesWith('ann@')).toEqual([]);
     const missed = () => warnings.filter((text) => text.includes('has missed events'));
     expect((await follow({ deletions: true })).map(summary)).toEqual(['8 first']);

@@ -26,6 +26,8 @@ export interface EventQuery {
 
 /** The maximum number of events that one statement scans. */
 const eventsPerPageMax = 1_000;
+/** The first key of the advisory lock under which a reader numbers events. The value is arbitrary. */
+const numberingLockClass = 492_730_185;
 
 export async function readRetainedEvents(history: EventHistory, query: EventQuery): Promise<PastEvents> {
   const { database, schema, clusterName, hasDeletions, isRetaining } = history;
@@ -33,7 +35,11 @@ export async function readRetainedEvents(history: EventHistory, query: EventQuer
   const operation = 'reading past events';
   const name = quoteIdentifier(schema);
   const ifDeletions = (text: string): string => (hasDeletions ? text : '');
-  await database.query(operation, { text: `select ${name}.number_events()` });
+  // One reader numbers the new events for all. The others don't wait for it, and find those events in a later read.
+  await database.query(operation, {
+    text: `select ${name}.number_events() where pg_try_advisory_xact_lock(${numberingLockClass}, $1::regclass::oid::integer)`,
+    values: [`${name}.event_head`],
+  });
   const page = (table: string): string =>
     `(select * from ${name}.${table} where position > $1 order by position limit ${eventsPerPageMax})`;
   // A deleted entity's row in `entity` no longer has its key, so the query falls back to the key in

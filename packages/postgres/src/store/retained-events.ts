@@ -8,7 +8,10 @@ import { quoteIdentifier } from '../schema/schema.ts';
 const deletionsPerBatchMax = 1_000;
 const eventsPerBatchMax = 10_000;
 
-/** Removes one batch. Resolves to true if anything was removed, in which case more may remain. */
+/**
+ * Removes one batch. Resolves to true if it was full, in which case more may remain. After a short batch, further rows
+ * should collect, because each batch takes a commit and locks rows of `event_pruned` that all nodes share.
+ */
 export async function pruneRetainedEventBatch(
   database: Pick<Database, 'query'>,
   schema: string,
@@ -27,7 +30,7 @@ export async function pruneRetainedEventBatch(
       max(case when position > 0 then position else (select last + 1 from ${name}.event_head) end)
     from removed group by 1, 2 order by 1, 2
     on conflict (cluster, kind, is_deletion) do update set position = greatest(pruned.position, excluded.position)
-  ) select from removed limit 1`;
+  ) select where (select count(*) from due) = ${deletionsPerBatchMax} or (select count(*) from removed) = ${eventsPerBatchMax}`;
   const operation = 'removing the events of deleted entities';
   const events = await database.query(operation, {
     text: `with due as materialized (${due}), batch as materialized (
