@@ -207,6 +207,23 @@ describe.skipIf(!hasPostgres)('the database schema', () => {
     expect(await steps()).toBe(all);
   });
 
+  test('a store has the same identity for a role with few privileges, in another time zone and date style', async () => {
+    await sql('create database identified');
+    const identify = async (user: string) => {
+      await using store = await open(at('identified', user));
+      return await store.identify?.();
+    };
+    const identity = await identify('shop');
+    expect(identity?.id).toMatch(/^\d{8}T/);
+    await sql(
+      `create role abroad login; grant usage on schema actor to abroad;
+        grant select, insert, update, delete on all tables in schema actor to abroad;
+        alter role abroad set timezone = 'Asia/Kathmandu'; alter role abroad set datestyle = 'SQL, DMY'`,
+      'identified',
+    );
+    expect(await identify('abroad')).toEqual(identity);
+  });
+
   test('a schema migration does not make the database look as if it had moved to another server', async () => {
     await sql('create database renamed');
     await (await open(at('renamed'))).stop();
