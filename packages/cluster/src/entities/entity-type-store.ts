@@ -27,7 +27,10 @@ import { ImportMarker } from './import-marker.ts';
 import { StoreProof, type StoreProofOptions } from './store-proof.ts';
 import { applyChange, RememberedIds } from './remembered-ids.ts';
 
-export interface EntityTypeStoreOptions extends Pick<StoreProofOptions, 'bindings' | 'registration'> {
+export interface EntityTypeStoreOptions extends Pick<
+  StoreProofOptions,
+  'bindings' | 'registration' | 'members'
+> {
   readonly kind: string;
   /** Returns the number of shards. */
   readonly shards: () => number;

@@ -1,9 +1,9 @@
 // Proves that this node's store is the one to which an entity type is bound. Until then, the node must not read or write
 // the type's data, because another store would answer as if the entities were empty.
 //
-// The first node that starts a type binds it. It can be bound to another store only while no other node serves it.
+// The first node that starts a type binds it. It can be bound to another store only after all its nodes have stopped.
 
-import { ActorError, type Logger } from '@actor/core';
+import { ActorError, type Logger, type Member } from '@actor/core';
 import type { StoreIdentity } from '@actor/core/plugin';
 import {
   freeBinding,
@@ -24,6 +24,7 @@ export interface StoreProofOptions {
   readonly hasShardCount: () => Promise<boolean>;
   /** Resolves when this node's first attempt to register the type has ended. */
   readonly registration: () => Promise<void>;
+  readonly members: () => readonly Member[];
   readonly isInMaintenance: boolean;
   readonly logger: Logger;
 }
@@ -41,6 +42,7 @@ export class StoreProof {
   /** The result of the last comparison. It still holds if a node of an earlier release removes the binding. */
   #isProven: boolean;
   #isRefused = false;
+  #hasSeenOtherStoreServed = false;
   #pendingProof: Promise<void> | undefined;
 
   constructor(options: StoreProofOptions) {
@@ -90,7 +92,7 @@ export class StoreProof {
     if (bound?.id === identity.id) return bindings.offer(kind, binding);
     // A group is named in the application's code, so a new one is no wrong address.
     const isDeliberate = isInMaintenance || (isReplicated(bound) && isReplicated(identity));
-    const mayReplace = isDeliberate && !bindings.isServedElsewhere(kind);
+    const mayReplace = isDeliberate && this.#haveAllStopped(bindings.servingHosts(kind));
     if (!mayReplace && !(await this.#mayBind(binding))) {
       this.#isRefused = true;
       await bindings.offer(kind, unknownBinding);
@@ -111,6 +113,19 @@ export class StoreProof {
     if (this.isProven) return;
     const why = `The store of "${kind}" is not bound to that entity type yet. Retry.`;
     throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { outcome: 'none' });
+  }
+
+  /**
+   * A host of an ended process only delays the change, until it is evicted. A running one rules it out for good, because
+   * a node with a wrong address would otherwise get the type as soon as the others stop.
+   */
+  #haveAllStopped(hosts: ReturnType<StoreBindings['servingHosts']>): boolean {
+    this.#hasSeenOtherStoreServed ||= this.#options
+      .members()
+      .some((member) =>
+        hosts.some((host) => host.nodeId === member.nodeId && host.incarnation === member.incarnation),
+      );
+    return hosts.length === 0 && !this.#hasSeenOtherStoreServed;
   }
 
   async #mayBind({ store, generation }: StoreBinding): Promise<boolean> {

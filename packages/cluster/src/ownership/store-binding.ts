@@ -2,6 +2,7 @@
 // shard. Earlier releases preserve it, but remove it when they first register the type, as does a node whose store has
 // no identity: neither can tell where the data is.
 
+import type { Member } from '@actor/core';
 import type { StoreIdentity } from '@actor/core/plugin';
 import { replicatedIdentity } from '../replicated-identity.ts';
 
@@ -53,8 +54,8 @@ export interface StoreBindings {
   catchUp(): Promise<void>;
   /** Adds the binding to this node's registrations. If it is new and the type is registered, waits for the next one. */
   offer(kind: string, binding: StoreBinding): Promise<void>;
-  /** Returns true if another node accepts shards of the type. */
-  isServedElsewhere(kind: string): boolean;
+  /** Returns the hosts of other nodes that accept shards of the type. Their processes may have ended. */
+  servingHosts(kind: string): readonly Pick<Member, 'nodeId' | 'incarnation'>[];
   /** Returns true if the cluster may have run a release that stored no shard counts. */
   mayLackShardCounts(): boolean;
 }

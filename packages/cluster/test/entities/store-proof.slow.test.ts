@@ -230,6 +230,47 @@ test('maintenance mode binds another store, but not while a node serves the boun
   expect(await add('c', 1)).toEqual(each(1));
 });
 
+test('a node that is refused in maintenance mode does not bind its store when the others stop', async () => {
+  const { world, start, add, refusalOf, right, wrong } = await startWithMoney();
+  await start({ a: right.store, b: right.store, c: right.store }, { maintenance: true });
+  // Two nodes have the wrong store, so that they keep a quorum.
+  for (const name of ['b', 'c']) await start({ [name]: wrong.store }, { maintenance: true });
+  expect(['a', 'b', 'c'].filter(refusalOf)).toEqual(['b', 'c']);
+  await world.simulation.settle(world.node('a').stop());
+  await world.simulation.advance(5_000);
+  await start({ a: right.store, b: right.store, c: wrong.store });
+  expect(['a', 'b', 'c'].filter(refusalOf)).toEqual(['c']);
+  expect(await add('c', 0)).toEqual(each(100));
+});
+
+test('maintenance mode binds another store after all nodes were killed', async () => {
+  const { world, start, add, refusalOf } = await startWithMoney();
+  const { store } = database('next');
+  for (const name of ['a', 'b', 'c']) world.crash(name);
+  world.seats.clear();
+  await start({ a: store, b: store, c: store }, { maintenance: true });
+  await world.simulation.runUntil(() => !['a', 'b', 'c'].some(refusalOf));
+  await start({ a: store, b: store, c: store });
+  expect(await add('a', 1)).toEqual(each(1));
+});
+
+test('a node that waits for a quorum still takes the number of shards from its store', async () => {
+  const { world, add, right } = await startWithMoney();
+  const { simulation } = world;
+  await world.stop();
+  const startNode = (name: string): Promise<void> => {
+    const node = world.make(name, world.withRaft(name));
+    node.entities(wallet, { store: right.store, shards: 8 });
+    return node.start();
+  };
+  const first = startNode('a');
+  await simulation.advance(4_000);
+  await simulation.settle(Promise.all([first, startNode('b'), startNode('c')]));
+  expect(await add('a', 0)).toEqual(each(100));
+  await simulation.advance(3_000);
+  expect(world.node('a').health().reasons).toEqual([]);
+});
+
 test('a node that was cut off during a move refuses the type when it returns', async () => {
   const { world, start, owned, refusalOf } = await startWithMoney();
   const { store } = database('next');
