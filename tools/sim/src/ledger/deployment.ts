@@ -2,7 +2,13 @@
 // Workers are crashed, restarted and redeployed, one action at a time.
 import type { ClusterManager, EntityHandle } from '@actor/cluster';
 import { type Logger, silentLogger, type StateStore, type TransportFactory } from '@actor/core';
-import { FaultNetwork, type RandomStream, SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
+import {
+  FaultNetwork,
+  type RandomStream,
+  SimulatedFiles,
+  type SimulatedRuntime,
+  type Simulation,
+} from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import type { StuckRun, Workflows } from '@actor/workflow';
 import { ReplicaCheck } from '../replica-check.ts';
@@ -182,11 +188,7 @@ export class Deployment {
       this.#processes.get(node)?.cluster.health().ready === true && this.#settings.hasRaft;
     await this.#stop(node);
     // The releases that this simulation starts from may have recorded too little to tell the stores apart.
-    if (
-      hasBoundStores &&
-      !this.#firstEngine.isReleased &&
-      this.#addressRandom.chance(0.25)
-    ) {
+    if (hasBoundStores && !this.#firstEngine.isReleased && this.#addressRandom.chance(0.25)) {
       this.#ledger.count('starts with a wrong database');
       await this.#startWorker(node, 0, this.#wrongDatabase);
       await new Promise<void>((resolve) => this.#simulation.after(wrongAddressMs, resolve));
