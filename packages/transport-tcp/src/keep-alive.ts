@@ -30,9 +30,11 @@ interface LaneActivity {
   readonly connection: Connection;
   /** The connection's `activityCount` at the previous check. */
   activityCount: number;
-  /** The connection's `sentFrameCount` at the last check that saw activity. */
+  /** The connection's `sentFrameCount` at the previous check. */
   sentFrameCount: number;
-  /** The number of checks since then that were skipped, because the lane was unused. */
+  /** Whether a frame may have been sent after the last activity. A check can't tell which of the two came first. */
+  isUsed: boolean;
+  /** The number of checks since the last activity that were skipped, because the lane was unused. */
   skippedChecks: number;
   /** The number of other checks since then. */
   silentChecks: number;
@@ -78,6 +80,7 @@ export class KeepAlive {
           connection,
           activityCount: -1,
           sentFrameCount: 0,
+          isUsed: false,
           skippedChecks: 0,
           silentChecks: 0,
           isPinged: false,
@@ -131,15 +134,18 @@ export class KeepAlive {
 
   #checkLane(lane: LaneActivity, isUrgent: boolean): void {
     const { activityCount, sentFrameCount } = lane.connection;
+    const hasSent = sentFrameCount !== lane.sentFrameCount;
+    lane.sentFrameCount = sentFrameCount;
     if (activityCount !== lane.activityCount) {
       lane.activityCount = activityCount;
-      lane.sentFrameCount = sentFrameCount;
+      lane.isUsed = hasSent;
       lane.skippedChecks = 0;
       lane.silentChecks = 0;
       lane.isPinged = false;
       return;
     }
-    const isUnused = !isUrgent && !lane.isPinged && sentFrameCount === lane.sentFrameCount;
+    lane.isUsed ||= hasSent;
+    const isUnused = !isUrgent && !lane.isPinged && !lane.isUsed;
     const intervals = Math.min(this.#linkCount() / linksPerInterval, unusedIntervalsMax);
     if (isUnused && lane.skippedChecks < (intervals - 1) * this.#checksPerPing) {
       lane.skippedChecks += 1;

@@ -103,6 +103,17 @@ describe('a link', () => {
     expect(many.events).toEqual(few.events);
   });
 
+  test('a lane that falls silent in the middle of an exchange is lost just as soon on a node with many links', async () => {
+    const [few, many] = [watch(3_000), watch(3_000, 100)];
+    for (const { simulation, control } of [few, many]) {
+      await simulation.advance(1_000);
+      control.activityCount += 1;
+      control.sentFrameCount += 1;
+      await simulation.advance(7_000);
+    }
+    expect([few.events.at(-1), many.events.at(-1)]).toEqual(['lost', 'lost']);
+  });
+
   test('a link with traffic in both directions is never pinged', async () => {
     const { simulation, events, control, user } = watch(1_000);
     for (let second = 0; second < 20; second += 1) {
