@@ -94,6 +94,28 @@ describe.each(['follower', 'leader'] as const)('a %s', (role) => {
   });
 });
 
+test.each([0, 1_100])(
+  'the leader keeps its term when a follower is killed, whose port refuses connections after %i ms',
+  async (afterMs) => {
+    const world = await start();
+    const { simulation, network, leader, follower } = world;
+    const terms = () => leader.cluster.inspect().groups[0]?.term;
+    const before = terms();
+    simulation.after(afterMs, network.isolate(follower.name));
+    expect(await measureCrash(world, follower.name)).toBeLessThan(2_500);
+    await simulation.advance(3_000);
+    expect(before).toBeDefined();
+    expect([leader.cluster.leader(), terms()]).toEqual([leader.name, before]);
+  },
+);
+
+test('a leader that is cut off from the other nodes is replaced before they lose their leases', async () => {
+  const { network, leader, follower, other, leaseLossesWithin } = await start();
+  network.isolate(leader.name);
+  expect(await leaseLossesWithin(4_500, [follower, other])).toEqual([]);
+  expect([follower.name, other.name]).toContain(other.cluster.leader());
+});
+
 test('a running node of which both facts are true is evicted, and then gets shards again', async () => {
   const world = await start();
   crashSidecar(world, world.follower.name);

@@ -27,6 +27,8 @@ export interface MembersOptions {
   readonly logger: Logger;
   /** Returns the nodes that this node has recently heard from. */
   readonly heard: () => ReadonlySet<NodeId>;
+  /** Returns true while `fastFailover` may still remove the row of an unreachable member, which looks active until then. */
+  readonly mayHaveJustCrashed: (nodeId: NodeId) => boolean;
   /** Provides the time without a heartbeat after which a member counts as inactive. */
   readonly heartbeatTiming: Pick<HeartbeatTiming, 'inactiveAfterMs'>;
 }
@@ -96,10 +98,12 @@ export class Members {
    * some node can always lead.
    */
   get #isOnSmallerPartition(): boolean {
-    const { heard, heartbeatTiming } = this.#options;
+    const { heard, mayHaveJustCrashed, heartbeatTiming } = this.#options;
     const nodes = heard();
     const active = this.peersSeenWithin(heartbeatTiming.inactiveAfterMs);
-    return active.some(({ nodeId, hears }) => !nodes.has(nodeId) && hears > nodes.size);
+    return active.some(
+      ({ nodeId, hears }) => !nodes.has(nodeId) && hears > nodes.size && !mayHaveJustCrashed(nodeId),
+    );
   }
 
   /** Returns the other members whose last heartbeat was that recent when this node last read the table. */
