@@ -1,6 +1,6 @@
 // Three simulated nodes with `fastFailover`. A lease ends early only if the port refuses and the session has ended.
 
-import type { Lock } from '@actor/cluster';
+import { ClusterManager, type Lock } from '@actor/cluster';
 import { describe, expect, test } from 'vitest';
 
 import { seeds } from '../../testkit/test/seeds.ts';
@@ -114,6 +114,20 @@ test('a leader that is cut off from the other nodes is replaced before they lose
   network.isolate(leader.name);
   expect(await leaseLossesWithin(4_500, [follower, other])).toEqual([]);
   expect([follower.name, other.name]).toContain(other.cluster.leader());
+});
+
+test('a restarted node stays a member if its port refuses connections while its predecessor has a lease', async () => {
+  const world = await start();
+  const { simulation, leader, follower } = world;
+  world.crash(follower.name);
+  const started = new ClusterManager(world.configOf(follower.name)).start();
+  await simulation.advance(3_000);
+  cut(world, follower.name);
+  for (let elapsedMs = 0; elapsedMs < 2_500; elapsedMs += 50) {
+    await simulation.advance(50);
+    expect(leader.cluster.inspect().groups[0]?.voters).toContain(follower.name);
+  }
+  await simulation.settle(started);
 });
 
 test('a running node of which both facts are true is evicted, and then gets shards again', async () => {

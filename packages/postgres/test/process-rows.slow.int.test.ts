@@ -120,6 +120,16 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('a lease that records its proce
     expect(await state()).toEqual({ ...untouched, leaseMs: 0 });
   });
 
+  test('stays once a successor has started at the same address', async () => {
+    const { tables, list, endSession } = await begin(server);
+    await endSession();
+    const [lease] = await list();
+    await tables.processes.withdrawPredecessors('a', 'a:2');
+    expect(await list()).toHaveLength(1);
+    await tables.processes.withdrawPredecessors('a', lease!.address);
+    expect([await list(), await tables.processes.end(lease!, at)]).toEqual([[], false]);
+  });
+
   test("stays if another session has its session's id", async () => {
     const { tables, sql, list, endSession } = await begin(server);
     await endSession();

@@ -92,6 +92,14 @@ export function simulatedLeases(
     },
     processes: {
       isDirect: () => run(() => !isPooled),
+      withdrawPredecessors: (nodeId, address) =>
+        run(() =>
+          setLeases((leases) => {
+            for (const row of leases.values())
+              if (row.process?.nodeId === nodeId && row.process.address === address)
+                leases.set(row.host, { ...row, process: undefined });
+          }),
+        ),
       list: (addresses) => run(() => recordedLeases().filter(({ address }) => addresses.includes(address))),
       end: ({ host, beat, seenAt }, address) =>
         run(() => {

@@ -49,10 +49,11 @@ export class FastFailover {
    * @throws {@link ActorError} ACTOR_STORAGE_UNAVAILABLE, after which it may be called again.
    */
   async start(): Promise<void> {
-    const { logger, links, signal } = this.#options;
+    const { logger, links, signal, rows, nodeId, addresses } = this.#options;
     const obstacle = await this.#findObstacle();
     if (obstacle !== undefined)
       return logger.warn({}, `fastFailover has no effect on this node, because ${obstacle}`);
+    await rows.withdrawPredecessors(nodeId, formatAddress(addresses.own()));
     this.#isActive = true;
     const unsubscribe = links.onLink(({ address }, isUp) => {
       if (isUp) this.#suspects.delete(formatAddress(address));

@@ -74,6 +74,16 @@ export class ProcessRows {
     return row?.['is_direct'] === true;
   }
 
+  /**
+   * Withdraws the records of earlier processes with this node id and address. The port and the member row now belong to
+   * this process, so they say nothing about those. Call it before the first renewal and the first heartbeat.
+   */
+  async withdrawPredecessors(nodeId: NodeId, address: string): Promise<void> {
+    const text = `update ${this.#schema}.cluster_lease set process = null
+      where cluster = $1 and process->>'nodeId' = $2 and process->>'address' = $3`;
+    await this.#query("withdrawing the records of this node's earlier processes", text, nodeId, address);
+  }
+
   /** Returns the recorded leases of the processes at these addresses, except those of nodes that have left. */
   async list(addresses: readonly string[]): Promise<readonly RecordedLease[]> {
     const text = `select lease.host, beat, node_id, process->>'address' as address, ${hasSessionEndedSql} as has_ended,
