@@ -66,8 +66,10 @@ describe('five nodes with consensus through a database', () => {
     },
   );
 
-  test.each(seeds({ first: 801, count: 4 }))(
+  // With the short lease, these faults can impair a node, which then stays withdrawn for longer than the run lasts.
+  test.each(seeds({ first: 801, count: 8 }))(
     'all cluster invariants hold with fastFailover on all nodes or during a deploy, with seed %i',
+    { timeout: 240_000 },
     async (seed) => {
       const isMixed = seed % 4 === 0;
       const { violations, epochs } = await run(
