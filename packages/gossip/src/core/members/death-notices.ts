@@ -71,9 +71,12 @@ export class DeathNotices {
         each.incarnation === incarnation,
     );
     const hasLostContact = isMutual || suspicions.count > 0;
+    const hasOwnMajority = isMutual && !this.#options.minorityVerdicts.has(row);
+    const holder = hasMajority ? 'accuser' : 'accused';
+    const majorityHolder = isMutual && hasMajority !== hasOwnMajority ? holder : undefined;
     const parties = { accused: nodeId, accuser: by, accuserVersion: version };
     const dispute = new Dispute(
-      { ...parties, accusation, hasLostContact, members, settings, ping },
+      { ...parties, accusation, hasLostContact, majorityHolder, members, settings, ping },
       outbox.nowMs,
     );
     if (isMutual && !dispute.isHopeless) return this.send(by, members.version(row));

@@ -14,6 +14,8 @@ export interface DisputeOptions {
   readonly accusation: Accusation;
   /** False if the accused node has noticed no failure, which means that it was paused and not cut off. */
   readonly hasLostContact: boolean;
+  /** If the two nodes have declared each other dead, the one whose verdict alone had a majority. */
+  readonly majorityHolder?: 'accused' | 'accuser' | undefined;
   readonly members: MemberTable;
   readonly settings: SwimSettings;
   readonly ping: (row: number) => void;
@@ -67,9 +69,10 @@ export class Dispute {
 
   /** On a tie, a majority wins, and a node that was paused loses, or else the side without the lowest node id. */
   #losesWith(side: readonly NodeId[]): boolean {
-    const { accused, accuser, accusation, hasLostContact } = this.options;
+    const { accused, accuser, accusation, hasLostContact, majorityHolder } = this.options;
     const { members, first } = accusation;
     if (members !== side.length) return members > side.length;
+    if (majorityHolder !== undefined) return majorityHolder === 'accuser';
     // Two sides can't both be a majority. The accuser then counts members that it has yet to give up on.
     const known = this.options.members.list();
     if (known.some(({ nodeId }) => nodeId === accuser.nodeId) && 2 * side.length > known.length) return false;
