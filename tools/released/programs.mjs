@@ -46,6 +46,9 @@ const outdatedTests = Object.values({
     'async contexts stay separate when nested, repeated or used by other processes',
     'an async context propagates across awaits, timers and macrotasks',
   ],
+  'rewriting an unchanged state adds its whole size to the Raft log': [
+    'the data of a deleted entity disappears from the Raft log and snapshots after enough later writes',
+  ],
   'a child has no user': ['runs are found by their user and label, until they are replaced or deleted'],
   'one node runs all cleanups of a shared store, eight at a time': [
     'the items of a deleted entity are cleared once in a shared store, several entities at a time',

@@ -356,9 +356,9 @@ test('the data of a deleted entity disappears from the Raft log and snapshots af
   await settle(orders.get('ada').ask.add('the name of Ada'));
   expect(await left()).not.toEqual([]);
   await settle(orders.delete('ada'));
-  const line = 'x'.repeat(5_000);
-  for (let bytes = 0; bytes < segmentBytes + 2 * snapshotAfterBytes; bytes += line.length)
-    await settle(orders.get('other').ask.replace(line));
+  // Each state differs entirely from the one before, or the log would hold only short patches.
+  for (let writes = 0; writes * 5_000 < segmentBytes + 2 * snapshotAfterBytes; writes += 1)
+    await settle(orders.get('other').ask.replace(`${writes % 10}`.repeat(5_000)));
   await pass(1_000);
   expect(await left()).toEqual([]);
 });
