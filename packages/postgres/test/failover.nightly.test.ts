@@ -149,10 +149,14 @@ test('an evicted node holds no lease until it has registered again', async () =>
   await simulation.advance(3_000);
   expect(database.leasedHosts).toHaveLength(2);
   database.disconnected.clear();
-  while (!other.hosts()?.includes(follower.name) && !follower.hosts()?.includes(follower.name)) {
-    expect(follower.holdsLease()).toBe(false);
-    await simulation.advance(1);
-  }
+  // The node first learns of its eviction, and stays withdrawn for up to 30 s after such a long fault.
+  const untilMs = simulation.nowMs + 35_000;
+  for (const isListed of [true, false])
+    while ((follower.hosts()?.includes(follower.name) === true) === isListed) {
+      expect(follower.holdsLease()).toBe(false);
+      expect(simulation.nowMs).toBeLessThan(untilMs);
+      await simulation.advance(5);
+    }
   expect(await measure(follower.holdsLease)).toBeLessThan(4_000);
   expect(other.hosts()).toContain(follower.name);
 });
