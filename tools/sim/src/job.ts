@@ -59,6 +59,8 @@ export interface Size {
   readonly duplicates?: boolean;
   /** True to give the nodes the option `fastFailover`. Requires PostgreSQL. */
   readonly fastFailover?: boolean;
+  /** True to connect the nodes through PgBouncer. Requires PostgreSQL. */
+  readonly pgbouncer?: boolean;
   /** True if every seed of the ledger simulation has strict workflows. */
   readonly strict?: boolean;
   /** The release from which the ledger simulation deploys today's code, and to which it rolls back. */
@@ -114,6 +116,7 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const disk = size?.disk === true ? ' --disk' : '';
   const duplicates = size?.duplicates === true ? ' --duplicates' : '';
   const fastFailover = size?.fastFailover === true ? ' --fast-failover' : '';
+  const pgbouncer = size?.pgbouncer === true ? ' --pgbouncer' : '';
   const strict = size?.strict === true ? ' --strict' : '';
   const release = size?.release === undefined ? '' : ` --release ${size.release}`;
   const without = size?.without === undefined ? '' : ` --without ${size.without.join(',')}`;
@@ -122,5 +125,5 @@ export function replayCommand({ simulation, seed, size }: Job): string {
     .join('');
   const seconds =
     simulation === 'lasting' && size?.faultsMs !== undefined ? ` --seconds ${size.faultsMs / 1_000}` : '';
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${calls}${disk}${duplicates}${fastFailover}${strict}${release}${without}${lasting}${seconds}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${calls}${disk}${duplicates}${fastFailover}${pgbouncer}${strict}${release}${without}${lasting}${seconds}`;
 }

@@ -37,6 +37,7 @@ const usage = `Usage:
   pnpm sim postgres [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   processes on a real PostgreSQL, in real time
   pnpm sim postgres --duplicates         a node is started twice, or restarts with a clock that is behind
   pnpm sim postgres --fast-failover      the nodes have the option fastFailover; with every fourth seed, only some do
+  pnpm sim postgres --pgbouncer          the nodes connect through PgBouncer in transaction mode
   pnpm sim replay FILE                   replays the output of --json or --shrink
   pnpm sim gossip [--nodes n] [--row links]   prints each measurement with its target
   pnpm sim gossip --grid                 measures a grid of stalls, with and without Lifeguard
@@ -66,6 +67,7 @@ const options = {
   disk: { type: 'boolean' },
   duplicates: { type: 'boolean' },
   'fast-failover': { type: 'boolean' },
+  pgbouncer: { type: 'boolean' },
   strict: { type: 'boolean' },
   release: { type: 'string' },
   without: { type: 'string' },
@@ -125,8 +127,9 @@ async function main(): Promise<boolean> {
     throw new TypeError('--observers applies only to "pnpm sim cluster".');
   if (values.duplicates === true && simulation !== 'postgres')
     throw new TypeError('--duplicates applies only to "pnpm sim postgres".');
-  if (values['fast-failover'] === true && (simulation !== 'postgres' || values.duplicates === true))
-    throw new TypeError('--fast-failover applies only to "pnpm sim postgres", without --duplicates.');
+  for (const flag of ['fast-failover', 'pgbouncer'] as const)
+    if (values[flag] === true && (simulation !== 'postgres' || values.duplicates === true))
+      throw new TypeError(`--${flag} applies only to "pnpm sim postgres", without --duplicates.`);
   for (const flag of ['backend', 'fault', 'victim', 'seconds'] as const)
     if (values[flag] !== undefined && simulation !== 'lasting')
       throw new TypeError(`--${flag} applies only to "pnpm sim lasting".`);
@@ -134,6 +137,7 @@ async function main(): Promise<boolean> {
   const size = {
     ...sizeOf(number('nodes', undefined), values),
     ...(values['fast-failover'] === true && { fastFailover: true }),
+    ...(values.pgbouncer === true && { pgbouncer: true }),
     ...(seconds !== undefined && { faultsMs: seconds * 1_000 }),
   };
   // Drawing a plan rejects flags that don't fit together, before any worker starts.

@@ -60,7 +60,7 @@ const terminateNodesSql = `select pg_terminate_backend(pid) from pg_stat_activit
  * A shell script that stops the server and removes its files when its stdin closes, even if the simulation is
  * killed.
  */
-const cleanupScript = `read _; kill -QUIT "$(head -n 1 "$1/data/postmaster.pid")"; until rm -rf "$1"; do sleep 1; done`;
+const cleanupScript = `read _; for file in data/postmaster.pid pgbouncer.pid; do [ -f "$1/$file" ] && kill -QUIT "$(head -n 1 "$1/$file")"; done; until rm -rf "$1"; do sleep 1; done`;
 
 export class DatabaseServer {
   readonly dir: string = mkdtempSync(join(tmpdir(), 'actor-sim-'));

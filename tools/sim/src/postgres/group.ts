@@ -9,12 +9,14 @@ import type { NodeOptions, Report } from './messages.ts';
 import { NodeProcess } from './node-process.ts';
 import type { Invariants } from './invariants.ts';
 import { FaultProxy } from './fault-proxy.ts';
+import { Pooler } from './pooler.ts';
 
 export interface GroupOptions extends Pick<NodeOptions, 'subscriptions'> {
   readonly names: readonly string[];
   readonly hasTransfers: boolean;
   /** The share of the processes that have the option `fastFailover`. */
   readonly fastShare: number;
+  readonly hasPooler: boolean;
   /** Set if the transfers run on `durable()`. */
   readonly deploys: Deploys | undefined;
   readonly observe: (observation: Observation) => void;
@@ -37,6 +39,7 @@ export class Group {
   /** The number of leases that `fastFailover` has ended, according to the nodes' logs. */
   #fastFailoverCount = 0;
   readonly #options: GroupOptions;
+  readonly #pooler: Pooler | undefined;
   readonly #members: ReadonlyMap<string, Member>;
   /** The number of active faults that keep the server down. */
   #downCount = 0;
@@ -46,12 +49,13 @@ export class Group {
   constructor(options: GroupOptions) {
     const { names, random } = options;
     this.#options = options;
+    this.#pooler = options.hasPooler ? new Pooler(this.server.dir) : undefined;
     const memberOf = (name: string): Member => ({
       name,
       process: undefined,
       aheadMs: 0,
       downCount: 0,
-      proxy: new FaultProxy(this.server.socket, random.fork(`way of ${name}`)),
+      proxy: new FaultProxy((this.#pooler ?? this.server).socket, random.fork(`way of ${name}`)),
     });
     this.#members = new Map(names.map((name) => [name, memberOf(name)]));
   }
@@ -77,6 +81,7 @@ export class Group {
   async start(): Promise<void> {
     await this.server.start();
     await this.server.installFixtures();
+    await this.#pooler?.start();
     this.#options.tell('the server has started');
     for (const { proxy } of this.#members.values()) await proxy.listen();
     await Promise.all([...this.#members.values()].map((member) => this.#startNode(member)?.started));
@@ -150,6 +155,7 @@ export class Group {
       proxy.close();
     }
     await this.#serverQueue.catch(() => {});
+    await this.#pooler?.stop();
     await this.server.remove();
   }
 
@@ -191,8 +197,11 @@ export class Group {
 
   #handleReport(name: string, report: Report): void {
     const { invariants, tell, observe } = this.#options;
-    if (report.kind === 'said' && report.text.includes('fastFailover has ended'))
+    if (report.kind === 'said' && report.text.includes('fastFailover has ended')) {
       this.#fastFailoverCount += 1;
+      if (this.#pooler !== undefined)
+        this.#options.invariants.broken('a lease was ended early behind PgBouncer');
+    }
     if (report.kind === 'holding') invariants.held(report.holding);
     else if (report.kind === 'event') invariants.read(name, report.event);
     else if (report.kind === 'broken') invariants.broken(report.why);

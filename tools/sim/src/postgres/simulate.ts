@@ -52,7 +52,8 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   const transfers = new TransferClients({ nowMs: Date.now, broken, hasDurable: !!deploys, readRows });
   const buyers = new BuyerClients(broken);
   const observe = (observation: Observation): void => transfers.observe(observation);
-  const workload = { subscriptions: expiry, hasTransfers, fastShare, deploys, observe };
+  const hasPooler = size.pgbouncer === true;
+  const workload = { subscriptions: expiry, hasTransfers, fastShare, hasPooler, deploys, observe };
   const group: Group = new Group({ names, random, invariants, tell, ...workload });
   let calls = 0;
   try {
