@@ -4,7 +4,7 @@ import { ask, durable, protocol, reliable, type StateStoreFactory } from '@actor
 import type { TransportFactory } from '@actor/core/plugin';
 import { gossip } from '@actor/gossip';
 
-export type Counts = Partial<
+type Counts = Partial<
   Record<'statements' | 'rows' | 'frames' | 'bytes' | 'tcpBytes' | 'leaderFrames', number>
 >;
 

@@ -36,7 +36,7 @@ const expected = [
 export async function simulatePostgres(job: Job): Promise<Outcome> {
   const { seed, size = {}, isTold } = job;
   if (size.duplicates === true) return simulateDuplicates(job);
-  const { nodes = 3, clients: count = 6, faultsMs = 12_000 } = size;
+  const { nodes = 3, clients: count = 6, faultsMs = 12_000, pgbouncer: hasPooler = false } = size;
   const names = Array.from({ length: nodes }, (_, at) => `node-${at + 1}`);
   const { hasSubscriptions, hasTransfers, fastShare, deploys, schedule } = planOf(job, names, faultsMs);
   const errors = clockErrorsOf(schedule, names);
@@ -52,7 +52,6 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   const transfers = new TransferClients({ nowMs: Date.now, broken, hasDurable: !!deploys, readRows });
   const buyers = new BuyerClients(broken);
   const observe = (observation: Observation): void => transfers.observe(observation);
-  const hasPooler = size.pgbouncer === true;
   const workload = { subscriptions: expiry, hasTransfers, fastShare, hasPooler, deploys, observe };
   const group: Group = new Group({ names, random, invariants, tell, ...workload });
   let calls = 0;
