@@ -23,6 +23,14 @@ test(
 );
 
 test(
+  'the final comparison finds the replicas of nodes that have returned under new names',
+  () => {
+    expect(sim('cluster', '--seeds', '1', '--first-seed', '98765290').status).toBe(0);
+  },
+  timeoutMs,
+);
+
+test(
   'the gossip guarantees hold in small groups under faults for 29 more seeds',
   () => {
     const { status, stdout } = sim('gossip', '--seeds', '29', '--first-seed', '101');

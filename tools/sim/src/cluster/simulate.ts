@@ -253,7 +253,8 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     workload,
     async check(calm) {
       await check?.(calm);
-      await replicas.compareAtEnd(calm.processes.keys());
+      // The keys of `processes` name machines, and a replaced machine often runs under a new node id.
+      await replicas.compareAtEnd([...calm.processes.values()].map(({ cluster }) => cluster.self().nodeId));
     },
     onViolation: 'return',
   });
