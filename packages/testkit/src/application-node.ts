@@ -1,12 +1,13 @@
 // Simulates a machine of `testCluster`, which has a simulated disk, and runs one process of the application at a time.
 
 import { type ClusterConfig, ClusterManager } from '@actor/cluster';
-import type { NodeAddress, StateStoreFactory } from '@actor/core';
+import type { NodeAddress, StateStore, StateStoreFactory } from '@actor/core';
 import { SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
 import { fileStorage, raft } from '@actor/raft';
 import { memory, type MemoryFabric } from '@actor/transport-memory';
 import type { CrashingStore } from './crashing-store.ts';
 import type { ErrorLog } from './error-log.ts';
+import { recordOpenedStore, storesOpenedBy } from './opened-stores.ts';
 
 /** The application's code, and the `appVersion` under which it is deployed. */
 export interface Release {
@@ -51,6 +52,7 @@ export class ApplicationNode {
   readonly #disk: SimulatedFiles;
   #process: { readonly cluster: ClusterManager; readonly run: Run } | undefined;
   #runtime: SimulatedRuntime | undefined;
+  #earlierStores = new Set<StateStore>();
   #clockOffsetMs = 0;
 
   constructor(name: string, release: Release, environment: Environment) {
@@ -65,10 +67,25 @@ export class ApplicationNode {
     return this.#process?.cluster.health().reasons.join(', ') ?? 'the node is down';
   }
 
+  /** The testkit's stores that the node's processes have opened. */
+  get stores(): readonly StateStore[] {
+    return [...this.#earlierStores, ...this.#currentStores];
+  }
+
+  get #currentStores(): readonly StateStore[] {
+    return this.#runtime === undefined ? [] : storesOpenedBy(this.#runtime);
+  }
+
+  /** True if the process also has an outbox in another store, which the test can't read. */
+  get hasOtherStore(): boolean {
+    return (this.#process?.cluster.inspect().outbox?.length ?? 0) > this.#currentStores.length;
+  }
+
   /** Starts a process, and resolves when it is ready. */
   async start(): Promise<void> {
     const { simulation, fabric, store, log, nodeNames, onSendAfterExit } = this.#environment;
     const runtime = simulation.runtime(this.name, { offsetMs: this.#clockOffsetMs });
+    this.#earlierStores = new Set(this.stores);
     this.#runtime = runtime;
     const run: Run = (body) => new Promise((resolve) => runtime.macrotask(() => resolve(body())));
     await run(async () => {
@@ -102,7 +119,10 @@ export class ApplicationNode {
       });
       this.#process = { cluster, run };
       const connection = store.connect(undefined, () => {});
-      const app = await this.release.host(cluster, () => connection);
+      const app = await this.release.host(cluster, () => {
+        recordOpenedStore(runtime, store.memory);
+        return connection;
+      });
       await cluster.start();
       while (!cluster.health().ready)
         await new Promise<void>((resolve) => runtime.after(readyPollMs, resolve));

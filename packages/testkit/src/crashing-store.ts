@@ -1,7 +1,8 @@
 // A state store that survives the crash of a simulated node. It lists the writes of entities, and crashes the node just
 // before or just after one of them. A crashed node gets no reply to that write, and can't write again.
 
-import { memoryStateStore, type StateStore } from '@actor/core';
+import { type MemoryStateStore, memoryStateStore, type StateStore } from '@actor/core';
+import { deadLetterReceiver, findWaiting } from './waiting-messages.ts';
 
 /** The moment at which a node crashes. */
 export interface CrashPoint {
@@ -10,12 +11,7 @@ export interface CrashPoint {
   readonly index: number;
 }
 
-const deadLetterReceiver = '$dead';
 const listedReceiversMax = 100;
-
-/** Returns false for dead letters, and for the requests that remove deduplication keys and replies hours later. */
-const isAwaited = (receiver: string): boolean =>
-  receiver !== deadLetterReceiver && !/^\$cleanup\/[1-9]/.test(receiver);
 
 /** Returns false for the cluster's own records, such as the shard count of an entity type. */
 const isEntityKey = (key: string): boolean => key.includes('/');
@@ -24,15 +20,15 @@ const never = (): Promise<never> => new Promise(() => {});
 export class CrashingStore {
   /** A description of each write so far, such as "save of account/ada". */
   readonly writes: string[] = [];
-  readonly #memory = memoryStateStore()();
+  readonly memory: MemoryStateStore = memoryStateStore()();
 
   start(): Promise<void> {
-    return this.#memory.start();
+    return this.memory.start();
   }
 
   /** Returns the store as one process sees it. At the crash point, if there is one, it calls `kill`. */
   connect(crashPoint: CrashPoint | undefined, kill: () => void): StateStore {
-    const memory = this.#memory;
+    const { memory } = this;
     let hasCrashed = false;
     const intercept =
       <A extends unknown[]>(name: string, write: (key: string, ...rest: A) => Promise<void>) =>
@@ -63,18 +59,16 @@ export class CrashingStore {
       },
       queue: { ...memory.queue, update: intercept('queue update', memory.queue.update.bind(memory.queue)) },
       items: memory.items,
+      capacity: () => memory.capacity(),
     };
   }
 
   /** Returns the first receivers that still have queued messages, and the number of dead letters. */
   async readQueue(): Promise<{ readonly receivers: readonly string[]; readonly deadLetters: number }> {
-    const { queue } = this.#memory;
-    const heads = await queue.heads('', Infinity);
+    const { queue } = this.memory;
+    const heads = await findWaiting(queue);
     return {
-      receivers: heads
-        .map(({ receiver }) => receiver)
-        .filter(isAwaited)
-        .slice(0, listedReceiversMax),
+      receivers: heads.map(({ receiver }) => receiver).slice(0, listedReceiversMax),
       deadLetters: await queue.count(deadLetterReceiver),
     };
   }

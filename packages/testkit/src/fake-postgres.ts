@@ -25,6 +25,7 @@ import {
   TaggedJson,
 } from '@actor/core/plugin';
 import { createFakeOutbox, type FakeOutbox, type PendingMessage, QueueWriter } from './fake-outbox.ts';
+import { recordOpenedStore } from './opened-stores.ts';
 
 export interface FakeStatement {
   readonly text: string;
@@ -104,7 +105,10 @@ export class FakePostgres {
   constructor(options: FakePostgresOptions) {
     this.#answerStatement = fakePostgresOptions.read(options).answer;
     const store = createSharedStore(this);
-    this.state = () => store;
+    this.state = (context) => {
+      recordOpenedStore(context?.runtime, store);
+      return store;
+    };
     this.#queueWriter = new QueueWriter(store);
   }
 

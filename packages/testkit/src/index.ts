@@ -39,6 +39,7 @@ export type { SimulatedProcess, Workload } from './simulated-process.ts';
 export { sleepOn } from './sleep-on.ts';
 export {
   type DeployOptions,
+  type DrainOutboxOptions,
   testCluster,
   type TestCluster,
   type TestClusterOptions,

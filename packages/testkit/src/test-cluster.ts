@@ -2,7 +2,13 @@
 // its calls as it would in production. Raft decides the ownership, and all nodes share one store, like a database.
 
 import type { ClusterManager } from '@actor/cluster';
-import { ActorError, isActorError, type StateStoreFactory, systemRuntime } from '@actor/core';
+import {
+  ActorError,
+  isActorError,
+  type StateStore,
+  type StateStoreFactory,
+  systemRuntime,
+} from '@actor/core';
 import { messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { type SimulatedRuntime, Simulation } from '@actor/core/testkit';
 import { memoryFabric } from '@actor/transport-memory';
@@ -10,6 +16,7 @@ import { ApplicationNode, type Release } from './application-node.ts';
 import { CrashingStore } from './crashing-store.ts';
 import { ErrorLog } from './error-log.ts';
 import { sleepArguments } from './sleep-on.ts';
+import { describeWaiting, findWaiting } from './waiting-messages.ts';
 
 /** The options of {@link testCluster}. `H` is the result of `host`, usually the application's handles. */
 export interface TestClusterOptions<H> {
@@ -26,7 +33,7 @@ export interface TestClusterOptions<H> {
    */
   readonly seed?: number | undefined;
   /**
-   * How much simulated time the test may spend outside `sleep()`, in milliseconds.
+   * How much simulated time the test may spend outside `sleep()`, `skip()` and `drainOutbox()`, in milliseconds.
    * @defaultValue 900_000
    */
   readonly timeoutMs?: number | undefined;
@@ -51,6 +58,15 @@ export interface DeployOptions {
   readonly nodes?: readonly string[] | undefined;
 }
 
+/** The options of {@link TestCluster.drainOutbox}. */
+export interface DrainOutboxOptions {
+  /**
+   * How much simulated time the delivery may take, in milliseconds.
+   * @defaultValue 60_000
+   */
+  readonly timeoutMs?: number | undefined;
+}
+
 /** Controls the cluster of {@link testCluster}. Don't destructure `app`, which changes when a node restarts. */
 export interface TestCluster<H> {
   /**
@@ -67,6 +83,18 @@ export interface TestCluster<H> {
    * workflow timers that have become due fire late, as they do after an outage.
    */
   readonly skip: (ms: number) => Promise<void>;
+  /**
+   * Lets simulated time pass until every outbox message has been handled or has become a dead letter, including the
+   * messages that those handlers send. It doesn't wait for reminders, or for the steps of a run that a message starts.
+   * @throws {@link ActorError} ACTOR_ASSERTION after `timeoutMs`, which names the waiting messages; or if the
+   * application has a store other than the one that `host` receives and those of `fakePostgres()`.
+   */
+  readonly drainOutbox: (options?: DrainOutboxOptions) => Promise<void>;
+  /**
+   * Returns the size of the stored states, items, index rows, reminders and outbox messages, in bytes.
+   * @throws {@link ActorError} ACTOR_ASSERTION for the same stores as `drainOutbox`.
+   */
+  readonly storedBytes: () => number;
   /**
    * Kills the named node without warning, or all nodes at once, and resolves when they are ready again. A call
    * that the test has in flight on a killed node never settles.
@@ -100,6 +128,10 @@ const deployOptions: OptionTable<DeployOptions, 'appVersion' | 'nodes'> = new Op
   nodes: { rule: rules.listOf(rules.string) },
 });
 
+const drainOutboxOptions: OptionTable<DrainOutboxOptions> = new OptionTable({
+  timeoutMs: { rule: rules.duration(1), default: 60_000 },
+});
+
 const deployArguments = new OptionTable<Pick<Release, 'host'>>({
   host: { rule: rules.callable, required: true },
 });
@@ -111,6 +143,7 @@ const deliveryTimeoutMs = 60_000;
 /** How long reminders may take to notice that the clock has jumped. */
 const catchUpMs = 15_000;
 const pollMs = 1_000;
+const drainPollMs = 100;
 const staleRefAdvice = 'A ref ends with its node: take it from test.app again after crash() or deploy().';
 
 /**
@@ -205,6 +238,11 @@ class ClusterTestRun {
       now: () => this.#clock.wallMs(),
       sleep: (ms) => this.#sleep(ms),
       skip: (ms) => this.#skip(ms),
+      drainOutbox: (options) => this.#drainOutbox(options),
+      storedBytes: () =>
+        this.#findStores()
+          .flatMap((store) => store.capacity?.() ?? [])
+          .reduce((sum, { used }) => sum + used, 0),
       crash: (name) => this.#crash(name),
       deploy: async (host, options) => this.#createHandle(await this.#deploy(host, options)),
     };
@@ -223,6 +261,26 @@ class ClusterTestRun {
     sleepArguments.check({ ms });
     for (const clock of [this.#clock, ...this.#nodes]) clock.jump(ms);
     await this.#sleep(catchUpMs);
+  }
+
+  async #drainOutbox(options: DrainOutboxOptions | undefined): Promise<void> {
+    const { timeoutMs } = drainOutboxOptions.read(options);
+    const queues = this.#findStores().flatMap(({ queue }) => queue ?? []);
+    for (let leftMs = timeoutMs; leftMs > 0; leftMs -= drainPollMs) {
+      // Sleep first, so that a tell that the test has just sent can reach its handler.
+      await this.#sleep(Math.min(leftMs, drainPollMs));
+      if ((await Promise.all(queues.map(findWaiting))).flat().length === 0) return;
+    }
+    const summary = `The outbox is not empty after ${timeoutMs} simulated ms. Check that a node hosts each receiver and that its handler succeeds, or pass a higher timeoutMs to drainOutbox().`;
+    throw assertion([summary, ...(await Promise.all(queues.map(describeWaiting))).flat()].join('\n  '));
+  }
+
+  #findStores(): readonly StateStore[] {
+    if (this.#nodes.some((node) => node.hasOtherStore))
+      throw assertion(
+        "The test can't read one of the application's stores. Use the store that host() receives, or that of fakePostgres().",
+      );
+    return [...new Set([this.#store.memory, ...this.#nodes.flatMap((node) => node.stores)])];
   }
 
   async #crash(name: string | undefined): Promise<void> {

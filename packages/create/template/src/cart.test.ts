@@ -50,7 +50,7 @@ test('a repeated checkout places only one order', (t) => // #if workflow
     assert.equal(lastReceipt.cents, 500);
     await assert.rejects(ada.ask.checkOut(), { details: { lastReceipt } });
 
-    await shop.sleep(5_000); // the outbox delivers its messages in the background
+    await shop.drainOutbox(); // the outbox delivers its messages in the background
     assert.deepEqual(await live(shop.app.products.get('tea')).sales().get(), { sold: 1 });
     assert.equal(charge.mock.callCount(), 1); // #if workflow
   }));
@@ -63,7 +63,7 @@ test('a declined card cancels the order, refills the cart and takes back the sal
     const { orderId } = await ada.ask.checkOut('declined');
 
     await assert.rejects(shop.app.orders.get(orderId).result(), /The card was declined/);
-    await shop.sleep(5_000);
+    await shop.drainOutbox();
     assert.deepEqual(await live(ada).items().get(), [tea]);
     assert.deepEqual(await live(shop.app.products.get('tea')).sales().get(), { sold: 0 });
   }));

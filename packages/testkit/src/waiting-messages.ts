@@ -1,0 +1,30 @@
+// Finds the outbox messages that a test waits for, and describes them for its error messages.
+
+import type { QueueHead, StateQueue } from '@actor/core/plugin';
+
+export const deadLetterReceiver = '$dead';
+const describedReceiversMax = 10;
+
+/** Returns false for dead letters, and for the requests that remove deduplication keys and replies hours later. */
+const isAwaited = ({ receiver }: QueueHead): boolean =>
+  receiver !== deadLetterReceiver && !/^\$cleanup\/[1-9]/.test(receiver);
+
+/** Returns the receivers that have undelivered messages. The queue must be in memory. */
+export const findWaiting = async (queue: StateQueue): Promise<readonly QueueHead[]> =>
+  (await queue.heads('', Infinity)).filter(isAwaited);
+
+/** Returns a line for each of the first receivers that have undelivered messages. */
+export async function describeWaiting(queue: StateQueue): Promise<readonly string[]> {
+  const heads = await findWaiting(queue);
+  const lines: string[] = [];
+  for (const { receiver, count } of heads.slice(0, describedReceiversMax))
+    for (const { content, sender, attempts } of await queue.read(receiver, { limit: 1, maxBytes: 1 })) {
+      const { name = 'cleanup' } = JSON.parse(new TextDecoder().decode(content)) as { name?: string };
+      lines.push(
+        `${receiver} has ${count} message(s). The oldest is "${name}" from ${sender}, with ${attempts} failed attempt(s).`,
+      );
+    }
+  if (heads.length > lines.length)
+    lines.push(`${heads.length - lines.length} more receiver(s) have messages.`);
+  return lines;
+}
