@@ -88,4 +88,4 @@ export {
 } from './replicated-store/replicated-state.ts';
 export { describeRecovery } from './replicated-store/recovery-report.ts';
 export type { EntityKey, EntityParts } from './entities/entity-parts.ts';
-export type { EntityTypeHooks, RedactionContext } from './entities/entity-type-hooks.ts';
+export type { EntityTypeHooks, RedactionContext, RunOutline } from './entities/entity-type-hooks.ts';

@@ -1,23 +1,7 @@
 import { expect, test } from 'vitest';
-import { run } from '../src/cli/run.ts';
 import { startBankNode } from './bank.int.ts';
+import { commandsFor } from './commands.int.ts';
 import { startNodeWithDeadLetters, store } from './failed-messages.int.ts';
-
-/** Returns a function that runs a command line. Without `answer`, the command has no terminal to ask on. */
-const commandsFor =
-  (url: string) =>
-  async (line: string, as = 'ann', answer?: boolean) => {
-    const captured = { out: '', stderr: '' };
-    const code = await run(line.split(' '), {
-      env: { ACTOR_OPS_URL: url, ACTOR_OPS_TOKEN: as },
-      signal: new AbortController().signal,
-      screen: undefined,
-      print: (text) => void (captured.out += text),
-      printError: (text) => void (captured.stderr += text),
-      confirm: answer === undefined ? undefined : async () => answer,
-    });
-    return { code, ...captured };
-  };
 
 test('the outbox command counts, lists, retries and deletes dead letters, for users with the permission', async () => {
   const { url, script } = await startBankNode(['first \u009B2J', 'second']);

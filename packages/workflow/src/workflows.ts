@@ -23,6 +23,8 @@ import type { InputOf, WorkflowMessages } from './run.ts';
 import { runIndex } from './runs/row.ts';
 import { registerRunGauge } from './runs/run-metrics.ts';
 import { WorkflowNode } from './runs/workflow-node.ts';
+import type { History } from './history/history.ts';
+import { outlineRun } from './run-outline.ts';
 import type { RunFields, StuckRun } from './status.ts';
 import { requireProtocol, type Workflow } from './workflow.ts';
 
@@ -257,6 +259,7 @@ function hostWorkflow(cluster: ClusterManager, workflow: Workflow, options: Host
       // An input that the schema rejects fails its message at once, as it fails `start()`.
       isFinalFailure: ({ code, details }) => code === 'ACTOR_PAYLOAD_INVALID' && details['method'] === 'run',
       redactConsoleReply: hideQuotedErrors,
+      outlineRun: (history, id) => outlineRun(name, id, history as History),
       // A caller that has timed out repeats its start, which only joins the run.
       isNewWork: (message, payload, id) => isNewWork(message, payload) && !hosted.busyRuns.has(id),
       resultWaitMs,

@@ -4,16 +4,17 @@
 import type { StoredState } from '@actor/core/plugin';
 import type { StateFormat } from '../persistence/state-format.ts';
 import type { HostedEntityType } from './hosted-entity-type.ts';
-import type { EntityDescription, ConsoleRequest, ShownState } from './questions.ts';
+import type { EntityDescription, ConsoleRequest } from './questions.ts';
 
 const queuedMessagesMax = 20;
 const wholeStateMaxChars = 1_000_000;
+const briefStateMaxChars = 1_000;
 
 export async function describeEntity(
   hosted: HostedEntityType,
-  { id, isWhole }: ConsoleRequest<'entity'>,
+  { id, isWhole, isBrief }: ConsoleRequest<'entity'>,
 ): Promise<EntityDescription> {
-  const maxChars = isWhole === true ? wholeStateMaxChars : undefined;
+  const maxChars = isWhole === true ? wholeStateMaxChars : isBrief === true ? briefStateMaxChars : undefined;
   const { filter, entities } = hosted;
   const ref = entities.get(id);
   const saved = await describeSavedState(hosted, id, maxChars);
@@ -37,16 +38,18 @@ async function describeSavedState(
   hosted: HostedEntityType,
   id: string,
   maxChars?: number,
-): Promise<{ saved: ShownState; version: number }> {
+): Promise<Pick<EntityDescription, 'saved' | 'version' | 'run'>> {
   const { filter } = hosted;
   const read = await readStoredEntity(hosted, id);
   if ('why' in read) return { saved: read, version: 0 };
   const { format, value, events, fence } = read;
   const isEmpty = events.length === 0 && (value === undefined || format.decodeTombstone(value) !== undefined);
-  const saved = isEmpty
-    ? { why: 'No state has been saved.' }
-    : filter.showState(() => rebuildState(hosted, id, read), maxChars);
-  return { saved, version: fence.version };
+  const { version } = fence;
+  if (isEmpty) return { saved: { why: 'No state has been saved.' }, version };
+  let state: unknown;
+  const saved = filter.showState(() => (state = rebuildState(hosted, id, read)), maxChars);
+  const run = state === undefined ? undefined : hosted.kind.hooks?.outlineRun?.(state, id);
+  return { saved, version, ...(run && { run: filter.isUnredacted ? run : { state: run.state } }) };
 }
 
 export type StoredEntity = StoredState & { readonly format: StateFormat };

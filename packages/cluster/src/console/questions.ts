@@ -2,6 +2,7 @@
 // between nodes and to a browser.
 
 import type { NodeId } from '@actor/core';
+import type { RunOutline } from '../entities/entity-type-hooks.ts';
 
 /**
  * An application value converted to JSON for display. It uses the type tags of payloads, such as `{ "$date": "…" }`, and three more:
@@ -60,8 +61,14 @@ export interface ConsoleQuestions {
     readonly answer: number;
   };
   readonly entity: {
-    /** The entity to describe. Its state is truncated at about 200,000 characters, or at one million with `isWhole`. */
-    readonly question: ConsoleEntity & { readonly isWhole?: boolean | undefined };
+    /**
+     * The entity to describe. Its state is truncated at about 200,000 characters, at one million with `isWhole`, or at
+     * 1,000 with `isBrief`.
+     */
+    readonly question: ConsoleEntity & {
+      readonly isWhole?: boolean | undefined;
+      readonly isBrief?: boolean | undefined;
+    };
     readonly answer: EntityDescription;
   };
   readonly history: {
@@ -266,6 +273,8 @@ export interface EntityDescription {
   readonly saved: ShownState;
   /** The version of the persisted state, which increases with each write. */
   readonly version: number;
+  /** The outline of the persisted state, if the entity is a workflow run. */
+  readonly run?: RunOutline | undefined;
 }
 
 /**

@@ -17,6 +17,17 @@ export interface EntityTypeHooks {
   readonly runQueue?: QueueEstimate | undefined;
   /** Returns what the console may show of a reply about an entity that stores data of other entity types. */
   readonly redactConsoleReply?: ((reply: unknown, context: RedactionContext) => unknown) | undefined;
+  /** Returns the outline of the workflow run that has this stored state, for the console. */
+  readonly outlineRun?: ((state: unknown, id: string) => RunOutline) | undefined;
+}
+
+/** What a workflow run is doing. If the workflow has an `inspect` option, the console gets only `state`. @experimental */
+export interface RunOutline {
+  readonly state: string;
+  readonly step?: string | undefined;
+  readonly error?: { readonly name: string; readonly message: string } | undefined;
+  /** The children of the current round that have not reported their end, oldest first. */
+  readonly children?: readonly { readonly kind: string; readonly id: string }[] | undefined;
 }
 
 /** The second argument of {@link EntityTypeHooks.redactConsoleReply}. @experimental */

@@ -1,8 +1,10 @@
-// The `workflows show` command: prints the status, error, input, result and steps of one run. It reads the
+// The `workflows show` command: prints the status, error, input, result, children and steps of one run. It reads the
 // stored state, so it doesn't activate the run and needs only the `read` permission.
 
+import type { ConsoleEntity } from '@actor/cluster';
 import { formatDuration, pluralize } from '../page/format.ts';
 import { numberColumn, type Panel, textColumn } from '../page/panel.ts';
+import { type Descendants, describeDescendant, findDescendants } from '../page/run-descendants.ts';
 import {
   buildTimeline,
   isStoredRun,
@@ -12,12 +14,14 @@ import {
 } from '../page/timeline.ts';
 import { describeRunStatus } from '../page/workflows.ts';
 import type { AdminClient } from './admin-client.ts';
+import { withReadProgress } from './progress.ts';
 import { CliError, exitCode, type Shell } from './shell.ts';
 import { formatPanelLines, type OutputFormat, plainOutputFormat, sanitizeText } from './text.ts';
 import type { ShowCommand } from './workflow-arguments.ts';
 
 /** The length to which a step's result is cut in the table, where every row is as wide as the widest. */
 const detailsMaxChars = 200;
+const listedDescendantsMax = 10;
 
 export async function printRun(
   { kind, id }: ShowCommand,
@@ -25,14 +29,23 @@ export async function printRun(
   endpoint: AdminClient,
   shell: Shell,
 ): Promise<number> {
-  const { saved } = await endpoint.askConsole('entity', { kind, id, isWhole: true });
+  const { saved, run } = await endpoint.askConsole('entity', { kind, id, isWhole: true });
   if ('why' in saved) throw new CliError(`Can't show the run ${kind}/${id}. ${saved.why}`, exitCode.problem);
   const { state } = saved;
+  const readRun = (question: ConsoleEntity) => endpoint.askConsole('entity', question);
+  const descendants = await findDescendants(
+    withReadProgress(shell, 'child run', readRun, () => 1),
+    run,
+  );
+  shell.signal.throwIfAborted();
   // If the state is not in the engine's format, the workflow's `inspect` option has replaced it with a redacted
   // view. Print that view as it is.
   if (!isStoredRun(state)) shell.print(`${JSON.stringify(state ?? null)}\n`);
-  else if (isJson) shell.print(`${JSON.stringify(toJson(state))}\n`);
-  else shell.print(`${formatRun(`${kind}/${id}`, state, shell.screen ?? plainOutputFormat).join('\n')}\n`);
+  else if (isJson) shell.print(`${JSON.stringify({ ...toJson(state), descendants })}\n`);
+  else
+    shell.print(
+      `${formatRun(`${kind}/${id}`, state, descendants, shell.screen ?? plainOutputFormat).join('\n')}\n`,
+    );
   return exitCode.ok;
 }
 
@@ -52,7 +65,12 @@ const toJson = (run: StoredRun): object => ({
   })),
 });
 
-function formatRun(name: string, run: StoredRun, format: OutputFormat): readonly string[] {
+function formatRun(
+  name: string,
+  run: StoredRun,
+  descendants: Descendants,
+  format: OutputFormat,
+): readonly string[] {
   const status = statusOf(run);
   const { step, error, stack, sinceMs, cancelled } = status;
   const stepSuffix = step === undefined ? '' : ` at "${step}"`;
@@ -62,9 +80,25 @@ function formatRun(name: string, run: StoredRun, format: OutputFormat): readonly
   const lines = [
     `The run ${name} ${describeRunStatus(status)}${stepSuffix}, since ${new Date(sinceMs).toISOString()}.`,
     ...(failure?.split('\n') ?? []),
+    ...formatDescendants(descendants),
     ...Object.entries(values).flatMap(([label, value]) => (value === undefined ? [] : `${label}: ${value}`)),
   ].map(sanitizeText);
   return steps.length === 0 ? lines : [...lines, '', ...formatPanelLines(stepsPanel(steps), format)];
+}
+
+function formatDescendants({ runs, isComplete }: Descendants): readonly string[] {
+  // The workflow and the id are separate words, as the other commands take them.
+  const lines = runs
+    .slice(0, listedDescendantsMax)
+    .map(
+      (run) =>
+        `Its ${run.depth === 1 ? 'child' : 'descendant'} ${run.kind} ${JSON.stringify(run.id)} ${describeDescendant(run)}`,
+    );
+  if (runs.length > lines.length)
+    lines.push(`--json lists ${pluralize(runs.length - lines.length, 'more unfinished run')}.`);
+  return isComplete
+    ? lines
+    : [...lines, 'Not all descendants were read. The "workflows" command lists the stuck runs.'];
 }
 
 const stepsPanel = (steps: readonly TimelineStep[]): Panel => ({

@@ -78,22 +78,28 @@ export function addDetachedChildren(
     );
 }
 
-/** Adds the children that are still unfinished at the end of the current round to the detached children. */
-export function detachUnfinishedChildren(parent: ParentRun, scheduler: Scheduler): void {
-  const { entries, inbox, round } = parent.journal.history;
+/** Returns the children that the current round has started, and that have not reported their end. */
+export function listUnreportedChildren(
+  { entries, inbox, round }: Readonly<History>,
+  scheduler?: Scheduler,
+): readonly DetachedChild[] {
   const started = entries.filter(({ kind, is }) => kind === 'child' && is === 'done');
-  if (round === undefined || started.length === 0) return;
+  if (round === undefined || started.length === 0) return [];
   const messages = [...inbox, ...entries.flatMap(({ message }) => message ?? [])];
   const reported = new Set(
     messages.filter(({ name }) => name === childOutcomeMessageName).map(({ key }) => key),
   );
-  const unfinished = started.flatMap((entry) => {
+  return started.flatMap((entry) => {
     const key = buildIdempotencyKey(round.token, entry, entries);
     // An older release of this package didn't record the address.
-    const address = entry.child ?? scheduler.requestedChildAddress(stepIdOf(entry));
+    const address = entry.child ?? scheduler?.requestedChildAddress(stepIdOf(entry));
     return address === undefined || reported.has(key) ? [] : { ...address, key };
   });
-  addDetachedChildren(parent, unfinished);
+}
+
+/** Adds the children that are still unfinished at the end of the current round to the detached children. */
+export function detachUnfinishedChildren(parent: ParentRun, scheduler: Scheduler): void {
+  addDetachedChildren(parent, listUnreportedChildren(parent.journal.history, scheduler));
 }
 
 export const listDetachedChildren = ({ host, id, journal }: ParentRun): readonly Child[] =>

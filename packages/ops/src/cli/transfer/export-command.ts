@@ -5,7 +5,8 @@ import type { AdminClient } from '../admin-client.ts';
 import { CliError, exitCode, type Shell } from '../shell.ts';
 import { sanitizeText } from '../text.ts';
 import { exportRecords, type ExportSummary } from './export-run.ts';
-import { type Command, createProgressReporter, formatRecords, newId, toCliError } from './transfer-shell.ts';
+import { createProgressReporter } from '../progress.ts';
+import { type Command, formatRecords, newId, toCliError } from './transfer-shell.ts';
 
 export async function runExport(command: Command, endpoint: AdminClient, shell: Shell): Promise<number> {
   const { file, type, id, isJson } = command;

@@ -6,7 +6,8 @@ import { CliError, exitCode, type Shell } from '../shell.ts';
 import { sanitizeText } from '../text.ts';
 import { abandonImport, importRecords } from './import-run.ts';
 import { formatSummary } from './import-summary.ts';
-import { type Command, createProgressReporter, formatRecords, newId, toCliError } from './transfer-shell.ts';
+import { createProgressReporter } from '../progress.ts';
+import { type Command, formatRecords, newId, toCliError } from './transfer-shell.ts';
 
 export async function runImport(command: Command, endpoint: AdminClient, shell: Shell): Promise<number> {
   if (command.abandons) return runAbandon(command, endpoint, shell);

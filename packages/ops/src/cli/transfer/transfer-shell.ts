@@ -1,26 +1,15 @@
-// What the `export` and `import` commands share: their ids, progress lines and error messages.
+// What the `export` and `import` commands share: their ids and error messages.
 
 import { randomBytes } from 'node:crypto';
 import { isError } from '@actor/core/plugin';
-import { CliError, exitCode, type Shell } from '../shell.ts';
+import { CliError, exitCode } from '../shell.ts';
 import type { TransferCommand } from './transfer-arguments.ts';
 
 export type Command = TransferCommand & { readonly isJson: boolean };
 
-const progressIntervalMs = 2_000;
-
 export const newId = (): string => randomBytes(9).toString('base64url');
 export const formatRecords = (count: number): string =>
   `${count.toLocaleString('en-US')} ${count === 1 ? 'record' : 'records'}`;
-
-export function createProgressReporter(shell: Shell): (text: string) => void {
-  let lastMs = performance.now();
-  return (text) => {
-    if (performance.now() - lastMs < progressIntervalMs) return;
-    lastMs = performance.now();
-    shell.printError(`${text}…\n`);
-  };
-}
 
 /** Turns an error of the file system, such as a full disk, into a one-line message. */
 export const toCliError = (error: unknown): unknown =>
