@@ -3,7 +3,7 @@
 
 import type { NodeId } from '@actor/core';
 
-/** A builder renews its claim with each batch. Another node continues the build after this long without one. */
+/** A builder renews its claim with each step. Another node continues the build after this long without one. */
 const claimMs = 10_000;
 
 export class BuildClaims {

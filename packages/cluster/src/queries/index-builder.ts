@@ -1,5 +1,5 @@
-// Rewrites stale index rows in the background. It writes one batch at a time, and then pauses for as long as
-// the batch took. It stops when no writable row is left, and starts again when a query finds a stale row.
+// Rewrites stale index rows in the background. It writes a few rows at a time, and then pauses so that calls
+// come first. It stops when no writable row is left, and starts again when a query finds a stale row.
 // Entities that can't be indexed are skipped, and retried on a timer. While another node builds the same index, this
 // one only waits, to continue if that node stops.
 
@@ -7,6 +7,7 @@ import { isActorError, type Logger, type Runtime } from '@actor/core';
 import { type IndexRow, isRowStamp, pause, type StateIndex } from '@actor/core/plugin';
 import { outsideAsyncContext } from '../async-context.ts';
 import { BuildConflicts } from './build-conflicts.ts';
+import { pauseAfterStep } from './build-pause.ts';
 import { fitsRowSizeLimit, idOf, isSameValue, type IndexDefinition } from './index-definition.ts';
 import { stateVersionsInStamps, versionOfStamp } from './row-stamp.ts';
 import {
@@ -33,8 +34,9 @@ export interface IndexBuilderOptions {
 }
 
 const keysPerBatch = staleRowsMax + 1;
-const concurrentWritesMax = 16;
-const batchPauseMinMs = 20;
+/** The number of rows that are written concurrently between two pauses. */
+const rowsPerStep = 32;
+const batchPauseMs = 20;
 /** The maximum number of attempts at an index build that fails with transient errors. */
 const buildAttemptsMax = 5;
 const buildRetryMs = 1_000;
@@ -164,36 +166,42 @@ export class IndexBuilder {
         continue;
       }
       if (tried.length === 0 && !isLast) logger.info({}, 'the index is being built');
-      tried = batch;
-      await this.#writeBatch(tried);
-      if (isLast) return;
+      const isComplete = await this.#writeBatch(batch, claim);
+      tried = isComplete ? batch : [];
+      if (isComplete && isLast) return;
     }
   }
 
-  async #writeBatch(keys: readonly string[]): Promise<void> {
+  /** Writes the rows in steps. Resolves with false if `mayContinue` has ended the batch early. */
+  async #writeBatch(
+    keys: readonly string[],
+    mayContinue = (): Promise<boolean> | boolean => true,
+  ): Promise<boolean> {
     const { runtime } = this.#options;
-    const startMs = runtime.monotonicMs();
-    if (keys.length > 0) await this.#writeRows(keys);
-    await pause(runtime, Math.max(batchPauseMinMs, runtime.monotonicMs() - startMs), this.#stopping.signal);
+    const { signal } = this.#stopping;
+    const errors: unknown[] = [];
+    for (let at = 0; at < keys.length && !signal.aborted; at += rowsPerStep) {
+      if (at > 0 && !(await mayContinue())) return false;
+      const startMs = runtime.monotonicMs();
+      await this.#writeRows(keys.slice(at, at + rowsPerStep), errors);
+      await pauseAfterStep(runtime, runtime.monotonicMs() - startMs, signal);
+    }
+    await pause(runtime, batchPauseMs, signal);
+    return true;
   }
 
-  async #writeRows(keys: readonly string[]): Promise<void> {
+  /** @param errors - collects the errors of the entities that can't be indexed */
+  async #writeRows(keys: readonly string[], errors: unknown[]): Promise<void> {
     const { rows, announce } = this.#options;
-    const left = keys.values();
-    const errors: unknown[] = [];
     const skip = (error: unknown): undefined => {
       if (!isUnindexable(error)) throw error;
       errors.push(error);
     };
-    const writeNext = async (): Promise<void> => {
-      for (const key of left) {
-        if (this.#stopping.signal.aborted) return;
-        const computed = await rows.computeRow(key).catch(skip);
-        if (computed === undefined || !(await announce(idOf(key)))) continue;
-        await this.#writeRow(computed);
-      }
+    const write = async (key: string): Promise<void> => {
+      const computed = await rows.computeRow(key).catch(skip);
+      if (computed !== undefined && (await announce(idOf(key)))) await this.#writeRow(computed);
     };
-    const ends = await Promise.allSettled(Array.from({ length: concurrentWritesMax }, writeNext));
+    const ends = await Promise.allSettled(keys.map(write));
     const failed = ends.find((end) => end.status === 'rejected');
     this.lastError = errors[0] ?? failed?.reason;
     if (failed !== undefined) throw failed.reason;

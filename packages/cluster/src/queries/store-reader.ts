@@ -130,7 +130,8 @@ export class StoreReader {
       const mayUseUnstamped = (): boolean =>
         range === stamped && range.isSparse !== true && !rows.isIndexUnreliable(list);
       if (isTooMany) {
-        const isTrusted = mayUseUnstamped() && (await this.#verifyStaleRowSample(behind));
+        const isTrusted =
+          mayUseUnstamped() && (await this.#hasSortKeys(range)) && (await this.#verifyStaleRowSample(behind));
         if (isTrusted && mayUseUnstamped()) continue;
         const isBlocked = behind.some((key) => rows.unindexedKeys.has(key));
         throw indexBuildingError(range, isBlocked ? rows.lastFailure : builder.lastError);
@@ -145,6 +146,15 @@ export class StoreReader {
       );
       return { ...answer, computed };
     }
+  }
+
+  /** Resolves with false if too many rows have no sort key for the list at all, so that no sample could help. */
+  async #hasSortKeys(range: IndexRange): Promise<boolean> {
+    const { behind } = await this.#options.store.find(
+      { ...range, before: range.from, fields: [] },
+      { limit: 1 },
+    );
+    return behind.length <= staleRowsMax;
   }
 
   /**

@@ -269,3 +269,47 @@ test('another node finishes the index if the node that builds it crashes', async
   await pass(30_000);
   expect(await staleKeys('total')).toEqual([]);
 });
+
+/** Makes each row write take the given time. Returns the spy on the row writes. */
+function delayRowWrites(ms: number) {
+  const index = store.index as StateIndex;
+  const putRow = index.putRow.bind(index);
+  return vi.spyOn(index, 'putRow').mockImplementation(async (...given) => {
+    await new Promise<void>((resolve) => world.simulation.after(ms, resolve));
+    return putRow(...given);
+  });
+}
+
+test('a builder keeps its claim although the store is slow', async () => {
+  (await startThreeBuilders()).mockRestore();
+  const putRow = delayRowWrites(1_000);
+  for (const name of 'abc') host(name, byTotal);
+  await pass(70_000);
+  expect(await staleKeys('total')).toEqual([]);
+  expect(putRow).toHaveBeenCalledTimes(900);
+});
+
+test('a build slows down but continues while its node is busy, and speeds up afterwards', async () => {
+  await fill(await deploy(), 700);
+  const putRow = delayRowWrites(50);
+  await deploy(byTotal);
+  const runtime = world.seats.get('a')?.runtime;
+  for (let elapsedMs = 0; elapsedMs < 3_000; elapsedMs += 10) {
+    runtime?.work(9);
+    await pass(10);
+  }
+  expect(putRow.mock.calls.length).toBeGreaterThan(50);
+  expect(putRow.mock.calls.length).toBeLessThan(150);
+  await pass(3_000);
+  expect(await staleKeys('total')).toEqual([]);
+});
+
+test('a query that is rejected because its list is being built reads no states', async () => {
+  await fill(await deploy(), 700);
+  delayRowWrites(5_000);
+  const orders = await deploy(byTotal);
+  await pass(1_000);
+  const read = vi.spyOn(store, 'read');
+  await expect(settle(orders.count({ where: { total: 3 } }))).rejects.toThrow('is being built');
+  expect(read.mock.calls.filter(([key]) => /^order\/\d/.test(key))).toEqual([]);
+});

@@ -1,0 +1,23 @@
+// The pause between two steps of an index build. A build starts on the first node of a deploy, just when that node
+// takes over the shards of the next one, so it must use only the time that calls leave.
+
+import type { Runtime } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+
+/** The event loop utilization from which a node has no time for a build. */
+const busyLoad = 0.8;
+/** The longest pause as a multiple of the step, so that a build also ends on a node that is always busy. */
+const pausesPerStepMax = 20;
+/** The longest pause, which is shorter than a claim on the build. */
+const pauseMaxMs = 5_000;
+
+/** Pauses for as long as the step took, and repeats that while other work keeps the event loop busy. */
+export async function pauseAfterStep(runtime: Runtime, stepMs: number, signal: AbortSignal): Promise<void> {
+  const busyMs = (): number => runtime.busyMs?.() ?? 0;
+  const endMs = runtime.monotonicMs() + Math.min(pausesPerStepMax * stepMs, pauseMaxMs);
+  while (runtime.monotonicMs() < endMs && !signal.aborted) {
+    const [startMs, busyAtStartMs] = [runtime.monotonicMs(), busyMs()];
+    await pause(runtime, Math.min(stepMs, endMs - startMs), signal);
+    if (busyMs() - busyAtStartMs <= busyLoad * (runtime.monotonicMs() - startMs)) return;
+  }
+}
