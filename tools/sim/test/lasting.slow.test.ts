@@ -6,6 +6,11 @@ test('a gossip node behind a very slow link makes no healthy node restart', asyn
   expect((await simulateLasting(job)).failure).toBeUndefined();
 });
 
+test('a replica behind a lossy link doesn’t make its node flap', async () => {
+  const job = { simulation: 'lasting', seed: 77, size: { faultsMs: 20_000 } } as const;
+  expect((await simulateLasting(job)).failure).toBeUndefined();
+});
+
 // The nightly run draws everything, and holds each fault for five minutes.
 test.each([
   { backend: 'memory', fault: 'broken-peer', victim: 'store-leader' },

@@ -1,5 +1,5 @@
 // A check is one kind of work that a node must complete on time, such as its calls to one store. Once that work falls
-// behind, the node watches the check: it runs one small probe per round.
+// behind, the node watches the check: it runs small probes in each round.
 
 import type { ActorErrorCode, NodeId, Runtime } from '@actor/core';
 import type { Progress } from '../progress.ts';
@@ -19,6 +19,8 @@ export interface Check extends Problem {
   /** The entity type whose hosts have this check, if the others don't. */
   readonly kind?: string;
   readonly progress: Progress;
+  /** The most probes to run in one round, one after another. More of them find a fault that delays only some operations. */
+  readonly probesPerRound?: number;
   /** Does one small operation that changes nothing. It must settle eventually. */
   probe(): Promise<unknown>;
 }
@@ -31,7 +33,6 @@ export const rememberedRounds = 20;
 interface Probe {
   readonly round: number;
   readonly startMs: number;
-  tookMs?: number;
 }
 
 /** The probes of one check. A probe normally waits for the previous one, so that probes don't pile up in a store that hangs. */
@@ -41,9 +42,12 @@ export class WatchedCheck {
   /** The last round in which this node's own work or probe was late. */
   lateAtRound: number = -Infinity;
   readonly #runtime: Pick<Runtime, 'monotonicMs'>;
-  /** The durations of the recent probes, oldest first. A probe that has failed counts as infinitely long. */
+  /** The duration of the slowest probe in each recent round, oldest first. A probe that has failed counts as infinitely long. */
   readonly #recentMs: number[] = [];
+  /** The probe that is running. */
   #probe: Probe | undefined;
+  /** The probes that may still start in the current round, and the durations of those that have ended in it. */
+  #round = { number: 0, probesLeft: 0, endedMs: [] as number[] };
   /** The latest period in which other nodes did better, including interruptions of a few rounds. */
   readonly #behind = { fromRound: -Infinity, untilRound: -Infinity };
 
@@ -57,26 +61,24 @@ export class WatchedCheck {
   }
 
   /**
-   * Starts a probe, unless the previous one is still running. A probe can be lost, and then hangs beyond the fault. It
+   * Starts the probes of a round, which wait for one that is still running. A probe can be lost, and then hangs beyond the fault. It
    * is replaced after a few rounds, except while it shows why this node should give up: the real work is lost too.
    */
-  startProbe(check: Check, round: number, hasGivenUp: boolean): void {
+  startRound(check: Check, round: number, hasGivenUp: boolean): void {
+    this.#round = { number: round, probesLeft: check.probesPerRound ?? 1, endedMs: [] };
     const isRecent = round - (this.#probe?.round ?? -Infinity) < recentRounds - 1;
-    if (isRecent || (this.#probe !== undefined && this.isBehind(round) && !hasGivenUp)) return;
-    const probe: Probe = { round, startMs: this.#runtime.monotonicMs() };
-    this.#probe = probe;
-    check.probe().then(
-      () => (probe.tookMs = this.#runtime.monotonicMs() - probe.startMs),
-      () => (probe.tookMs = Infinity),
-    );
+    if (isRecent || (this.#probe !== undefined && this.isBehind(round) && !hasGivenUp))
+      this.#round.probesLeft -= 1;
+    else this.#startProbe(check);
   }
 
-  /** Ends a round. Returns how long the last probe took, or has taken so far, and undefined if there is none. */
+  /** Ends a round. Returns how long its slowest probe took, or has taken so far, and undefined if there is none. */
   endRound(): number | undefined {
-    if (this.#probe === undefined) return undefined;
-    const { startMs, tookMs } = this.#probe;
-    if (tookMs !== undefined) this.#probe = undefined;
-    const ms = tookMs ?? this.#runtime.monotonicMs() - startMs;
+    this.stop();
+    const durationsMs = this.#round.endedMs.splice(0);
+    if (this.#probe !== undefined) durationsMs.push(this.#runtime.monotonicMs() - this.#probe.startMs);
+    if (durationsMs.length === 0) return undefined;
+    const ms = Math.max(...durationsMs);
     if (this.#recentMs.push(ms) > rememberedRounds) this.#recentMs.shift();
     return ms;
   }
@@ -91,5 +93,26 @@ export class WatchedCheck {
   /** Returns whether another node has recently done much better. */
   isBehind(round: number): boolean {
     return round - this.#behind.untilRound <= recentRounds;
+  }
+
+  /** Starts no further probe before the next round. */
+  stop(): void {
+    this.#round.probesLeft = 0;
+  }
+
+  #startProbe(check: Check): void {
+    const probe: Probe = { round: this.#round.number, startMs: this.#runtime.monotonicMs() };
+    this.#probe = probe;
+    this.#round.probesLeft -= 1;
+    const end = (tookMs: number): void => {
+      if (this.#probe !== probe) return;
+      this.#probe = undefined;
+      this.#round.endedMs.push(tookMs);
+      if (this.#round.probesLeft > 0 && tookMs < Infinity) this.#startProbe(check);
+    };
+    check.probe().then(
+      () => end(this.#runtime.monotonicMs() - probe.startMs),
+      () => end(Infinity),
+    );
   }
 }

@@ -98,6 +98,7 @@ export class SelfCheck {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
+    for (const watched of this.#watched.values()) watched.stop();
     this.#witnesses.stop();
   }
 
@@ -210,7 +211,7 @@ export class SelfCheck {
         this.#watched.delete(name);
         continue;
       }
-      watched.startProbe(check, this.#round, this.#verdict.isImpaired);
+      watched.startRound(check, this.#round, this.#verdict.isImpaired);
       if (this.#wasLate(name, recentRounds)) lateChecks.push(check);
     }
     if (this.#watched.size === 0) this.#witnesses.clear();

@@ -25,7 +25,7 @@ import {
   type StateQueue,
   type StoredState,
 } from '@actor/core/plugin';
-import type { Progress } from '../progress.ts';
+import { CallProgress, type Progress } from '../progress.ts';
 import { readCapacity } from '../capacity.ts';
 import { type CallObserver, queueFullError } from '../store-calls.ts';
 import { OutboxSupportCheck } from './change-check.ts';
@@ -82,7 +82,7 @@ export class StoreAdapter implements StateStore {
     waitingMax: waitingLoadsMax,
     createError: queueFullError,
   });
-  readonly #calls = { started: 0, ended: 0, failed: 0 };
+  readonly #calls = new CallProgress();
   #pendingStart: Promise<void> | undefined;
   #isStarted = false;
 
@@ -271,7 +271,7 @@ export class StoreAdapter implements StateStore {
 
   /** The calls to the store so far. Only an outage counts as a failure. */
   get progress(): Progress {
-    return { ...this.#calls };
+    return this.#calls.progress;
   }
 
   get warnings(): readonly string[] {
@@ -441,23 +441,20 @@ export class StoreAdapter implements StateStore {
   ): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = this.#runtime.after(callTimeoutMs, () => fail(timeoutError(call, outcome)));
-      let isRunning = true;
+      const number = this.#calls.start();
       const end = (): void => {
         timer.cancel();
-        // The store may still reply after the timeout.
-        if (isRunning) this.#calls.ended += 1;
-        isRunning = false;
+        this.#calls.end(number);
       };
       const fail = (error: unknown): void => {
         end();
         if (isOutage(error)) {
           markStoreOutage(error);
-          this.#calls.failed += 1;
+          this.#calls.countFailure();
         }
         observer?.failed(error);
         reject(error);
       };
-      this.#calls.started += 1;
       try {
         Promise.resolve(body()).then((answer) => {
           end();

@@ -178,6 +178,16 @@ test('a node that alone can’t reach the database gives up, and names the store
   expect(await failuresOfCalls(world, 'ac', 2_000)).toEqual([]);
 });
 
+test('a node gives up if every twelfth of its store calls is late, although the others are quick', async () => {
+  let [lossy, calls] = ['', 0];
+  await startWithDatabase(async (name) => {
+    const runtime = world.seats.get(name)?.runtime;
+    if (name === lossy && runtime !== undefined && (calls += 1) % 12 === 0) await pause(runtime, 900);
+  });
+  lossy = 'b';
+  expect(await unreadyUnderLoad('abc', 10)).toBe('b');
+});
+
 test('a node compares its store with that of a host of the same type, however many other hosts there are', async () => {
   let cutOff = '';
   const storeOf = sharedDatabase((name) => (name === cutOff ? refuse() : undefined));
@@ -243,6 +253,7 @@ test('an impaired node that must keep its entities stays ready, and warns of wha
 test.each([
   ['is down', (): number => refuse()],
   ['fails a third of all calls', (random: number): number => (random < 1 / 3 ? refuse() : 0)],
+  ['delays a twelfth of all calls', (random: number): number => (random < 1 / 12 ? 900 : 0)],
   ['takes about as long as a probe may', (random: number) => 400 + 200 * random],
 ] as const)('no node gives up if the database %s for all of them', async (_, drawMs) => {
   let isFaulty = false;
