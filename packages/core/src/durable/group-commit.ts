@@ -47,9 +47,11 @@ interface Group {
 const callsPerGroupMax = 256;
 const skipped: NotStored = { kind: 'skipped' };
 
+const isExclusive = ({ write }: Group): boolean => write?.isExclusive === true;
+
 export class GroupCommit {
   readonly #owner: GroupCommitOwner;
-  /** The groups that are not stored, oldest first. `isFull` limits them to three. */
+  /** The groups that are not stored, oldest first. `isFull` limits them to three, and one more for readers of views. */
   readonly #groups: Group[] = [];
   #hasFailed = false;
 
@@ -61,9 +63,9 @@ export class GroupCommit {
     return this.#groups.length === 0;
   }
 
-  /** True while no further handler may start. */
+  /** True while no further handler may start. An exclusive write need not be last, since a view's reader can follow it. */
   get isFull(): boolean {
-    return this.#hasFailed || this.#groups.length > 2 || this.#groups.at(-1)?.write?.isExclusive === true;
+    return this.#hasFailed || this.#groups.length > 2 || this.#groups.some(isExclusive);
   }
 
   /** The write to which the next transaction may be added. */
@@ -73,7 +75,7 @@ export class GroupCommit {
 
   get #openGroup(): Group | undefined {
     const last = this.#groups.at(-1);
-    if (last === undefined || last.isStarted || last.write?.isExclusive === true) return undefined;
+    if (last === undefined || last.isStarted || isExclusive(last)) return undefined;
     return last.calls.length < callsPerGroupMax ? last : undefined;
   }
 
