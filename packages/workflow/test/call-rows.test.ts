@@ -47,6 +47,23 @@ test.each([{ crashes: false }, { crashes: true }])(
   },
 );
 
+test('find keeps naming a long call while another branch of the run continues', async () => {
+  const world = new WalletWorld();
+  const runs = await world.node(
+    'a',
+    strict(async (run) => {
+      const paid = pay(run, 1).then(() => true);
+      while ((await Promise.race([paid, run.sleep('tick', 700)])) !== true) await run.step('poll', () => {});
+    }),
+  );
+  await world.settle(runs.get('1').start(''));
+  await world.pass(6_000);
+  for (let checks = 0; checks < 3; checks += 1) {
+    await world.pass(1_000);
+    expect((await world.settle(runs.find())).items).toMatchObject([{ step: 'wallet.pay ann' }]);
+  }
+});
+
 test('find names a wait for a message at once, also beside a call', async () => {
   const world = new WalletWorld();
   const runs = await world.node(

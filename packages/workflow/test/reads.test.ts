@@ -4,7 +4,7 @@ import { ActorError, ask, durable, isRefusal, protocol, refuse, type StateStore,
 import { expect, test } from 'vitest';
 import { fits, type Workflow } from '../src/index.ts';
 import { createWallet, type JobRun, pay, strict, WalletWorld } from './wallet-world.ts';
-import type { Job } from './world.ts';
+import { type Job, never } from './world.ts';
 
 const Shop = protocol('shop', {
   setPrice: ask<number>(),
@@ -141,6 +141,58 @@ test.each(['acknowledged', 'lost'])(
     expect(await world.settle(runs.get('1').run(''))).toBe(20);
   },
 );
+
+test('a read lets no handler see a change whose statements can still fail', async () => {
+  const world = new ShopWorld();
+  const Till = protocol('till', {
+    invoice: ask<number>(),
+    add: ask<number, number>(),
+    total: view<void, number>(),
+  });
+  const till = durable(Till, {
+    state: () => ({ total: 0 }),
+    views: { total: ({ state }) => state.total },
+    on: {
+      invoice(ctx, cents) {
+        ctx.state.total += cents;
+        ctx.joinCommit(
+          (body) => body(undefined, undefined),
+          () => world.sleep(1_000).then(() => Promise.reject(new Error('duplicate invoice'))),
+        );
+      },
+      add: ({ state }, cents) => (state.total += cents),
+    },
+  });
+  const runs = await world.start('a', (cluster) => {
+    const store = (): StateStore => ({ ...world.otherStore('a')(), saveWithin: never });
+    cluster.entities(till, { store, shards: 1 });
+    return world.host(
+      'a',
+      strict((run) => run.entities(Till).get('1').read.total()),
+    );
+  });
+  const calls = world.cluster('a').entities(Till).get('1').ask;
+  await world.settle(calls.add(1));
+  const failure = calls.invoice(100).catch((error: unknown) => error);
+  await world.settle(runs.get('1').start(''));
+  expect(await world.settle(calls.add(1))).toBe(2);
+  expect(await failure).toMatchObject({ cause: { message: 'duplicate invoice' } });
+  expect(await world.settle(runs.get('1').result())).toBeOneOf([1, 2]);
+});
+
+test('a run that starts with a read is rejected by a full store, like any other', async () => {
+  const world = new ShopWorld();
+  const run = (await world.open(buy)).get('1');
+  world.isStoreFull = true;
+  const error = await world.settle(run.start('').catch((thrown: unknown) => thrown));
+  world.isStoreFull = false;
+  await world.pass(5_000);
+  expect([error, await world.settle(run.status()), await world.log()]).toMatchObject([
+    { code: 'ACTOR_STORAGE_FULL', outcome: 'none' },
+    { state: 'new' },
+    [],
+  ]);
+});
 
 test('a refusal is final, and a value that is too large makes the run stuck', async () => {
   const world = new ShopWorld();

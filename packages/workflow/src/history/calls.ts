@@ -35,10 +35,11 @@ export const isInFlight = ({ outcome }: CallRecord): boolean => outcome === unde
 export const hasCallInFlight = ({ waits }: History, step: string): boolean =>
   waits[step]?.calls?.some(isInFlight) === true;
 
-/** Returns true if the step that the summary names is a call that awaits its reply. */
-export const isWaitingForCall = (history: History, { state, step }: Summary): boolean =>
-  state === 'waiting' &&
-  Object.keys(history.waits).some((id) => hasCallInFlight(history, id) && parseStepId(id).name === step);
+/** Returns the calls in flight of the step that the summary names. */
+export const findAwaitedCalls = ({ waits }: History, { state, step }: Summary): readonly CallRecord[] =>
+  Object.entries(state === 'waiting' ? waits : {}).flatMap(([id, { calls = [] }]) =>
+    parseStepId(id).name === step ? calls.filter(isInFlight) : [],
+  );
 
 export const countCalls = ({ waits }: History): number =>
   Object.values(waits).reduce((sum, { calls = [] }) => sum + calls.length, 0);

@@ -17,11 +17,12 @@ import {
 } from '@actor/core';
 import type { QueuedReply, TakenMessage } from '@actor/core/internal';
 import { pause } from '@actor/core/plugin';
-import { type Call, recordCallOutcome } from '../history/calls.ts';
+import { type Call, findAwaitedCalls, recordCallOutcome } from '../history/calls.ts';
 import { getPendingDeadlineMs } from '../history/deadline.ts';
 import { recordDetachedOutcome } from '../history/detached-calls.ts';
 import { apply, type Change, copyHistory, hasEnded, type History, batchSizeMax } from '../history/history.ts';
 import { withoutPagedValues } from '../history/paged.ts';
+import type { Summary } from '../history/records.ts';
 import { stageCall } from './call-requests.ts';
 import { buildExpiredHistory } from './expired-history.ts';
 import { Replies } from './replies.ts';
@@ -101,6 +102,17 @@ export class Journal {
 
   sendWithPendingChanges(id: string, call: Call): void {
     (this.#unsentCalls ??= []).push([id, call]);
+  }
+
+  /**
+   * Returns true if the index row should omit the call that the next summary names. Only sending a call starts that
+   * period, so the run's other branches can't hide a call that has waited for long.
+   */
+  namesRecentCall(summary: Summary): boolean {
+    const wasRecent = this.history.summary.isRecentCall === true;
+    return findAwaitedCalls(this.history, summary).some(
+      ({ id }) => wasRecent || this.#unsentCalls?.some(([unsentId]) => unsentId === id) === true,
+    );
   }
 
   /** Stages the unsent calls. Call it immediately before `write`. Returns false if a call has failed instead. */
@@ -269,12 +281,12 @@ const needsSnapshot = (change: Change): boolean =>
   change.is === 'page' ||
   (change.is === 'entry' && 'isPaged' in change.entry);
 
-/** Returns true if losing the change would make a step run again. */
+/** Returns true if losing the change would make a step run again. Repeating a read is harmless. */
 const preventsStepRerun = (change: Change): boolean =>
   change.is === 'seat' ||
   change.is === 'first-steps' ||
   (change.is === 'wait' && change.wait.fault !== undefined) ||
-  (change.is === 'entry' && change.entry.tookMs !== undefined);
+  (change.is === 'entry' && change.entry.kind !== 'call' && change.entry.tookMs !== undefined);
 
 /**
  * Returns true if the changes should be stored by rewriting the whole batch, because that is cheaper than
