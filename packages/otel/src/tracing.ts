@@ -3,7 +3,15 @@
 
 import type { Answer, Intercepted, Interceptor } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import { context, type Context, propagation, SpanKind, trace, type TracerProvider } from '@opentelemetry/api';
+import {
+  context,
+  type Context,
+  propagation,
+  ROOT_CONTEXT,
+  SpanKind,
+  trace,
+  type TracerProvider,
+} from '@opentelemetry/api';
 import { MessageSpan } from './message-span.ts';
 import { traceStep } from './step-span.ts';
 import { extractContext, injectContext } from './trace-context.ts';
@@ -54,6 +62,8 @@ export function tracing(options: TracingOptions = {}): Interceptor {
         throw error;
       }
     },
+
+    hasContext: () => context.active() !== ROOT_CONTEXT,
 
     handle(message, next) {
       const kind = message.kind === 'tell' ? SpanKind.CONSUMER : SpanKind.SERVER;

@@ -267,3 +267,11 @@ test("baggage entries that don't fit the header are dropped, and malformed entri
   await ask({ send: (_, next) => next({ baggage: 'a=1;ttl=5, =2,b,%zz=1, c = 3 ' }) });
   expect([headers[0], headers[2]]).toEqual(['a=x,b=y', 'a=1;ttl=5,c=3']);
 });
+
+test('a caller has a context only inside a span or with baggage', () => {
+  const hasContext = () => tracing({ tracerProvider }).hasContext?.();
+  const baggage = propagation.createBaggage({ tenant: { value: 'acme' } });
+  expect(hasContext()).toBe(false);
+  expect(tracer.startActiveSpan('request', hasContext)).toBe(true);
+  expect(context.with(propagation.setBaggage(context.active(), baggage), hasContext)).toBe(true);
+});

@@ -155,8 +155,8 @@ export interface Workflows<M extends WorkflowMessages = WorkflowMessages> extend
   get(id: string): RunHandle<M>;
   /**
    * Starts a run with a new id, and resolves with that id once the run is stored. Concurrent calls share a batch, as in
-   * `startAll`, unless they are made in an actor's handler or the node has a `send` interceptor. Each call starts
-   * another run, so use `start` for a call that you may repeat.
+   * `startAll`, unless they are made in an actor's handler or have an interceptor's context, such as a trace. Each call
+   * starts another run, so use `start` for a call that you may repeat.
    * @throws ACTOR_PAYLOAD_INVALID or WORKFLOW_TOO_LARGE for this input. If an error's `outcome` is unknown, the run with
    * the id `details.id` may have started.
    * @example

@@ -124,6 +124,17 @@ test.each(['a handler', 'an interceptor'])(
   },
 );
 
+test('calls share a batch while no interceptor has a context for them', async () => {
+  const world = new World();
+  let tenant = '';
+  world.interceptors = [{ send: (_, next) => next(), hasContext: () => tenant !== '' }];
+  const jobs = await world.node('a', createJob());
+  const calls = ['', 'ann', '', 'bob'].map((name) => jobs.enqueue((tenant = name)));
+  tenant = '';
+  const runIds = await world.settle(Promise.all(calls));
+  expect(runIds.map((id) => id.includes('/batch-'))).toEqual([true, false, true, false]);
+});
+
 test('each caller has its own timeout and signal', async () => {
   const world = new World();
   const ran: string[] = [];

@@ -64,6 +64,11 @@ export interface Interceptor {
     whenAnswered?: WhenAnswered,
   ): SendResult;
   /**
+   * Returns false if `send` would take nothing from the current async context, such as a trace or a tenant. Concurrent
+   * calls of a workflow's `enqueue` may then share one message. Without this method, `send` sees each of those calls.
+   */
+  hasContext?(): boolean;
+  /**
    * Wraps a handler call. `next` returns the handler's result, which is a promise for an asynchronous handler
    * and an async iterable for a stream. The return value becomes the reply, and an error counts as thrown by
    * the handler.

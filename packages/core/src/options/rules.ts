@@ -119,7 +119,8 @@ export const interceptor: OptionRule = (value, show) => {
   const isInvalidHook = (hook: string): boolean =>
     !['undefined', 'function'].includes(typeof Reflect.get(value as object, hook));
   const problem = object(value, show);
-  const invalidHook = problem === undefined ? ['send', 'handle', 'step'].find(isInvalidHook) : undefined;
+  const invalidHook =
+    problem === undefined ? ['send', 'handle', 'step', 'hasContext'].find(isInvalidHook) : undefined;
   return invalidHook === undefined ? problem : `has a ${invalidHook} that is not a function`;
 };
 

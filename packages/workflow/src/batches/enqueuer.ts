@@ -33,21 +33,23 @@ const lingerMaxMs = 25;
 
 export class Enqueuer {
   readonly #target: StartAllTarget;
-  readonly #hasSendInterceptor: boolean;
+  readonly #sendInterceptors: readonly Interceptor[];
   /** The batches that have not been sent, by the timeout of their calls. */
   readonly #openBatches = new Map<number, OpenBatch>();
   #batchesInFlight = 0;
 
   constructor(target: StartAllTarget, interceptors: readonly Interceptor[]) {
     this.#target = target;
-    this.#hasSendInterceptor = interceptors.some((interceptor) => interceptor.send !== undefined);
+    this.#sendInterceptors = interceptors.filter((interceptor) => interceptor.send !== undefined);
   }
 
   async enqueue(input: unknown, options: EnqueueOptions | undefined): Promise<string> {
     const { timeoutMs, signal, subject, label, afterMs, at } = enqueueOptions.read(options);
     signal?.throwIfAborted();
     // An interceptor may take a trace, a user or a tenant from the async context, and a handler passes on its headers.
-    const hasContext = this.#hasSendInterceptor || isInHandler(this.#target.refOf('any'));
+    const hasContext =
+      this.#sendInterceptors.some((interceptor) => interceptor.hasContext?.() !== false) ||
+      isInHandler(this.#target.refOf('any'));
     if (hasContext || (subject ?? label ?? afterMs ?? at) !== undefined)
       return this.#startOwnRun(input, { ...options, timeoutMs });
     const { text, bytes } = serializeInput(this.#target, input, 'The input');
