@@ -185,10 +185,9 @@ test('a reply passes its schema, and an invalid one makes the run stuck without 
   expect([[...seen], await world.log()]).toEqual([['ninety'], [-10, -10]]);
 });
 
-test('an undo with too many calls is stuck, and its error points to the guide', async () => {
+test('an undo whose calls are too large is stuck, and its error points to the guide', async () => {
   const { end } = await cancelWith(async (_, __, { entities }) => {
-    const ids = Array.from({ length: 500 }, (___, at) => `${at}`.padEnd(180, 'x'));
-    await Promise.all(ids.map((id) => entities(Wallet).get(id).ask.refund(1)));
+    for (const length of [60_000, 60_000, 1]) await entities(Wallet).get('ann').ask.echo(length);
   });
   expect(await end()).toMatchObject({
     cause: { code: 'WORKFLOW_TOO_LARGE', message: expect.stringContaining('docs/guides/many-entities.md') },
