@@ -5,20 +5,31 @@ import { expect } from 'vitest';
 
 /**
  * Checks that the page has no horizontal overflow and enough contrast, on a light desktop screen and on a
- * dark phone screen.
+ * dark phone screen. Only the phone may have to scroll a table.
  */
 export async function expectReadable(page: Page): Promise<void> {
   for (const [colorScheme, width] of [
-    ['light', 1_440],
+    ['light', 1_366],
     ['dark', 390],
   ] as const) {
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize({ width, height: 844 });
     const overflow = await page.locator('html').evaluate((root) => root.scrollWidth - root.clientWidth);
     expect(overflow, `${width} pixels`).toBe(0);
+    if (colorScheme === 'light') expect(await findClippedTables(page), page.url()).toEqual([]);
     expect(await findLowContrastTexts(page), colorScheme).toEqual([]);
   }
 }
+
+/** Returns the headers of the tables that have a column out of sight. */
+const findClippedTables = (page: Page): Promise<readonly string[]> =>
+  page
+    .locator('.table')
+    .evaluateAll((boxes) =>
+      boxes
+        .filter((box) => box.scrollWidth > box.clientWidth)
+        .map((box) => String(box.querySelector('thead').innerText)),
+    );
 
 /** Returns the texts whose WCAG 2 contrast ratio is below 4.5:1. */
 function findLowContrastTexts(page: Page): Promise<readonly string[]> {

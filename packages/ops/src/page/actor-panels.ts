@@ -1,5 +1,6 @@
 // The panels about actors: throughput, protocols, mailboxes, stuck handlers and dead letters.
 
+import { compareInternalLast } from './internal-types.ts';
 import { hasBacklog, listMailboxes } from './mailboxes.ts';
 import { type Panel, type Row, numberColumn, textColumn, sortBySeverity } from './panel.ts';
 import type { Snapshot, WaitingAsk } from './snapshot.ts';
@@ -35,14 +36,16 @@ export function protocolsPanel({ protocols: items }: Traffic): Panel {
       ...[numberColumn('Handled/s'), numberColumn('Failed/s'), ...(hasLatency ? [numberColumn('p99')] : [])],
     ],
     rows: sortBySeverity(
-      items.map(({ protocol, actors, waiting, handledPerSecond, failedPerSecond, p99Ms }) => ({
-        level: (failedPerSecond ?? 0) > 0 ? 'warning' : undefined,
-        cells: [
-          ...[protocol, formatCount(actors), formatCount(waiting)],
-          ...[formatRate(handledPerSecond), formatRate(failedPerSecond)],
-          ...(hasLatency ? [formatDuration(p99Ms)] : []),
-        ],
-      })),
+      items
+        .toSorted((a, b) => compareInternalLast(a.protocol, b.protocol))
+        .map(({ protocol, actors, waiting, handledPerSecond, failedPerSecond, p99Ms }) => ({
+          level: (failedPerSecond ?? 0) > 0 ? 'warning' : undefined,
+          cells: [
+            ...[protocol, formatCount(actors), formatCount(waiting)],
+            ...[formatRate(handledPerSecond), formatRate(failedPerSecond)],
+            ...(hasLatency ? [formatDuration(p99Ms)] : []),
+          ],
+        })),
     ),
   };
 }

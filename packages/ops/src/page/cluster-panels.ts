@@ -1,5 +1,6 @@
 // The panels about the cluster itself: members, entities, Raft and links.
 
+import { compareInternalLast } from './internal-types.ts';
 import { thresholds } from './thresholds.ts';
 import { type Panel, type Row, numberColumn, textColumn, sortBySeverity } from './panel.ts';
 import { quorumSize, raftGroups } from './raft-groups.ts';
@@ -49,7 +50,9 @@ function describeNodeState({ status = 'running', health }: NodeSnapshot): readon
 export function entitiesPanel({ nodes = [] }: Snapshot): Panel {
   const entries = nodes.map(({ nodeId, entities = [], shards = [] }) => ({
     nodeId,
-    kinds: entities.filter(({ count }) => count > 0).sort((a, b) => b.count - a.count),
+    kinds: entities
+      .filter(({ count }) => count > 0)
+      .sort((a, b) => compareInternalLast(a.kind, b.kind) || b.count - a.count),
     loaded: sumOrZero(entities.map(({ count }) => count)),
     owned: sumOrZero(shards.map(({ owned }) => owned)),
     leaving: sumOrZero(shards.map(({ leaving }) => leaving)),

@@ -13,6 +13,7 @@ export interface ConsoleRoute {
   readonly startedBy?: string | undefined;
   readonly label?: string | undefined;
   readonly step?: string | undefined;
+  readonly cause?: string | undefined;
   readonly receiverType?: string | undefined;
   readonly message?: string | undefined;
   readonly error?: string | undefined;
@@ -35,6 +36,7 @@ const conditionNames = [
   'startedBy',
   'label',
   'step',
+  'cause',
   'receiverType',
   'message',
   'error',

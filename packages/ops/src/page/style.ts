@@ -72,6 +72,8 @@ nav a { padding: .45rem .8rem; border-radius: .35rem; text-decoration: none; ove
 nav a:hover { text-decoration: underline; }
 nav a[aria-current='page'], nav a[aria-current='true'] { background: var(--link); color: var(--card); font-weight: 600; }
 .kinds a { border: 1px solid var(--line); background: var(--card); }
+.kinds summary { padding: .45rem .8rem; color: var(--muted); }
+.kinds details[open] { flex-basis: 100%; }
 .muted { color: var(--muted); }
 #empty-panels { margin: 0 0 .75rem; }
 #trends { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 17rem), 1fr)); gap: .25rem 1.5rem; margin-bottom: .75rem; }
@@ -85,12 +87,11 @@ nav a[aria-current='page'], nav a[aria-current='true'] { background: var(--link)
 #view p:empty { display: none; }
 #view ul, #view ol { margin: .2rem 0; padding-left: 1.6rem; }
 #view ul { list-style: none; padding: 0; }
-#view td, #view th { padding-right: 1rem; white-space: nowrap; }
-#view td .long { display: block; min-width: 12rem; white-space: normal; }
+#view td, #view th { padding-right: .6rem; overflow-wrap: anywhere; }
 #view td .plain { color: inherit; }
 #view td a { display: inline-block; min-width: 2rem; }
-.selectable { display: inline-flex; gap: .6rem; align-items: center; }
-.selectable input { width: 1.5rem; height: 1.5rem; min-height: 0; margin: 0; }
+.selectable { display: inline-flex; gap: .6rem; align-items: start; }
+.selectable input { flex: none; width: 1.5rem; height: 1.5rem; min-height: 0; margin: 0; }
 h3 { margin: 0 0 .3rem; font-size: 1.05rem; }
 h4 { margin: .7rem 0 .2rem; font-size: .9rem; color: var(--muted); }
 .stack, .fields { display: grid; gap: .75rem; align-content: start; grid-template-columns: minmax(0, 1fr); }
@@ -98,6 +99,7 @@ h4 { margin: .7rem 0 .2rem; font-size: .9rem; color: var(--muted); }
 .row { display: flex; gap: .75rem; justify-content: space-between; align-items: center; }
 .row > button { flex: none; }
 .row > * { min-width: 0; }
+.row > :has(> button) { min-width: 5.5rem; }
 .contents { display: contents; }
 .card { padding: .7rem .9rem; background: var(--card); border: 1px solid var(--line); border-radius: .35rem; }
 .body > .card + .card { margin-top: .75rem; }
@@ -139,7 +141,14 @@ button { cursor: pointer; }
 button[aria-busy='true'] { cursor: progress; }
 .primary { border-color: var(--link); background: var(--link); color: var(--card); font-weight: 600; }
 .quiet { min-height: 1.75rem; padding: 0; border: 0; background: none; color: var(--link); font-size: .875rem; text-decoration: underline; }
+.fold { min-height: 1.5rem; margin-inline: .25rem; padding: 0 .4rem; border-color: var(--line); color: var(--link); user-select: none; }
+.fold::before { content: '▾ '; }
+.fold[aria-expanded='false']::before { content: '▸ '; }
+.fold[aria-expanded='false'] + span { display: none; }
 .outcome:not(:empty), #view .next { margin-top: .6rem; }
+@media (min-width: 60rem) {
+  #panels td:not(.number) { min-width: 7rem; overflow-wrap: anywhere; }
+}
 @media (max-width: 60rem) {
   .columns { display: flex; flex-direction: column; }
   .columns > .stack { display: contents; }

@@ -17,7 +17,9 @@ export interface StoredRun {
     readonly result?: string;
   };
   readonly sinceMs: number;
-  readonly round?: { readonly number: number; readonly input?: string; readonly beganMs: number };
+  readonly first?: RunTags;
+  readonly schedule?: RunTags;
+  readonly round?: RunTags & { readonly number: number; readonly input?: string; readonly beganMs: number };
   readonly parent?: {
     readonly workflow: string;
     readonly id: string;
@@ -31,6 +33,11 @@ export interface StoredRun {
   readonly waits?: Readonly<Record<string, PendingStep>>;
   readonly inbox?: readonly { readonly name: string; readonly value?: string }[];
   readonly cancellation?: { readonly why: string };
+}
+
+interface RunTags {
+  readonly startedBy?: string;
+  readonly label?: string;
 }
 
 interface RunError {

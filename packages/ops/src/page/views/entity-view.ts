@@ -91,7 +91,7 @@ export class EntityView implements View {
       actions?.show(run?.summary.state ?? (kind.shows === 'all' ? 'new' : undefined));
       return run === undefined
         ? this.#renderState(details, kind)
-        : [...renderRun(run), mutedText(describeStatus(details))];
+        : [...renderRun(entity.kind, run), mutedText(describeStatus(details))];
     };
     // Request the entity's state even if the user lacks the `read` permission, because the error response
     // explains how to get it.

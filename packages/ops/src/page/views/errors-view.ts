@@ -47,7 +47,7 @@ export function errorList(
         'caveat',
         `Errors from ${formatList(missing)} are missing because there was no response.`,
       ),
-    errors.length === 0 && mutedText('No errors since the nodes started.'),
+    errors.length === 0 && mutedText('No errors among the recent ones that the nodes retain.'),
     ...[...byMessage].map(([title, items]) => {
       const similar = groupBy(
         items.slice(0, errorsPerMessageMax),

@@ -3,6 +3,7 @@
 
 import type { ConsoleQuestions, FieldType } from '@actor/cluster';
 import { createElement } from '../elements.ts';
+import { isInternalType } from '../internal-types.ts';
 import { linkTo, type ConsoleRoute } from '../route.ts';
 import { buildSearchQueries, type FieldInput } from './search-queries.ts';
 import { formatCount } from '../format.ts';
@@ -23,9 +24,6 @@ import {
 } from './widgets.ts';
 import type { ConsoleSession } from './session.ts';
 import { inlineValue } from './value.ts';
-
-/** The text length above which a table cell may wrap onto several lines. */
-const unwrappedCellMaxChars = 30;
 
 type FindResult = ConsoleQuestions['find']['answer'];
 type FindQuery = Omit<ConsoleQuestions['find']['question'], 'kind'>;
@@ -51,7 +49,7 @@ export function createEntitySearchView(
   kinds: readonly string[],
   route: ConsoleRoute,
 ): View {
-  const { kind = kinds[0] } = route;
+  const { kind = kinds.find((name) => !isInternalType(name)) ?? kinds[0] } = route;
   if (kind === undefined) return { element: mutedText('No node hosts entities.') };
   const search = parseSearch(route.query);
   const id = input({ required: '' });
@@ -77,7 +75,7 @@ export function createEntitySearchView(
     element: createBox(
       'div',
       'stack',
-      entityTypeLinks('find', kinds, kind),
+      entityTypeLinks({ view: 'find' }, kinds, kind),
       createBox('section', 'card', idForm),
       card.element,
     ),
@@ -87,14 +85,20 @@ export function createEntitySearchView(
   };
 }
 
-export function entityTypeLinks(
-  view: ConsoleRoute['view'],
-  kinds: readonly string[],
-  current: string,
-): HTMLElement {
-  const links = kinds.map((kind) =>
-    createElement('a', { href: linkTo({ view, kind }), 'aria-current': `${kind === current}` }, kind),
-  );
+export function entityTypeLinks(route: ConsoleRoute, kinds: readonly string[], current: string): HTMLElement {
+  const toLink = (kind: string): HTMLElement =>
+    createElement('a', { href: linkTo({ ...route, kind }), 'aria-current': `${kind === current}` }, kind);
+  const links = kinds.filter((kind) => !isInternalType(kind)).map(toLink);
+  const internal = kinds.filter(isInternalType).map(toLink);
+  if (internal.length > 0)
+    links.push(
+      createElement(
+        'details',
+        isInternalType(current) ? { open: '' } : {},
+        createBox('summary', '', 'Internal types'),
+        createBox('div', 'inline', ...internal),
+      ),
+    );
   return createElement('nav', { class: 'kinds', 'aria-label': 'Entity types' }, ...links);
 }
 
@@ -163,8 +167,7 @@ function renderResults(
 export function renderCell(value: unknown): Node | string {
   const date: unknown = (value as { $date?: unknown } | null | undefined)?.$date;
   if (typeof date === 'string') return formatTime(Date.parse(date));
-  if (typeof value !== 'string') return inlineValue(value ?? null);
-  return value.length > unwrappedCellMaxChars ? createBox('span', 'long', value) : value;
+  return typeof value === 'string' ? value : inlineValue(value ?? null);
 }
 
 function createIndexSearchForm(

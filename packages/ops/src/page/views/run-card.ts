@@ -21,9 +21,10 @@ import { inlineValue, messageLine } from './value.ts';
 
 const stepIcons = { done: '✓', failed: '✖', stuck: '✖', waiting: '◷', running: '▶', abandoned: '–' } as const;
 
-export function renderRun(run: StoredRun): Content {
+export function renderRun(kind: string, run: StoredRun): Content {
   const { summary, sinceMs, round, parent, cancellation, inbox = [] } = run;
   const { state, step, error, stack, result } = summary;
+  const { startedBy, label } = run.first ?? round ?? run.schedule ?? {};
   const steps = buildTimeline(run);
   const times = [
     sinceMs,
@@ -48,6 +49,10 @@ export function renderRun(run: StoredRun): Content {
     cancellation !== undefined &&
       (state !== 'cancelled' || cancellation.why !== error?.message) &&
       createBox('p', '', `Cancelled: ${cancellation.why}`),
+    startedBy !== undefined &&
+      createBox('p', '', 'Started by ', link(linkTo({ view: 'workflows', kind, startedBy }), startedBy)),
+    label !== undefined &&
+      createBox('p', '', 'Label: ', link(linkTo({ view: 'workflows', kind, label }), label)),
     parent &&
       createBox(
         'p',

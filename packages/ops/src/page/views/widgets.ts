@@ -4,6 +4,7 @@ import { createElement, hasTextSelection, setText } from '../elements.ts';
 import { linkToActor } from '../route.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { actorName } from '../format.ts';
+import { replaceKeepingFolds } from './fold.ts';
 import { RequestError, type ConsoleSession } from './session.ts';
 
 export type Content = readonly (Node | string | false | undefined)[];
@@ -86,9 +87,18 @@ export function form(className: string, onSubmit: () => unknown, ...content: Con
   return created;
 }
 
+/** The width that the minimum widths of a table's columns share. It fits a laptop's screen. */
+const reservedTableWidthRem = 66;
+
 export function table(names: readonly string[], rows: readonly Content[]): HTMLElement {
   const head = createBox('tr', '', ...names.map((name) => createElement('th', { scope: 'col' }, name)));
   const body = rows.map((cells) => createBox('tr', '', ...cells.map((cell) => createBox('td', '', cell))));
+  // A cell may break anywhere, so without a minimum a long error would squeeze a short column to a few letters.
+  for (const row of [head, ...body])
+    for (const cell of row.querySelectorAll<HTMLElement>('th, td')) {
+      const paddingChars = cell.querySelector('input') === null ? 3 : 7;
+      cell.style.minWidth = `min(${(cell.textContent ?? '').length + paddingChars}ch, ${reservedTableWidthRem / names.length}rem)`;
+    }
   return createBox(
     'div',
     'table',
@@ -173,7 +183,7 @@ export class Card<T> {
     this.#hasFailed = false;
     const text = JSON.stringify(outcome.answer);
     if (text !== this.#renderedJson)
-      this.#body.replaceChildren(...compactContent(this.#render(outcome.answer)));
+      replaceKeepingFolds(this.#body, compactContent(this.#render(outcome.answer)));
     this.#renderedJson = text;
   }
 

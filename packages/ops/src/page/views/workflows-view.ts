@@ -1,21 +1,23 @@
-// The Workflows view: lists the runs of one workflow in one state, newest first, with a filter and
-// bulk actions.
+// The Workflows view: lists the runs of one workflow in one state or in all, with a filter and bulk actions.
 
 import { createElement, setText } from '../elements.ts';
 import { parseTimeRange, toIsoTime } from '../failure-filter.ts';
 import { linkTo, type ConsoleRoute } from '../route.ts';
 import {
+  allStates,
   describeRunFilter,
   incompleteRunsNote,
   type FindRuns,
   listRuns,
   type RunFilter,
   type RunPage,
+  runStates,
 } from '../run-list.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { formatCount } from '../format.ts';
 import { unfinishedStates } from '../workflows.ts';
 import { BulkActions } from './bulk-actions.ts';
+import { causesCard } from './causes-card.ts';
 import { createFilterForm, createMatchCount } from './filter-form.ts';
 import { renderCell, entityTypeLinks } from './find-view.ts';
 import { createBox, button, Card, type Content, link, mutedText, table, type View } from './widgets.ts';
@@ -29,11 +31,13 @@ export function workflowsView(
   { workflows = [] }: Snapshot,
   route: ConsoleRoute,
 ): View {
-  const { kind = workflows[0]?.kind, startedBy, label, step, error } = route;
+  const { kind = workflows[0]?.kind, startedBy, label, step, error, cause } = route;
   if (kind === undefined) return { element: mutedText('No node hosts workflows.') };
   const runs = workflows.find((item) => item.kind === kind)?.runs;
-  const { state = unfinishedStates.find((item) => (runs?.[item] ?? 0) > 0) ?? 'done' } = route;
-  const tabs = [...unfinishedStates, 'done', 'cancelled'].map(
+  const isNarrowed = (startedBy ?? label) !== undefined;
+  const firstUsedState = unfinishedStates.find((item) => (runs?.[item] ?? 0) > 0) ?? 'done';
+  const { state = isNarrowed ? allStates : firstUsedState } = route;
+  const tabs = [allStates, ...runStates].map(
     (item) =>
       [
         item,
@@ -43,7 +47,6 @@ export function workflowsView(
         }),
       ] as const,
   );
-  const isNarrowed = (startedBy ?? label) !== undefined;
   const countNarrowedRuns = (): void => {
     if (isNarrowed) void showNarrowedCounts(session, { kind, startedBy, label }, tabs);
   };
@@ -59,7 +62,7 @@ export function workflowsView(
       ? { content: [createBox('p', 'trouble', range)], refresh: () => {} }
       : createRunList(
           session,
-          { kind, state, startedBy, label, step, error, ...range },
+          { kind, state, startedBy, label, step, error, cause, ...range },
           route.query,
           countNarrowedRuns,
         );
@@ -79,7 +82,7 @@ export function workflowsView(
     'div',
     'row',
     entityTypeLinks(
-      'workflows',
+      { view: 'workflows', startedBy, label },
       workflows.map((item) => item.kind),
       kind,
     ),
@@ -100,7 +103,7 @@ async function showNarrowedCounts(
   for (const [state, tab] of tabs) setText(tab, state);
   for (const [state, tab] of tabs) {
     const page = await session
-      .request('find', { kind, where: { ...where, state }, limit: 1 })
+      .request('find', { kind, where: state === allStates ? where : { ...where, state }, limit: 1 })
       .catch(() => {});
     if (page?.total === undefined) return;
     setText(tab, `${state} ${formatCount(page.total)}`);
@@ -115,20 +118,23 @@ function createRunList(
   onRefresh: () => void,
 ): { readonly content: Content; readonly refresh: () => void } {
   const { sinceMs, beforeMs, ...texts } = filter;
-  const { kind, state } = filter;
+  const { state } = filter;
   const times = { since: toIsoTime(sinceMs), before: toIsoTime(beforeMs) };
+  const route = { view: 'workflows', ...texts, ...times } as const;
   const pageLink = (query: string | undefined, text: string): HTMLElement =>
-    link(linkTo({ view: 'workflows', ...texts, ...times, query }), text);
+    link(linkTo({ ...route, query }), text);
+  const linkToCause = (cause: string | undefined): string => linkTo({ ...route, cause });
   const refresh = (): void => {
     onRefresh();
-    void Promise.all([card.refresh(), total?.refresh()]);
+    void Promise.all([card.refresh(), total?.refresh(), causes?.refresh()]);
   };
-  const isFinalState = state === 'done' || state === 'cancelled';
-  const actions = isFinalState ? undefined : new BulkActions(session, filter, refresh);
+  const isUnfinished = unfinishedStates.some((item) => item === state);
+  const actions = isUnfinished ? new BulkActions(session, filter, refresh) : undefined;
   const find: FindRuns = (question) => session.request('find', question);
   const fetchPage = () => listRuns(find, filter, { limit: runsPerPage, after });
-  const card: Card<RunPage> = new Card(session, `Runs in state "${state}"`, fetchPage, (page) => [
-    renderRunTable(kind, page, actions),
+  const title = state === allStates ? 'Runs in all states' : `Runs in state "${state}"`;
+  const card: Card<RunPage> = new Card(session, title, fetchPage, (page) => [
+    renderRunTable(filter, page, actions),
     createBox(
       'p',
       'next inline',
@@ -142,12 +148,24 @@ function createRunList(
     return why === undefined ? { count: runs.length, caveat } : undefined;
   };
   const total = describeRunFilter(filter) === '' ? undefined : createMatchCount(session, 'run', countMatches);
-  return { content: [total?.element, actions?.element, card.element], refresh };
+  const causes =
+    state === 'stuck' && (filter.cause ?? after) === undefined
+      ? causesCard(session, filter, linkToCause)
+      : undefined;
+  const chosenCause =
+    filter.cause !== undefined &&
+    createBox('p', '', `Cause: ${filter.cause} `, link(linkToCause(undefined), 'All causes'));
+  return { content: [causes?.element, chosenCause, total?.element, actions?.element, card.element], refresh };
 }
 
 /** Renders one page of workflow runs as a table, with a checkbox for each run if bulk actions are available. */
-function renderRunTable(kind: string, { runs, why }: RunPage, actions: BulkActions | undefined): HTMLElement {
+function renderRunTable(
+  { kind, state }: RunFilter,
+  { runs, why }: RunPage,
+  actions: BulkActions | undefined,
+): HTMLElement {
   const names = runTableColumns.filter((name) => runs.some(({ fields }) => (fields[name] ?? null) !== null));
+  if (state === allStates) names.unshift('state');
   const checkboxes = actions?.createCheckboxes(runs.map(({ id }) => id));
   const rows = runs.map(({ id, fields }, index) => [
     createBox('span', 'selectable', checkboxes?.[index], link(linkTo({ view: 'entity', kind, id }), id)),
