@@ -97,6 +97,31 @@ describe.runIf(hasChromium)('the console during an incident', () => {
     expect(await types.allInnerTexts()).toContain('workflow-limit');
   });
 
+  test("a waiting parent's page names its child, and links to the stuck run below it", async () => {
+    const { cluster, page, open } = await openConsole();
+    const Wave = protocol('wave', { run: ask<number, void>() });
+    const wave = workflow(
+      Wave,
+      async (run, left) => {
+        if (left > 0) await run.child('next', Wave, left - 1);
+        else await run.step('flash', () => Promise.reject(new Error(longError(0))), { retry: { max: 0 } });
+      },
+      { strict: true },
+    );
+    const waves = workflows(cluster, wave, storage());
+    await waves.get(longId(0)).start(2, { subject, label });
+    await expect.poll(() => waves.count({ where: { state: 'stuck' } }), { timeout: 30_000 }).toBe(1);
+
+    await open({ view: 'entity', kind: 'wave', id: longId(0) });
+    await expectPage(page, 'parent', 'is stuck at "flash"');
+    const children = page.getByRole('region', { name: 'Child runs' });
+    expect(await children.innerText()).toMatch(/2 levels down\) is stuck .*HTTP 503.* is waiting/s);
+    await children.getByRole('link').first().click();
+    await page.getByText('Child of').waitFor();
+    expect(await page.getByRole('button', { name: 'Retry run' }).isVisible()).toBe(true);
+    expect(await children.isVisible()).toBe(false);
+  });
+
   test('it folds a large state, keeps an opened fold across a change, and shows wide indexes and dead letters', async () => {
     const { cluster, page, open } = await openConsole();
     const Charger = protocol('charger', {

@@ -10,6 +10,7 @@ import { isStoredRun } from '../timeline.ts';
 import { isWorkflow } from '../workflows.ts';
 import { formatCount, pluralize, formatDuration } from '../format.ts';
 import { createCallForm, EntityActions, outcomeBox } from './call-form.ts';
+import { childrenCard } from './children-card.ts';
 import { collectionsCard } from './collections-card.ts';
 import { errorList } from './errors-view.ts';
 import { historyCard } from './history-card.ts';
@@ -116,32 +117,30 @@ export class EntityView implements View {
     this.#historyCard = mayRead && kind.hasEvents && !isRun ? historyCard(session, entity) : undefined;
     const pending = mayRead ? this.#createPendingCard(entityActions) : undefined;
     const collections = mayRead && kind.hasStore && !isRun ? this.#createCollectionsCard() : undefined;
-    this.#cards = [state, pending, collections, reminders, errors].filter((card) => card !== undefined);
+    const children = mayRead && isRun ? childrenCard(session, entity) : undefined;
+    this.#cards = [state, children, pending, collections, reminders, errors].filter(
+      (card) => card !== undefined,
+    );
     const call = entityActions && createCallCard(entityActions, isRun ? withoutInternalMessages(kind) : kind);
     const leftColumn = createBox(
       'div',
       'stack',
+      children?.element,
       state.element,
       collections?.element,
       this.#historyCard?.element,
     );
-    return [
-      createBox(
-        'div',
-        'columns',
-        leftColumn,
-        createBox(
-          'div',
-          'stack',
-          entityActions?.element,
-          actions?.element,
-          call,
-          pending?.element,
-          reminders?.element,
-          errors?.element,
-        ),
-      ),
-    ];
+    const rightColumn = createBox(
+      'div',
+      'stack',
+      entityActions?.element,
+      actions?.element,
+      call,
+      pending?.element,
+      reminders?.element,
+      errors?.element,
+    );
+    return [createBox('div', 'columns', leftColumn, rightColumn)];
   }
 
   async #fetchDetails(isWhole: boolean): Promise<EntityDetails> {
