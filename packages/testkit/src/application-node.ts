@@ -22,6 +22,7 @@ export interface Environment {
   readonly store: CrashingStore;
   readonly log: ErrorLog;
   readonly nodeNames: readonly string[];
+  readonly standalone: boolean;
   /** Called when a message is sent through a process that has ended. */
   readonly onSendAfterExit: (nodeName: string) => void;
 }
@@ -83,7 +84,7 @@ export class ApplicationNode {
 
   /** Starts a process, and resolves when it is ready. */
   async start(): Promise<void> {
-    const { simulation, fabric, store, log, nodeNames, onSendAfterExit } = this.#environment;
+    const { simulation, fabric, store, log, nodeNames, standalone, onSendAfterExit } = this.#environment;
     const runtime = simulation.runtime(this.name, { offsetMs: this.#clockOffsetMs });
     this.#earlierStores = new Set(this.stores);
     this.#runtime = runtime;
@@ -102,6 +103,7 @@ export class ApplicationNode {
           electionTimeoutMs,
           heartbeatIntervalMs: raftHeartbeatIntervalMs,
         }),
+        enableConsensus: !standalone,
         runtime,
         files: this.#disk.of(runtime),
         logger: log.logger(() => !runtime.isDead),

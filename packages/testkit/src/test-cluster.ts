@@ -9,7 +9,7 @@ import {
   type StateStoreFactory,
   systemRuntime,
 } from '@actor/core';
-import { messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { messageOf, optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
 import { type SimulatedRuntime, Simulation } from '@actor/core/testkit';
 import { memoryFabric } from '@actor/transport-memory';
 import { ApplicationNode, type Release } from './application-node.ts';
@@ -24,9 +24,15 @@ export interface TestClusterOptions<H> {
   readonly host: (cluster: ClusterManager, store: StateStoreFactory) => H | Promise<H>;
   /**
    * The number of nodes, which are named `node-1`, `node-2` and so on.
-   * @defaultValue 3
+   * @defaultValue 3, or 1 with `standalone`
    */
   readonly nodes?: number | undefined;
+  /**
+   * Runs one node without a consensus, for tests that cover weeks. It has no heartbeats or leases to simulate, so
+   * `sleep()` and `skip()` cost far less. `crash()` and `deploy()` work, but `cluster.lock()` and `replicatedState()` don't.
+   * @defaultValue false
+   */
+  readonly standalone?: boolean | undefined;
   /**
    * The random seed. The same seed gives the same run.
    * @defaultValue 1
@@ -80,7 +86,7 @@ export interface TestCluster<H> {
   readonly sleep: (ms: number) => Promise<void>;
   /**
    * Sets all clocks forward by `ms` at once, and then sleeps for 15 seconds. Use it for hours or days. Reminders and
-   * workflow timers that have become due fire late, as they do after an outage.
+   * workflow timers that have become due fire late, as they do after an outage. For hundreds of calls, set `standalone`.
    */
   readonly skip: (ms: number) => Promise<void>;
   /**
@@ -112,9 +118,10 @@ export interface TestCluster<H> {
 
 type AnyOptions = TestClusterOptions<unknown>;
 
-const testClusterOptions: OptionTable<AnyOptions> = new OptionTable({
+const testClusterOptions: OptionTable<AnyOptions, 'nodes'> = new OptionTable({
   host: { rule: rules.callable, required: true },
-  nodes: { rule: rules.whole(1), default: 3 },
+  nodes: { rule: rules.whole(1) },
+  standalone: { rule: rules.flag, default: false },
   seed: { rule: rules.finite, default: 1 },
   timeoutMs: { rule: rules.duration(1), default: 900_000 },
   expectedErrors: {
@@ -187,7 +194,16 @@ class ClusterTestRun {
   #outcome: { readonly error: unknown } | 'passed' | undefined;
 
   constructor(options: AnyOptions) {
-    const { host, nodes, seed, timeoutMs, expectedErrors } = testClusterOptions.read(options);
+    const {
+      host,
+      standalone,
+      nodes = standalone ? 1 : 3,
+      seed,
+      timeoutMs,
+      expectedErrors,
+    } = testClusterOptions.read(options);
+    if (standalone && nodes > 1)
+      throw optionsError([{ path: 'nodes', message: 'must be 1 with standalone', value: nodes }]);
     this.#simulation = new Simulation({ seed });
     this.#clock = this.#simulation.runtime('test');
     this.#log = new ErrorLog(expectedErrors);
@@ -199,6 +215,7 @@ class ClusterTestRun {
       store: this.#store,
       log: this.#log,
       nodeNames: Array.from({ length: nodes }, (_, index) => `node-${index + 1}`),
+      standalone,
       onSendAfterExit: (name: string) => {
         if (this.#testContext.get() !== true) return;
         this.#fail(assertion(`The test used a ref from before ${name} restarted. ${staleRefAdvice}`));

@@ -110,6 +110,19 @@ describe('testCluster with restarts and failures', () => {
     }),
   );
 
+  test('a standalone node has no peers or leader, and fires a reminder after a crash and a skip()', async () => {
+    await testCluster({ host, standalone: true }, async (t) => {
+      await t.app.wallets.get('ada').ask.bonusIn(86_400_000);
+      await t.crash();
+      await t.skip(86_400_000);
+      expect(await t.app.wallets.get('ada').ask.balance()).toBe(7);
+      expect([t.app.cluster.members().length, t.app.cluster.leader()]).toEqual([1, undefined]);
+    });
+    await expect(testCluster({ host, standalone: true, nodes: 3 }, () => {})).rejects.toThrow(
+      'must be 1 with standalone',
+    );
+  });
+
   test('crash(name) restarts only that node', async () => {
     const starts: unknown[] = [];
     await testCluster(

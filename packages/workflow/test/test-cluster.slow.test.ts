@@ -30,15 +30,16 @@ const hostWith =
     return workflows(cluster, purchase, { store });
   };
 
-test('an open run continues across a crash and a deploy', () =>
-  testCluster({ host: hostWith('v1', 'reserve') }, async (t) => {
+test.each([false, true])('a run survives a crash and a deploy (standalone: %s)', (standalone) =>
+  testCluster({ host: hostWith('v1', 'reserve'), standalone }, async (t) => {
     await t.app.get('7').start(100);
     await t.crash();
     await t.sleep(5_000);
     await t.deploy(hostWith('v2', 'reserve'));
     await t.skip(dayMs);
     expect(await t.app.get('7').result()).toBe('v2 200');
-  }));
+  }),
+);
 
 test('a deploy that makes an open run stuck fails the test, even if the test never asks for the run', async () => {
   const run = testCluster({ host: hostWith('v1', 'reserve') }, async (t) => {
@@ -48,6 +49,28 @@ test('a deploy that makes an open run stuck fails the test, even if the test nev
     await t.skip(dayMs);
   });
   await expect(run).rejects.toThrow('purchase/7: a run is stuck');
+});
+
+test('on a standalone node, one skip() ends short and long sleeps, and their next steps get a slot', () => {
+  const sleeper = workflow(
+    Purchase,
+    async (run, ms) => {
+      await run.sleep('wait', ms);
+      return run.step('wake', () => 'awake', { limit: { name: 'wakes', atOnce: 1 } });
+    },
+    { strict: true },
+  );
+  return testCluster(
+    { host: (cluster, store) => workflows(cluster, sleeper, { store }), standalone: true },
+    async (t) => {
+      for (const ms of [4_000, 25_000, 55_000, 600_000, dayMs]) {
+        await t.app.get(`${ms}`).start(ms);
+        await t.sleep(1_000);
+        await t.skip(ms);
+        expect(await t.app.get(`${ms}`).status()).toMatchObject({ state: 'done' });
+      }
+    },
+  );
 });
 
 test('a step that throws fails the test before its run is stuck', async () => {
