@@ -19,8 +19,8 @@ export interface Check extends Problem {
   /** The entity type whose hosts have this check, if the others don't. */
   readonly kind?: string;
   readonly progress: Progress;
-  /** The most probes to run in one round, one after another. More of them find a fault that delays only some operations. */
-  readonly probesPerRound?: number;
+  /** Whether each round runs a series of probes, which also finds a fault that delays only some operations. */
+  readonly isProbedInSeries?: boolean;
   /** Does one small operation that changes nothing. It must settle eventually. */
   probe(): Promise<unknown>;
 }
@@ -29,6 +29,7 @@ export interface Check extends Problem {
 export const recentRounds = 6;
 /** The number of rounds for which a late probe discredits a witness. A node that shares a rare fault often passes a few probes. */
 export const rememberedRounds = 20;
+const probesPerSeries = 8;
 
 interface Probe {
   readonly round: number;
@@ -65,7 +66,9 @@ export class WatchedCheck {
    * is replaced after a few rounds, except while it shows why this node should give up: the real work is lost too.
    */
   startRound(check: Check, round: number, hasGivenUp: boolean): void {
-    this.#round = { number: round, probesLeft: check.probesPerRound ?? 1, endedMs: [] };
+    // Returning must be harder than staying, or a fault near the threshold would make the node flap.
+    const isSeries = check.isProbedInSeries === true || (hasGivenUp && this.#behind.untilRound > -Infinity);
+    this.#round = { number: round, probesLeft: isSeries ? probesPerSeries : 1, endedMs: [] };
     const isRecent = round - (this.#probe?.round ?? -Infinity) < recentRounds - 1;
     if (isRecent || (this.#probe !== undefined && this.isBehind(round) && !hasGivenUp))
       this.#round.probesLeft -= 1;

@@ -90,6 +90,20 @@ test('of two followers that can’t reach each other, one gives up, names the ot
   expect(await failuresOfCalls(world, 'abcde', 2_000)).toEqual([]);
 });
 
+test('a node that has given up stays away while its link still loses a few frames', async () => {
+  await startCounters(world, 'abcd');
+  const [one = '', other = ''] = followersOf('abcd');
+  const lose = (lossRate: number): void => world.network.set({ lossRate }, { from: one, to: other });
+  lose(0.7);
+  await world.simulation.runUntil(() => unready() !== '');
+  const away = unready();
+  lose(0.04);
+  for (let second = 0; second < 40; second += 1) {
+    await world.simulation.advance(1_000);
+    expect(unready()).toBe(away);
+  }
+});
+
 test('a broken link is found before any call needs it', async () => {
   await startCounters(world, 'abcd');
   const [one = '', other = ''] = followersOf('abcd');

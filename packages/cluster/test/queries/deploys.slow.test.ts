@@ -309,7 +309,7 @@ test('a query that is rejected because its list is being built reads no states',
   delayRowWrites(5_000);
   const orders = await deploy(byTotal);
   await pass(1_000);
-  const read = vi.spyOn(store, 'read');
+  const read = vi.spyOn(store as { read: NonNullable<StateStore['read']> }, 'read');
   await expect(settle(orders.count({ where: { total: 3 } }))).rejects.toThrow('is being built');
   expect(read.mock.calls.filter(([key]) => /^order\/\d/.test(key))).toEqual([]);
 });
