@@ -350,9 +350,18 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
   }
 
   recordFailure(error: unknown, message: string | undefined): void {
-    const { protocol, failures } = this.blueprint.counts;
+    const { protocol, failures, messages } = this.blueprint.counts;
     const [actor, entity] = [this.address, this.entityAddress];
-    failures.add({ protocol, message, actor, entity, error, atMs: Math.floor(this.kernel.runtime.wallMs()) });
+    const failure = {
+      protocol,
+      message,
+      actor,
+      entity,
+      error,
+      atMs: Math.floor(this.kernel.runtime.wallMs()),
+    };
+    failures.add(failure);
+    if (message !== undefined) failures.addToSeries(message, failure, messages.get(message)?.ok ?? 0);
   }
 
   private get entityAddress(): string | undefined {

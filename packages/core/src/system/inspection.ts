@@ -3,6 +3,7 @@
 
 import type { DeadLetterReason } from '../contract/dead-letter.ts';
 import { errorHead } from '../contract/error-data.ts';
+import type { Failure } from '../kernel/failures.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { PendingAsk } from '../ref/ask.ts';
 import type { MailboxInspection, MailboxSampler } from './mailboxes.ts';
@@ -41,6 +42,21 @@ export interface ProtocolInspection {
         readonly atMs: number;
       }
     | undefined;
+  /**
+   * The handlers that have failed at least three times over at least five seconds, until five minutes pass without a
+   * failure. The counts start at `sinceMs`, and the other fields describe the latest failure. Absent if there are none.
+   */
+  readonly failingHandlers?:
+    | readonly {
+        readonly message: string;
+        readonly sinceMs: number;
+        readonly failed: number;
+        readonly succeeded: number;
+        readonly actor: string;
+        readonly error: string;
+        readonly atMs: number;
+      }[]
+    | undefined;
   /** The 99th percentile of handler durations over the last five minutes, or undefined without metrics. */
   readonly p99Ms?: number | undefined;
 }
@@ -71,20 +87,23 @@ export function inspect(kernel: Kernel, mailboxes: MailboxSampler): SystemInspec
       const { protocol, runningActorCount, handled } = counts;
       const p99Ms = kernel.meter?.p99Ms(protocol);
       const { last } = counts.failures;
+      const failingHandlers = counts.failures
+        .ongoingSeries(kernel.runtime.wallMs())
+        .map(([message, series]) => ({
+          ...summarizeFailure(series.last),
+          message,
+          sinceMs: series.sinceMs,
+          failed: series.count,
+          succeeded: (counts.messages.get(message)?.ok ?? 0) - series.okBefore,
+        }));
       return {
         protocol,
         actors: runningActorCount,
         waiting: waiting.get(protocol)?.messages ?? 0,
         handled,
         failed: counts.sum('failed'),
-        ...(last !== undefined && {
-          lastFailure: {
-            actor: last.actor,
-            message: last.message,
-            error: errorHead(last.error).name.slice(0, 100),
-            atMs: last.atMs,
-          },
-        }),
+        ...(last !== undefined && { lastFailure: summarizeFailure(last) }),
+        ...(failingHandlers.length > 0 && { failingHandlers }),
         ...(p99Ms !== undefined && { p99Ms }),
       };
     });
@@ -95,6 +114,13 @@ export function inspect(kernel: Kernel, mailboxes: MailboxSampler): SystemInspec
     deadLetters: [...kernel.deadLetterCounts].map(([reason, count]) => ({ reason, count })),
   };
 }
+
+const summarizeFailure = ({ actor, message, error, atMs }: Failure) => ({
+  actor,
+  message,
+  error: errorHead(error).name.slice(0, 100),
+  atMs,
+});
 
 function findLongWaitingAsks({ deadlines, runtime }: Kernel): readonly WaitingAsk[] {
   const nowMs = runtime.monotonicMs();

@@ -1,7 +1,7 @@
 // Combines the nodes' reports about outbox messages, and detects old backlogs and dead letters. This module is pure.
 
 import { type Finding, limitFindings } from './finding.ts';
-import { formatDuration, pluralize } from './format.ts';
+import { actorName, formatDuration, pluralize } from './format.ts';
 import { linkTo } from './route.ts';
 import type { OutboxSnapshot, Snapshot } from './snapshot.ts';
 import { thresholds } from './thresholds.ts';
@@ -55,7 +55,7 @@ export function outboxFindings(now: Snapshot): readonly Finding[] {
       panel: 'entities',
       includesDuration: true,
       text: `${pluralize(count, 'outbox message')} for ${kind} ${count === 1 ? 'is' : 'are'} waiting, the oldest for ${formatDuration(atMs - oldestSentMs)}`,
-      advice: `The messages are in the store of ${store}. Their receivers are failing, unavailable or too slow.`,
+      advice: `The messages are in the store of ${store}. Their receivers are failing, unavailable or too slow.${describeFailureSince(now, kind, oldestSentMs)}`,
       more: { href: linkTo({ view: 'errors' }), title: 'Errors' },
     }));
   const deadLetters = listDeadLetterStores(now).map(({ store, count }): Finding => ({
@@ -70,4 +70,14 @@ export function outboxFindings(now: Snapshot): readonly Finding[] {
     [...deadLetters, ...backlogs],
     (rest) => `${pluralize(rest, 'more outbox problem')} not shown`,
   );
+}
+
+/** Names the latest failure of an entity type. Late retries are too far apart to be reported as a failing handler. */
+function describeFailureSince({ nodes = [] }: Snapshot, kind: string, sinceMs: number): string {
+  const [last] = nodes
+    .flatMap(({ protocols = [] }) => protocols.flatMap(({ lastFailure }) => lastFailure ?? []))
+    .filter(({ actor, atMs }) => actor.startsWith(`entity://${kind}/`) && atMs >= sinceMs)
+    .sort((a, b) => b.atMs - a.atMs);
+  if (last?.message === undefined) return '';
+  return ` Latest failure: ${actorName(last.actor)} threw ${last.error} in "${last.message}".`;
 }

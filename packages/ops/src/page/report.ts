@@ -4,6 +4,7 @@
 import { actorFindings } from './actor-findings.ts';
 import { clusterFindings } from './cluster-findings.ts';
 import { compareBySeverity, type Finding } from './finding.ts';
+import { handlerFindings } from './handler-findings.ts';
 import { outboxFindings } from './outbox.ts';
 import type { Snapshot } from './snapshot.ts';
 import { workflowFindings } from './workflows.ts';
@@ -31,6 +32,7 @@ export function findProblems(now: Snapshot, before?: Snapshot): readonly Finding
   return [
     ...clusterFindings(now, before),
     ...actorFindings(now, before),
+    ...handlerFindings(now),
     ...workflowFindings(now),
     ...outboxFindings(now),
   ].sort(compareBySeverity);

@@ -137,7 +137,15 @@ export interface ProtocolSnapshot {
   readonly handled: number;
   readonly failed: number;
   readonly lastFailure?: LastFailure | undefined;
+  readonly failingHandlers?: readonly FailingHandler[] | undefined;
   readonly p99Ms?: number | undefined;
+}
+
+export interface FailingHandler extends LastFailure {
+  readonly message: string;
+  readonly sinceMs: number;
+  readonly failed: number;
+  readonly succeeded: number;
 }
 
 interface LastFailure {

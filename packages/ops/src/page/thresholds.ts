@@ -23,4 +23,6 @@ export const thresholds = {
    * one message per second must fail.
    */
   failedShare: 0.05,
+  /** The time without a failure after which a failing handler that has also succeeded is only a note. */
+  handlerRecoveredMs: 60_000,
 } as const;
