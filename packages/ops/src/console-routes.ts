@@ -27,8 +27,10 @@ export const consolePermissions: Readonly<Record<RequestName, AdminRight>> = {
   errors: 'read',
   collection: 'read',
   pendingMessages: 'read',
+  postponedMessages: 'read',
   deadLetters: 'read',
   call: 'call',
+  reliableCall: 'call',
   remind: 'call',
   forget: 'call',
   retryMessage: 'call',
@@ -94,7 +96,8 @@ async function askNode(
     return textResponse(501, 'This node does not support the console. Upgrade its @actor/cluster.\n');
   try {
     const response = await node.askConsole(name, { ...question, operator: subject } as never);
-    if (name === 'call') audit.add({ code: failureCodeOf(response as CallOutcome) });
+    if (name === 'call' || name === 'reliableCall')
+      audit.add({ code: failureCodeOf(response as CallOutcome) });
     return jsonResponse(200, name === 'kind' ? { ...(response as object), may, isDevelopment } : response);
   } catch (error) {
     if (!isActorError(error)) throw error;

@@ -15,14 +15,24 @@ const readRoutes = [
   'errors',
   'collection',
   'pendingMessages',
+  'postponedMessages',
   'deadLetters',
 ];
-const actionRoutes = ['call', 'remind', 'forget', 'retryMessage', 'retryDeadLetter', 'deleteDeadLetter'];
+const actionRoutes = [
+  'call',
+  'reliableCall',
+  'remind',
+  'forget',
+  'retryMessage',
+  'retryDeadLetter',
+  'deleteDeadLetter',
+];
 /** A request body that is valid for every console route. */
 const add = {
   message: 'add',
   payload: { sku: 'secret ink', qty: 2, ship: 'post' },
   name: 'soon',
+  key: 'k',
   time: { afterMs: 1e9 },
   store: 'order@a',
   messageId: '1.gone',
@@ -91,9 +101,11 @@ describe('in production', () => {
       store: 'order@a',
       messageId: '1.gone',
     });
+    // An order is not durable, so its asks take no key.
+    const codes: Record<string, string> = { reliableCall: 'ACTOR_CONFIG_INVALID' };
     expect(node.lines).toEqual([
       ...readRoutes.map(line),
-      ...actionRoutes.flatMap((name) => [line(name), { ...line(name), status: 200 }]),
+      ...actionRoutes.flatMap((name) => [line(name), { ...line(name), status: 200, code: codes[name] }]),
     ]);
   });
 

@@ -1,12 +1,13 @@
 // Sends a message or reminder from the console to an entity. The entity receives an ordinary message whose
-// `operator` header names the console user. The message is never retried. If its outcome is unknown, the
-// console is told that the handler may have run.
+// `operator` header names the console user. Only a message with a key is retried. If its outcome is
+// unknown, the console is told that the handler may have run.
 
 import {
   ActorError,
   type ActorRef,
   isActorError,
   type Message,
+  reliable,
   type ReminderTime,
   withHeaders,
 } from '@actor/core';
@@ -44,11 +45,25 @@ export function describeMessages({ actor }: EntityTypeConfig): KindDescription['
 export async function sendOperatorMessage(
   hosted: HostedEntityType,
   question: ConsoleRequest<'call'>,
+  key?: string,
 ): Promise<CallOutcome> {
   const { id, operator = 'console' } = question;
   const { method, payload } = parseMessage(hosted.kind, question);
   const ref = withHeaders(hosted.entities.get(id), { operator });
+  if (key !== undefined && method.kind === 'stream')
+    throw new ActorError(
+      'ACTOR_CONFIG_INVALID',
+      `"${method.name}" is a view or a stream, which takes no key.`,
+    );
   try {
+    if (key !== undefined) {
+      const send = bindMethod<Promise<unknown>>(
+        reliable(ref)[method.kind === 'tell' ? 'tell' : 'ask'],
+        method,
+      );
+      const reply = await send(payload, { key, timeoutMs: callTimeoutMs });
+      return { kind: 'answered', answer: toDisplayJson(reply, replyMaxChars) };
+    }
     if (method.kind === 'tell')
       return { kind: 'sent', result: bindMethod<string>(ref.tell, method)(payload) };
     if (method.kind === 'stream' && method.view === undefined)

@@ -15,6 +15,7 @@ import type { Entities } from '../entities/entities.ts';
 import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import { entityAddress } from '../entities/entity-address.ts';
 import type { FindableEntities } from '../entities/entity-handle.ts';
+import { parseSource } from '../outbox/queue-source.ts';
 import type { AnyFields } from '../queries/query.ts';
 import {
   sendOperatorMessage,
@@ -40,6 +41,7 @@ import type {
 } from './questions.ts';
 import { listReminders } from './list-reminders.ts';
 import { type OutboxRequestContext, type OutboxOperation, outboxRoutes } from './outbox-messages.ts';
+import { listPostponedMessages } from './postponed-messages.ts';
 import { readCollection } from './read-collection.ts';
 
 /** The parts of the current node incarnation that the console uses. */
@@ -75,7 +77,7 @@ interface OperationRoute<N extends ConsoleOperation> {
   answer(hosted: HostedEntityType, question: ConsoleRequest<N>): Promise<ConsoleReply<N>>;
 }
 
-type EntityOperation = Exclude<ConsoleOperation, 'kind' | 'errors' | OutboxOperation>;
+type EntityOperation = Exclude<ConsoleOperation, 'kind' | 'errors' | 'postponedMessages' | OutboxOperation>;
 
 const routes: { readonly [N in EntityOperation]: OperationRoute<N> } = {
   find: { stringFields: [], answer: findEntities },
@@ -88,6 +90,10 @@ const routes: { readonly [N in EntityOperation]: OperationRoute<N> } = {
   collection: { stringFields: ['id'], ownerTimeoutMs: 10_000, answer: readCollection },
   reminders: { stringFields: [], answer: (hosted, { id }) => listReminders(hosted, id) },
   call: { stringFields: ['id', 'message'], answer: sendOperatorMessage },
+  reliableCall: {
+    stringFields: ['id', 'message', 'key'],
+    answer: (hosted, question) => sendOperatorMessage(hosted, question, question.key),
+  },
   remind: { stringFields: ['id', 'message', 'name'], answer: setOperatorReminder },
   forget: {
     stringFields: ['id', 'name'],
@@ -142,6 +148,7 @@ export class NodeConsole {
   /** See {@link ClusterManager.askConsole}. */
   async ask(name: string, question: object): Promise<unknown> {
     if (name === 'errors') return this.#collectErrors(question);
+    if (name === 'postponedMessages') return this.#listPostponedMessages(question, true);
     if (Object.hasOwn(outboxRoutes, name)) return this.#serveOutboxRequest(name as OutboxOperation, question);
     const { nodeId: self, kinds, incarnation } = this.#options;
     const { kind, id = '' } = question as ConsoleRequest<'reminders'>;
@@ -183,6 +190,7 @@ export class NodeConsole {
     const { nodeId, system } = this.#options;
     if (name === 'errors')
       return listErrors(system.failures(), question, { nodeId, showsAll: this.#isUnredactedLocally });
+    if (name === 'postponedMessages') return this.#listPostponedMessages(question, false);
     const route = resolveRoute(name, question);
     const kind = this.#requireEntityType(question as ConsoleRequest<'kind'>);
     if (route === undefined) return describeEntityType(kind);
@@ -197,7 +205,8 @@ export class NodeConsole {
       const answer = await route.answer(this.#createContext(kind), question as never);
       const redact = kind.hooks?.redactConsoleReply;
       if (redact === undefined) return answer;
-      const message = name === 'call' ? (question as ConsoleRequest<'call'>).message : undefined;
+      const message =
+        name === 'call' || name === 'reliableCall' ? (question as ConsoleRequest<'call'>).message : undefined;
       return redact(answer, { message, entityTypesQuotedIn, showsAll: this.#isUnredactedInCluster });
     });
   }
@@ -211,6 +220,22 @@ export class NodeConsole {
     return this.#runWithinRequestLimit<unknown>(() =>
       answer({ ...queue, runtime, visibilityOf: this.#visibilityOf }, question as never),
     );
+  }
+
+  /** Lists the messages that wait for a retry. Only a node that has the store can list its receivers. */
+  #listPostponedMessages(question: object, mayForward: boolean): Promise<unknown> {
+    requireStrings(question, ['store']);
+    const request = question as ConsoleRequest<'postponedMessages'>;
+    const incarnation = this.#options.incarnation();
+    const queue = incarnation.entities.outbox.localStoreOf(request.store)?.queueStore?.queue;
+    if (queue !== undefined)
+      return this.#runWithinRequestLimit(() => listPostponedMessages(queue, this.#visibilityOf, request));
+    const { kind, nodeId = incarnation.locate(entityAddress({ kind, id: '' })) } = parseSource(request.store);
+    if (mayForward && nodeId !== undefined && nodeId !== this.#options.nodeId)
+      return incarnation.components.console.ask(nodeId, 'postponedMessages', question, replyTimeoutMs);
+    throw new ActorError('ACTOR_NO_ROUTE', `No node has the queue of "${request.store}".`, {
+      outcome: 'none',
+    });
   }
 
   async #runWithinRequestLimit<T>(serve: () => Promise<T>): Promise<T> {
@@ -319,6 +344,7 @@ function describeEntityType(kind: EntityTypeConfig): ConsoleReply<'kind'> {
     shows: visibilityOf(kind),
     hasStore: store !== undefined,
     hasEvents: store !== undefined && actor.definition.apply !== undefined,
+    ...('isDurable' in actor && { isDurable: true }),
     messages: inspect === false ? [] : describeMessages(kind),
   };
 }

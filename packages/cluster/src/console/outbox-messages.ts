@@ -115,17 +115,22 @@ async function readPage(
   const page = await queue.read(receiver, { after, limit: readPageSize(limit), maxBytes: pageMaxBytes });
   const last = page.at(-1)?.sequence;
   const rest = last === undefined ? [] : await queue.read(receiver, { after: last, limit: 1, maxBytes: 1 });
-  const known = new Map<string, ReturnType<typeof visibilityOf>>();
-  const visibilityOnce: typeof visibilityOf = (kind) => {
-    const visibility = known.get(kind) ?? visibilityOf(kind);
-    known.set(kind, visibility);
-    return visibility;
-  };
+  const visibilityOnce = cacheVisibility(visibilityOf);
   const messages = await Promise.all(page.map((message) => toShownOutboxMessage(message, visibilityOnce)));
   return { messages, next: rest.length > 0 ? last : undefined };
 }
 
-async function toShownOutboxMessage(
+/** Returns a function that looks up each entity type only once. */
+export function cacheVisibility(visibilityOf: OutboxRequestContext['visibilityOf']): typeof visibilityOf {
+  const known = new Map<string, ReturnType<typeof visibilityOf>>();
+  return (kind) => {
+    const visibility = known.get(kind) ?? visibilityOf(kind);
+    known.set(kind, visibility);
+    return visibility;
+  };
+}
+
+export async function toShownOutboxMessage(
   { sequence, id, sender, sentMs, attempts, dueMs, ...stored }: QueuedMessage,
   visibilityOf: OutboxRequestContext['visibilityOf'],
 ): Promise<ShownOutboxMessage> {
@@ -219,5 +224,5 @@ async function requireCallableReceiver(
   throw new ActorError('ACTOR_NO_ROUTE', why, { outcome: 'none' });
 }
 
-const invalidFieldError = (path: string, problem: string): ActorError =>
+export const invalidFieldError = (path: string, problem: string): ActorError =>
   new ActorError('ACTOR_CONFIG_INVALID', `${path}: ${problem}.`, { details: { path } });

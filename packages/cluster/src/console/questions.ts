@@ -98,6 +98,14 @@ export interface ConsoleQuestions {
     readonly question: ConsoleEntity & ConsoleMessage;
     readonly answer: CallOutcome;
   };
+  /**
+   * Sends a tell, or an ask of a `durable()` entity, through `reliable()`. This is not an option of `call`, because an
+   * earlier release would ignore the key.
+   */
+  readonly reliableCall: {
+    readonly question: ConsoleEntity & ConsoleMessage & { readonly key: string };
+    readonly answer: CallOutcome;
+  };
   readonly remind: {
     readonly question: ConsoleEntity & ConsoleMessage & { readonly name: string; readonly time: object };
     readonly answer: null;
@@ -127,6 +135,12 @@ export interface ConsoleQuestions {
     /** Requests a page of the outbox messages that wait for an entity in one store. */
     readonly question: ConsoleEntity & OutboxPageRequest;
     readonly answer: OutboxMessagePage;
+  };
+  readonly postponedMessages: {
+    /** Requests a page of the messages that wait for a retry in one store, for all receivers. */
+    readonly question: Omit<OutboxPageRequest, 'after'> & { readonly after?: string | undefined };
+    /** Even an empty page may have a `next` cursor. */
+    readonly answer: { readonly messages: readonly ShownOutboxMessage[]; readonly next?: string | undefined };
   };
   /** Makes a pending message due now. The answer is false if the message no longer exists. */
   readonly retryMessage: { readonly question: ConsoleEntity & OutboxMessageRef; readonly answer: boolean };
@@ -222,6 +236,8 @@ export interface KindDescription {
   readonly shows: 'all' | 'some' | 'nothing';
   readonly hasStore: boolean;
   readonly hasEvents: boolean;
+  /** True if the type is defined with `durable()`. Absent otherwise. */
+  readonly isDurable?: boolean | undefined;
   /** The id of the only instance, if the type is a singleton. */
   readonly onlyId?: string | undefined;
   readonly messages: readonly {

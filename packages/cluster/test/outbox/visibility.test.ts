@@ -245,3 +245,29 @@ test('each pending outbox message is counted by exactly one node, and every node
   expect(answer).toHaveBeenCalledTimes(1);
   expect(answer.mock.contexts[0]).toBe(ask.mock.contexts[0]);
 });
+
+test('a node lists the messages that wait for a retry in the store of another node', async () => {
+  const bank = new Bank();
+  const { simulation } = bank;
+  const [first] = await simulation.settle(Promise.all(['a', 'b', 'c'].map((name) => bank.join(name))));
+  await simulation.advance(10_000);
+  bank.creditFailures = Infinity;
+  await simulation.settle(
+    (first ?? expect.unreachable()).accounts.get('ada').ask.transfer({ to: 'bob', sum: 1 }),
+  );
+  await simulation.advance(1_000);
+  const list = (store: string) =>
+    simulation.settle(bank.node('b').askConsole('postponedMessages', { store }));
+  expect((await list('account@a')).messages).toMatchObject([{ receiver: 'account/bob', attempts: 1 }]);
+  await expect(list('acount')).rejects.toThrow('No node has the queue of "acount"');
+});
+
+test('the messages that wait for a retry are redacted by the inspect option of their receiver', async () => {
+  for (const inspect of [false as const, () => ({})]) {
+    const { bank, ask, pay } = await open({ inspect });
+    bank.creditFailures = Infinity;
+    await pay('bob', 1);
+    const { messages } = await ask('postponedMessages', { store: bob.store });
+    expect(messages.map(({ message }) => message?.payload)).toEqual(inspect ? [{ $hidden: true }] : []);
+  }
+});

@@ -25,6 +25,9 @@ const requestTimeoutMs = 10_000;
 const transferTimeoutMs = 120_000;
 const cancelTimeoutMs = 2_000;
 
+/** The error for a response with a 4xx status, which means that the request had no effect. */
+export class RejectedRequest extends CliError {}
+
 export class AdminClient {
   readonly #command: Pick<Command, 'url' | 'token'>;
   readonly #signal: AbortSignal;
@@ -195,7 +198,8 @@ export class AdminClient {
       throw this.#toNetworkError(error, timeout, timeoutMs);
     }
     if (status === 200 || status === 202) return body;
-    throw this.#toStatusError(status, body, json);
+    const error = this.#toStatusError(status, body, json);
+    throw status >= 400 && status < 500 ? new RejectedRequest(error.message, error.exitCode) : error;
   }
 
   #fetch(path: string, method: string, timeout: AbortSignal, json?: object): Promise<Response> {

@@ -2,6 +2,7 @@
 
 import { messageOf } from '@actor/core/plugin';
 import { parseArgs } from 'node:util';
+import { type CallCommand, readCallCommand } from './call-arguments.ts';
 import { listOptions, rejectUnsupportedOptions } from './list-arguments.ts';
 import { type DeadLetterCommand, readDeadLetterCommand } from './outbox-arguments.ts';
 import { parseSettingChanges } from './setting-arguments.ts';
@@ -16,6 +17,7 @@ const commandNames = [
   'shards',
   'raft',
   'workflows',
+  'entities',
   'outbox',
   'watch',
   'leave',
@@ -41,6 +43,8 @@ export interface Command {
   readonly run?: RunCommand | undefined;
   /** The parsed subcommand of the `outbox` command. */
   readonly deadLetters?: DeadLetterCommand | undefined;
+  /** The operands of `entities call`. */
+  readonly call?: CallCommand | undefined;
   /** The file and the options of `export` or `import`. */
   readonly transfer?: TransferCommand | undefined;
   readonly url: URL;
@@ -91,7 +95,8 @@ export function readArguments(args: readonly string[], env: Shell['env']): Comma
   const run = commandName === 'workflows' && rest.length > 0 ? readRunCommand(rest, values) : undefined;
   const deadLetters =
     commandName === 'outbox' && rest.length > 0 ? readDeadLetterCommand(rest, values) : undefined;
-  const subcommand = (run && { run }) ?? (deadLetters && { deadLetters });
+  const call = commandName === 'entities' ? readCallCommand(rest, values) : undefined;
+  const subcommand = (run && { run }) ?? (call && { call }) ?? (deadLetters && { deadLetters });
   if (subcommand === undefined) rejectUnsupportedOptions(values, commandName, ['dry-run']);
   // `--dry-run` is also an option of `import`. A subcommand has already checked whether it supports it.
   const { 'dry-run': _, ...otherValues } = values;
@@ -135,6 +140,11 @@ function parseRawArguments(args: readonly string[]) {
   try {
     return parseArgs({ args: [...args], options, allowPositionals: true });
   } catch (error) {
+    const negative = args.find((arg, at) => /^-\d/.test(arg) && args[at - 1]?.startsWith('--') !== true);
+    if (negative !== undefined && !args.includes('--'))
+      throw usageError(
+        `To pass ${negative} as an argument, put the options first, and then: -- ${negative}.`,
+      );
     // Keep only the first sentence of Node's message. The rest is generic advice.
     throw usageError(`${messageOf(error).split('. ')[0]?.replace(/\.$/, '')}.`);
   }

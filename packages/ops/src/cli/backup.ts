@@ -6,6 +6,7 @@ import { saveBackupFile } from '@actor/core/internal';
 import { systemFiles } from '@actor/core/plugin';
 import type { AdminClient } from './admin-client.ts';
 import type { Command } from './arguments.ts';
+import { createProgressReporter } from './progress.ts';
 import { CliError, exitCode, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
 
@@ -13,12 +14,21 @@ export async function runBackup(command: Command, endpoint: AdminClient, shell: 
   const file = resolve(command.file ?? '');
   const context = { files: systemFiles(), runtime: systemRuntime() };
   try {
-    const backup = await saveBackupFile(context, file, endpoint.downloadBackup(command));
+    const backup = await saveBackupFile(context, file, reportBytes(endpoint.downloadBackup(command), shell));
     const message = `Saved and verified ${file} (${backup.sizeBytes.toLocaleString('en-US')} bytes).`;
     shell.print(`${command.isJson ? JSON.stringify({ file, ...backup }) : sanitizeText(message)}\n`);
     return exitCode.ok;
   } catch (error) {
     throw isActorError(error) ? new CliError(error.message, exitCode.problem) : error;
+  }
+}
+
+async function* reportBytes(chunks: AsyncIterable<Uint8Array>, shell: Shell): AsyncGenerator<Uint8Array> {
+  const report = createProgressReporter(shell);
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    report(`Received ${(bytes += chunk.length).toLocaleString('en-US')} bytes`);
+    yield chunk;
   }
 }
 

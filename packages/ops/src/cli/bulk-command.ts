@@ -3,10 +3,9 @@
 import { messageOf } from '@actor/core/plugin';
 import type { BulkOptions } from '../page/bulk.ts';
 import { formatCount } from '../page/format.ts';
+import { createProgressReporter } from './progress.ts';
 import { CliError, exitCode, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
-
-const itemsPerProgressLine = 500;
 
 export interface Confirmation {
   /** The plural noun for the items, such as `runs`. */
@@ -27,12 +26,14 @@ export async function requireConfirmation(
     throw new CliError(`No ${items} were changed.`, exitCode.problem);
 }
 
-export const createBulkOptions = (total: number, shell: Shell): BulkOptions => ({
-  signal: shell.signal,
-  describeError: (error) =>
-    shell.signal.aborted ? 'Interrupted. The action may have been applied.' : messageOf(error),
-  onProgress(finished) {
-    if (finished % itemsPerProgressLine === 0)
-      shell.printError(`${formatCount(finished)} of ${formatCount(total)}\n`);
-  },
-});
+/** Returns the options for one or more bulk actions that have `total` items together. */
+export function createBulkOptions(total: number, shell: Shell): BulkOptions {
+  const report = createProgressReporter(shell);
+  let finished = 0;
+  return {
+    signal: shell.signal,
+    describeError: (error) =>
+      shell.signal.aborted ? 'Interrupted. The action may have been applied.' : messageOf(error),
+    onProgress: () => report(`${formatCount((finished += 1))} of ${formatCount(total)}`),
+  };
+}

@@ -9,12 +9,15 @@ const help = `Inspect and manage a cluster through the admin endpoint of any of 
   npx @actor/ops watch         print a line for each new problem, resolved problem or change
   npx @actor/ops workflows     count workflow runs by state, and list the stuck ones
   npx @actor/ops workflows list WORKFLOW                list stuck runs, newest first
-  npx @actor/ops workflows show WORKFLOW ID             show a run's steps, and its result or error
+  npx @actor/ops workflows show WORKFLOW ID             show a run's steps, children, result or error
+  npx @actor/ops workflows start WORKFLOW ID [JSON]     start a run, unless ID has one
   npx @actor/ops workflows retry WORKFLOW ID            retry a stuck run
   npx @actor/ops workflows cancel WORKFLOW ID [REASON]  cancel a run
+  npx @actor/ops entities call TYPE ID MESSAGE [JSON]   send one message, and print the reply
   npx @actor/ops outbox        count waiting outbox messages and dead letters in each store
   npx @actor/ops outbox dead-letters STORE   list dead letters, oldest first
   npx @actor/ops outbox retry STORE ID       queue a dead letter for its receiver again
+  npx @actor/ops outbox retry STORE --all    retry dead letters, and messages that wait for a retry
   npx @actor/ops outbox delete STORE ID      delete a dead letter
   npx @actor/ops leave NODE                remove NODE from the cluster before scaling down
   npx @actor/ops set NODE NAME=VALUE…      change settings of NODE until its process exits
@@ -41,7 +44,7 @@ Options:
                      set-cluster, upgrade, resume: how long to wait for all nodes
                      backup: how long the node may take to capture its state
 
-Options for workflows and outbox:
+Options for workflows, entities and outbox:
 
   --all              retry, cancel: act on all that match the filter instead of one ID
                      list, dead-letters: print every page
@@ -49,6 +52,8 @@ Options for workflows and outbox:
   --yes              confirm --all without prompting
   --limit N          the size of a page (default: 50 runs or 20 dead letters)
   --after CURSOR     continue a list from this cursor
+  --key KEY          call: the idempotency key, to repeat a call safely (default: a new key)
+  --label LABEL      start: the run's label
   --reason REASON    cancel: the reason to store with each run
   --allow-steps-after-failure
                      retry: include runs that ran steps after their failure
@@ -59,11 +64,14 @@ Filters for list, dead-letters and --all:
   --since TIME       the run entered its state, or the message failed, at or after TIME:
                      2026-01-31T09:00 (local), 2026-01-31T09:00Z, or an age: 90s, 30m, 2h, 7d
   --before TIME      the same, before TIME
+  --user USER        runs that this user has started
+  --label LABEL      runs with this label
   --step NAME        runs at this step
-  --state STATE      list, cancel --all: runs in this state (default: stuck)
+  --state STATE      list, cancel --all: runs in this state (default: stuck);
+                     list also takes all, which is its default with --user or --label
   --receiver-type TYPE
-                     dead letters to entities of this type
-  --message NAME     dead letters with this message name
+                     outbox messages to entities of this type
+  --message NAME     outbox messages with this name
 
 Options for export and import (to move data, start the nodes with ACTOR_MAINTENANCE=1;
 to continue after an interruption, run the same command again):
@@ -82,11 +90,12 @@ Exit codes:
   0    success
   1    status found a problem, runs are stuck, or some nodes have not applied a change
        outbox: there are dead letters, or the ID was not found
-       --all: the action failed for some runs or dead letters
+       --all: the action failed for some runs or messages
+       call, start: the entity refused, or the run is stuck or cancelled
        backup: the file could not be written or verified
        export, import: the file has a problem
   2    usage error
-  3    the endpoint did not respond, or rejected the request
+  3    the endpoint did not respond, or rejected the request, or a call failed
   130  interrupted
 `;
 

@@ -1,4 +1,4 @@
-// Parses the options that the `workflows` and `outbox` subcommands share: filters, paging and confirmation.
+// Parses the options that the `workflows`, `entities` and `outbox` subcommands share: filters, paging and confirmation.
 
 import { type FailureFilter, parseTimeRange } from '../page/failure-filter.ts';
 import { scannedItemsMax } from '../page/list-scan.ts';
@@ -7,6 +7,9 @@ import { usageError } from './shell.ts';
 export const listOptions = {
   all: { type: 'boolean' },
   state: { type: 'string' },
+  user: { type: 'string' },
+  label: { type: 'string' },
+  key: { type: 'string' },
   step: { type: 'string' },
   'receiver-type': { type: 'string' },
   message: { type: 'string' },
@@ -54,7 +57,7 @@ export function rejectUnsupportedOptions(
 
 /** @throws {@link CliError} if the text is empty, which usually comes from an unset shell variable. */
 export function readSearchText(
-  option: 'step' | 'receiver-type' | 'message' | 'error',
+  option: 'user' | 'label' | 'step' | 'receiver-type' | 'message' | 'error',
   { [option]: text }: OptionValues,
 ): string | undefined {
   if (text?.trim() === '') throw usageError(`--${option} needs the text to search for.`);

@@ -1,6 +1,6 @@
-// The `outbox` command. It shows the waiting outbox messages, and lists, retries and deletes dead letters.
+// The `outbox` command. It counts and retries waiting outbox messages, and lists, retries and deletes dead letters.
 
-import type { ShownOutboxMessage } from '@actor/cluster';
+import type { OutboxPageRequest, ShownOutboxMessage } from '@actor/cluster';
 import { idsWithResult, summarizeResults } from '../page/bulk.ts';
 import {
   describeDeadLetterFilter,
@@ -16,6 +16,8 @@ import type { AdminClient } from './admin-client.ts';
 import type { Command } from './arguments.ts';
 import { createBulkOptions, requireConfirmation } from './bulk-command.ts';
 import type { RetryAllCommand } from './outbox-arguments.ts';
+import { listPostponedMessages, retryPostponedMessages } from './postponed-messages.ts';
+import { withReadProgress } from './progress.ts';
 import { exitCode, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
 
@@ -44,11 +46,7 @@ export async function runOutboxCommand(
   }
   if (command.action === 'retry-all') return retryAll(command, endpoint, shell, print);
   if (command.action === 'dead-letters') {
-    const page = await listDeadLetters(
-      (question) => endpoint.askConsole('deadLetters', question),
-      command.filter,
-      command,
-    );
+    const page = await listDeadLetters(createDeadLetterReader(endpoint, shell), command.filter, command);
     print(page, page.messages.length > 0 ? page.messages.flatMap(formatDeadLetter) : ['No dead letters.']);
     if (page.next !== undefined && !isJson) shell.printError(`For the next page, add --after=${page.next}\n`);
     return exitCode.ok;
@@ -70,32 +68,46 @@ async function retryAll(
 ): Promise<number> {
   // List all letters before retrying any. A message that fails again becomes a new dead letter at the end of the
   // list, where a scan would find it again.
-  const { messages, next } = await listAllDeadLetters(
-    (question) => endpoint.askConsole('deadLetters', question),
+  const { messages, next } = await listAllDeadLetters(createDeadLetterReader(endpoint, shell), filter);
+  if (next !== undefined) shell.printError(`${incompleteDeadLettersNote}\n`);
+  const { messages: waiting, isComplete: hasAllWaiting } = await listPostponedMessages(
+    endpoint,
     filter,
+    shell,
   );
-  const isComplete = next === undefined;
-  if (!isComplete) shell.printError(`${incompleteDeadLettersNote}\n`);
+  const isComplete = next === undefined && hasAllWaiting;
+  const andWaiting = waiting.length > 0 ? ` and ${pluralize(waiting.length, 'waiting message')}` : '';
   const matches =
-    `${pluralize(messages.length, 'dead letter')} ${describeDeadLetterFilter(filter)}`.trimEnd();
+    `${pluralize(messages.length, 'dead letter')}${andWaiting} ${describeDeadLetterFilter(filter)}`.trimEnd();
   if (isDryRun) {
-    print({ messages, isComplete }, [
+    print({ messages, waiting, isComplete }, [
       ...messages.flatMap(formatDeadLetter),
+      ...waiting.map(formatWaitingMessage),
       `Dry run: would retry ${matches}`,
     ]);
     return isComplete ? exitCode.ok : exitCode.problem;
   }
-  if (messages.length > 0 && !isConfirmed)
+  const total = messages.length + waiting.length;
+  if (total > 0 && !isConfirmed)
     await requireConfirmation(
-      { items: 'dead letters', plan: `retry ${matches}`, question: `Retry ${matches}?` },
+      {
+        items: waiting.length > 0 ? 'messages' : 'dead letters',
+        plan: `retry ${matches}`,
+        question: `Retry ${matches}?`,
+      },
       shell,
     );
-  const results = await retryDeadLetters(
+  const options = createBulkOptions(total, shell);
+  const ofWaiting = await retryPostponedMessages(endpoint, filter.store, waiting, options);
+  const ofDeadLetters = await retryDeadLetters(
     (question) => endpoint.askConsole('retryDeadLetter', question),
     filter.store,
     messages,
-    createBulkOptions(messages.length, shell),
+    options,
   );
+  const results = [...ofWaiting, ...ofDeadLetters];
+  if (ofWaiting.some(({ is }) => is === 'applied'))
+    shell.printError('A receiver with many failing senders can take a minute to start the retries.\n');
   const failed = results.flatMap((result) =>
     result.is === 'failed' ? { id: result.id, why: result.why } : [],
   );
@@ -109,6 +121,23 @@ async function retryAll(
   if (shell.signal.aborted) return exitCode.interrupted;
   return isComplete && failed.length === 0 ? exitCode.ok : exitCode.problem;
 }
+
+const createDeadLetterReader = (endpoint: AdminClient, shell: Shell) =>
+  withReadProgress(
+    shell,
+    'dead letter',
+    (question: OutboxPageRequest) => endpoint.askConsole('deadLetters', question),
+    ({ messages }) => messages.length,
+  );
+
+const formatWaitingMessage = ({
+  messageId,
+  sender,
+  receiver,
+  message,
+  attempts,
+}: ShownOutboxMessage): string =>
+  `${messageId}  from ${sender} to ${receiver}, ${message?.name ?? '(unreadable)'} waits after ${pluralize(attempts, 'failed attempt')}`;
 
 function formatDeadLetter({
   messageId,

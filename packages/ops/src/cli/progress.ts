@@ -1,6 +1,8 @@
 // Shows the progress of a long command on standard error. A short command prints nothing.
 
 import { pluralize } from '../page/format.ts';
+import type { FindRuns } from '../page/run-list.ts';
+import type { AdminClient } from './admin-client.ts';
 import type { Shell } from './shell.ts';
 
 const progressIntervalMs = 2_000;
@@ -31,3 +33,11 @@ export function withReadProgress<Request, Page>(
     return page;
   };
 }
+
+export const findRunsWithProgress = (endpoint: AdminClient, shell: Shell): FindRuns =>
+  withReadProgress(
+    shell,
+    'run',
+    (question: Parameters<FindRuns>[0]) => endpoint.askConsole('find', question),
+    ({ items }) => items.length,
+  );

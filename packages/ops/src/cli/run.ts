@@ -2,6 +2,7 @@
 
 import { type Command, readArguments } from './arguments.ts';
 import { runBackup, runResume } from './backup.ts';
+import { callEntity } from './calls.ts';
 import { dev } from './dev.ts';
 import { AdminClient } from './admin-client.ts';
 import { formatHelp } from './help.ts';
@@ -59,6 +60,7 @@ async function execute(command: Command, shell: Shell): Promise<number> {
   if (command.name === 'backup') return runBackup(command, endpoint, shell);
   if (command.name === 'resume') return runResume(command, endpoint, shell);
   if (command.name === 'workflows') return runWorkflowsCommand(command, endpoint, shell);
+  if (command.call !== undefined) return callEntity(command.call, command.isJson, endpoint, shell);
   if (command.name === 'outbox') return runOutboxCommand(command, endpoint, shell);
   const snapshot = await endpoint.fetchSnapshot();
   const format = shell.screen ?? plainOutputFormat;

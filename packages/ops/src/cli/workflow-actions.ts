@@ -16,6 +16,7 @@ import { pluralize } from '../page/format.ts';
 import { describeRunStatus } from '../page/workflows.ts';
 import type { AdminClient } from './admin-client.ts';
 import { createBulkOptions, requireConfirmation } from './bulk-command.ts';
+import { findRunsWithProgress } from './progress.ts';
 import { formatPanel, runsPanel, toRow } from './run-table.ts';
 import { exitCode, CliError, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
@@ -76,7 +77,7 @@ async function applyToAllRuns(command: ActionCommand, context: ActionContext): P
   const { action, filter } = command;
   // Collect the ids of all matching workflow runs before changing any. Otherwise a run that gets stuck again
   // could be listed and retried a second time.
-  const { runs, next, why } = await listRuns((question) => endpoint.askConsole('find', question), filter);
+  const { runs, next, why } = await listRuns(findRunsWithProgress(endpoint, shell), filter);
   if (why !== undefined) throw new CliError(why, exitCode.usageError);
   const isComplete = next === undefined;
   if (!isComplete) shell.printError(`${incompleteRunsNote}\n`);

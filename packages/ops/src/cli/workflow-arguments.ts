@@ -1,7 +1,7 @@
 // Parses the operands and options of the `workflows` subcommands.
 
-import { unfinishedStates } from '../page/workflows.ts';
-import type { RunFilter } from '../page/run-list.ts';
+import { allStates, type RunFilter, runStates } from '../page/run-list.ts';
+import { readStartCommand, type StartCommand } from './call-arguments.ts';
 import {
   type BulkChoices,
   type OptionName,
@@ -37,14 +37,14 @@ export interface ActionCommand extends BulkChoices {
   readonly allowsStepsAfterFailure: boolean;
 }
 
-export type RunCommand = ListCommand | ShowCommand | ActionCommand;
+export type RunCommand = ListCommand | ShowCommand | ActionCommand | StartCommand;
 
-const runStates: readonly string[] = [...unfinishedStates, 'done', 'cancelled'];
-const filterOptions = ['step', 'error', 'since', 'before'] as const;
+const filterOptions = ['user', 'label', 'step', 'error', 'since', 'before'] as const;
 const runsPerPage = 50;
 const workflowsUsage =
   'Usage: "workflows retry WORKFLOW ID" or "workflows cancel WORKFLOW ID [REASON]" (both accept ' +
-  '--all instead of ID), "workflows list WORKFLOW" or "workflows show WORKFLOW ID".';
+  '--all instead of ID), "workflows list WORKFLOW", "workflows show WORKFLOW ID" or ' +
+  '"workflows start WORKFLOW ID [JSON]".';
 
 /**
  * Parses a `workflows` subcommand.
@@ -52,11 +52,12 @@ const workflowsUsage =
  */
 export function readRunCommand([action, kind, ...rest]: readonly string[], values: OptionValues): RunCommand {
   if (kind === undefined) throw usageError(workflowsUsage);
+  if (action === 'start') return readStartCommand(kind, rest, values);
   if (action === 'list' && rest.length === 0) {
     rejectUnsupportedOptions(values, 'workflows list', ['all', 'state', 'limit', 'after', ...filterOptions]);
     return {
       action,
-      filter: parseFilter(kind, values),
+      filter: parseFilter(kind, values, (values.user ?? values.label) === undefined ? 'stuck' : allStates),
       limit: readLimit(values, runsPerPage),
       after: values.after,
     };
@@ -85,11 +86,12 @@ export function readRunCommand([action, kind, ...rest]: readonly string[], value
     ...actionOptions,
     ...(isBulk ? bulkOptions : []),
   ]);
+  if (values.state === allStates) throw usageError('Cancel the runs of one state at a time.');
   if (values.state === 'done' || values.state === 'cancelled')
     throw usageError(`A run that is ${values.state} has already finished and can't be cancelled.`);
   return {
     action,
-    filter: parseFilter(kind, values),
+    filter: parseFilter(kind, values, 'stuck'),
     id,
     why,
     ...readBulkChoices(values),
@@ -97,11 +99,18 @@ export function readRunCommand([action, kind, ...rest]: readonly string[], value
   };
 }
 
-function parseFilter(kind: string, values: OptionValues): RunFilter {
-  const { state = 'stuck' } = values;
-  if (!runStates.includes(state))
-    throw usageError(`--state must be one of ${runStates.join(', ')}, not "${state}".`);
-  const filter = { kind, state, step: readSearchText('step', values), ...readFailureFilter(values) };
+function parseFilter(kind: string, values: OptionValues, defaultState: string): RunFilter {
+  const { state = defaultState } = values;
+  if (state !== allStates && !runStates.includes(state))
+    throw usageError(`--state must be one of ${runStates.join(', ')}, ${allStates}, not "${state}".`);
+  const filter = {
+    kind,
+    state,
+    startedBy: readSearchText('user', values),
+    label: readSearchText('label', values),
+    step: readSearchText('step', values),
+    ...readFailureFilter(values),
+  };
   if (filter.error !== undefined && state === 'done')
     throw usageError('A run that is done has no error. "workflows show" prints its result.');
   return filter;

@@ -1,10 +1,12 @@
 // The `workflows` command: counts the runs in each state, and lists runs.
 
-import { listRuns, type RunFilter, type RunPage } from '../page/run-list.ts';
+import { allStates, describeRunFilter, listRuns } from '../page/run-list.ts';
 import { pluralize } from '../page/format.ts';
 import { workflowPanel } from '../page/workflows.ts';
 import type { Command } from './arguments.ts';
 import type { AdminClient } from './admin-client.ts';
+import { startRun } from './calls.ts';
+import { findRunsWithProgress } from './progress.ts';
 import { formatPanel, type RunRow, runsPanel, toRow } from './run-table.ts';
 import { exitCode, CliError, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
@@ -22,6 +24,7 @@ export function runWorkflowsCommand(
   if (run === undefined) return printOverview(isJson, endpoint, shell);
   if (run.action === 'list') return printRunList(run, isJson, endpoint, shell);
   if (run.action === 'show') return printRun(run, isJson, endpoint, shell);
+  if (run.action === 'start') return startRun(run, isJson, endpoint, shell);
   return runActionCommand(run, isJson, endpoint, shell);
 }
 
@@ -32,8 +35,8 @@ async function printOverview(isJson: boolean, endpoint: AdminClient, shell: Shel
   const stuck: RunRow[] = [];
   try {
     for (const { kind } of possiblyStuck) {
-      const { runs, next } = await fetchRunPage(
-        endpoint,
+      const { runs, next } = await listRuns(
+        findRunsWithProgress(endpoint, shell),
         { kind, state: 'stuck' },
         { limit: overviewRunsMax },
       );
@@ -69,18 +72,20 @@ async function printRunList(
   shell: Shell,
 ): Promise<number> {
   const { kind, state } = command.filter;
-  const { runs, next, why } = await fetchRunPage(endpoint, command.filter, command);
+  const { runs, next, why } = await listRuns(findRunsWithProgress(endpoint, shell), command.filter, command);
   if (why !== undefined) throw new CliError(why, exitCode.usageError);
-  const rows = runs.map((run) => toRow(kind, run));
-  const panel = runsPanel(`Runs in state "${state}"`, pluralize(rows.length, 'run'), rows);
+  const rows = runs.map((run) => ({
+    ...toRow(kind, run),
+    ...(state === allStates && { state: run.fields['state'] }),
+  }));
+  const summary = `${pluralize(rows.length, 'run')} ${describeRunFilter(command.filter)}`.trimEnd();
+  const panel = runsPanel(
+    state === allStates ? 'Runs in all states' : `Runs in state "${state}"`,
+    sanitizeText(summary),
+    rows,
+  );
   shell.print(`${isJson ? JSON.stringify({ runs: rows, next }) : formatPanel(panel, shell)}\n`);
   if (next !== undefined && !isJson)
     shell.printError(`For the next page, add --after=${sanitizeText(next)}\n`);
   return exitCode.ok;
 }
-
-const fetchRunPage = (
-  endpoint: AdminClient,
-  filter: RunFilter,
-  page: Parameters<typeof listRuns>[2],
-): Promise<RunPage> => listRuns((question) => endpoint.askConsole('find', question), filter, page);

@@ -1,0 +1,82 @@
+// Lists the outbox messages that wait for a retry, and makes them due, for `outbox retry --all`.
+
+import type { ShownOutboxMessage } from '@actor/cluster';
+import { applyToEach, type BulkOptions } from '../page/bulk.ts';
+import type { DeadLetterFilter, RetryResult } from '../page/dead-letters.ts';
+import { formatCount } from '../page/format.ts';
+import { scanList, scannedItemsMax } from '../page/list-scan.ts';
+import type { AdminClient } from './admin-client.ts';
+import { withReadProgress } from './progress.ts';
+import { CliError, type Shell } from './shell.ts';
+import { sanitizeText } from './text.ts';
+
+type Endpoint = Pick<AdminClient, 'askConsole'>;
+
+const messagesPerRequest = 100;
+
+/** Returns the matching messages without their payloads, and tells the operator if any may be missing. */
+export async function listPostponedMessages(
+  endpoint: Endpoint,
+  { store, receiverType, message: name, error, sinceMs, beforeMs }: DeadLetterFilter,
+  shell: Shell,
+): Promise<{ readonly messages: readonly ShownOutboxMessage[]; readonly isComplete: boolean }> {
+  const warn = (text: string): void => shell.printError(`${sanitizeText(text)}\n`);
+  if ((error ?? sinceMs ?? beforeMs) !== undefined) {
+    warn(
+      '--error, --since and --before match only dead letters. Omit them to include messages that wait for a retry.',
+    );
+    return { messages: [], isComplete: true };
+  }
+  const read = async (after: string | undefined) => {
+    const { messages, next } = await endpoint.askConsole('postponedMessages', {
+      store,
+      after,
+      limit: messagesPerRequest,
+    });
+    return {
+      items: messages.map((one) => ({ ...one, message: one.message && { name: one.message.name } })),
+      next,
+    };
+  };
+  try {
+    const { items, next } = await scanList<ShownOutboxMessage, string>(
+      {
+        read: withReadProgress(shell, 'waiting message', read, (page) => page.items.length),
+        pageSizeMax: messagesPerRequest,
+        idOf: ({ messageId }) => messageId,
+        matches: ({ receiver, message }) =>
+          (receiverType === undefined || receiver.split('/')[0] === receiverType) &&
+          (name === undefined || message?.name === name),
+      },
+      { limit: Infinity },
+    );
+    if (next !== undefined)
+      warn(`Only ${formatCount(scannedItemsMax)} of the messages that wait for a retry were read.`);
+    return { messages: items, isComplete: next === undefined };
+  } catch (cause) {
+    // A node of an earlier release can still retry the dead letters.
+    if (!(cause instanceof CliError)) throw cause;
+    warn(`Can't list the messages that wait for a retry: ${cause.message}`);
+    return { messages: [], isComplete: false };
+  }
+}
+
+/** Makes each message due, and never rejects. The order is irrelevant, because each keeps its position in the queue. */
+export function retryPostponedMessages(
+  endpoint: Endpoint,
+  store: string,
+  messages: readonly ShownOutboxMessage[],
+  options: BulkOptions,
+): Promise<readonly RetryResult[]> {
+  const receivers = new Map(messages.map(({ messageId, receiver }) => [messageId, receiver]));
+  const retry = async (messageId: string) => {
+    const [kind = '', id = ''] = (receivers.get(messageId) ?? '').split(/\/(.*)/s);
+    const wasFound = await endpoint.askConsole('retryMessage', { store, messageId, kind, id, confirm: id });
+    return { is: wasFound ? 'applied' : 'skipped' } as const;
+  };
+  return applyToEach(
+    messages.map(({ messageId }) => [messageId]),
+    retry,
+    options,
+  );
+}
