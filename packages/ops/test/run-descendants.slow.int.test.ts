@@ -64,8 +64,9 @@ test('the search for descendants is bounded, and says when it has stopped early'
   const endless = await findDescendants(
     async () => ({ run, version: ++reads }) as unknown as EntityDescription,
     run,
+    String,
   );
   expect([reads, endless.isComplete]).toEqual([2_000, false]);
-  const down = await findDescendants(() => Promise.reject(new Error('down')), run);
+  const down = await findDescendants(() => Promise.reject(new Error('down')), run, String);
   expect([down.runs.length, down.isComplete]).toEqual([20, false]);
 });

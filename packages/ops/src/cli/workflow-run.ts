@@ -2,6 +2,7 @@
 // stored state, so it doesn't activate the run and needs only the `read` permission.
 
 import type { ConsoleEntity } from '@actor/cluster';
+import { messageOf } from '@actor/core/plugin';
 import { formatDuration, pluralize } from '../page/format.ts';
 import { numberColumn, type Panel, textColumn } from '../page/panel.ts';
 import { type Descendants, describeDescendant, findDescendants } from '../page/run-descendants.ts';
@@ -36,6 +37,7 @@ export async function printRun(
   const descendants = await findDescendants(
     withReadProgress(shell, 'child run', readRun, () => 1),
     run,
+    messageOf,
   );
   shell.signal.throwIfAborted();
   // If the state is not in the engine's format, the workflow's `inspect` option has replaced it with a redacted

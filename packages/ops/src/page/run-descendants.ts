@@ -29,14 +29,18 @@ const unreadableMax = 20;
 const concurrentReads = 4;
 
 /** Reads the descendants level by level, with one request for each. Never rejects. */
-export async function findDescendants(read: ReadEntity, root: RunOutline | undefined): Promise<Descendants> {
+export async function findDescendants(
+  read: ReadEntity,
+  root: RunOutline | undefined,
+  describeError: (error: unknown) => string,
+): Promise<Descendants> {
   const queue = (root?.children ?? []).map((child) => ({ ...child, depth: 1 }));
   const found: Descendant[] = [];
   let unreadable = 0;
   while (found.length < Math.min(queue.length, readsMax) && unreadable < unreadableMax) {
     const batch = queue.slice(found.length, Math.min(found.length + concurrentReads, readsMax));
     for (const run of await Promise.all(
-      batch.map(async (one) => ({ ...one, ...(await readOutline(read, one)) })),
+      batch.map(async (one) => ({ ...one, ...(await readOutline(read, one, describeError)) })),
     )) {
       found.push(run);
       if (run.state === 'unknown') unreadable += 1;
@@ -55,12 +59,13 @@ export async function findDescendants(read: ReadEntity, root: RunOutline | undef
 async function readOutline(
   read: ReadEntity,
   { kind, id }: ConsoleEntity,
+  describeError: (error: unknown) => string,
 ): Promise<RunOutline & Pick<Descendant, 'why'>> {
   try {
     const { run, saved } = await read({ kind, id, isBrief: true });
     return run ?? { state: 'unknown', why: 'why' in saved ? saved.why : 'Its node runs an earlier release.' };
   } catch (error) {
-    return { state: 'unknown', why: (error as Error).message };
+    return { state: 'unknown', why: describeError(error) };
   }
 }
 

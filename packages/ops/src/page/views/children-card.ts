@@ -11,7 +11,7 @@ import {
 } from '../run-descendants.ts';
 import { createFold } from './fold.ts';
 import type { ConsoleSession } from './session.ts';
-import { Card, createBox, link, mutedText } from './widgets.ts';
+import { Card, createBox, describeRequestError, link, mutedText } from './widgets.ts';
 
 const unfoldedRunsMax = 5;
 
@@ -20,11 +20,15 @@ export function childrenCard(session: ConsoleSession, entity: ConsoleEntity): Ca
   const load = async (): Promise<Descendants> => {
     const { run } = await session.request('entity', { ...entity, isBrief: true });
     card.element.hidden = (run?.children ?? []).length === 0;
-    return findDescendants(async (question) => {
-      // The search can take thousands of requests.
-      if (!card.element.isConnected) throw new Error('The user has left the page.');
-      return session.request('entity', question);
-    }, run);
+    return findDescendants(
+      async (question) => {
+        // The search can take thousands of requests.
+        if (!card.element.isConnected) throw new Error('The user has left the page.');
+        return session.request('entity', question);
+      },
+      run,
+      describeRequestError,
+    );
   };
   const card: Card<Descendants> = new Card(session, 'Child runs', load, ({ runs, isComplete }) => {
     const lines = runs.map(renderDescendant);
