@@ -1,9 +1,10 @@
-// Defines the benchmarks of what the operations that the manual teaches cost on three nodes, without a gateway.
-import { type Column, costMeasures, type Section, type Workload } from '../section.ts';
+// Defines the benchmarks of what the operations that the manual teaches cost on three nodes.
+import { offlinePeer } from '../offline.ts';
+import { restatePackage, restateSdkPackage } from '../request/peers/packages.ts';
+import { callerWorkload, type Column, costMeasures, type Section, type Workload } from '../section.ts';
 
 const shared = {
   process: new URL('main.js', import.meta.url),
-  timing: { roundMs: 1_000 },
   borrowsPackages: true,
   comparisons: [],
 };
@@ -15,27 +16,49 @@ const column = (role: Column['role'], contender: string): Column => ({
   shapes: 'one',
 });
 
-const onEachStore = (
-  name: string,
-  warmUpOperations: number,
-  goals?: Parameters<typeof costMeasures>[1],
-): Workload[] =>
-  Object.entries({ raft: 'Raft', postgres: 'PostgreSQL' }).map(([store, label]) => ({
-    name: `${name}-${store}`,
-    warmUpOperations,
-    measures: costMeasures(label, goals),
-  }));
-
 export const keyCost: Section = {
   ...shared,
   title: 'An ask with a key (floor: without)',
+  timing: { roundMs: 1_000 },
   columns: [column('ours', 'keyedAsk'), column('floor', 'plainAsk')],
-  workloads: onEachStore('keyed', 30_000, { processorMs: { toFloor: 1.5 }, walBytes: { toFloor: 3 } }),
+  workloads: Object.entries({ raft: 'Raft', postgres: 'PostgreSQL' }).map(([store, label]) => ({
+    name: `keyed-${store}`,
+    warmUpOperations: 30_000,
+    measures: costMeasures(label, { processorMs: { toFloor: 1.5 }, walBytes: { toFloor: 3 } }),
+  })),
 };
+
+/** Defines a workload in which only the columns in `beside` run beside ours. */
+const purchases = (
+  name: string,
+  label: string,
+  beside: readonly string[],
+  goals?: Parameters<typeof costMeasures>[1],
+): Workload => ({
+  name,
+  warmUpOperations: 5_000,
+  measures: [...callerWorkload(name, label).measures.slice(0, 1), ...costMeasures(label, goals)],
+  without: ['floor', 'DBOS', 'Restate'].filter((other) => !beside.includes(other)),
+});
 
 export const purchaseCost: Section = {
   ...shared,
-  title: "The tutorial's hold and purchase",
-  columns: [column('ours', 'purchase')],
-  workloads: onEachStore('purchase', 5_000),
+  title: "The tutorial's hold and purchase (floor: plain SQL)",
+  timing: { roundMs: 2_000, warmUpMs: 8_000 },
+  columns: [
+    column('ours', 'purchase'),
+    { ...column('peer', 'dbos'), name: 'DBOS' },
+    column('floor', 'sql'),
+    { name: 'Restate', role: 'peer', ...offlinePeer('restate', restatePackage, restateSdkPackage) },
+  ],
+  workloads: [
+    purchases('purchase-raft', 'Raft', []),
+    purchases('purchase-postgres', 'PostgreSQL', ['floor', 'DBOS']),
+    purchases('purchase-http', 'Raft over HTTP', ['Restate'], {
+      processorMs: { toPeer: 0.4 },
+      walBytes: { toPeer: 1 },
+    }),
+    purchases('oneShow-postgres', 'One show, PostgreSQL', ['floor', 'DBOS']),
+    purchases('oneShow-http', 'One show, Raft over HTTP', ['Restate']),
+  ],
 };

@@ -1,4 +1,5 @@
 // Defines the benchmark of two processes over loopback: its contenders, workloads and goals.
+import { offlinePeer } from '../offline.ts';
 import type { Goal, Measure, Section } from '../section.ts';
 
 const rate = (label: string, goal: Goal): Measure => ({
@@ -25,8 +26,8 @@ export const remote: Section = {
   columns: [
     { name: 'ours', role: 'ours', contender: 'ours', shapes: 'one' },
     { name: 'floor', role: 'floor', contender: 'floor', shapes: 'one' },
-    { name: 'comedy', role: 'peer', contender: 'comedy', shapes: 'one' },
-    { name: 'moleculer', role: 'peer', contender: 'moleculer', shapes: 'one' },
+    { name: 'comedy', role: 'peer', ...offlinePeer('comedy') },
+    { name: 'moleculer', role: 'peer', ...offlinePeer('moleculer') },
     { name: 'ours, secret', role: 'variant', contender: 'ours-secret', shapes: 'one' },
     { name: 'node:tls', role: 'variant', contender: 'floor-tls', shapes: 'one' },
     { name: 'ours, 8 shapes', role: 'variant', contender: 'ours', shapes: 'all' },

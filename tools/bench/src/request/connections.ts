@@ -20,7 +20,7 @@ function pathOf(kind: ServerOptions['kind'], id: string): string {
   return kind === 'fastify' || kind === 'workerd' ? `/carts/${id}` : `/actors/call/cart/add?key=${id}`;
 }
 
-function createHttpClient(port: number, token: string): HttpClient {
+export function createHttpClient(port: number, token: string): HttpClient {
   const headers = {
     authorization: `Bearer ${token}`,
     'content-type': 'application/json',

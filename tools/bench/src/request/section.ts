@@ -1,14 +1,8 @@
 // Defines the benchmarks of a whole request: from a client through the gateway to an entity, which saves and
 // replies. The baselines are Fastify with one SQL statement, and workerd.
-import { offlineCommand, requireNetworkNamespaces } from '../offline.ts';
+import { offlinePeer } from '../offline.ts';
 import { callerWorkload, type Column, costMeasures, type Section } from '../section.ts';
-import {
-  fetchPackage,
-  type NpmPackage,
-  restatePackage,
-  restateSdkPackage,
-  workerdPackage,
-} from './peers/packages.ts';
+import { restatePackage, restateSdkPackage, workerdPackage } from './peers/packages.ts';
 import { peerWorkloads, requestWorkloads, scaledWorkload } from './workloads.ts';
 
 function requestSection(
@@ -71,26 +65,15 @@ export const requestWithHints: Section = {
   comparisons: [],
 };
 
-/** Restate looks for updates when it starts, so each peer runs without a network, together with its client. */
-const peer = (contender: string, ...packages: readonly NpmPackage[]): Omit<Column, 'name' | 'role'> => ({
-  contender,
-  shapes: 'one',
-  launcher: offlineCommand,
-  prepare() {
-    requireNetworkNamespaces();
-    for (const wanted of packages) fetchPackage(wanted);
-  },
-});
-
 export const requestBesidePeers: Section = {
   title: 'One node, Raft (floor: workerd)',
   process: new URL('main.js', import.meta.url),
   columns: [
     { name: 'ours', role: 'ours', contender: 'raft', shapes: 'one' },
-    { name: 'floor', role: 'floor', ...peer('workerd', workerdPackage) },
+    { name: 'floor', role: 'floor', ...offlinePeer('workerd', workerdPackage) },
     { name: 'ours, LMDB', role: 'variant', contender: 'lmdb', shapes: 'one' },
     { name: 'ours, PostgreSQL', role: 'variant', contender: 'postgres', shapes: 'one' },
-    { name: 'Restate', role: 'peer', ...peer('restate', restatePackage, restateSdkPackage) },
+    { name: 'Restate', role: 'peer', ...offlinePeer('restate', restatePackage, restateSdkPackage) },
   ],
   workloads: peerWorkloads.map(({ name, label, goal }) => ({
     name,

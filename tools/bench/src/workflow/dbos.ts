@@ -2,9 +2,22 @@
 import { DBOS } from '@dbos-inc/dbos-sdk';
 import { connectionsMax, type Runs, stepsOfRun } from './contender.ts';
 
+/** Starts DBOS without telemetry or a listening port. The workflows must be registered before. */
+export function launchDbos(connectionString: string): Promise<void> {
+  DBOS.setConfig({
+    name: 'bench',
+    // DBOS requires a user and host in the URL. The socket directory in the query parameters overrides this host.
+    systemDatabaseUrl: `postgres://actor@localhost/postgres${new URL(connectionString).search}`,
+    // One connection is reserved for notifications.
+    systemDatabasePoolSize: connectionsMax + 1,
+    logLevel: 'error',
+    runAdminServer: false,
+    enableOTLP: false,
+  });
+  return DBOS.launch();
+}
+
 export async function dbosRuns(connectionString: string): Promise<Runs> {
-  // DBOS requires a user and host in the URL. The socket directory in the query parameters overrides this host.
-  const systemDatabaseUrl = `postgres://actor@localhost/postgres${new URL(connectionString).search}`;
   const run = DBOS.registerWorkflow(
     async (from: number) => {
       let count = from;
@@ -14,16 +27,7 @@ export async function dbosRuns(connectionString: string): Promise<Runs> {
     },
     { name: 'count' },
   );
-  // One connection is reserved for notifications.
-  const systemDatabasePoolSize = connectionsMax + 1;
-  DBOS.setConfig({
-    name: 'bench',
-    systemDatabaseUrl,
-    systemDatabasePoolSize,
-    logLevel: 'error',
-    runAdminServer: false,
-  });
-  await DBOS.launch();
+  await launchDbos(connectionString);
   // Wrap `run`, because DBOS would treat a `this` value as a workflow instance.
   return { run: (from) => run(from), stop: () => DBOS.shutdown() };
 }

@@ -1,5 +1,12 @@
 // Defines the workflow and job benchmarks. Every contender waits for the disk before it confirms a write.
-import { callerWorkload, costMeasures, type Measure, type Section, type Workload } from '../section.ts';
+import {
+  callerWorkload,
+  costMeasures,
+  type Goal,
+  type Measure,
+  type Section,
+  type Workload,
+} from '../section.ts';
 import { atOnce, senders } from './contender.ts';
 
 const entryPoint = new URL('main.js', import.meta.url);
@@ -37,14 +44,19 @@ export const workflow: Section = {
 };
 
 /** `toGraphile` is the highest acceptable CPU time per job, relative to Graphile Worker. */
-const jobWorkload = (name: string, label: string, toGraphile?: number): Workload => ({
+const jobWorkload = (
+  name: string,
+  label: string,
+  toGraphile?: number,
+  goals: { rate?: Goal; walBytes?: Goal } = {},
+): Workload => ({
   name,
   warmUpOperations: 10_000,
   measures: [
-    ...callerWorkload(name, label).measures,
+    ...callerWorkload(name, label, goals).measures,
     ...costMeasures(label, {
       ...(toGraphile !== undefined && { processorMs: { toFloor: toGraphile } }),
-      walBytes: { at: 4_000 },
+      walBytes: goals.walBytes ?? { at: 4_000 },
     }),
     ownProcessorTime(label),
   ],
@@ -61,7 +73,10 @@ export const jobs: Section = {
   ],
   workloads: [
     jobWorkload('jobsSingly', `${senders} senders`, 1),
-    jobWorkload('jobsEnqueued', `${senders} senders, with enqueue()`, 1),
+    jobWorkload('jobsEnqueued', `${senders} senders, with enqueue()`, 1, {
+      ...rateGoal,
+      walBytes: { toFloor: 1.3 },
+    }),
     jobWorkload('jobsOneSender', 'one sender', 1.5),
     jobWorkload('jobsInBulk', '1,000 enqueued together', 2),
     {
