@@ -11,7 +11,8 @@ type Post = (path: string, body: unknown, idempotencyKey?: string) => Promise<un
 
 async function buyFromGateway(post: Post, { showId, seat }: Order): Promise<unknown> {
   const holdId = await post(`/actors/call/show/hold?key=${showId}`, [seat]);
-  return post('/actors/call/purchase/run', { showId, holdId }, randomUUID());
+  const key = randomUUID();
+  return post(`/actors/call/purchase/run?key=${key}`, { showId, holdId }, key);
 }
 
 async function buyFromRestate(post: Post, { buyer, showId, seat }: Order): Promise<unknown> {

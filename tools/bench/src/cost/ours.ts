@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { ClusterManager } from '@actor/cluster';
 import { reliable, withHeaders } from '@actor/core';
+import { gateway } from '@actor/gateway';
 import { type App, createApp } from 'example-tickets/dist/app.js';
-import { createGateway } from 'example-tickets/dist/gateway.js';
-import { showIds } from 'example-tickets/dist/protocol.js';
+import { PurchaseRun, Show, showIds } from 'example-tickets/dist/protocol.js';
 import { freePorts } from '../free-ports.ts';
 import { pollUntil } from '../poll.ts';
 import { Database } from '../postgres/database.ts';
@@ -63,7 +63,12 @@ async function startNode(options: PluginOptions) {
 
 export async function startWebNode(options: PluginOptions, webPort: number): Promise<DatabaseServer> {
   const { cluster, app } = await startNode(options);
-  const [web, server] = [createGateway(app), createServer()];
+  const web = gateway({ authenticate: ({ token }) => token !== undefined && { subject: token } });
+  web.expose(Show, { messages: ['hold'], to: ({ key }) => app.shows.get(key) });
+  // Each purchase has its own run id, as with the peers. The tutorial's gateway has one id for each user, which would
+  // collect the tombstones of a buyer's last hundred purchases.
+  web.expose(PurchaseRun, { messages: ['run'], to: ({ user, key }) => app.purchases.get(`${user.subject}/${key}`) });
+  const server = createServer();
   web.attach(server);
   await cluster.open(web);
   await once(server.listen(webPort, '127.0.0.1'), 'listening');
