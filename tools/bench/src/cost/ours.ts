@@ -67,7 +67,10 @@ export async function startWebNode(options: PluginOptions, webPort: number): Pro
   web.expose(Show, { messages: ['hold'], to: ({ key }) => app.shows.get(key) });
   // Each purchase has its own run id, as with the peers. The tutorial's gateway has one id for each user, which would
   // collect the tombstones of a buyer's last hundred purchases.
-  web.expose(PurchaseRun, { messages: ['run'], to: ({ user, key }) => app.purchases.get(`${user.subject}/${key}`) });
+  web.expose(PurchaseRun, {
+    messages: ['run'],
+    to: ({ user, key }) => app.purchases.get(`${user.subject}/${key}`),
+  });
   const server = createServer();
   web.attach(server);
   await cluster.open(web);
