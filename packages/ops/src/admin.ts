@@ -46,7 +46,8 @@ export interface AdminOptions {
   readonly metrics?: PrometheusMetrics | undefined;
   /**
    * A secret token of at least 16 bytes. A request with `Authorization: Bearer <token>` may view and change
-   * the cluster. Either `token` or `authenticate` is required to change anything through this endpoint. If
+   * the cluster. It has neither the `read` nor the `call` permission: to read or call entities and runs, use
+   * `authenticate`. Either `token` or `authenticate` is required to change anything through this endpoint. If
    * `host` is not a loopback address, one of them or `metricsToken` is required. Surrounding whitespace is
    * ignored.
    */

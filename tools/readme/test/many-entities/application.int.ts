@@ -32,6 +32,7 @@ export interface App {
   readonly tenants: Entities<{ open: AskSpec<void, void>; totals: ViewSpec<void, { messages: number }> }>;
   readonly passes: Runs<object>;
   readonly rollouts: Runs<{ tenant: string; firmware: string }>;
+  readonly recall: (tenant: string, release: { id: string; firmware: string }) => Promise<void>;
   readonly repairs: Runs<object>;
   readonly erasures: Runs<string>;
 }

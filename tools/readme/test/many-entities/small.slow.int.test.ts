@@ -44,3 +44,19 @@ test('whenever a rollout is cancelled, it ends with all devices updated or none'
     expect(delayMs).toBeGreaterThan(50);
     await fleet.expectDevices((one) => ({ ...one, firmware: 'v2' }));
   }));
+
+test.each(['during', 'after'])('a recall %s a rollout restores every device, and can be repeated', (when) =>
+  withFleet({ size: 5, writeMs: 50, edits: [['limit: 100', 'limit: 1']] }, async (fleet) => {
+    await fleet.register();
+    const run = fleet.app.rollouts.get('r');
+    await run.start({ tenant: 'acme', firmware: 'v2' }, { label: 'acme' });
+    if (when === 'during') await fleet.untilCalled(fleet.app.passes.get('r/update'), 1);
+    else expect(await run.result()).toBe(5);
+
+    await fleet.app.recall('acme', { id: 'r', firmware: 'v2' });
+    await fleet.expectDevices();
+    await fleet.untilState(run, when === 'during' ? 'cancelled' : 'done');
+    await fleet.app.recall('acme', { firmware: 'v2', id: 'r' });
+    await fleet.expectDevices();
+  }),
+);
