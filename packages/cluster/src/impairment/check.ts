@@ -18,6 +18,8 @@ export interface Check extends Problem {
   readonly peer?: NodeId;
   /** The entity type whose hosts have this check, if the others don't. */
   readonly kind?: string;
+  /** Whether the work waits for a consensus log. */
+  readonly usesLog?: boolean;
   readonly progress: Progress;
   /** Whether each round runs a series of probes, which also finds a fault that delays only some operations. */
   readonly isProbedInSeries?: boolean;
@@ -34,6 +36,8 @@ const probesPerSeries = 8;
 interface Probe {
   readonly round: number;
   readonly startMs: number;
+  /** Whether the previous probe was still running when this one started. */
+  readonly isReplacement: boolean;
 }
 
 /** The probes of one check. A probe normally waits for the previous one, so that probes don't pile up in a store that hangs. */
@@ -70,8 +74,13 @@ export class WatchedCheck {
     const isSeries = check.isProbedInSeries === true || (hasGivenUp && this.#behind.untilRound > -Infinity);
     this.#round = { number: round, probesLeft: isSeries ? probesPerSeries : 1, endedMs: [] };
     const isRecent = round - (this.#probe?.round ?? -Infinity) < recentRounds - 1;
-    if (isRecent || (this.#probe !== undefined && this.isBehind(round) && !hasGivenUp))
-      this.#round.probesLeft -= 1;
+    const isEvidence = this.#probe !== undefined && this.isBehind(round) && !hasGivenUp;
+    // A series also meets the rare slow statements that every node has, so one late probe counts for only one round.
+    const needsConfirmation =
+      check.isProbedInSeries === true &&
+      this.#probe?.isReplacement === false &&
+      this.#behind.untilRound === round;
+    if ((isRecent || isEvidence) && !needsConfirmation) this.#round.probesLeft -= 1;
     else this.#startProbe(check);
   }
 
@@ -104,7 +113,11 @@ export class WatchedCheck {
   }
 
   #startProbe(check: Check): void {
-    const probe: Probe = { round: this.#round.number, startMs: this.#runtime.monotonicMs() };
+    const probe: Probe = {
+      round: this.#round.number,
+      startMs: this.#runtime.monotonicMs(),
+      isReplacement: this.#probe !== undefined,
+    };
     this.#probe = probe;
     this.#round.probesLeft -= 1;
     const end = (tookMs: number): void => {

@@ -255,7 +255,7 @@ export class SelfCheck {
     const { slowestMs } = this.#watch(name);
     if (isTooSlow(slowestMs, this.#options.timeoutMs())) return undefined;
     // If all logs are slow, reads are quick on the nodes whose write happens to end first, although they do no better.
-    if (check.peer === undefined && this.#isLogSlow) return undefined;
+    if (check.usesLog === true && this.#isLogSlow) return undefined;
     const peerBehindCount = check.peer === undefined ? 0 : this.#behindCountOf(check.peer);
     return { slowestMs, peerBehindCount };
   }

@@ -32,6 +32,7 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
   const { runtime, features, logger, nodeId } = context;
   const leaseCheck = (): Check => ({
     name: 'lease',
+    usesLog: true,
     code: 'ACTOR_NO_QUORUM',
     description: 'its lease renewals fail or are late',
     // A node without entities renews no lease, so only the outage shows that it has lost the consensus.

@@ -192,6 +192,19 @@ test('a node that alone can’t reach the database gives up, and names the store
   expect(await failuresOfCalls(world, 'ac', 2_000)).toEqual([]);
 });
 
+test('a node that alone can’t reach the database gives up although all Raft logs are slow', async () => {
+  let cutOff = '';
+  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
+  for (const disk of world.disks.values()) disk.faults.slow(400);
+  cutOff = 'b';
+  const keepWriting = async (): Promise<void> => {
+    while (cutOff !== '') await (await world.node('a').lock('busy')).release();
+  };
+  keepWriting().catch(() => {});
+  expect(await unreadyUnderLoad('abc', 12)).toBe('b');
+  cutOff = '';
+});
+
 test('a node gives up if every twelfth of its store calls is late, although the others are quick', async () => {
   let [lossy, calls] = ['', 0];
   await startWithDatabase(async (name) => {
@@ -268,6 +281,7 @@ test.each([
   ['is down', (): number => refuse()],
   ['fails a third of all calls', (random: number): number => (random < 1 / 3 ? refuse() : 0)],
   ['delays a twelfth of all calls', (random: number): number => (random < 1 / 12 ? 900 : 0)],
+  ['takes seconds for one call in a hundred', (random: number): number => (random < 0.01 ? 2_000 : 0)],
   ['takes about as long as a probe may', (random: number) => 400 + 200 * random],
 ] as const)('no node gives up if the database %s for all of them', async (_, drawMs) => {
   let isFaulty = false;
