@@ -73,6 +73,14 @@ describe.runIf(hasChromium)('the console during an incident', () => {
       /4 runs\s+downloadAndVerifyImage\s+HTTP 503 .*request \*\s+2 runs.*<b>signature/s,
     );
     await follow('4 runs');
+    await page.getByText('4 matching runs').waitFor();
+    // A cause could also contain HTTP 402, so an action needs a selection or the operator's own filter.
+    const actions = page.getByRole('button', { name: /^(Retry|Cancel) / });
+    expect(await actions.allInnerTexts()).toEqual([]);
+    await page.getByRole('checkbox').first().check();
+    expect(await actions.allInnerTexts()).toEqual(['Retry 1 selected', 'Cancel 1 selected']);
+    await page.getByLabel('Error contains').fill('HTTP 503');
+    await page.getByRole('button', { name: 'Filter' }).click();
     await page.getByRole('button', { name: 'Retry all matching' }).click();
     await expectPage(page, 'one-cause', 'Retry 4 stuck runs');
     await follow(longId(0));

@@ -40,6 +40,6 @@ export function handlerFindings({ nodes = [], atMs: nowMs = 0 }: Snapshot): read
     });
   return limitFindings(
     findings.sort(compareBySeverity),
-    (rest) => `${pluralize(rest, 'more handler')} keep failing`,
+    (rest) => `${pluralize(rest, 'more failing handler')} not shown`,
   );
 }

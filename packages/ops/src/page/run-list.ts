@@ -25,7 +25,7 @@ export interface RunFilter extends FailureFilter {
   readonly label?: string | undefined;
   /** Matches runs at the step with exactly this name. */
   readonly step?: string | undefined;
-  /** Matches the runs of one group that `countByCause` has returned. */
+  /** Matches the runs of one group that `countByCause` has returned. Use it only to show runs, never for an action. */
   readonly cause?: string | undefined;
 }
 

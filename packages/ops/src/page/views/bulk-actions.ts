@@ -31,7 +31,6 @@ export class BulkActions {
     this.#session = session;
     this.#filter = filter;
     this.#onActionFinished = onActed;
-    this.#retryButton.hidden = filter.state !== 'stuck';
     this.element = this.#panel.element;
     this.#updateLabels();
   }
@@ -58,6 +57,9 @@ export class BulkActions {
       size > 0 ? `${size} selected` : describeRunFilter(this.#filter) === '' ? 'all' : 'all matching';
     this.#retryButton.textContent = `Retry ${scope}`;
     this.#cancelButton.textContent = `Cancel ${scope}`;
+    // A cause is guessed from the wording of errors, so it must not choose the runs of an action.
+    this.#cancelButton.hidden = size === 0 && this.#filter.cause !== undefined;
+    this.#retryButton.hidden = this.#cancelButton.hidden || this.#filter.state !== 'stuck';
   }
 
   #showConfirmation(name: RunAction['name']): Promise<void> {

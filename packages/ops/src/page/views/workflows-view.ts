@@ -67,7 +67,7 @@ export function workflowsView(
           countNarrowedRuns,
         );
   const filterForm = createFilterForm(
-    { ...route, kind, state },
+    { ...route, kind, state, cause: undefined },
     ['startedBy', 'label', 'step', 'error'],
     typeof range === 'string' ? {} : range,
   );
@@ -154,7 +154,14 @@ function createRunList(
       : undefined;
   const chosenCause =
     filter.cause !== undefined &&
-    createBox('p', '', `Cause: ${filter.cause} `, link(linkToCause(undefined), 'All causes'));
+    createBox(
+      'div',
+      '',
+      createBox('p', '', `Cause: ${filter.cause} `, link(linkToCause(undefined), 'All causes')),
+      mutedText(
+        'These errors only look alike. To retry or cancel runs, select them, or filter by step or error.',
+      ),
+    );
   return { content: [causes?.element, chosenCause, total?.element, actions?.element, card.element], refresh };
 }
 
