@@ -1,11 +1,13 @@
 // Tests `status` and `outbox retry --all` on simulated time, while a handler fails for many senders.
 
 import { ClusterManager } from '@actor/cluster';
-import { ask, durable, memoryStateStore, protocol, silentLogger, tell } from '@actor/core';
+import { ask, durable, memoryStateStore, protocol, refuse, reliable, silentLogger, tell } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
+import { workflow, workflows } from '@actor/workflow';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { AdminClient } from '../src/cli/admin-client.ts';
+import { z } from 'zod';
+import { type AdminClient, RejectedRequest } from '../src/cli/admin-client.ts';
 import { readArguments } from '../src/cli/arguments.ts';
 import { runOutboxCommand } from '../src/cli/outbox.ts';
 import { CliError } from '../src/cli/shell.ts';
@@ -16,7 +18,7 @@ const Tenant = protocol('tenant', { reading: tell<void>() });
 
 async function startFleet() {
   const simulation = new Simulation({ seed: 1 });
-  const script = { isBroken: true, failed: 0, counted: 0, unknownRequest: '' };
+  const script = { isBroken: true, failed: 0, counted: 0, listError: undefined as Error | undefined };
   const cluster = new ClusterManager({
     clusterName: 'fleet',
     nodeName: 'a',
@@ -48,8 +50,8 @@ async function startFleet() {
   const report = (id: number, to = 'eu/acme', count = 1) =>
     simulation.settle(devices.get(`${id}`).ask.report({ to, count }));
   const askConsole: AdminClient['askConsole'] = (name, question) =>
-    name === script.unknownRequest
-      ? Promise.reject(new CliError('too old', 3))
+    name === 'postponedMessages' && script.listError !== undefined
+      ? Promise.reject(script.listError)
       : cluster.askConsole(name, question);
   const retryAll = async (...flags: string[]) => {
     const captured = { out: '', stderr: '' };
@@ -67,7 +69,7 @@ async function startFleet() {
     return { code, ...captured };
   };
   const findings = async () => findProblems(await simulation.settle(cluster.inspectAll()));
-  return { simulation, script, report, retryAll, findings };
+  return { simulation, cluster, options, script, report, retryAll, findings };
 }
 
 test('retry --all attempts the waiting messages of 1,000 senders once each, and ends although they fail again', async () => {
@@ -98,9 +100,69 @@ test('retry --all finds waiting messages of many receivers and behind a backlog,
   for (const filter of ['--message=other', '--receiver-type=ten'])
     expect((await retryAll('--yes', filter)).out).toBe('0 retried.\n');
   expect((await retryAll('--yes', '--since=1h')).stderr).toContain('match only dead letters');
-  script.unknownRequest = 'postponedMessages';
-  expect(await retryAll('--yes')).toMatchObject({ code: 1, stderr: expect.stringContaining('too old') });
+  script.listError = new CliError('no response', 3);
+  expect(await retryAll('--yes')).toMatchObject({ code: 1, stderr: expect.stringContaining('no response') });
   expect(script.failed).toBe(212);
+});
+
+test('retry --all succeeds with a warning on a node whose release can only retry dead letters', async () => {
+  const { script, retryAll } = await startFleet();
+  script.listError = new RejectedRequest('too old', 3);
+  expect(await retryAll('--yes')).toMatchObject({ code: 0, stderr: expect.stringContaining('too old') });
+});
+
+test('a script that repeats retry --all makes a waiting message a dead letter neither sooner nor later', async () => {
+  const { simulation, cluster, script, report, retryAll } = await startFleet();
+  const readDeadLetters = async () =>
+    (await simulation.settle(cluster.askConsole('deadLetters', { store: 'device' }))).messages;
+  await report(0);
+  // The tenth attempt is due after 42.6 minutes.
+  for (let minute = 1; minute <= 42; minute += 1) {
+    await simulation.advance(60_000);
+    expect({ minute, letters: await readDeadLetters() }).toEqual({ minute, letters: [] });
+    await retryAll('--yes');
+  }
+  await simulation.advance(60_000);
+  expect(await readDeadLetters()).toHaveLength(1);
+  expect(script.failed).toBe(10 + 42);
+});
+
+test("callers' invalid payloads, reused keys and refused requests are not a failing handler", async () => {
+  const { simulation, cluster, options, findings } = await startFleet();
+  const Meter = protocol('meter', {
+    set: ask<number, void, { tooHigh: { max: number } }>(z.number().min(0)),
+  });
+  const meter = durable(Meter, {
+    state: () => ({ limit: 0 }),
+    on: {
+      set(ctx, limit) {
+        if (limit > 9) throw refuse(Meter, 'tooHigh', { max: 9 });
+        ctx.state.limit = limit;
+      },
+    },
+  });
+  const Repair = protocol('repair', { run: ask<number, void>(z.number().min(0)) });
+  const ref = cluster.entities(meter, options).get('a');
+  const repairs = workflows(
+    cluster,
+    workflow(Repair, async () => {}, { strict: true }),
+    options,
+  );
+  await simulation.settle(Promise.all([reliable(ref).ask.set(1, { key: 'k' }), repairs.get('a').run(1)]));
+  for (let round = 0; round < 4; round += 1) {
+    for (const call of [
+      () => ref.ask.set(-1),
+      () => ref.ask.set(10),
+      () => reliable(ref).ask.set(10),
+      () => reliable(ref).ask.set(2, { key: 'k' }),
+      () => repairs.get('a').start(2),
+      () => repairs.get('b').start(-1),
+      () => repairs.get('c').result(),
+    ])
+      await expect(simulation.settle<unknown>(call())).rejects.toBeInstanceOf(Error);
+    await simulation.advance(3_000);
+  }
+  expect((await findings()).filter(({ key }) => key.startsWith('handler:'))).toEqual([]);
 });
 
 test('a slow command reports its progress on standard error', async () => {

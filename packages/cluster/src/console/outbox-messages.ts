@@ -5,6 +5,7 @@
 import { ActorError, type Runtime } from '@actor/core';
 import { type QueuedMessage, TaggedJson } from '@actor/core/plugin';
 import { entityAddress } from '../entities/entity-address.ts';
+import { dueMsForExtraAttempt } from '../outbox/local-failures.ts';
 import {
   type AnyDeliveryFailure,
   type DeadLetterContent,
@@ -78,7 +79,8 @@ async function retryMessage(
   const message = await findMessage(outbox, receiver, question);
   if (message === undefined) return false;
   const { sequence, id, attempts } = message;
-  await outbox.queue.update(receiver, [{ kind: 'postpone', sequence, id, attempts, dueMs: 0 }]);
+  const dueMs = question.isExtra === true && message.dueMs > 0 ? dueMsForExtraAttempt(message.dueMs) : 0;
+  await outbox.queue.update(receiver, [{ kind: 'postpone', sequence, id, attempts, dueMs }]);
   outbox.notify(receiver);
   return true;
 }

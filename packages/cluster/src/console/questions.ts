@@ -143,7 +143,11 @@ export interface ConsoleQuestions {
     readonly answer: { readonly messages: readonly ShownOutboxMessage[]; readonly next?: string | undefined };
   };
   /** Makes a pending message due now. The answer is false if the message no longer exists. */
-  readonly retryMessage: { readonly question: ConsoleEntity & OutboxMessageRef; readonly answer: boolean };
+  readonly retryMessage: {
+    /** With `isExtra`, the attempt doesn't count, and the remaining attempts keep their times. */
+    readonly question: ConsoleEntity & OutboxMessageRef & { readonly isExtra?: boolean | undefined };
+    readonly answer: boolean;
+  };
   readonly deadLetters: { readonly question: OutboxPageRequest; readonly answer: OutboxMessagePage };
   /** Queues a dead letter for its receiver again. The answer is false if the dead letter no longer exists. */
   readonly retryDeadLetter: { readonly question: OutboxMessageRef; readonly answer: boolean };

@@ -1,38 +1,44 @@
 // Remembers which outbox messages have failed on this node. Any other message that waits for a retry has failed on
 // another node or before a restart. This node may run a fix, so it gives that message one extra attempt at once.
+// An operator requests another extra attempt by moving the message's due time past the one that this node has stored.
 
 import type { Runtime } from '@actor/core';
+import type { QueuedMessage } from '@actor/core/plugin';
 import { attemptsMax, retryDelayMs } from './retry-policy.ts';
 
 const messagesMax = 100_000;
 /** This is twice the longest backoff, so the message is due by then. */
 const rememberedForMs = retryDelayMs(attemptsMax);
 
+/** Returns the due time that gives a waiting message one extra attempt. */
+export const dueMsForExtraAttempt = (dueMs: number): number => dueMs + 1;
+
 export class LocalFailures {
   readonly #runtime: Runtime;
-  /** The monotonic time of each message's last failure, oldest first. */
-  readonly #failedAtMsById = new Map<string, number>();
+  /** The monotonic time of each message's last failure and the due time that it has stored, oldest first. */
+  readonly #failuresById = new Map<string, { readonly failedAtMs: number; readonly dueMs: number }>();
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
   }
 
-  add(id: string): void {
-    this.#failedAtMsById.delete(id);
-    if (this.#hasCapacity()) this.#failedAtMsById.set(id, this.#runtime.monotonicMs());
+  add(id: string, dueMs: number): void {
+    this.#failuresById.delete(id);
+    if (this.#hasCapacity()) this.#failuresById.set(id, { failedAtMs: this.#runtime.monotonicMs(), dueMs });
   }
 
-  /** Returns true if the message has not failed here. Without capacity it returns false, or extra attempts would repeat. */
-  allowsExtraAttempt(id: string): boolean {
-    return !this.#failedAtMsById.has(id) && this.#hasCapacity();
+  /** Returns true unless a failure here has set the due time. Without capacity it returns false, or extra attempts would repeat. */
+  allowsExtraAttempt({ id, dueMs }: Pick<QueuedMessage, 'id' | 'dueMs'>): boolean {
+    const failure = this.#failuresById.get(id);
+    return failure === undefined ? this.#hasCapacity() : dueMs >= dueMsForExtraAttempt(failure.dueMs);
   }
 
   #hasCapacity(): boolean {
     const expiredMs = this.#runtime.monotonicMs() - rememberedForMs;
-    for (const [id, failedAtMs] of this.#failedAtMsById) {
+    for (const [id, { failedAtMs }] of this.#failuresById) {
       if (failedAtMs > expiredMs) break;
-      this.#failedAtMsById.delete(id);
+      this.#failuresById.delete(id);
     }
-    return this.#failedAtMsById.size < messagesMax;
+    return this.#failuresById.size < messagesMax;
   }
 }

@@ -1,11 +1,11 @@
-// Lists the outbox messages that wait for a retry, and makes them due, for `outbox retry --all`.
+// Lists the outbox messages that wait for a retry, and gives each an extra attempt, for `outbox retry --all`.
 
 import type { ShownOutboxMessage } from '@actor/cluster';
 import { applyToEach, type BulkOptions } from '../page/bulk.ts';
 import type { DeadLetterFilter, RetryResult } from '../page/dead-letters.ts';
 import { formatCount } from '../page/format.ts';
 import { scanList, scannedItemsMax } from '../page/list-scan.ts';
-import type { AdminClient } from './admin-client.ts';
+import { type AdminClient, RejectedRequest } from './admin-client.ts';
 import { withReadProgress } from './progress.ts';
 import { CliError, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
@@ -54,14 +54,14 @@ export async function listPostponedMessages(
       warn(`Only ${formatCount(scannedItemsMax)} of the messages that wait for a retry were read.`);
     return { messages: items, isComplete: next === undefined };
   } catch (cause) {
-    // A node of an earlier release can still retry the dead letters.
     if (!(cause instanceof CliError)) throw cause;
     warn(`Can't list the messages that wait for a retry: ${cause.message}`);
-    return { messages: [], isComplete: false };
+    // An earlier release rejects the request. Retrying its dead letters is then all that the command can do.
+    return { messages: [], isComplete: cause instanceof RejectedRequest };
   }
 }
 
-/** Makes each message due, and never rejects. The order is irrelevant, because each keeps its position in the queue. */
+/** Requests the extra attempts, and never rejects. The order is irrelevant, because each message keeps its position. */
 export function retryPostponedMessages(
   endpoint: Endpoint,
   store: string,
@@ -71,7 +71,8 @@ export function retryPostponedMessages(
   const receivers = new Map(messages.map(({ messageId, receiver }) => [messageId, receiver]));
   const retry = async (messageId: string) => {
     const [kind = '', id = ''] = (receivers.get(messageId) ?? '').split(/\/(.*)/s);
-    const wasFound = await endpoint.askConsole('retryMessage', { store, messageId, kind, id, confirm: id });
+    const question = { store, messageId, kind, id, confirm: id, isExtra: true };
+    const wasFound = await endpoint.askConsole('retryMessage', question);
     return { is: wasFound ? 'applied' : 'skipped' } as const;
   };
   return applyToEach(
