@@ -225,8 +225,8 @@ export const violations: readonly Violation[] = [
   ),
   violation(
     'remoting imports the entities',
-    `${cluster}/remoting`,
-    "export * from '../entities/entities.ts';",
+    `${cluster}/clustering/remoting`,
+    "export * from '../../entity-engine/entities/entities.ts';",
     imports,
   ),
   violation(

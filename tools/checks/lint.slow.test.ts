@@ -92,9 +92,16 @@ describe('the linter', () => {
   test.each(['core', 'cluster'] as const)(
     'the lint configuration lists every source folder of %s',
     (name) => {
-      const folders = readdirSync(join(root, 'packages', name, 'src'), { withFileTypes: true })
+      const entriesOf = (path: string) =>
+        readdirSync(join(root, 'packages', name, 'src', path), { withFileTypes: true });
+      // A folder without files only groups other folders, each of which needs its own row.
+      const folders = entriesOf('')
         .filter((entry) => entry.isDirectory() && entry.name !== 'testkit')
-        .map((entry) => entry.name);
+        .flatMap(({ name: folder }) =>
+          entriesOf(folder).some((entry) => entry.isFile())
+            ? [folder]
+            : entriesOf(folder).map((entry) => `${folder}/${entry.name}`),
+        );
       expect(Object.keys((folderImports as Record<string, object>)[name] ?? {}).toSorted()).toEqual(
         folders.toSorted(),
       );

@@ -1,6 +1,6 @@
 // Checks the example, tables and numbers in docs/internals/wire-protocol.md against the code.
 import { expect, test } from 'vitest';
-import { serializerNameMaxBytes } from '../../packages/cluster/src/remoting/handshake.ts';
+import { serializerNameMaxBytes } from '../../packages/cluster/src/clustering/remoting/handshake.ts';
 import {
   envelopesPerBatchMax,
   headerFlag,

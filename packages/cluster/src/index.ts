@@ -1,12 +1,12 @@
 // The public API of @actor/cluster. Anything that is not exported here is internal.
 export { ClusterManager } from './cluster-manager.ts';
-export type { ClusterEvent, ClusterStatus, NodeRole } from './monitoring/cluster-event.ts';
+export type { ClusterEvent, ClusterStatus, NodeRole } from './operations/monitoring/cluster-event.ts';
 export type { ClusterChange, ClusterChangeOptions } from './node/cluster-change.ts';
 export type { ClusterUpgrade } from './node/cluster-upgrade.ts';
-export type { UpgradedStore } from './upgrade/store-upgrades.ts';
-export type { StoredFormat } from './upgrade/stored-formats.ts';
-export type { LongRun } from './monitoring/long-runs.ts';
-export type { TrendInspection } from './monitoring/trend.ts';
+export type { UpgradedStore } from './operations/upgrade/store-upgrades.ts';
+export type { StoredFormat } from './operations/upgrade/stored-formats.ts';
+export type { LongRun } from './operations/monitoring/long-runs.ts';
+export type { TrendInspection } from './operations/monitoring/trend.ts';
 export type {
   CallOutcome,
   ConsoleEntity,
@@ -26,7 +26,7 @@ export type {
   ShownOutboxMessage,
   ShownReminder,
   ShownState,
-} from './console/questions.ts';
+} from './operations/console/questions.ts';
 export {
   type ConfigFromDefaults,
   type DefaultConfig,
@@ -42,15 +42,19 @@ export type {
   Preset,
   Reconfiguration,
 } from './config/cluster-config.ts';
-export type { EntityEvent, EntityEventsOptions } from './entities/entity-events.ts';
-export type { EntitiesOf, EntityHandle, FindableEntities } from './entities/entity-handle.ts';
-export type { EntityArguments, EntityOptions, IndexedEntityOptions } from './entities/entity-options.ts';
-export type { SingletonOptions } from './entities/singleton.ts';
+export type { EntityEvent, EntityEventsOptions } from './entity-engine/entities/entity-events.ts';
+export type { EntitiesOf, EntityHandle, FindableEntities } from './entity-engine/entities/entity-handle.ts';
+export type {
+  EntityArguments,
+  EntityOptions,
+  IndexedEntityOptions,
+} from './entity-engine/entities/entity-options.ts';
+export type { SingletonOptions } from './entity-engine/entities/singleton.ts';
 export type { ConfigFault } from './config/config-fault.ts';
 export type { ClusterResume } from './node/cluster-resume.ts';
-export type { WorkGate } from './work-gate.ts';
-export type { Health } from './monitoring/health.ts';
-export type { EntitiesInspection, ShardsInspection } from './entities/entities-inspection.ts';
+export type { WorkGate } from './shared/work-gate.ts';
+export type { Health } from './operations/monitoring/health.ts';
+export type { EntitiesInspection, ShardsInspection } from './entity-engine/entities/entities-inspection.ts';
 export type {
   ClusterInspection,
   Inspection,
@@ -58,34 +62,38 @@ export type {
   MissingNode,
   PartInspection,
   SettingsInspection,
-} from './monitoring/inspection.ts';
-export { HeartbeatMembership, heartbeats } from './membership/heartbeat-membership.ts';
-export type { HeartbeatOptions } from './membership/heartbeat-options.ts';
-export type { HeartbeatMessage, JoinMessage, LeaveMessage } from './membership/messages.ts';
+} from './operations/monitoring/inspection.ts';
+export { HeartbeatMembership, heartbeats } from './clustering/membership/heartbeat-membership.ts';
+export type { HeartbeatOptions } from './clustering/membership/heartbeat-options.ts';
+export type { HeartbeatMessage, JoinMessage, LeaveMessage } from './clustering/membership/messages.ts';
 export type {
   ExportPage,
   ExportRequest,
   ImportLine,
   ImportRequest,
   ImportResult,
-} from './export/requests.ts';
-export type { OutboxBacklog, OutboxInspection } from './outbox/outbox-inspection.ts';
-export type { OwnershipInspection } from './ownership/agreed-ownership.ts';
-export type { Lock, LockOptions } from './ownership/lock.ts';
-export type * from './queries/query.ts';
+} from './operations/export/requests.ts';
+export type { OutboxBacklog, OutboxInspection } from './entity-engine/outbox/outbox-inspection.ts';
+export type { OwnershipInspection } from './clustering/ownership/agreed-ownership.ts';
+export type { Lock, LockOptions } from './clustering/ownership/lock.ts';
+export type * from './entity-engine/queries/query.ts';
 export { defaultRemotingLimits, type RemotingLimits } from './codec/limits.ts';
 export { msgpack } from './codec/msgpack.ts';
 export type { ActorMessage } from './codec/wire.ts';
 export type { NodePart, PartContext } from './node/parts.ts';
-export type { EndOptions, NodeStopOptions } from './shutdown.ts';
-export type { Receptionist } from './services/receptionist.ts';
-export type { RouterOptions } from './services/router.ts';
+export type { EndOptions, NodeStopOptions } from './shared/shutdown.ts';
+export type { Receptionist } from './clustering/services/receptionist.ts';
+export type { RouterOptions } from './clustering/services/router.ts';
 export {
   type ReplicatedStateContext,
   type ReplicatedStateOptions,
   ReplicatedState,
   replicatedState,
-} from './replicated-store/replicated-state.ts';
-export { describeRecovery } from './replicated-store/recovery-report.ts';
-export type { EntityKey, EntityParts } from './entities/entity-parts.ts';
-export type { EntityTypeHooks, RedactionContext, RunOutline } from './entities/entity-type-hooks.ts';
+} from './entity-engine/replicated-store/replicated-state.ts';
+export { describeRecovery } from './entity-engine/replicated-store/recovery-report.ts';
+export type { EntityKey, EntityParts } from './entity-engine/entities/entity-parts.ts';
+export type {
+  EntityTypeHooks,
+  RedactionContext,
+  RunOutline,
+} from './entity-engine/entities/entity-type-hooks.ts';

@@ -8,7 +8,10 @@ import type { ConsensusFactory, Logger, StateMachine } from '@actor/core';
 import { SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { afterAll, describe, expect, test } from 'vitest';
-import { encodeQuery, hashKey } from '../../../packages/cluster/src/replicated-store/state-codec.ts';
+import {
+  encodeQuery,
+  hashKey,
+} from '../../../packages/cluster/src/entity-engine/replicated-store/state-codec.ts';
 import * as current from '../packages.mjs';
 import { releasedPackages } from '../programs.mjs';
 

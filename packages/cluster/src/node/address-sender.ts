@@ -9,7 +9,7 @@ import {
 } from '@actor/core';
 import { formatActorAddress } from '@actor/core/internal';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import { splitAddress } from '../remoting/remote-recipient.ts';
+import { splitAddress } from '../clustering/remoting/remote-recipient.ts';
 import type { Incarnation } from './incarnation.ts';
 
 export interface AddressSenderOptions {

@@ -4,7 +4,7 @@
 // separate replicated value that belongs to the application.
 
 import type { Consensus } from '@actor/core';
-import type { ApplicationValue } from '../ownership/application-value.ts';
+import type { ApplicationValue } from '../clustering/ownership/application-value.ts';
 
 /**
  * Returns a proxy that is an instance of the plugin's class, and forwards everything but `propose` and `read`

@@ -3,7 +3,7 @@
 
 import { ActorError, type MembershipEvent, type NodeId, type StopOptions, type Timer } from '@actor/core';
 import { type BasicConsensus, messageOf, type PluginContext, shown, withTimeout } from '@actor/core/plugin';
-import type { ClusterEvent, NodeRole } from '../monitoring/cluster-event.ts';
+import type { ClusterEvent, NodeRole } from '../operations/monitoring/cluster-event.ts';
 import { CrossIncarnationContext } from './cross-incarnation-context.ts';
 import { nodeStoppedError } from './errors.ts';
 import { MemberNotifier } from './member-notifier.ts';

@@ -10,15 +10,15 @@ import {
   patchUpgradeLevel,
   queueUpgradeLevel,
   type UpgradeLevel,
-} from '../ownership/upgrade-level.ts';
+} from '../clustering/ownership/upgrade-level.ts';
 import {
   type ClusterChangeContext,
   type ClusterChangeOptions,
   clusterChangeOptions,
   pollUntilNoNodesRemain,
 } from './cluster-change.ts';
-import type { PeerSupport } from '../remoting/node-rpc.ts';
-import type { NodeUpgradeResult, UpgradedStore } from '../upgrade/store-upgrades.ts';
+import type { PeerSupport } from '../clustering/remoting/node-rpc.ts';
+import type { NodeUpgradeResult, UpgradedStore } from '../operations/upgrade/store-upgrades.ts';
 
 /** The result of {@link ClusterManager.upgrade}. */
 export interface ClusterUpgrade {

@@ -3,8 +3,8 @@
 
 import { type Metadata, parseAddress } from '@actor/core';
 import type { Membership } from '@actor/core/plugin';
-import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
-import { runShutdownSteps } from '../shutdown.ts';
+import type { EntityTypeConfig } from '../entity-engine/entities/entity-type-config.ts';
+import { runShutdownSteps } from '../shared/shutdown.ts';
 import type { Components } from './components.ts';
 import type { DeathNotice } from './death-notice.ts';
 import type { IncarnationOptions } from './incarnation-options.ts';

@@ -3,9 +3,15 @@
 
 import { ActorError, isActorError, isActorErrorCode, type NodeId } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
-import { isPlainObject } from '../console/display-json.ts';
+import { isPlainObject } from '../operations/console/display-json.ts';
 import { nodeStoppedError } from './errors.ts';
-import { decodeJson, encodeJson, NodeRpc, type RpcContext, type RpcProtocol } from '../remoting/node-rpc.ts';
+import {
+  decodeJson,
+  encodeJson,
+  NodeRpc,
+  type RpcContext,
+  type RpcProtocol,
+} from '../clustering/remoting/node-rpc.ts';
 
 export interface ConsoleChannelOptions extends RpcContext {
   /** Serves a request on this node, without forwarding it. The function limits its own concurrency. */

@@ -3,8 +3,8 @@
 
 import type { ActorSystem, Logger, Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import type { StateStores } from '../persistence/state-stores.ts';
-import { drainingReason } from '../monitoring/health.ts';
+import type { StateStores } from '../entity-engine/persistence/state-stores.ts';
+import { drainingReason } from '../operations/monitoring/health.ts';
 import type { Parts } from './parts.ts';
 import {
   type EndOptions,
@@ -13,7 +13,7 @@ import {
   type NodeStopOptions,
   runShutdownSteps,
   type ShutdownStep,
-} from '../shutdown.ts';
+} from '../shared/shutdown.ts';
 import { type StoppingNode, stepsAfterFailure, stepsToLeave, stepsToStop } from './shutdown-steps.ts';
 import type { IncarnationManager } from './incarnation-manager.ts';
 import type { NodeStatus } from './node-status.ts';

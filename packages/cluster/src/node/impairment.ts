@@ -4,13 +4,13 @@
 import { ActorError, type Consensus, type NodeId } from '@actor/core';
 import type { PluginContext } from '@actor/core/plugin';
 import type { CompleteConfig } from '../config/config.ts';
-import type { Check, Problem } from '../impairment/check.ts';
-import { SelfCheck } from '../impairment/self-check.ts';
-import type { PeerHost } from '../impairment/witness-choice.ts';
-import { witnessFeature } from '../impairment/witnesses.ts';
-import type { AgreedOwnership } from '../ownership/agreed-ownership.ts';
-import type { PeerReleases } from '../ownership/peer-releases.ts';
-import { noProgress, type Progress, stuckProgress } from '../progress.ts';
+import type { Check, Problem } from '../clustering/impairment/check.ts';
+import { SelfCheck } from '../clustering/impairment/self-check.ts';
+import type { PeerHost } from '../clustering/impairment/witness-choice.ts';
+import { witnessFeature } from '../clustering/impairment/witnesses.ts';
+import type { AgreedOwnership } from '../clustering/ownership/agreed-ownership.ts';
+import type { PeerReleases } from '../clustering/ownership/peer-releases.ts';
+import { noProgress, type Progress, stuckProgress } from '../shared/progress.ts';
 
 /** The work of the node's current incarnation. */
 export interface MeasuredWork {

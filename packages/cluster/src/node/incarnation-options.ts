@@ -3,12 +3,12 @@
 import type { ActorSystem, MembershipEvent, NodeAddress } from '@actor/core';
 import type { PluginContext, Timing } from '@actor/core/plugin';
 import type { CompleteConfig } from '../config/config.ts';
-import type { EntitiesOptions } from '../entities/entities.ts';
-import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
-import type { Services } from '../services/services.ts';
+import type { EntitiesOptions } from '../entity-engine/entities/entities.ts';
+import type { EntityTypeConfig } from '../entity-engine/entities/entity-type-config.ts';
+import type { Services } from '../clustering/services/services.ts';
 import type { ConsoleChannelOptions } from './console-channel.ts';
 import type { Coordination } from './coordination.ts';
-import type { Inspection } from '../monitoring/inspection.ts';
+import type { Inspection } from '../operations/monitoring/inspection.ts';
 import type { Pause } from './pause.ts';
 
 export interface IncarnationOptions {

@@ -11,9 +11,9 @@ import {
   type NodeId,
 } from '@actor/core';
 import { type Membership, messageOf } from '@actor/core/plugin';
-import type { Entities } from '../entities/entities.ts';
-import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
-import { runShutdownSteps, completesWithin, type WorkBudget } from '../shutdown.ts';
+import type { Entities } from '../entity-engine/entities/entities.ts';
+import type { EntityTypeConfig } from '../entity-engine/entities/entity-type-config.ts';
+import { runShutdownSteps, completesWithin, type WorkBudget } from '../shared/shutdown.ts';
 import { startComponents, stopComponents } from './component-order.ts';
 import { Components } from './components.ts';
 import { type DeathNotice, watchForSuccessor } from './death-notice.ts';

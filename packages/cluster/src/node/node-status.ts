@@ -2,7 +2,7 @@
 
 import { ActorError, type Feed, type FeedOptions, FeedSource, isActorError, type Logger } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
-import { type ClusterEvent, type ClusterStatus, logEvent } from '../monitoring/cluster-event.ts';
+import { type ClusterEvent, type ClusterStatus, logEvent } from '../operations/monitoring/cluster-event.ts';
 
 export class NodeStatus {
   readonly #logger: Logger;

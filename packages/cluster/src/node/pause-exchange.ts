@@ -3,7 +3,7 @@
 // confirmed it. A frame is two bytes: 0 for a request or 1 for a reply, and the index of the sender's state.
 
 import type { NodeId, Timer, Unsubscribe } from '@actor/core';
-import { NodeRpc, type RpcContext, type RpcProtocol } from '../remoting/node-rpc.ts';
+import { NodeRpc, type RpcContext, type RpcProtocol } from '../clustering/remoting/node-rpc.ts';
 import { isBefore, type Pause, type PauseState, pauseStates } from './pause.ts';
 
 const [requestTag, replyTag] = [0, 1];

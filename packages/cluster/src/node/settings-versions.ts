@@ -3,8 +3,8 @@
 
 import { Buffer } from 'node:buffer';
 import type { NodeId } from '@actor/core';
-import { NodeRpc, type RpcContext, type RpcProtocol } from '../remoting/node-rpc.ts';
-import { type StoredFormat, storedFormats } from '../upgrade/stored-formats.ts';
+import { NodeRpc, type RpcContext, type RpcProtocol } from '../clustering/remoting/node-rpc.ts';
+import { type StoredFormat, storedFormats } from '../operations/upgrade/stored-formats.ts';
 
 const [requestTag, replyTag] = [0, 1];
 const replyBytes = 9;

@@ -5,7 +5,7 @@ import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { msgpack, PayloadDecoder, PayloadEncoder } from '../../src/codec/msgpack.ts';
-import { storageSerializer } from '../../src/remoting/payload-codec.ts';
+import { storageSerializer } from '../../src/clustering/remoting/payload-codec.ts';
 import { encoded, failure, limits, made, pair, ref } from './msgpack-helpers.ts';
 
 describe('an object with more than 65,535 keys', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { diffValues } from '../../src/console/state-diff.ts';
-import { toDisplayJson } from '../../src/console/display-json.ts';
+import { diffValues } from '../../src/operations/console/state-diff.ts';
+import { toDisplayJson } from '../../src/operations/console/display-json.ts';
 
 test('toDisplayJson tags non-JSON values, marks opaque ones, and escapes data that looks like a tag', () => {
   const circular: Record<string, unknown> = {};

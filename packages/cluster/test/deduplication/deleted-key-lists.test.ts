@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { Deletions, type DeletionsOptions } from '../../src/entities/deletions.ts';
-import { ShardSet } from '../../src/shards/shard-set.ts';
+import { Deletions, type DeletionsOptions } from '../../src/entity-engine/entities/deletions.ts';
+import { ShardSet } from '../../src/entity-engine/shards/shard-set.ts';
 
 test('deleting an entity does not scan the data of other shards', () => {
   const owner = { nodeId: 'a', origin: '', epoch: 1, isHere: true, isLeaving: false };

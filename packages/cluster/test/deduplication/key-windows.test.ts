@@ -1,7 +1,7 @@
 import { shortHash, toSortedJson } from '@actor/core/internal';
 import { expect, test } from 'vitest';
-import { KeyWindows } from '../../src/deduplication/key-windows.ts';
-import type { RetentionClock } from '../../src/deduplication/retention-clock.ts';
+import { KeyWindows } from '../../src/entity-engine/deduplication/key-windows.ts';
+import type { RetentionClock } from '../../src/entity-engine/deduplication/retention-clock.ts';
 
 const hashes = (prefix: string): string[] => Array.from({ length: 5_000 }, (_, at) => shortHash(prefix + at));
 

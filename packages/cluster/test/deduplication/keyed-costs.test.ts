@@ -1,6 +1,6 @@
 import { ask, durable, memoryStateStore, protocol, reliable, tell } from '@actor/core';
 import { afterEach, expect, test, vi } from 'vitest';
-import { KeyWindows } from '../../src/deduplication/key-windows.ts';
+import { KeyWindows } from '../../src/entity-engine/deduplication/key-windows.ts';
 import { World } from '../world.ts';
 
 const till = durable(protocol('till', { add: ask<void, number>(), note: tell() }), {

@@ -3,7 +3,7 @@
 import { types } from 'node:util';
 import { live } from '@actor/core';
 import { afterEach, expect, test, vi } from 'vitest';
-import { StateFormat } from '../../src/persistence/state-format.ts';
+import { StateFormat } from '../../src/entity-engine/persistence/state-format.ts';
 import { open, type Setup, type State } from './harness.ts';
 
 afterEach(() => void vi.restoreAllMocks());

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { Envelope, Method, protocol, type Recipient, type ReplySink } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
-import { EntityRouter } from '../../src/entities/entity-router.ts';
-import type { Ownership } from '../../src/ownership/ownership.ts';
+import { EntityRouter } from '../../src/entity-engine/entities/entity-router.ts';
+import type { Ownership } from '../../src/clustering/ownership/ownership.ts';
 
 const ownership: Ownership = {
   setAcceptsShards() {},

@@ -3,14 +3,14 @@
 import { actor, ask, memoryStateStore, protocol, type StateStore } from '@actor/core';
 import { gossip } from '@actor/gossip';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { EntityHost } from '../../src/entities/entity-host.ts';
-import { StateStores } from '../../src/persistence/state-stores.ts';
+import { EntityHost } from '../../src/entity-engine/entities/entity-host.ts';
+import { StateStores } from '../../src/entity-engine/persistence/state-stores.ts';
 import type { ClusterConfig, ClusterManager } from '../../src/index.ts';
-import { CachingCodec } from '../../src/membership/caching-codec.ts';
-import { type HostedEntityType, HostingParser } from '../../src/ownership/hosting.ts';
-import { OwnershipSelector } from '../../src/ownership/ownership-selector.ts';
-import { ShardTable } from '../../src/ownership/shard-table.ts';
-import { replicatedState } from '../../src/replicated-store/replicated-state.ts';
+import { CachingCodec } from '../../src/clustering/membership/caching-codec.ts';
+import { type HostedEntityType, HostingParser } from '../../src/clustering/ownership/hosting.ts';
+import { OwnershipSelector } from '../../src/clustering/ownership/ownership-selector.ts';
+import { ShardTable } from '../../src/clustering/ownership/shard-table.ts';
+import { replicatedState } from '../../src/entity-engine/replicated-store/replicated-state.ts';
 import { World } from '../world.ts';
 
 const kind = (name: string) =>

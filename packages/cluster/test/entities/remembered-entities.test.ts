@@ -1,7 +1,7 @@
 import { silentLogger } from '@actor/core';
 import { expect, test } from 'vitest';
-import { applyChange, RememberedIds } from '../../src/entities/remembered-ids.ts';
-import { RememberedEntities } from '../../src/entities/remembered-entities.ts';
+import { applyChange, RememberedIds } from '../../src/entity-engine/entities/remembered-ids.ts';
+import { RememberedEntities } from '../../src/entity-engine/entities/remembered-entities.ts';
 import { newStore, runtime, settle, simulation, statesIn } from '../persistence/state-helpers.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
 

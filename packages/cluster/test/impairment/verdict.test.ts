@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Verdict } from '../../src/impairment/verdict.ts';
+import { Verdict } from '../../src/clustering/impairment/verdict.ts';
 
 const roundMs = 500;
 const plain = { patienceMs: 2_000, holdsLock: false };

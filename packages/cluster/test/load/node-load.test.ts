@@ -1,8 +1,8 @@
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
-import { decodeReport, encodeReport, computeShardLoads } from '../../src/load/load-report.ts';
-import { NodeLoad } from '../../src/load/node-load.ts';
-import { ShardWorkMeter } from '../../src/load/shard-work.ts';
+import { decodeReport, encodeReport, computeShardLoads } from '../../src/clustering/load/load-report.ts';
+import { NodeLoad } from '../../src/clustering/load/node-load.ts';
+import { ShardWorkMeter } from '../../src/clustering/load/shard-work.ts';
 
 function measureTurns(count: number, msOf: (turn: number) => number): { timedMs: number; readings: number } {
   let [busyMs, readings] = [0, 0];

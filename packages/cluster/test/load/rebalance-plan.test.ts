@@ -1,8 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { RandomStream } from '@actor/core/testkit';
-import type { ShardLoad } from '../../src/load/load-report.ts';
-import { type MeasuredHost, planRebalance, rebalanceMovesMax } from '../../src/load/rebalance-plan.ts';
-import { HostSpeeds } from '../../src/load/host-speeds.ts';
+import type { ShardLoad } from '../../src/clustering/load/load-report.ts';
+import {
+  type MeasuredHost,
+  planRebalance,
+  rebalanceMovesMax,
+} from '../../src/clustering/load/rebalance-plan.ts';
+import { HostSpeeds } from '../../src/clustering/load/host-speeds.ts';
 
 const sum = (loads: readonly number[]): number => loads.reduce((all, load) => all + load, 0);
 const repeat = (count: number, load: number): number[] => Array.from({ length: count }, () => load);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { encodeMessage, type HeartbeatMessage } from '../../src/membership/messages.ts';
-import { CachingCodec } from '../../src/membership/caching-codec.ts';
+import { encodeMessage, type HeartbeatMessage } from '../../src/clustering/membership/messages.ts';
+import { CachingCodec } from '../../src/clustering/membership/caching-codec.ts';
 
 const heartbeat = (...heard: string[]): HeartbeatMessage => {
   return { type: 'heartbeat', intervalMs: 500, heard, digest: 'd', members: [] };

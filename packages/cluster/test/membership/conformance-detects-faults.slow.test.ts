@@ -4,7 +4,7 @@ import type { Feed, Membership, MembershipEvent, MembershipFactory } from '@acto
 import { membershipSuite, simulatedMembers } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { describe, expect, test } from 'vitest';
-import { heartbeats } from '../../src/membership/heartbeat-membership.ts';
+import { heartbeats } from '../../src/clustering/membership/heartbeat-membership.ts';
 
 type Violation = (inner: Membership) => Partial<Membership>;
 

@@ -2,7 +2,7 @@ import { describe, test } from 'vitest';
 import type { NodeAddress } from '@actor/core';
 import { membershipSuite, simulatedMembers } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
-import { heartbeats } from '../../src/membership/heartbeat-membership.ts';
+import { heartbeats } from '../../src/clustering/membership/heartbeat-membership.ts';
 
 describe.each([1, 2, 3])('membership conformance, seed %i', (seed) => {
   const suite = membershipSuite(() => {

@@ -8,9 +8,16 @@ import {
   type PeerIdentity,
   type Runtime,
 } from '@actor/core';
-import { heartbeats, type HeartbeatMembership } from '../../src/membership/heartbeat-membership.ts';
-import type { HeartbeatOptions } from '../../src/membership/heartbeat-options.ts';
-import { decodeMessage, encodeMessage, type MembershipMessage } from '../../src/membership/messages.ts';
+import {
+  heartbeats,
+  type HeartbeatMembership,
+} from '../../src/clustering/membership/heartbeat-membership.ts';
+import type { HeartbeatOptions } from '../../src/clustering/membership/heartbeat-options.ts';
+import {
+  decodeMessage,
+  encodeMessage,
+  type MembershipMessage,
+} from '../../src/clustering/membership/messages.ts';
 import { LogRecorder } from '../world.ts';
 
 const b: PeerIdentity = { nodeId: 'b', incarnation: 1, address: { host: 'b', port: 1 } };

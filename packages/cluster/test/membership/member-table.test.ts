@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Member, MembershipEvent } from '@actor/core';
-import { isDeadOrLeft, MemberTable } from '../../src/membership/member-table.ts';
+import { isDeadOrLeft, MemberTable } from '../../src/clustering/membership/member-table.ts';
 
 function record(nodeId: string, changes: Partial<Member> = {}): Member {
   const address = { host: nodeId, port: 1 };

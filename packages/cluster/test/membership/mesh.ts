@@ -6,8 +6,8 @@ import {
   HeartbeatProtocol,
   type HeartbeatEffect,
   type HeartbeatSettings,
-} from '../../src/membership/heartbeat-protocol.ts';
-import type { MembershipMessage } from '../../src/membership/messages.ts';
+} from '../../src/clustering/membership/heartbeat-protocol.ts';
+import type { MembershipMessage } from '../../src/clustering/membership/messages.ts';
 
 export const settings: HeartbeatSettings = {
   intervalMs: 500,

@@ -2,7 +2,11 @@ import fc from 'fast-check';
 import { crc32 } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { isActorError, type Member } from '@actor/core';
-import { decodeMessage, encodeMessage, type MembershipMessage } from '../../src/membership/messages.ts';
+import {
+  decodeMessage,
+  encodeMessage,
+  type MembershipMessage,
+} from '../../src/clustering/membership/messages.ts';
 
 const limits = { membersMax: 20, metadataMaxBytes: 512 };
 

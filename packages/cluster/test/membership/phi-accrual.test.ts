@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { PhiAccrual } from '../../src/membership/phi-accrual.ts';
+import { PhiAccrual } from '../../src/clustering/membership/phi-accrual.ts';
 
 function steady(beats: number, everyMs = 500, windowMax = 100) {
   const detector = new PhiAccrual({ expectedMs: 500, windowMax }, 0);

@@ -2,7 +2,7 @@ import { actor, ask, type Channel, PeerFeatures, type PeerIdentity, protocol } f
 import { Simulation } from '@actor/core/testkit';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ClusterInspection, Inspection } from '../../src/index.ts';
-import { Inspector, inspectionsFeature } from '../../src/monitoring/inspector.ts';
+import { Inspector, inspectionsFeature } from '../../src/operations/monitoring/inspector.ts';
 import { World } from '../world.ts';
 
 const Slow = protocol('slow', { wait: ask<void, void>() });

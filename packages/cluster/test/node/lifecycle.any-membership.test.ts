@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Simulation } from '@actor/core/testkit';
-import { runShutdownSteps, completesWithin } from '../../src/shutdown.ts';
+import { runShutdownSteps, completesWithin } from '../../src/shared/shutdown.ts';
 import { LogRecorder } from '../world.ts';
 
 const simulation = new Simulation();

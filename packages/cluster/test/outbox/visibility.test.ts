@@ -3,7 +3,7 @@
 import { entity, type Labels, memoryStateStore, type Metrics, tell, protocol } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { NodeConsole } from '../../src/console/node-console.ts';
+import { NodeConsole } from '../../src/operations/console/node-console.ts';
 import type { ClusterManager } from '../../src/index.ts';
 import { Account, Bank, observedStore, Savings } from './bank.ts';
 

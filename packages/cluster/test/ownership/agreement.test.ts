@@ -1,8 +1,8 @@
 import type { AgreedSettings } from '@actor/core';
 import { beforeEach, expect, test } from 'vitest';
-import { longestLeaseMs } from '../../src/ownership/agreement.ts';
-import { ShardTable } from '../../src/ownership/shard-table.ts';
-import { decode, encode, type TableCommand } from '../../src/ownership/table-command.ts';
+import { longestLeaseMs } from '../../src/clustering/ownership/agreement.ts';
+import { ShardTable } from '../../src/clustering/ownership/shard-table.ts';
+import { decode, encode, type TableCommand } from '../../src/clustering/ownership/table-command.ts';
 
 let table: ShardTable;
 let index: number;

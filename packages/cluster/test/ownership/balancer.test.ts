@@ -2,9 +2,9 @@
 
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
-import { Balancer } from '../../src/ownership/balancer.ts';
-import type { Host } from '../../src/ownership/host.ts';
-import { planPlacement } from '../../src/ownership/placement.ts';
+import { Balancer } from '../../src/clustering/ownership/balancer.ts';
+import type { Host } from '../../src/clustering/ownership/host.ts';
+import { planPlacement } from '../../src/clustering/ownership/placement.ts';
 import { LogRecorder } from '../world.ts';
 
 interface Node {

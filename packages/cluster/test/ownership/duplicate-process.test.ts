@@ -1,7 +1,7 @@
 import { silentLogger } from '@actor/core';
 import { expect, test } from 'vitest';
-import { type DuplicateAction, DuplicateDetector } from '../../src/ownership/duplicate-process.ts';
-import type { Host } from '../../src/ownership/host.ts';
+import { type DuplicateAction, DuplicateDetector } from '../../src/clustering/ownership/duplicate-process.ts';
+import type { Host } from '../../src/clustering/ownership/host.ts';
 
 const seat = { machine: 'm', host: '127.0.0.1', port: 1, process: 'own' };
 const common = { origin: '', metadata: {}, appVersion: '', knows: 1, kinds: [], supersedes: 0 };

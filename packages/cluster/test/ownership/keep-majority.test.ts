@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { KeepMajority } from '../../src/ownership/keep-majority.ts';
+import { KeepMajority } from '../../src/clustering/ownership/keep-majority.ts';
 
 /** Returns a tracker whose stable view consists of these members. */
 function settled(...members: readonly string[]): KeepMajority {

@@ -3,9 +3,9 @@
 import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { ClusterManager } from '../../src/index.ts';
-import { initialSettingsState } from '../../src/ownership/agreement.ts';
-import type { Host } from '../../src/ownership/host.ts';
-import { hostLeasesFeature, LeaseLengths } from '../../src/ownership/lease-lengths.ts';
+import { initialSettingsState } from '../../src/clustering/ownership/agreement.ts';
+import type { Host } from '../../src/clustering/ownership/host.ts';
+import { hostLeasesFeature, LeaseLengths } from '../../src/clustering/ownership/lease-lengths.ts';
 import { World } from '../world.ts';
 
 let world: World;

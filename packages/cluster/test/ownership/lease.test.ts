@@ -1,6 +1,6 @@
 import { momentOf } from '@actor/core';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { Lease } from '../../src/ownership/lease.ts';
+import { Lease } from '../../src/clustering/ownership/lease.ts';
 
 const clocks = { monotonic: 0, wall: 0 };
 const runtime = { monotonicMs: () => clocks.monotonic, wallMs: () => clocks.wall };

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { type LockClaim, lockRequestsMax, LockQueues } from '../../src/ownership/lock-queues.ts';
+import { type LockClaim, lockRequestsMax, LockQueues } from '../../src/clustering/ownership/lock-queues.ts';
 
 let passed: string[];
 let queues: LockQueues;

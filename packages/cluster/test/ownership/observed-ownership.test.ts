@@ -2,7 +2,7 @@
 import { ActorError, type Metadata } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
-import { ObservedOwnership } from '../../src/ownership/observed-ownership.ts';
+import { ObservedOwnership } from '../../src/clustering/ownership/observed-ownership.ts';
 
 /** Creates the ownership of node `a`, in a cluster with a node `b` that reads states up to version 2. */
 async function setUp(metadataMaxLength = Infinity, isHost = true) {

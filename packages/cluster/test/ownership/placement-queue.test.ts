@@ -1,10 +1,10 @@
 // Tests that the shards of all entity types are balanced together.
 import { describe, expect, test } from 'vitest';
-import type { EntityTypeSpec } from '../../src/ownership/entity-type-spec.ts';
-import type { Host } from '../../src/ownership/host.ts';
-import type { LoadAdvisor } from '../../src/ownership/placement.ts';
-import { PlacementQueue } from '../../src/ownership/placement-queue.ts';
-import type { Shard } from '../../src/ownership/shard-table.ts';
+import type { EntityTypeSpec } from '../../src/clustering/ownership/entity-type-spec.ts';
+import type { Host } from '../../src/clustering/ownership/host.ts';
+import type { LoadAdvisor } from '../../src/clustering/ownership/placement.ts';
+import { PlacementQueue } from '../../src/clustering/ownership/placement-queue.ts';
+import type { Shard } from '../../src/clustering/ownership/shard-table.ts';
 
 const spread = (counts: readonly number[]) => Math.max(...counts) - Math.min(...counts);
 const times = (count: number, shards: number) => Array.from({ length: count }, () => shards);

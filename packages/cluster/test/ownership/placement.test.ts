@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { concurrentMovesMax, planPlacement } from '../../src/ownership/placement.ts';
-import type { Shard } from '../../src/ownership/shard-table.ts';
-import type { EntityTypeSpec } from '../../src/ownership/entity-type-spec.ts';
-import type { Host } from '../../src/ownership/host.ts';
-import type { Move } from '../../src/ownership/table-command.ts';
+import { concurrentMovesMax, planPlacement } from '../../src/clustering/ownership/placement.ts';
+import type { Shard } from '../../src/clustering/ownership/shard-table.ts';
+import type { EntityTypeSpec } from '../../src/clustering/ownership/entity-type-spec.ts';
+import type { Host } from '../../src/clustering/ownership/host.ts';
+import type { Move } from '../../src/clustering/ownership/table-command.ts';
 
 const kind: EntityTypeSpec = { name: 'cart', shards: 12, where: {}, group: undefined };
 const host = (id: number, more: Partial<Host> = {}): Host => ({

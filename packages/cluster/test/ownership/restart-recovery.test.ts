@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Host, ProcessEndpoint } from '../../src/ownership/host.ts';
-import { RestartRecovery } from '../../src/ownership/restart-recovery.ts';
+import type { Host, ProcessEndpoint } from '../../src/clustering/ownership/host.ts';
+import { RestartRecovery } from '../../src/clustering/ownership/restart-recovery.ts';
 
 const seat: ProcessEndpoint = { machine: 'm', host: '0.0.0.0', port: 1, process: 'new' };
 const entry = (id: number, changes: Partial<Host>): Host => ({

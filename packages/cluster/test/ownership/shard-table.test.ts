@@ -1,8 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { type RegistrationResult, type Shard, ShardTable } from '../../src/ownership/shard-table.ts';
-import type { EntityTypeSpec } from '../../src/ownership/entity-type-spec.ts';
-import type { Host } from '../../src/ownership/host.ts';
-import { decode, encode, type TableCommand } from '../../src/ownership/table-command.ts';
+import {
+  type RegistrationResult,
+  type Shard,
+  ShardTable,
+} from '../../src/clustering/ownership/shard-table.ts';
+import type { EntityTypeSpec } from '../../src/clustering/ownership/entity-type-spec.ts';
+import type { Host } from '../../src/clustering/ownership/host.ts';
+import { decode, encode, type TableCommand } from '../../src/clustering/ownership/table-command.ts';
 
 const cart: EntityTypeSpec = { name: 'cart', shards: 2, where: {}, group: undefined };
 const host = (nodeId: string, incarnation = 1, knows = 2): Omit<Host, 'id' | 'kinds'> => ({

@@ -1,9 +1,9 @@
 // Tests how the shard table handles log entries that are invalid or were written by other releases.
 
 import { describe, expect, test } from 'vitest';
-import type { Host } from '../../src/ownership/host.ts';
-import { ShardTable } from '../../src/ownership/shard-table.ts';
-import { encode, tableVersion, encodeValueEntry } from '../../src/ownership/table-command.ts';
+import type { Host } from '../../src/clustering/ownership/host.ts';
+import { ShardTable } from '../../src/clustering/ownership/shard-table.ts';
+import { encode, tableVersion, encodeValueEntry } from '../../src/clustering/ownership/table-command.ts';
 
 const host = { nodeId: 'a', incarnation: 1, origin: 'tcp://a:1', metadata: {}, appVersion: '', knows: 1 };
 const kinds = [{ name: 'cart', shards: 4, where: {} }];

@@ -1,9 +1,9 @@
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 
-import { UnreadableShards } from '../../src/ownership/unreadable-shards.ts';
-import type { EntityTypeSpec } from '../../src/ownership/entity-type-spec.ts';
-import type { Host } from '../../src/ownership/host.ts';
+import { UnreadableShards } from '../../src/clustering/ownership/unreadable-shards.ts';
+import type { EntityTypeSpec } from '../../src/clustering/ownership/entity-type-spec.ts';
+import type { Host } from '../../src/clustering/ownership/host.ts';
 
 const hostOf = (id: number, changes: Partial<Host> = {}): Host => ({
   id,

@@ -1,7 +1,7 @@
 import { ActorError, memoryStateStore, systemRuntime } from '@actor/core';
 import { expect, test } from 'vitest';
-import { type Commit, enqueueCommit } from '../../src/persistence/commit.ts';
-import { FencedWriter } from '../../src/persistence/fenced-writer.ts';
+import { type Commit, enqueueCommit } from '../../src/entity-engine/persistence/commit.ts';
+import { FencedWriter } from '../../src/entity-engine/persistence/fenced-writer.ts';
 
 function setUp() {
   const events: string[] = [];

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type Fence } from '@actor/core';
 import { RandomStream } from '@actor/core/testkit';
-import { applyChange, RememberedIds } from '../../src/entities/remembered-ids.ts';
+import { applyChange, RememberedIds } from '../../src/entity-engine/entities/remembered-ids.ts';
 import { newStore, owners, settle, statesIn, flakyStore } from './state-helpers.ts';
 
 test.each([1, 2, 3, 4, 5])(

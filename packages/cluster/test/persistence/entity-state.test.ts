@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ActorError, type Fence, silentLogger, type StateStore } from '@actor/core';
-import { applyChange, RememberedIds } from '../../src/entities/remembered-ids.ts';
+import { applyChange, RememberedIds } from '../../src/entity-engine/entities/remembered-ids.ts';
 import { TestEntity, newStore, owners, settle, simulation, statesIn } from './state-helpers.ts';
 
 const unknownOutcomeError = (): ActorError => new ActorError('ACTOR_NO_QUORUM', 'The outcome is unknown.');

@@ -3,7 +3,7 @@ import { type Serializer, TaggedJson } from '@actor/core/plugin';
 import { EventEmitter } from 'node:events';
 import { deserialize, serialize } from 'node:v8';
 import { describe, expect, test } from 'vitest';
-import { StateFormat } from '../../src/persistence/state-format.ts';
+import { StateFormat } from '../../src/entity-engine/persistence/state-format.ts';
 import { msgpack } from '../../src/index.ts';
 
 const formatWith = (serializer: Serializer): StateFormat =>

@@ -14,10 +14,10 @@ import {
   type StateStoreOptions,
 } from '@actor/core';
 import { RandomStream, Simulation } from '@actor/core/testkit';
-import { StoreAdapter } from '../../src/persistence/store-adapter.ts';
-import { EntityState } from '../../src/persistence/entity-state.ts';
-import type { EntityStateOptions, StateHolder } from '../../src/persistence/state-holder.ts';
-import { type StateRules, StateFormat } from '../../src/persistence/state-format.ts';
+import { StoreAdapter } from '../../src/entity-engine/persistence/store-adapter.ts';
+import { EntityState } from '../../src/entity-engine/persistence/entity-state.ts';
+import type { EntityStateOptions, StateHolder } from '../../src/entity-engine/persistence/state-holder.ts';
+import { type StateRules, StateFormat } from '../../src/entity-engine/persistence/state-format.ts';
 import { msgpack } from '../../src/index.ts';
 
 export const simulation: Simulation = new Simulation();

@@ -2,10 +2,10 @@
 
 import { memoryStateStore, systemRuntime } from '@actor/core';
 import { expect, test } from 'vitest';
-import { IndexDefinition } from '../../src/queries/index-definition.ts';
-import { sortKeyRange } from '../../src/queries/sort-keys.ts';
-import { StoreReader } from '../../src/queries/store-reader.ts';
-import { StoredRows } from '../../src/queries/stored-rows.ts';
+import { IndexDefinition } from '../../src/entity-engine/queries/index-definition.ts';
+import { sortKeyRange } from '../../src/entity-engine/queries/sort-keys.ts';
+import { StoreReader } from '../../src/entity-engine/queries/store-reader.ts';
+import { StoredRows } from '../../src/entity-engine/queries/stored-rows.ts';
 
 test('an entity whose sort key changes between two page reads is counted once', async () => {
   await using store = memoryStateStore()();

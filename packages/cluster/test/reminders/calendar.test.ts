@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Calendar } from '../../src/reminders/calendar.ts';
+import { Calendar } from '../../src/entity-engine/reminders/calendar.ts';
 
 const calendar = new Calendar();
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { farFutureMs, summarizeReminders } from '../../src/reminders/due-summary.ts';
-import type { StoredReminder } from '../../src/reminders/reminder.ts';
+import { farFutureMs, summarizeReminders } from '../../src/entity-engine/reminders/due-summary.ts';
+import type { StoredReminder } from '../../src/entity-engine/reminders/reminder.ts';
 
 test('a retry that was scheduled by a clock that was ahead stays marked for correction after a later write', () => {
   const dayMs = 86_400_000;

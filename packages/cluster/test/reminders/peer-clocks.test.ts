@@ -1,7 +1,7 @@
 import { silentLogger } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
-import { PeerClocks } from '../../src/reminders/peer-clocks.ts';
+import { PeerClocks } from '../../src/entity-engine/reminders/peer-clocks.ts';
 
 test('a node without peers trusts its clock only once the shard table lists no other node', () => {
   let hasOtherHosts = true;

@@ -13,10 +13,10 @@ import {
 import { Simulation } from '@actor/core/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { type ListRecord, ReminderList } from '../../src/reminders/reminder-list.ts';
-import { ReminderMigration } from '../../src/legacy/reminder-migration.ts';
-import { Reminders } from '../../src/reminders/reminders.ts';
-import type { ShardSet } from '../../src/shards/shard-set.ts';
+import { type ListRecord, ReminderList } from '../../src/entity-engine/reminders/reminder-list.ts';
+import { ReminderMigration } from '../../src/entity-engine/legacy/reminder-migration.ts';
+import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
+import type { ShardSet } from '../../src/entity-engine/shards/shard-set.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
 import { openGate } from '../open-gate.ts';
 

@@ -1,9 +1,9 @@
 import { message, protocol, silentLogger, tell } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
-import type { Delivery } from '../../src/reminders/delivery.ts';
-import { ReminderList } from '../../src/reminders/reminder-list.ts';
-import { Reminders } from '../../src/reminders/reminders.ts';
+import type { Delivery } from '../../src/entity-engine/reminders/delivery.ts';
+import { ReminderList } from '../../src/entity-engine/reminders/reminder-list.ts';
+import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
 import { openGate } from '../open-gate.ts';
 

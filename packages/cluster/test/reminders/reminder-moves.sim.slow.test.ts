@@ -12,8 +12,8 @@ import {
 } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type ClusterManager, type EntitiesOf, replicatedState } from '../../src/index.ts';
-import { createSystemRequestHandlers } from '../../src/entities/system-requests.ts';
-import { Reminders } from '../../src/reminders/reminders.ts';
+import { createSystemRequestHandlers } from '../../src/entity-engine/entities/system-requests.ts';
+import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
 import { World } from '../world.ts';
 import { openGate } from '../open-gate.ts';

@@ -1,9 +1,12 @@
 import { pause, silentLogger } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
-import { ReminderScheduler, type ReminderSchedulerOptions } from '../../src/reminders/scheduler.ts';
-import type { ScheduleState } from '../../src/reminders/schedule-state.ts';
-import type { ReminderStore } from '../../src/reminders/reminder-store.ts';
+import {
+  ReminderScheduler,
+  type ReminderSchedulerOptions,
+} from '../../src/entity-engine/reminders/scheduler.ts';
+import type { ScheduleState } from '../../src/entity-engine/reminders/schedule-state.ts';
+import type { ReminderStore } from '../../src/entity-engine/reminders/reminder-store.ts';
 
 test('an interrupted reminder delivery is retried even if the clock was set back in the meantime', async () => {
   const simulation = new Simulation({ seed: 1 });

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { Calendar } from '../../src/reminders/calendar.ts';
+import { Calendar } from '../../src/entity-engine/reminders/calendar.ts';
 import {
   scheduleAfterFailure,
   scheduleAfterSuccess,
   correctScheduleForClockJump,
   type ScheduleState,
   initialSchedule,
-} from '../../src/reminders/schedule-state.ts';
+} from '../../src/entity-engine/reminders/schedule-state.ts';
 
 const calendar = new Calendar();
 const at = (text: string): number => Date.parse(`2026-${text}:00Z`);

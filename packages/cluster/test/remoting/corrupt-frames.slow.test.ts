@@ -4,12 +4,12 @@
 import { actor, ask, Envelope, Method, protocol, stream, tell } from '@actor/core';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Batch } from '../../src/remoting/batch.ts';
-import { writeHandshake } from '../../src/remoting/handshake.ts';
+import type { Batch } from '../../src/clustering/remoting/batch.ts';
+import { writeHandshake } from '../../src/clustering/remoting/handshake.ts';
 import { defaultRemotingLimits } from '../../src/codec/limits.ts';
 import { msgpack } from '../../src/codec/msgpack.ts';
-import { SendQueue } from '../../src/remoting/send-queue.ts';
-import { RemoteRecipient, type RecipientSession } from '../../src/remoting/remote-recipient.ts';
+import { SendQueue } from '../../src/clustering/remoting/send-queue.ts';
+import { RemoteRecipient, type RecipientSession } from '../../src/clustering/remoting/remote-recipient.ts';
 import { frameHeaderBytes, envelopeKind, writeHeader } from '../../src/codec/wire.ts';
 import { World } from './remoting-world.ts';
 

@@ -15,7 +15,7 @@ import {
 } from '@actor/core';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { fromWireError, toWireError } from '../../src/remoting/wire-error.ts';
+import { fromWireError, toWireError } from '../../src/clustering/remoting/wire-error.ts';
 import { failureOf, type NodeOptions, World } from './remoting-world.ts';
 
 interface Refusals {

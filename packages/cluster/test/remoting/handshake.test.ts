@@ -10,7 +10,7 @@ import {
 import { gossip } from '@actor/gossip';
 import { describe, expect, test } from 'vitest';
 import { msgpack } from '../../src/index.ts';
-import { writeHandshake, readHandshake } from '../../src/remoting/handshake.ts';
+import { writeHandshake, readHandshake } from '../../src/clustering/remoting/handshake.ts';
 import { backlogMaxBytes, defaultRemotingLimits } from '../../src/codec/limits.ts';
 import { frameHeaderBytes, envelopeKind, writeHeader } from '../../src/codec/wire.ts';
 import { failureOf, type TestNode, World } from './remoting-world.ts';

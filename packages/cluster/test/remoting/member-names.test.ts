@@ -16,7 +16,7 @@ import { memory } from '@actor/transport-memory';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ClusterManager } from '../../src/index.ts';
 import { msgpack } from '../../src/codec/msgpack.ts';
-import { storageSerializer } from '../../src/remoting/payload-codec.ts';
+import { storageSerializer } from '../../src/clustering/remoting/payload-codec.ts';
 import { LogRecorder, World } from '../world.ts';
 
 const Box = protocol('box', {

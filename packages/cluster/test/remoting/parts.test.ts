@@ -4,7 +4,7 @@
 import { actor, ask, protocol, stream, tell } from '@actor/core';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { InboundParts } from '../../src/remoting/payload-parts.ts';
+import { InboundParts } from '../../src/clustering/remoting/payload-parts.ts';
 import { failureOf, type NodeOptions, type TestNode, World, type WorldOptions } from './remoting-world.ts';
 
 const large = 1_000_000;

@@ -4,7 +4,7 @@ import { Buffer } from 'node:buffer';
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { PayloadDecoder, PayloadEncoder } from '../../src/codec/msgpack.ts';
-import { PayloadProfile } from '../../src/remoting/plain-payload.ts';
+import { PayloadProfile } from '../../src/clustering/remoting/plain-payload.ts';
 
 const limits = { depthMax: 64, elementsMax: 100_000 };
 

@@ -18,8 +18,8 @@ import { type FaultNetwork, faultNetwork, type FaultNetworkOptions, Simulation }
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { limitsForTransport, type RemotingLimits } from '../../src/codec/limits.ts';
 import { msgpack } from '../../src/codec/msgpack.ts';
-import type { Peer, PeerEnd } from '../../src/remoting/peer.ts';
-import { Remoting } from '../../src/remoting/remoting.ts';
+import type { Peer, PeerEnd } from '../../src/clustering/remoting/peer.ts';
+import { Remoting } from '../../src/clustering/remoting/remoting.ts';
 
 export interface TestNode {
   readonly system: ActorSystem;

@@ -11,13 +11,13 @@ import {
 import { type BridgePort, Exchange } from '@actor/core/internal';
 import fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
-import type { Batch } from '../../src/remoting/batch.ts';
-import { BatchDispatcher } from '../../src/remoting/batch-dispatcher.ts';
+import type { Batch } from '../../src/clustering/remoting/batch.ts';
+import { BatchDispatcher } from '../../src/clustering/remoting/batch-dispatcher.ts';
 import { defaultRemotingLimits, limitsForTransport } from '../../src/codec/limits.ts';
 import { msgpack } from '../../src/codec/msgpack.ts';
-import { SendQueue } from '../../src/remoting/send-queue.ts';
-import { RemoteRecipient, type RecipientSession } from '../../src/remoting/remote-recipient.ts';
-import { SessionLine } from '../../src/remoting/session-line.ts';
+import { SendQueue } from '../../src/clustering/remoting/send-queue.ts';
+import { RemoteRecipient, type RecipientSession } from '../../src/clustering/remoting/remote-recipient.ts';
+import { SessionLine } from '../../src/clustering/remoting/session-line.ts';
 import {
   BatchReader,
   BatchWriter,

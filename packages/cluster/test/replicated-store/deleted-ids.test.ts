@@ -3,9 +3,9 @@ import { actor, ask, protocol, type StateStoreFactory } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
-import { ShardTable } from '../../src/ownership/shard-table.ts';
-import { decode, encode } from '../../src/ownership/table-command.ts';
-import { EntityStateMachine } from '../../src/replicated-store/state-machine.ts';
+import { ShardTable } from '../../src/clustering/ownership/shard-table.ts';
+import { decode, encode } from '../../src/clustering/ownership/table-command.ts';
+import { EntityStateMachine } from '../../src/entity-engine/replicated-store/state-machine.ts';
 import { World } from '../world.ts';
 
 let world: World;

@@ -15,27 +15,27 @@ import { encodeRow, encodeTimes, type ListingChange, type ReplicaStorage } from 
 import { RandomStream } from '@actor/core/testkit';
 import { lmdbReplica, simulatedReplica } from '@actor/storage-lmdb';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { DiskStateMachine } from '../../src/replicated-store/disk-machine.ts';
+import { DiskStateMachine } from '../../src/entity-engine/replicated-store/disk-machine.ts';
 import {
   decodeIndexResult,
   encodeIndexedCommand,
   encodeIndexQuery,
   type IndexQuery,
-} from '../../src/replicated-store/index-codec.ts';
+} from '../../src/entity-engine/replicated-store/index-codec.ts';
 import {
   decodeReadResult,
   encodeQueueCommand,
   encodeReadQuery,
-} from '../../src/replicated-store/queue-codec.ts';
+} from '../../src/entity-engine/replicated-store/queue-codec.ts';
 import {
   decodeResult,
   decodeState,
   encodeCommand,
   encodeQuery,
   hashKey,
-} from '../../src/replicated-store/state-codec.ts';
-import { EntityStateMachine } from '../../src/replicated-store/state-machine.ts';
-import { createPatch } from '../../src/replicated-store/value-patch.ts';
+} from '../../src/entity-engine/replicated-store/state-codec.ts';
+import { EntityStateMachine } from '../../src/entity-engine/replicated-store/state-machine.ts';
+import { createPatch } from '../../src/entity-engine/replicated-store/value-patch.ts';
 
 const limits = { valueMaxBytes: 2_000, totalMaxBytes: 1e9 };
 const at = { index: 1, term: 1 };

@@ -14,8 +14,8 @@ import {
   encodeIndexedCommand,
   encodeUpgrade,
   type IndexQuery,
-} from '../../src/replicated-store/index-codec.ts';
-import { encodeQueueCommand } from '../../src/replicated-store/queue-codec.ts';
+} from '../../src/entity-engine/replicated-store/index-codec.ts';
+import { encodeQueueCommand } from '../../src/entity-engine/replicated-store/queue-codec.ts';
 import {
   decodeResult,
   decodeState,
@@ -23,8 +23,8 @@ import {
   encodeCommand,
   encodeQuery,
   type StateCommand,
-} from '../../src/replicated-store/state-codec.ts';
-import { EntityStateMachine } from '../../src/replicated-store/state-machine.ts';
+} from '../../src/entity-engine/replicated-store/state-codec.ts';
+import { EntityStateMachine } from '../../src/entity-engine/replicated-store/state-machine.ts';
 
 const limits = { valueMaxBytes: 1_000, totalMaxBytes: 6_000 };
 const names = Array.from({ length: 30 }, (_, at) => `k/${at}${at % 3 === 0 ? '\ud800ü' : ''}`);

@@ -4,7 +4,7 @@ import { fileStorage, raft, restoreBackup } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';
-import { encodeQuery, hashKey } from '../../src/replicated-store/state-codec.ts';
+import { encodeQuery, hashKey } from '../../src/entity-engine/replicated-store/state-codec.ts';
 import { World } from '../world.ts';
 
 const seatCount = 1_000;

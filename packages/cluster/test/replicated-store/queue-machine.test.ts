@@ -3,14 +3,18 @@
 
 import type { NewMessage, QueuedMessage, WriteChanges } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
-import { encodeIndexedCommand } from '../../src/replicated-store/index-codec.ts';
+import { encodeIndexedCommand } from '../../src/entity-engine/replicated-store/index-codec.ts';
 import {
   decodeReadResult,
   encodeQueueCommand,
   encodeReadQuery,
-} from '../../src/replicated-store/queue-codec.ts';
-import { decodeResult, encodeCommand, hashKey } from '../../src/replicated-store/state-codec.ts';
-import { EntityStateMachine } from '../../src/replicated-store/state-machine.ts';
+} from '../../src/entity-engine/replicated-store/queue-codec.ts';
+import {
+  decodeResult,
+  encodeCommand,
+  hashKey,
+} from '../../src/entity-engine/replicated-store/state-codec.ts';
+import { EntityStateMachine } from '../../src/entity-engine/replicated-store/state-machine.ts';
 import { RaftNodes } from './raft-nodes.ts';
 
 const limits = { valueMaxBytes: 1_000, totalMaxBytes: 10_000_000 };

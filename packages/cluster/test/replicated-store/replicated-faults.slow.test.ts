@@ -14,8 +14,8 @@ import {
   encodeResult,
   encodeCommand,
   type CommandResult,
-} from '../../src/replicated-store/state-codec.ts';
-import { EntityStateMachine } from '../../src/replicated-store/state-machine.ts';
+} from '../../src/entity-engine/replicated-store/state-codec.ts';
+import { EntityStateMachine } from '../../src/entity-engine/replicated-store/state-machine.ts';
 import { RaftNodes } from './raft-nodes.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { actor, type KeptState, protocol, silentLogger } from '@actor/core';
-import type { StateFormat, StateRules } from '../../src/persistence/state-format.ts';
+import type { StateFormat, StateRules } from '../../src/entity-engine/persistence/state-format.ts';
 import { formatOf } from '../persistence/state-helpers.ts';
 
 const withoutReceipts = (state: unknown): KeptState => ({ state, receipts: [] });

@@ -8,8 +8,8 @@ import {
   encodeCommand,
   encodeQuery,
   type StateCommand,
-} from '../../src/replicated-store/state-codec.ts';
-import { EntityStateMachine } from '../../src/replicated-store/state-machine.ts';
+} from '../../src/entity-engine/replicated-store/state-codec.ts';
+import { EntityStateMachine } from '../../src/entity-engine/replicated-store/state-machine.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const limits = { valueMaxBytes: 1_000, totalMaxBytes: 5_000 };

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { RandomStream } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
-import { applyPatch, createPatch } from '../../src/replicated-store/value-patch.ts';
+import { applyPatch, createPatch } from '../../src/entity-engine/replicated-store/value-patch.ts';
 
 const random = new RandomStream(1);
 const json = (value: unknown): Buffer => Buffer.from(JSON.stringify(value));

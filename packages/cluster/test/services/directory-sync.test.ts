@@ -8,10 +8,10 @@ import {
 } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { decodeAnnouncement, encodeAnnouncement } from '../../src/services/announcement.ts';
-import { Directory } from '../../src/services/directory.ts';
-import { DirectorySync } from '../../src/services/directory-sync.ts';
-import { Registrations } from '../../src/services/registrations.ts';
+import { decodeAnnouncement, encodeAnnouncement } from '../../src/clustering/services/announcement.ts';
+import { Directory } from '../../src/clustering/services/directory.ts';
+import { DirectorySync } from '../../src/clustering/services/directory-sync.ts';
+import { Registrations } from '../../src/clustering/services/registrations.ts';
 
 const Cart = protocol('cart', {});
 const member = (nodeId: string, incarnation = 1): Member => ({

@@ -5,8 +5,8 @@ import {
   decodeAnnouncement,
   encodeAnnouncement,
   type RegistrationChange,
-} from '../../src/services/announcement.ts';
-import { PeerSync } from '../../src/services/peer-sync.ts';
+} from '../../src/clustering/services/announcement.ts';
+import { PeerSync } from '../../src/clustering/services/peer-sync.ts';
 
 const offerOf = (offer: NonNullable<RegistrationChange['offer']>) => ({
   ...offer,

@@ -1,6 +1,6 @@
 // Builds the shards of a node whose ownership a test controls.
 
-import { ShardSet } from '../../src/shards/shard-set.ts';
+import { ShardSet } from '../../src/entity-engine/shards/shard-set.ts';
 
 export interface TestOwnership {
   isHeld: boolean;

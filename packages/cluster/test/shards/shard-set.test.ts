@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ShardKey } from '../../src/shards/shard.ts';
+import { ShardKey } from '../../src/entity-engine/shards/shard.ts';
 import { ownedShards, type TestOwnership } from './owned-shards.ts';
 
 test('when a shard’s epoch changes, its active entities carry over but its cached data does not', () => {

@@ -19,7 +19,7 @@ import {
   resultOf,
   runPhases,
 } from '../../../testkit/test/overload-phases.ts';
-import { countsAsAttempt } from '../../src/outbox/retry-policy.ts';
+import { countsAsAttempt } from '../../src/entity-engine/outbox/retry-policy.ts';
 import { World } from '../world.ts';
 
 const Worker = protocol('worker', {

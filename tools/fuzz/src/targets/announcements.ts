@@ -1,9 +1,12 @@
 // Fuzzes service announcements and lease messages.
-import { decodeLease, encodeLease } from '../../../../packages/cluster/src/ownership/lease-message.ts';
+import {
+  decodeLease,
+  encodeLease,
+} from '../../../../packages/cluster/src/clustering/ownership/lease-message.ts';
 import {
   decodeAnnouncement,
   encodeAnnouncement,
-} from '../../../../packages/cluster/src/services/announcement.ts';
+} from '../../../../packages/cluster/src/clustering/services/announcement.ts';
 import { areCounts, assertThat, allDecoders, roundTrip } from '../reading.ts';
 import type { FuzzTarget } from '../target.ts';
 

@@ -12,15 +12,15 @@ import {
 } from '@actor/core';
 import type { BridgePort } from '@actor/core/internal';
 import { Simulation } from '@actor/core/testkit';
-import { writeHandshake } from '../../../../packages/cluster/src/remoting/handshake.ts';
+import { writeHandshake } from '../../../../packages/cluster/src/clustering/remoting/handshake.ts';
 import { defaultRemotingLimits } from '../../../../packages/cluster/src/codec/limits.ts';
 import { msgpack } from '../../../../packages/cluster/src/codec/msgpack.ts';
-import { SendQueue } from '../../../../packages/cluster/src/remoting/send-queue.ts';
-import { PeerSession } from '../../../../packages/cluster/src/remoting/peer-session.ts';
+import { SendQueue } from '../../../../packages/cluster/src/clustering/remoting/send-queue.ts';
+import { PeerSession } from '../../../../packages/cluster/src/clustering/remoting/peer-session.ts';
 import {
   type RecipientSession,
   RemoteRecipient,
-} from '../../../../packages/cluster/src/remoting/remote-recipient.ts';
+} from '../../../../packages/cluster/src/clustering/remoting/remote-recipient.ts';
 import {
   frameHeaderBytes,
   envelopeKind,

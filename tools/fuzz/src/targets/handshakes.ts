@@ -1,4 +1,7 @@
-import { writeHandshake, readHandshake } from '../../../../packages/cluster/src/remoting/handshake.ts';
+import {
+  writeHandshake,
+  readHandshake,
+} from '../../../../packages/cluster/src/clustering/remoting/handshake.ts';
 import { frameHeaderBytes } from '../../../../packages/cluster/src/codec/wire.ts';
 import { roundTrip } from '../reading.ts';
 import type { FuzzTarget } from '../target.ts';

@@ -1,7 +1,10 @@
 // Fuzzes the membership messages of a cluster without gossip.
 import { crc32 } from 'node:zlib';
 import type { Member } from '@actor/core';
-import { decodeMessage, encodeMessage } from '../../../../packages/cluster/src/membership/messages.ts';
+import {
+  decodeMessage,
+  encodeMessage,
+} from '../../../../packages/cluster/src/clustering/membership/messages.ts';
 import { roundTrip } from '../reading.ts';
 import type { FuzzTarget } from '../target.ts';
 

@@ -5,7 +5,7 @@ import {
   decodeMessage,
   encodeReply,
   encodeRequest,
-} from '../../../../packages/cluster/src/monitoring/inspector-message.ts';
+} from '../../../../packages/cluster/src/operations/monitoring/inspector-message.ts';
 import { memory, memoryFabric } from '../../../../packages/transport-memory/src/index.ts';
 import { formatStatus } from '../../../../packages/ops/src/cli/status.ts';
 import { formatTopLines } from '../../../../packages/ops/src/cli/top.ts';

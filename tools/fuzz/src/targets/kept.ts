@@ -1,6 +1,6 @@
 // Fuzzes an entity's stored state and events, from any application version.
 import { ActorError, silentLogger } from '@actor/core';
-import { StateFormat } from '../../../../packages/cluster/src/persistence/state-format.ts';
+import { StateFormat } from '../../../../packages/cluster/src/entity-engine/persistence/state-format.ts';
 import { msgpack } from '../../../../packages/cluster/src/codec/msgpack.ts';
 import type { FuzzTarget } from '../target.ts';
 

@@ -1,6 +1,6 @@
 // Fuzzes the load reports that nodes send to the leader.
-import { decodeReport, encodeReport } from '../../../../packages/cluster/src/load/load-report.ts';
-import { HostLoads } from '../../../../packages/cluster/src/load/host-loads.ts';
+import { decodeReport, encodeReport } from '../../../../packages/cluster/src/clustering/load/load-report.ts';
+import { HostLoads } from '../../../../packages/cluster/src/clustering/load/host-loads.ts';
 import type { FuzzTarget } from '../target.ts';
 
 const shards = Array.from({ length: 6 }, (_, shard) => ['cart', shard, 0.05, 1.5] as const);

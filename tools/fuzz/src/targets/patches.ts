@@ -1,5 +1,8 @@
 // Fuzzes the patches in the log of the replicated store. The input is used as a patch, as a value and as a base.
-import { applyPatch, createPatch } from '../../../../packages/cluster/src/replicated-store/value-patch.ts';
+import {
+  applyPatch,
+  createPatch,
+} from '../../../../packages/cluster/src/entity-engine/replicated-store/value-patch.ts';
 import { assertThat } from '../reading.ts';
 import type { FuzzTarget } from '../target.ts';
 

@@ -1,7 +1,10 @@
 // Fuzzes the shard table's log commands and snapshots.
 import type { LogPlace } from '@actor/core';
-import { ShardTable } from '../../../../packages/cluster/src/ownership/shard-table.ts';
-import { encode, type TableCommand } from '../../../../packages/cluster/src/ownership/table-command.ts';
+import { ShardTable } from '../../../../packages/cluster/src/clustering/ownership/shard-table.ts';
+import {
+  encode,
+  type TableCommand,
+} from '../../../../packages/cluster/src/clustering/ownership/table-command.ts';
 import { chunksOf, concatChunks, assertThat, allDecoders } from '../reading.ts';
 import type { FuzzTarget } from '../target.ts';
 

@@ -4,9 +4,9 @@ import {
   hashKey,
   encodeCommand,
   encodeState,
-} from '../../../../packages/cluster/src/replicated-store/state-codec.ts';
-import { EntityStateMachine } from '../../../../packages/cluster/src/replicated-store/state-machine.ts';
-import { createPatch } from '../../../../packages/cluster/src/replicated-store/value-patch.ts';
+} from '../../../../packages/cluster/src/entity-engine/replicated-store/state-codec.ts';
+import { EntityStateMachine } from '../../../../packages/cluster/src/entity-engine/replicated-store/state-machine.ts';
+import { createPatch } from '../../../../packages/cluster/src/entity-engine/replicated-store/value-patch.ts';
 import { chunksOf, concatChunks, assertThat, allDecoders, roundTrip } from '../reading.ts';
 import type { FuzzTarget } from '../target.ts';
 

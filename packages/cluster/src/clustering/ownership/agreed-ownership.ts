@@ -1,0 +1,606 @@
+// Shard ownership decided by consensus. The replicated shard table records which node owns each shard, and
+// this node's lease determines whether it may still act on its copy of the table. This class connects the
+// table, the lease holder and the coordinator to the consensus. See shard-moves.ts for giving up a shard.
+
+import {
+  type ActorError,
+  type AgreedSettings,
+  type CapacityUsage,
+  type Consensus,
+  type Counter,
+  isActorError,
+  type Logger,
+  type Metadata,
+  type NodeId,
+  type ProposeOptions,
+  type Runtime,
+  type Unsubscribe,
+} from '@actor/core';
+import {
+  assert,
+  type Channel,
+  type LeaseTable,
+  type PeerIdentity,
+  type PluginContext,
+} from '@actor/core/plugin';
+import type { ClusterSettingsState } from './agreement.ts';
+import { applicationValueFeature } from './application-value.ts';
+import { decodeReport, type LoadReport } from '../load/load-report.ts';
+import type { LoadRules } from '../load/load-rules.ts';
+import type { NodeLoad } from '../load/node-load.ts';
+import { Balancer } from './balancer.ts';
+import { Coordinator } from './coordinator.ts';
+import { hostLeasesFeature, LeaseLengths } from './lease-lengths.ts';
+import { decodeLease, type LeaseMessage } from './lease-message.ts';
+import { LoadReporter, loadReportsFeature } from '../load/load-reporter.ts';
+import { lockRequestsMax, type LockHolder } from './lock-queues.ts';
+import { type LockOwnership, Locks } from './locks.ts';
+import { ShardMoves } from './shard-moves.ts';
+import type { Owner, Ownership } from './ownership.ts';
+import type { PeerReleases } from './peer-releases.ts';
+import { type ClusterChangeResult, type CompatibilityState, ShardTable } from './shard-table.ts';
+import type { ChangedKinds, EntityTypeSpec } from './entity-type-spec.ts';
+import { type Host, hostsEntityType, noStateVersion, type ProcessEndpoint, stateVersionOf } from './host.ts';
+import { bindingOf, type StoreBindings } from './store-binding.ts';
+import { decode, encode, type TableCommand, tableVersion } from './table-command.ts';
+import { indexUpgradeLevel, type UpgradeLevel } from './upgrade-level.ts';
+import { StaleEpochs, raiseEpochFeature } from './stale-epochs.ts';
+import { RestartRecovery, type RestartRecoveryOptions } from './restart-recovery.ts';
+import { LeaseHolder, type LeaseHolderOptions } from './lease-holder.ts';
+import { Withdrawal } from './withdrawal.ts';
+import type { Progress } from '../../shared/progress.ts';
+
+/** The nodes that can own entities and hold locks, according to this node's copy of the shard table. */
+export interface OwnershipInspection {
+  /** The nodes that are registered in the shard table, each with its registered incarnation. */
+  readonly hosts: readonly { readonly nodeId: NodeId; readonly incarnation: number }[];
+  /** The time left on this node's ownership lease, in milliseconds. It is 0 if the node holds no lease. */
+  readonly leaseLeftMs: number;
+  /** The number of lock requests in the cluster that hold a lock or are waiting for one. */
+  readonly lockClaims: number;
+  /**
+   * The number of shards that this node has moved as the leader, by reason: to balance the
+   * `load`, to balance the shard `count`, or `forced` because the owner was lost or no longer eligible. Nodes
+   * of earlier releases don't report it.
+   */
+  readonly moves?: { readonly load: number; readonly count: number; readonly forced: number } | undefined;
+}
+
+export interface AgreedOwnershipOptions {
+  readonly context: Pick<PluginContext, 'runtime' | 'channel' | 'logger' | 'features' | 'metrics'>;
+  /** Returns the lease length that this node currently uses. */
+  readonly leaseMs: () => number;
+  /** Called when the cluster-wide settings in the shard table have changed. */
+  readonly onSettingsChanged: (agreement: ClusterSettingsState) => void;
+  readonly rules: LoadRules;
+  readonly peers: PeerReleases;
+  /**
+   * Makes this node join a consensus group that stores entity states. It is called repeatedly, so it must be
+   * idempotent.
+   */
+  readonly joinGroup: (group: string) => void;
+}
+
+interface IncarnationServices
+  extends
+    Pick<RestartRecoveryOptions, 'isFree' | 'kinds'>,
+    Pick<LeaseHolderOptions, 'onReplaced' | 'onIncarnationTaken'> {
+  readonly load: NodeLoad | undefined;
+}
+
+type ProposalLimits = Pick<ProposeOptions, 'timeoutMs' | 'signal'>;
+
+export class AgreedOwnership implements Ownership, LockOwnership {
+  readonly locks: Locks;
+  readonly leaseLengths: LeaseLengths;
+  readonly storeBindings: StoreBindings = {
+    of: (kind) => bindingOf(this.#table.kinds.get(kind)),
+    catchUp: () => this.catchUp(),
+    offer: async (kind, binding) => this.#leaseHolder?.offerBinding(kind, binding),
+    servingHosts: (kind) =>
+      [...this.#table.hosts.values()].filter(
+        (host) =>
+          host.nodeId !== this.#nodeId &&
+          hostsEntityType(host, kind) &&
+          stateVersionOf(host, kind) !== noStateVersion,
+      ),
+    mayLackShardCounts: () => this.compatibilityWith(indexUpgradeLevel) === 'mixed',
+  };
+  readonly #runtime: Runtime;
+  readonly #logger: Logger;
+  readonly #channel: Channel;
+  readonly #reportChannel: Channel;
+  readonly #lostLeases: Counter;
+  readonly #balancer: Balancer;
+  readonly #options: AgreedOwnershipOptions;
+  /** The `leaseMs` of this node's config. */
+  readonly #configuredLeaseMs: number;
+  /** The version of the cluster-wide settings that was last reported through `onSettingsChanged`. */
+  #settingsVersion = 0;
+  readonly #table = new ShardTable((kinds) => this.#onTableChanged(kinds), {
+    onHolderChanged: (name) => this.locks.onHolderChanged(name),
+    onClaimQueued: (name, claim) => this.locks.onClaimQueued(name, claim),
+  });
+  readonly #listeners = new Set<(kinds: ChangedKinds) => void>();
+  readonly #evictionListeners = new Set<() => void>();
+  readonly #staleEpochs: StaleEpochs;
+  readonly #shardMoves: ShardMoves;
+  readonly #features: PluginContext['features'];
+  #consensus: Consensus | undefined;
+  #leaseTable: LeaseTable | undefined;
+  #nodeId: NodeId | undefined;
+  #leaseHolder: LeaseHolder | undefined;
+  #withdrawal: Withdrawal | undefined;
+  #restartRecovery: RestartRecovery | undefined;
+  #loadReporter: LoadReporter | undefined;
+  /** A random id for this process, shared by all its incarnations. */
+  #processId: string | undefined;
+  readonly #registeredEntityTypes = new Set<string>();
+  /**
+   * The host id that this node's previous incarnation had in the shard table. It is set only if that
+   * incarnation ended with no running entities and no held locks. The next incarnation can then replace that
+   * host immediately, without waiting for its lease to expire.
+   */
+  #previousHostId: number | undefined;
+  #coordinator: Coordinator | undefined;
+  #unsubscribe: Unsubscribe = () => {};
+  #outage: ActorError | undefined;
+
+  constructor(options: AgreedOwnershipOptions) {
+    const { context, leaseMs, rules } = options;
+    this.#options = options;
+    this.#runtime = context.runtime;
+    this.#logger = context.logger;
+    this.#channel = context.channel('leases', 'control');
+    this.#features = context.features;
+    this.#features?.offer(raiseEpochFeature);
+    this.#features?.offer(loadReportsFeature);
+    this.#features?.offer(applicationValueFeature);
+    this.#features?.offer(hostLeasesFeature);
+    this.#reportChannel = context.channel('load-reports', 'control');
+    this.#balancer = new Balancer({
+      table: this.#table,
+      rules,
+      runtime: context.runtime,
+      logger: context.logger,
+      moves: context.metrics.counter(
+        'actor_shard_moves_total',
+        'The number of shards that this node has moved as the leader.',
+      ),
+    });
+    this.#lostLeases = context.metrics.counter(
+      'actor_leases_lost_total',
+      'The number of times that this node has lost its lease.',
+    );
+    this.#lostLeases.add(0); // An alert on an increase needs the series before the first loss.
+    this.#configuredLeaseMs = leaseMs();
+    this.leaseLengths = new LeaseLengths({
+      table: this.#table,
+      configuredMs: this.#configuredLeaseMs,
+      mayLead: (nodeId) => this.#consensus?.nodes().some((node) => node.nodeId === nodeId) === true,
+      onLeaseShortened: () => this.#leaseHolder?.renew(),
+    });
+    this.locks = new Locks(this, context.runtime);
+    this.#staleEpochs = new StaleEpochs({
+      table: this.#table,
+      peers: options.peers,
+      runtime: context.runtime,
+      logger: context.logger,
+      foundedUs: () => this.#consensus?.foundedUs,
+      submit: (command) => this.submit(command),
+      onRaiseAbandoned: () => this.#onTableChanged(),
+    });
+    this.#shardMoves = new ShardMoves({
+      table: this.#table,
+      staleEpochs: this.#staleEpochs,
+      runtime: context.runtime,
+      nodeId: () => this.#nodeId,
+      leaseHolder: () => this.#leaseHolder,
+      leaseMs: () => this.#leaseMs,
+      propose: (command) => this.#consensus?.propose(encode(command), { timeoutMs: this.#leaseMs }),
+      onChanged: (kind) => this.#onTableChanged(new Set([kind])),
+    });
+  }
+
+  /** The state machine that the consensus replicates. */
+  get stateMachine(): ShardTable {
+    return this.#table;
+  }
+
+  /**
+   * The lease length that this node uses: the shorter of its current setting and the length that the cluster
+   * allows. A shorter lease is always safe, because it expires before the leader reassigns the shards.
+   */
+  get #leaseMs(): number {
+    return Math.min(this.#options.leaseMs(), this.leaseLengths.ownMs);
+  }
+
+  /** The nodes that may still hold a lease granted under earlier settings. */
+  get nodesWithOldLeases(): readonly NodeId[] {
+    return this.#table.agreement.behind.flatMap((id) => this.#table.hosts.get(id)?.nodeId ?? []);
+  }
+
+  /** Changes the cluster-wide settings. @throws {@link ActorError} if the proposal fails. */
+  changeClusterSettings(settings: AgreedSettings, limits: ProposalLimits): Promise<ClusterChangeResult> {
+    return this.#proposeClusterChange(
+      { do: 'amend', since: 3, settings, leaseMs: this.#configuredLeaseMs },
+      limits,
+    );
+  }
+
+  compatibilityWith(level: UpgradeLevel): CompatibilityState {
+    return this.#table.compatibilityWith(level);
+  }
+
+  /** Waits until this node's table has every committed command. @throws {@link ActorError} if there is no quorum. */
+  async catchUp(): Promise<void> {
+    await this.#consensus?.read({ level: 'linearizable' });
+  }
+
+  /**
+   * Returns true if the node has registered in the shard table, and its release is new enough for the given
+   * step of `cluster.upgrade()`.
+   */
+  isRegisteredWithSupport(nodeId: NodeId, level: UpgradeLevel): boolean {
+    return [...this.#table.hosts.values()].some((host) => host.nodeId === nodeId && host.knows >= level);
+  }
+
+  /**
+   * Commits the `upgrade` command, which permanently excludes nodes whose release is too old for the given
+   * upgrade level.
+   * @throws {@link ActorError} if the proposal fails.
+   */
+  upgrade(level: UpgradeLevel, limits: ProposalLimits): Promise<ClusterChangeResult> {
+    return this.#proposeClusterChange({ do: 'upgrade', since: level }, limits);
+  }
+
+  async #proposeClusterChange(command: TableCommand, limits: ProposalLimits): Promise<ClusterChangeResult> {
+    const receipt = await this.#consensus?.propose(encode(command), limits);
+    assert(receipt?.kind === 'committed', 'the consensus has total order');
+    // A leader that runs an older library release doesn't know this command, and returns no result for it.
+    return (
+      decode<ClusterChangeResult | null>(receipt.result) ?? {
+        outdated: [this.#consensus?.leader() ?? 'the leader'],
+      }
+    );
+  }
+
+  inspect(): OwnershipInspection {
+    const hosts = [...this.#table.hosts.values()];
+    return {
+      hosts: hosts.map(({ nodeId, incarnation }) => ({ nodeId, incarnation })),
+      leaseLeftMs: this.#leaseHolder?.leaseRemainingMs ?? 0,
+      lockClaims: this.#table.locks.size,
+      moves: { ...this.#balancer.moveCounts },
+    };
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return [{ limit: 'locks.claims', used: this.#table.locks.size, max: lockRequestsMax }];
+  }
+
+  /**
+   * Connects to the consensus and starts the coordinator. Call it once, before the first incarnation starts.
+   */
+  start(consensus: Consensus, nodeId: NodeId): void {
+    this.#consensus = consensus;
+    this.#leaseTable = consensus.openLeaseTable?.();
+    this.#nodeId = nodeId;
+    this.#withdrawal = new Withdrawal({
+      consensus,
+      nodeId,
+      runtime: this.#runtime,
+      logger: this.#logger,
+      hosts: () => this.#table.hosts.values(),
+      leaseHolder: () => this.#leaseHolder,
+    });
+    const longestMs = (): number => this.leaseLengths.longestMs;
+    const coordinator = new Coordinator({
+      consensus,
+      leaseTable: this.#leaseTable,
+      nodeId,
+      table: this.#table,
+      channel: this.#channel,
+      runtime: this.#runtime,
+      logger: this.#logger,
+      get leaseMs() {
+        return longestMs();
+      },
+      balancer: this.#balancer,
+      epochs: this.#staleEpochs,
+      replyToSelf: (message) => this.#leaseHolder?.handleReply(message),
+      onLeaderElected: () => {
+        this.#leaseHolder?.renew();
+        this.#loadReporter?.send(true);
+      },
+    });
+    this.#coordinator = coordinator;
+    const subscriptions = [
+      this.#channel.onLink(({ nodeId: other }, isUp) => this.#options.peers.setLinked(other, isUp)),
+      this.#channel.receive((from, bytes) => this.#receive(from, bytes)),
+      this.#reportChannel.receive((from, bytes) => this.#onLoadReport(from, decodeReport(bytes))),
+    ];
+    this.#unsubscribe = () => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+    };
+    coordinator.start();
+  }
+
+  /**
+   * Starts the lease holder for a new incarnation of this node.
+   * @param hostInfo - The fields that describe this node in the shard table.
+   * @param endpoint - Where this process listens, if a restarted process can probe that port.
+   */
+  startIncarnation(
+    hostInfo: Omit<Host, 'id' | 'kinds' | 'knows' | 'seat' | 'tellsLoad' | 'leaseMs'>,
+    endpoint: Omit<ProcessEndpoint, 'process'> | undefined,
+    { load, onReplaced, onIncarnationTaken, ...recoveryOptions }: IncarnationServices,
+  ): void {
+    const consensus = this.#consensus;
+    if (consensus === undefined) return;
+    this.#processId ??= endpoint && Buffer.from(this.#runtime.randomBytes(8)).toString('hex');
+    const seat = endpoint && { ...endpoint, process: this.#processId ?? '' };
+    const host = { ...hostInfo, ...(seat && { seat }), ...(load && { tellsLoad: true }) };
+    this.#loadReporter =
+      load &&
+      new LoadReporter({
+        nodeId: host.nodeId,
+        load,
+        channel: this.#reportChannel,
+        features: this.#features,
+        leader: () => consensus.leader(),
+        host: () => this.hostId,
+        reportToSelf: (report) => this.#onLoadReport(host, report),
+      });
+    this.#restartRecovery = new RestartRecovery({
+      table: this.#table,
+      host,
+      ...recoveryOptions,
+      removeHost: (id) => {
+        consensus.formerRunEnded?.();
+        return this.submit({ do: 'leave', host: id });
+      },
+    });
+    const leaseMs = (): number => this.#leaseMs;
+    this.#leaseHolder = new LeaseHolder({
+      consensus,
+      leaseTable: this.#leaseTable,
+      channel: this.#channel,
+      runtime: this.#runtime,
+      host: { ...host, knows: tableVersion, leaseMs: this.#configuredLeaseMs },
+      logger: this.#logger,
+      lostLeases: this.#lostLeases,
+      locks: this.locks,
+      replaces: this.#previousHostId,
+      registered: this.#registeredEntityTypes,
+      get leaseMs() {
+        return leaseMs();
+      },
+      agreement: () => this.#table.agreement,
+      getAgreedSpec: (kind) => this.#table.kinds.get(kind),
+      hosts: () => this.#table.hosts.values(),
+      longestLeaseMs: () => this.leaseLengths.longestMs,
+      onReplaced,
+      onIncarnationTaken,
+      onEvicted: () => this.#evictionListeners.forEach((listener) => listener()),
+      isWithdrawn: () => this.withdrawal !== undefined,
+      onLeaseChanged: () => this.#onTableChanged(),
+      sendToSelf: (message) => void this.#coordinator?.handleRenewal(host, message),
+    });
+    // Lock requests that are still waiting from the previous incarnation must be queued again under the new
+    // one.
+    this.#onTableChanged();
+  }
+
+  /** Updates this node's metadata in the shard table. */
+  updateMetadata(metadata: Metadata): void {
+    this.#leaseHolder?.updateMetadata(metadata);
+  }
+
+  /** Ends the current incarnation. @param isClean - True if all of its entities have stopped. */
+  endIncarnation(isClean: boolean): void {
+    const isFree = isClean && !this.locks.isAnyHeld;
+    this.#previousHostId = isFree ? (this.#leaseHolder?.id ?? this.#previousHostId) : undefined;
+    // Stop restart recovery, which removes this node's earlier processes from the shard table. It treats them
+    // as dead because this process holds their port, and this process is about to close that port.
+    this.#restartRecovery = undefined;
+    this.#loadReporter = undefined;
+    this.#leaseHolder?.stop();
+    this.#leaseHolder = undefined;
+  }
+
+  async host(kind: EntityTypeSpec, stateVersion?: number): Promise<void> {
+    const registering = this.#leaseHolder?.addEntityType(kind, stateVersion);
+    // No other node may host the new type.
+    this.#withdrawal?.review();
+    await registering;
+  }
+
+  setAcceptsShards(kind: string, isAccepting: boolean): void {
+    this.#leaseHolder?.setAcceptsShards(kind, isAccepting);
+  }
+
+  onEvicted(listener: () => void): Unsubscribe {
+    this.#evictionListeners.add(listener);
+    return () => this.#evictionListeners.delete(listener);
+  }
+
+  get hostId(): number | undefined {
+    return this.#leaseHolder?.id;
+  }
+
+  async ensureRegistered(): Promise<void> {
+    await this.#leaseHolder?.ensureRegistered();
+  }
+
+  requireFullLease(): boolean {
+    return this.#leaseHolder?.requireFullLease() === true;
+  }
+
+  holderOf(lock: string): LockHolder | undefined {
+    const holder = this.#table.locks.holderOf(lock);
+    // A fencing token is a log index, and indexes start again from the beginning if the consensus log is
+    // recreated. Adding the log's creation time keeps the tokens increasing in that case.
+    const offset = this.#consensus?.foundedUs ?? this.#consensus?.foundedMs ?? 0;
+    return holder && { ...holder, token: holder.token + offset };
+  }
+
+  async submit(command: TableCommand): Promise<unknown> {
+    const receipt = await this.#consensus?.propose(encode(command), { timeoutMs: this.#leaseMs });
+    return receipt?.kind === 'committed' ? decode(receipt.result) : null;
+  }
+
+  entityTypes(): readonly string[] {
+    return [...this.#table.kinds.keys()];
+  }
+
+  shardsOf(kind: string): number | undefined {
+    return this.#table.kinds.get(kind)?.shards;
+  }
+
+  ownerOf(kind: string, shard: number): Owner | undefined {
+    return this.#shardMoves.ownerOf(kind, shard);
+  }
+
+  delayMove(kind: string, shard: number): void {
+    this.#shardMoves.delayMove(kind, shard);
+  }
+
+  postponeMove(kind: string, shard: number, isPostponed: boolean): void {
+    this.#shardMoves.postponeMove(kind, shard, isPostponed);
+  }
+
+  release(kind: string, shard: number, epoch = 0): boolean {
+    return this.#shardMoves.release(kind, shard, epoch);
+  }
+
+  reportUnreadableState(
+    kind: string,
+    shard: number,
+    epoch: number | undefined,
+    stateVersion: number,
+  ): boolean {
+    return this.#shardMoves.reportUnreadableState(kind, shard, epoch, stateVersion);
+  }
+
+  surpass(kind: string, shard: number, epoch: number, seen: number): Promise<void> {
+    this.#shardMoves.reportHigherEpoch(kind, shard, epoch, seen);
+    return Promise.resolve();
+  }
+
+  get outage(): ActorError | undefined {
+    return this.#outage;
+  }
+
+  /**
+   * A human-readable reason why this node's entities are not available yet after a restart, or undefined if
+   * nothing delays them.
+   */
+  get startupDelayReason(): string | undefined {
+    return this.#restartRecovery?.waitReason;
+  }
+
+  get isHeld(): boolean {
+    return this.#leaseHolder?.isHeld === true;
+  }
+
+  hasHostOtherThan(nodeId: NodeId): boolean {
+    return [...this.#table.hosts.values()].some((host) => host.nodeId !== nodeId);
+  }
+
+  onChange(listener: (kinds: ChangedKinds) => void): Unsubscribe {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Sets the error to report while the cluster has had no leader for too long, or clears it. */
+  setOutage(outage: ActorError | undefined): void {
+    this.#outage = outage;
+    this.#onTableChanged();
+  }
+
+  get withdrawal(): ActorError | undefined {
+    return this.#withdrawal?.reason;
+  }
+
+  /** True if other nodes could take over this node's entities. */
+  get isReplaceable(): boolean {
+    return this.#withdrawal?.isPossible === true;
+  }
+
+  /** The lease renewals of the current incarnation. */
+  get renewals(): Progress | undefined {
+    return this.#leaseHolder?.renewals;
+  }
+
+  /** Leaves this node's shards to other nodes if they can take them. Returns true if it has done so just now. */
+  withdraw(reason: ActorError): boolean {
+    const isNew = this.#withdrawal?.start(reason) === true;
+    if (isNew) this.#onTableChanged();
+    return isNew;
+  }
+
+  endWithdrawal(): void {
+    this.#withdrawal?.end();
+  }
+
+  handOver(): void {
+    this.#leaseHolder?.handOver();
+  }
+
+  async leave(deadlineMs: number): Promise<void> {
+    await this.locks.leave(deadlineMs);
+    await this.#leaseHolder?.leave();
+  }
+
+  stop(): void {
+    this.locks.stop();
+    this.#staleEpochs.stop();
+    this.#unsubscribe();
+    this.#coordinator?.stop();
+    this.#leaseHolder?.stop();
+  }
+
+  #onTableChanged(touched?: ChangedKinds): void {
+    const kinds = this.#staleEpochs.updateEpochMin() ? undefined : touched;
+    const { agreement } = this.#table;
+    if (agreement.version !== this.#settingsVersion) {
+      this.#settingsVersion = agreement.version;
+      this.#options.onSettingsChanged(agreement);
+      this.#leaseHolder?.renew();
+    }
+    this.#leaseHolder?.checkForDuplicates();
+    this.#withdrawal?.review();
+    this.#restartRecovery?.probeOtherIncarnations();
+    this.#loadReporter?.send();
+    this.#coordinator?.reconcile(kinds);
+    for (const name of kinds ?? this.#table.kinds.keys()) {
+      const group = this.#table.kinds.get(name)?.group;
+      if (group !== undefined) this.#options.joinGroup(group);
+    }
+    for (const listener of this.#listeners) listener(kinds);
+  }
+
+  #receive(from: PeerIdentity, bytes: Uint8Array): void {
+    const message = this.#decodeLeaseMessage(bytes);
+    if (message?.kind === 'renew') void this.#coordinator?.handleRenewal(from, message);
+    else if (message !== undefined && from.nodeId === this.#consensus?.leader())
+      this.#leaseHolder?.handleReply(message);
+  }
+
+  #onLoadReport(from: Pick<PeerIdentity, 'nodeId' | 'incarnation'>, report: LoadReport | undefined): void {
+    if (report === undefined) this.#logger.debug({ peer: from.nodeId }, 'rejected an invalid load report');
+    const kinds = report && this.#balancer.recordReport(from, report);
+    if (kinds !== undefined && kinds.size > 0) this.#coordinator?.reconcile(kinds);
+  }
+
+  #decodeLeaseMessage(bytes: Uint8Array): LeaseMessage | undefined {
+    try {
+      return decodeLease(bytes);
+    } catch (error) {
+      if (!isActorError(error, 'ACTOR_BAD_FRAME')) throw error;
+      this.#logger.debug({ err: error }, 'rejected an invalid lease message');
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,412 @@
+// The entity runtime of one node incarnation: the router, and one host for each entity type.
+
+import type { ActorError, CapacityUsage, Member, NodeId, StopReason } from '@actor/core';
+import { type BridgePort, type Cause, shardOf } from '@actor/core/internal';
+import type { PeerFeatures, PluginContext, Serializer } from '@actor/core/plugin';
+import type { Check } from '../../clustering/impairment/check.ts';
+import type { NodeLoad } from '../../clustering/load/node-load.ts';
+import { type OutboxReceivers, OutboxService, type OutboxServiceOptions } from '../outbox/outbox-service.ts';
+import type { Ownership } from '../../clustering/ownership/ownership.ts';
+import type { OwnershipSelector } from '../../clustering/ownership/ownership-selector.ts';
+import type { ChangedKinds } from '../../clustering/ownership/entity-type-spec.ts';
+import type { QueryTargets } from '../queries/finder.ts';
+import { Handovers, handoversFeature } from '../reminders/handovers.ts';
+import { PeerClocks } from '../reminders/peer-clocks.ts';
+import { ShardSet } from '../shards/shard-set.ts';
+import { entityAddress, readEntityAddress } from './entity-address.ts';
+import { outsideAsyncContext } from '../../shared/async-context.ts';
+import type { WorkBudget } from '../../shared/shutdown.ts';
+import type { WorkGate } from '../../shared/work-gate.ts';
+import { closedGate } from './maintenance.ts';
+import type { Activation } from './activation.ts';
+import { Departure } from './departure.ts';
+import type { EntitiesInspection, ShardsInspection } from './entities-inspection.ts';
+import { type EntityEvent, entityEvents, type EntityEventsOptions } from './entity-events.ts';
+import type { EntityHost } from './entity-host.ts';
+import { EntityHostFactory } from './entity-host-factory.ts';
+import type { EntityTypeConfig } from './entity-type-config.ts';
+import { EntityQueries } from './entity-queries.ts';
+import { EntityResolver } from './entity-resolver.ts';
+import { EntityRouter } from './entity-router.ts';
+import { EntityState } from '../persistence/entity-state.ts';
+import type { EntityTypeStore } from './entity-type-store.ts';
+import type { LinkSettings } from './local-payloads.ts';
+import { StoreStarter, type StoreStarterOptions } from './store-starter.ts';
+import { initialBinding } from './store-proof.ts';
+import { stateVersionOf } from './state-version.ts';
+import { RetentionClock } from '../deduplication/retention-clock.ts';
+
+export interface EntitiesOptions extends Pick<OutboxServiceOptions, 'protocolOf'>, StoreStarterOptions {
+  readonly ownerships: OwnershipSelector;
+  readonly serializer: Serializer;
+  readonly link: LinkSettings;
+  readonly localSystem: BridgePort;
+  readonly features: PeerFeatures;
+  readonly context: Pick<PluginContext, 'nodeId' | 'channel'>;
+  readonly members: () => readonly Member[];
+  readonly gate: WorkGate;
+  /** True if the node opens its stores, but runs no entity and changes no stored data. */
+  readonly isInMaintenance: boolean;
+  /** Measures the load that each shard causes. Undefined if load is not measured. */
+  readonly load?: NodeLoad | undefined;
+  /** Returns whether the node at this origin, such as `tcp://host:port`, is reachable. */
+  readonly isReached: (origin: string) => boolean;
+}
+
+/**
+ * The maximum number of active entities that concurrently report their keys to a store after
+ * `cluster.upgrade()`.
+ */
+const concurrentKeyRegistrationsMax = 16;
+
+export class Entities implements OutboxReceivers {
+  readonly outbox: OutboxService;
+  readonly #options: EntitiesOptions;
+  readonly #router: EntityRouter;
+  readonly #peerClocks: PeerClocks;
+  readonly #handovers: Handovers;
+  readonly #hosts = new Map<string, EntityHost>();
+  /** The ownership strategies that the hosted entity types use. */
+  readonly #ownerships = new Set<Ownership>();
+  readonly #subscriptions: readonly ((() => void) | undefined)[];
+  readonly #storeStarter: StoreStarter;
+  readonly #queries: EntityQueries;
+  /** The stores, by entity type. Types without a store have no entry. */
+  readonly #typeStores = new Map<string, EntityTypeStore>();
+  /** The `stopTimeoutMs` of the entity types that set one. */
+  readonly #stopTimeoutMsByType = new Map<string, number>();
+  readonly #departure: Departure;
+  readonly #hostFactory: EntityHostFactory;
+  #isStopped = false;
+
+  constructor(options: EntitiesOptions) {
+    const { ownerships, runtime, localSystem } = options;
+    this.#options = options;
+    this.#storeStarter = new StoreStarter(options, (kind) => this.#departure.drains(kind));
+    this.#queries = new EntityQueries(options);
+    this.#router = new EntityRouter({
+      ...options,
+      discard: localSystem.discard,
+      resolve: (address) => localSystem.resolve(address),
+      local: (kind) => this.#hosts.get(kind),
+      storeOutageOf: (kind) => this.#storeStarter.outageOf(kind),
+      isAwaited: (cause) => this.#isAwaitedByStoppingEntity(cause),
+      readsAge: (nodeId) => options.features.isKnownBy(nodeId, handoversFeature),
+    });
+    const { context, members, features, logger } = options;
+    this.#departure = new Departure({
+      ...options,
+      router: this.#router,
+      hosts: this.#hosts,
+      stopTimeouts: this.#stopTimeoutMsByType,
+    });
+    const { nodeId } = context;
+    const peers = (): readonly NodeId[] => members().flatMap(({ nodeId: id }) => (id === nodeId ? [] : id));
+    this.#peerClocks = new PeerClocks({
+      nodeId,
+      features,
+      peers,
+      hasOtherHosts: () => ownerships.for(true).hasHostOtherThan?.(nodeId) === true,
+      runtime,
+      logger,
+      channel: context.channel('clocks', 'control'),
+    });
+    this.#handovers = new Handovers({
+      features,
+      peers,
+      runtime,
+      channel: context.channel('handovers', 'user'),
+      heldShards: (kind) => [
+        ...this.#router.shardsWithPendingMessages(kind),
+        ...(this.#hosts.get(kind)?.activeShards ?? []),
+      ],
+    });
+    this.outbox = new OutboxService({
+      ...options,
+      nodeId,
+      peers,
+      gate: options.isInMaintenance ? closedGate : options.gate,
+      channel: context.channel('outbox', 'user'),
+      ref: (...to) => localSystem.ref(...to),
+      requireEntityId: (id) => void entityAddress({ kind: '', id }),
+      receivers: this,
+      clock: new RetentionClock(runtime, this.#peerClocks),
+    });
+    this.#hostFactory = new EntityHostFactory({
+      ...options,
+      router: this.#router,
+      outbox: this.outbox,
+      queries: this.#queries,
+      peerClocks: this.#peerClocks,
+      handovers: this.#handovers,
+      departure: this.#departure,
+      hosts: this.#hosts,
+    });
+    localSystem.register(new EntityResolver(this.#router));
+    this.#subscriptions = [
+      ownerships.onChange((kinds) => this.#handleOwnerChange(kinds)),
+      ownerships.for(true).onEvicted?.(() => this.#storeStarter.rereadReplicas()),
+    ];
+  }
+
+  hostsType(kind: string): boolean {
+    return this.#hosts.has(kind);
+  }
+
+  hasUnprovenStore(kind: string): boolean {
+    return this.#typeStores.get(kind)?.proof.isProven === false;
+  }
+
+  notifyOfQueuedMessages(kind: string, id: string, shard: number, source: string): void {
+    if (this.#typeStores.has(kind)) this.#hosts.get(kind)?.notifyOfQueuedMessages(id, shard, source);
+    else if (this.#hosts.has(kind)) void this.outbox.failMessages(`${kind}/${id}`, source);
+  }
+
+  /**
+   * Checks that this node can host the entity type.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the type conflicts with those that the node already
+   * hosts.
+   */
+  admit(kind: EntityTypeConfig): void {
+    const { ownerships } = this.#options;
+    const { store, isExclusive = ownerships.hasConsensus } = kind;
+    // The shard count can't be checked yet for a store other than `replicatedState()`. Such a store has its
+    // own saved shard count, which overrides the configured one, and `host()` reads it only later.
+    if (store !== undefined && store.group === undefined) return;
+    ownerships.for(isExclusive).admit?.(kind, stateVersionOf(kind));
+  }
+
+  /** Starts hosting an entity type on this node. */
+  async host(kind: EntityTypeConfig): Promise<void> {
+    const { ownerships } = this.#options;
+    const { name, store, isExclusive = ownerships.hasConsensus } = kind;
+    if (this.#hosts.has(name)) return;
+    const ownership = ownerships.for(isExclusive);
+    this.#ownerships.add(ownership);
+    const shardSet = new ShardSet<Activation>(name, ownership);
+    const typeStore =
+      store && this.#hostFactory.createTypeStore(kind, store, ownership, () => registering.catch(() => {}));
+    if (typeStore !== undefined) this.#typeStores.set(name, typeStore);
+    this.#hosts.set(name, this.#hostFactory.createHost(kind, ownership, shardSet, typeStore));
+    const { stopTimeoutMs } = kind.actor.definition;
+    if (stopTimeoutMs !== undefined) this.#stopTimeoutMsByType.set(name, stopTimeoutMs);
+    this.#queries.host({
+      name,
+      index: kind.index,
+      typeStore,
+      shardSet,
+      ignoresUnnamedStates: kind.ignoresUnnamedStates === true,
+      initial: (id) => kind.actor.definition.state?.(kind.args(id)),
+      loadedStateOf: (id, shard) => this.#hosts.get(name)?.find(id, shard)?.keeper,
+    });
+    const registering: Promise<void> = this.#register(kind, ownership, typeStore);
+    await registering;
+  }
+
+  /** Registers an entity type with its ownership, and then starts its store in the background. */
+  async #register(
+    kind: EntityTypeConfig,
+    ownership: Ownership,
+    typeStore: EntityTypeStore | undefined,
+  ): Promise<void> {
+    const { runtime } = this.#options;
+    const { name, where, store } = kind;
+    const shards =
+      typeStore === undefined
+        ? kind.shards
+        : await outsideAsyncContext(runtime, () =>
+            this.#storeStarter.add({ name, shards: kind.shards, typeStore, ownership }),
+          );
+    if (this.#isStopped) return;
+    const spec = { name, shards, where, group: store?.group, binding: initialBinding(store) };
+    await ownership.host(spec, stateVersionOf(kind));
+    if (typeStore === undefined) return;
+    void outsideAsyncContext(runtime, () => this.#storeStarter.start(name)).then(() => {
+      this.outbox.startScanning(name);
+      return this.#queries.start(name);
+    });
+  }
+
+  /** Applies the changed options of an entity type. */
+  applyOptions({ name, passivateAfterMs }: EntityTypeConfig): void {
+    this.#hosts.get(name)?.setPassivateAfterMs(passivateAfterMs);
+  }
+
+  /** The errors that currently prevent entities from running on this node. */
+  get outages(): readonly ActorError[] {
+    return [
+      ...[...this.#ownerships].flatMap(({ outage }) => outage ?? []),
+      ...this.startingTypes.flatMap((kind) => this.#storeStarter.outageOf(kind) ?? []),
+    ];
+  }
+
+  /** See {@link StoreStarter.startingTypes}. */
+  get startingTypes(): readonly string[] {
+    return this.#storeStarter.startingTypes;
+  }
+
+  /** See {@link StoreStarter.waits}. */
+  get storeWaits(): ReadonlyMap<string, string> {
+    return this.#storeStarter.waits;
+  }
+
+  /** See {@link StoreStarter.checks}. */
+  get storeChecks(): readonly Check[] {
+    return this.#isStopped ? [] : this.#storeStarter.checks;
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return [this.#router, ...this.#hosts.values()].flatMap((source) => source.capacity());
+  }
+
+  /**
+   * Records that the node has finished its first search for peers, so that its clock can be compared with
+   * theirs.
+   */
+  markJoined(): void {
+    this.#peerClocks.markJoined();
+  }
+
+  /** The health warnings about a difference between this node's clock and those of its peers. */
+  get clockWarnings(): readonly string[] {
+    return this.#peerClocks.warnings;
+  }
+
+  /** The entity counts of each hosted type. */
+  get entityCounts(): readonly EntitiesInspection[] {
+    return Array.from(this.#hosts, ([kind, { size: count, reminders, unreadableCount }]) => ({
+      kind,
+      count,
+      ...reminders?.counts,
+      ...(unreadableCount !== undefined && { unreadable: unreadableCount }),
+      ...this.#queries.unqueryableCountsOf(kind),
+      ...(this.#typeStores.get(kind)?.store.needsUpgrade === true && { needsUpgrade: true }),
+    }));
+  }
+
+  /** The shards that this node owns, for each hosted entity type. */
+  get shards(): readonly ShardsInspection[] {
+    return Array.from(this.#hosts.keys(), (kind) => {
+      const ownership = this.#options.ownerships.of(kind);
+      const total = ownership.shardsOf(kind);
+      let [owned, leaving, postponed] = [0, 0, 0];
+      // Without a lease the node owns nothing, although its copy of the shard table may be too old to say so.
+      const shardCount = ownership.isHeld ? (total ?? 0) : 0;
+      for (let shard = 0; shard < shardCount; shard += 1) {
+        const owner = ownership.ownerOf(kind, shard);
+        if (owner?.isHere !== true) continue;
+        owned += 1;
+        if (owner.isLeaving) leaving += 1;
+        else if (owner.isMoveVoluntary === true) postponed += 1;
+      }
+      const load = this.#options.load?.loadOfType(kind);
+      return { kind, owned, leaving, ...(postponed > 0 && { postponed }), total, ...load };
+    });
+  }
+
+  /** See {@link Departure.drain}. */
+  drain(): void {
+    this.#departure.drain();
+  }
+
+  /** See {@link Departure.finishWork}. */
+  finishWork(budget: WorkBudget): Promise<void> {
+    return this.#departure.finishWork(budget);
+  }
+
+  /** See {@link Departure.leave}. */
+  leave(deadlineMs: number, isOnlyMember = false): Promise<void> {
+    return this.#departure.leave(deadlineMs, isOnlyMember);
+  }
+
+  /** Stops all active entities on this node. */
+  async close(reason: StopReason): Promise<void> {
+    await Promise.all([...this.#hosts.values()].map((host) => host.close(reason)));
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.outbox.stop();
+    this.#peerClocks.stop();
+    this.#handovers.stop();
+    this.#departure.stop();
+    this.#storeStarter.stop();
+    this.#queries.stop();
+    for (const unsubscribe of this.#subscriptions) unsubscribe?.();
+    // Stop the router first, because its waiting messages would activate entities again.
+    this.#router.stop();
+    for (const host of this.#hosts.values()) host.stop();
+  }
+
+  /** Streams the recorded events of an entity type, if its store retains them. */
+  events(kind: string, options?: EntityEventsOptions): AsyncGenerator<EntityEvent, never> {
+    const { runtime, logger } = this.#options;
+    return entityEvents({ kind, runtime, logger, typeStore: this.#typeStores.get(kind) }, options);
+  }
+
+  /**
+   * Reports the keys of active entities to a store that was just upgraded. Earlier releases stored only a
+   * hash of each key. The store learns the key on the next load or write, but an entity that is already
+   * active may never do either.
+   */
+  async registerActiveKeys(kind: string): Promise<void> {
+    const left = (this.#hosts.get(kind)?.activations() ?? []).values();
+    const registerNext = async (): Promise<void> => {
+      for (const { keeper } of left)
+        if (!this.#isStopped && keeper instanceof EntityState) await keeper.registerKey();
+    };
+    await Promise.all(Array.from({ length: concurrentKeyRegistrationsMax }, registerNext));
+    await this.#queries.handleStoreUpgraded(kind);
+  }
+
+  /**
+   * Returns the objects that can answer queries on an entity type: the local query service, if any, and the
+   * owners of the type's shards.
+   */
+  queryTargets(kind: string): QueryTargets {
+    const targets = this.#queries.queryTargets(kind);
+    return this.#typeStores.get(kind)?.proof.isRefused === true ? { ...targets, local: undefined } : targets;
+  }
+
+  storeOf(kind: string): EntityTypeStore | undefined {
+    return this.#typeStores.get(kind);
+  }
+
+  /** Returns the entity's activation on this node, if it has one. */
+  find(kind: string, id: string): Activation | undefined {
+    const shards = this.shardCountOf(kind);
+    return shards === undefined ? undefined : this.#hosts.get(kind)?.find(id, shardOf(id, shards));
+  }
+
+  shardCountOf(kind: string): number | undefined {
+    return this.#options.ownerships.of(kind).shardsOf(kind);
+  }
+
+  ownerOf(kind: string, shard: number): NodeId | undefined {
+    return this.#options.ownerships.of(kind).ownerOf(kind, shard)?.nodeId;
+  }
+
+  hostOf(kind: string): EntityHost | undefined {
+    return this.#hosts.get(kind);
+  }
+
+  #handleOwnerChange(kinds: ChangedKinds): void {
+    this.#storeStarter.reviewBindings(kinds);
+    this.#router.invalidateRoutes();
+    for (const name of kinds ?? this.#hosts.keys()) this.#hosts.get(name)?.handleOwnerChange();
+    this.#router.retryBuffered(kinds);
+  }
+
+  /**
+   * Returns true if a request was caused, directly or through other actors, by a local entity that is
+   * stopping or draining. That entity can't finish until the request is answered.
+   */
+  #isAwaitedByStoppingEntity(cause: Cause | undefined): boolean {
+    for (let link = cause; link !== undefined; link = link.parent) {
+      const name = readEntityAddress(link.address);
+      const entity = name && this.find(name.kind, name.id);
+      if (entity?.isEnding === true || entity?.isDraining === true) return true;
+    }
+    return false;
+  }
+}

@@ -1,0 +1,581 @@
+// Hosts the active entities of one type on this node. An entity is activated by its first message, and
+// stopped when it has been idle for a while or its shard moves away. Stopping an entity loses no message: the
+// messages that it has not started to handle are routed again.
+
+import {
+  type Actor,
+  ActorError,
+  type ActorRef,
+  type CapacityUsage,
+  type Logger,
+  type Protocol,
+  type Runtime,
+  type StopReason,
+  type Timer,
+  type Unsubscribe,
+} from '@actor/core';
+import {
+  type Envelope,
+  isReliableAsk,
+  plainAskReceiptOf,
+  overloadedError,
+  receiptOf,
+  type Tenant,
+  type Tenure,
+  type WorkMeter,
+} from '@actor/core/internal';
+import { assert, type Semaphore } from '@actor/core/plugin';
+import { Activation, type ActivationHost } from './activation.ts';
+import { outsideAsyncContext } from '../../shared/async-context.ts';
+import { recordArrival } from '../reminders/arrivals.ts';
+import type { Deletions } from './deletions.ts';
+import { EntityMail, type EntityMailOptions } from './entity-mail.ts';
+import type { LocalEntities } from './entity-router.ts';
+import { isExpiryCheck } from '../reminders/expiry-gate.ts';
+import { maintenanceError } from './maintenance.ts';
+import type { EntityTypeOutbox } from '../outbox/entity-type-outbox.ts';
+import type { EntityState } from '../persistence/entity-state.ts';
+import type { Owner, Ownership } from '../../clustering/ownership/ownership.ts';
+import { RememberedEntities, type RememberedEntitiesOptions } from './remembered-entities.ts';
+import type { Reminders } from '../reminders/reminders.ts';
+import type { Shard } from '../shards/shard.ts';
+import type { ShardSet } from '../shards/shard-set.ts';
+import type { Backlog } from '../shedding/backlog.ts';
+import type { LoadShedder } from '../shedding/load-shedder.ts';
+import { entityAddress } from './entity-address.ts';
+import { IdleScan } from './idle-scan.ts';
+import type { LocalPayloads } from './local-payloads.ts';
+import { ShardDrains } from './shard-drains.ts';
+import { ShardHandover } from './shard-handover.ts';
+import { type Replacement, StateLoader, type StateLoaderOptions } from './state-loader.ts';
+import type { RequestHandler } from './system-requests.ts';
+import { UnreadableStates } from '../persistence/unreadable-states.ts';
+
+export interface EntityHostOptions extends EntityMailOptions {
+  readonly passivateAfterMs: number;
+  readonly handlerTimeoutMs?: number | undefined;
+  readonly localPayloads?: LocalPayloads | undefined;
+  readonly refuseDelete?: ((id: string) => string | undefined) | undefined;
+  /** The id of the only instance if the entity type is a singleton, and otherwise undefined. */
+  readonly singletonId: string | undefined;
+  readonly ownership: Ownership;
+  readonly shedder: LoadShedder;
+  /** True if the host must reject every message and activate no entity. */
+  readonly isInMaintenance?: boolean | undefined;
+  readonly shards: ShardSet<Activation>;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly settle: (actor: Actor, args: unknown, tenure: Tenure) => Tenant;
+  /** Returns the meter that measures the load of a shard. Undefined if load is not measured. */
+  readonly meter?: ((shard: number) => WorkMeter) | undefined;
+  readonly refOf: (id: string) => ActorRef;
+  /** Loads the stored state of an entity. Undefined if the entity type has no store. */
+  readonly loadState: StateLoaderOptions['loadState'] | undefined;
+  /**
+   * Loads the ids of a shard's entities that must be reactivated automatically. Undefined unless the entity
+   * type has `remember: true`.
+   */
+  readonly loadRememberedIds: RememberedEntitiesOptions['load'] | undefined;
+  /** Limits the number of concurrent background loads from the entity type's store. */
+  readonly loadLimit?: Semaphore | undefined;
+  /**
+   * Deletes entities, and deduplicates messages to deleted ones. Undefined if the entity type has no store.
+   */
+  readonly deletions: Deletions | undefined;
+  /** The reminders of the entity type. Undefined if the type has no store. */
+  readonly reminders: Reminders | undefined;
+  /** The outbox of the entity type. Undefined if the type has no store. */
+  readonly outbox: EntityTypeOutbox | undefined;
+  /**
+   * The handlers for system requests such as `$remind`, by method name. These requests are answered without
+   * activating the entity.
+   */
+  readonly requests: ReadonlyMap<string, RequestHandler>;
+  /** Returns true if the router's buffer is so full that further messages may soon be rejected. */
+  readonly isCongested: () => boolean;
+  /**
+   * Counts a message as handled. Called for each message that is answered without reaching the entity's
+   * actor.
+   */
+  readonly handled: () => void;
+  /** Passes a message that the entity has not started to handle back to the router. */
+  readonly resend: (id: string, envelope: Envelope) => void;
+  /** Rejects a message because its entity can't be activated. */
+  readonly refuse: (id: string, envelope: Envelope, why: unknown) => void;
+}
+
+/** The maximum number of messages that wait for one entity to start. */
+const waitingMessagesMax = 10_000;
+/** The longest time until a singleton that has stopped is activated again. */
+const singletonRestartMs = 5_000;
+
+export class EntityHost implements LocalEntities, ActivationHost {
+  readonly #options: EntityHostOptions;
+  readonly #shards: ShardSet<Activation>;
+  /** Undefined unless the entity type has `remember: true`. */
+  readonly #rememberedEntities: RememberedEntities | undefined;
+  /** Undefined if the entity type has no store. */
+  readonly #stateLoader: StateLoader | undefined;
+  /** Undefined if the entity type has no store. */
+  readonly #unreadableStates: UnreadableStates | undefined;
+  readonly #shardDrains: ShardDrains;
+  readonly #handover: ShardHandover;
+  readonly #idleScan: IdleScan;
+  readonly #unsubscribeFromGate: Unsubscribe;
+  /**
+   * The entity with the most waiting messages, for capacity reports. It is updated whenever a message has to
+   * wait.
+   */
+  #mostBackloggedActivation: Activation | undefined;
+  #singletonTimer: Timer | undefined;
+  /**
+   * True once the host is shutting down. It then no longer activates singletons or remembered entities
+   * automatically.
+   */
+  #isClosed = false;
+  #isStopAnnounced = false;
+
+  constructor(options: EntityHostOptions) {
+    const { shards, loadState, loadRememberedIds: load, loadLimit, runtime, logger } = options;
+    this.#options = options;
+    this.#shards = shards;
+    this.#shardDrains = new ShardDrains(options);
+    this.#handover = new ShardHandover({
+      ...options,
+      drains: this.#shardDrains,
+      checkAgain: () => this.handleOwnerChange(),
+    });
+    const select = (number: number): Shard | undefined => this.#shardForAutoActivation(number);
+    const activate = (id: string, shard: Shard): Promise<void> => this.#ensureActive(id, shard);
+    const remembered =
+      load && new RememberedEntities({ shards, select, load, loadLimit, activate, runtime, logger });
+    const isHere = (number: number): boolean => select(number) !== undefined;
+    const unreadable = loadState && new UnreadableStates({ runtime, logger, isHere });
+    this.#rememberedEntities = remembered;
+    this.#unreadableStates = unreadable;
+    this.#stateLoader = unreadable && new StateLoader({ ...options, loadState, remembered, unreadable });
+    this.#idleScan = new IdleScan(runtime, shards, options.passivateAfterMs);
+    this.#unsubscribeFromGate = options.gate.onOpen(() => this.#startHeldWork());
+  }
+
+  /** Starts the work that has been waiting for the gate to open. The queue scan finds the outbox messages. */
+  #startHeldWork(): void {
+    this.#ensureSingleton();
+    this.#rememberedEntities?.activateAll();
+    this.#options.reminders?.scheduleDueReminders();
+  }
+
+  /** Changes the idle timeout, also for entities that are already active. */
+  setPassivateAfterMs(passivateAfterMs: number): void {
+    if (!this.#isClosed) this.#idleScan.setPassivateAfterMs(passivateAfterMs);
+  }
+
+  get isHeld(): boolean {
+    return this.#options.ownership.isHeld;
+  }
+
+  get runtime(): Runtime {
+    return this.#options.runtime;
+  }
+
+  get protocol(): Protocol {
+    return this.#options.actor.protocol;
+  }
+
+  get handlerTimeoutMs(): number | undefined {
+    return this.#options.handlerTimeoutMs;
+  }
+
+  get localPayloads(): LocalPayloads | undefined {
+    return this.#options.localPayloads;
+  }
+
+  get reminders(): Reminders | undefined {
+    return this.#options.reminders;
+  }
+
+  /** True if no entity is active and the outcomes of all reminder deliveries have been stored. */
+  get hasNoWorkLeft(): boolean {
+    return this.size === 0 && this.#options.reminders?.hasUnstoredOutcome() !== true;
+  }
+
+  /** The number of active entities. */
+  get size(): number {
+    let size = 0;
+    for (const { activations } of this.#shards.all()) size += activations.size;
+    return size;
+  }
+
+  /**
+   * Reports the largest number of messages that wait for one entity while it starts, stops, or is being
+   * checked for expiry.
+   */
+  capacity(): readonly CapacityUsage[] {
+    const used = this.#mostBackloggedActivation?.waiting ?? 0;
+    return [{ limit: 'entities.waitingForStart', scope: this.#options.kind, used, max: waitingMessagesMax }];
+  }
+
+  /** The numbers of the shards that have at least one active entity on this node. */
+  get activeShards(): Iterable<number> {
+    return this.#shards.shardsWithActivations().map(({ number }) => number);
+  }
+
+  /** The number of entities that can't be activated because their stored state is unreadable. */
+  get unreadableCount(): number | undefined {
+    return this.#unreadableStates?.count;
+  }
+
+  refOf(id: string): ActorRef {
+    return this.#options.refOf(id);
+  }
+
+  find(id: string, shard: number): Activation | undefined {
+    return this.#shards.latest(shard)?.activations.get(id);
+  }
+
+  createMail(activation: Activation, state: EntityState): EntityMail {
+    const { outbox } = this.#options;
+    assert(outbox !== undefined, 'an entity with a state has an outbox');
+    return new EntityMail(this.#options, outbox, activation, state);
+  }
+
+  async mayHaveEarlierMessage({ entityId, mail }: Activation, deadlineMs: number): Promise<boolean> {
+    const { kind, outbox } = this.#options;
+    // A stashed message delays a deletion only for a limited time, like any other. See expiry-gate.ts.
+    const stashedIds = mail?.inbox.stashedIds ?? [];
+    if (outbox === undefined || stashedIds === 'full') return false;
+    const exceptIds = [...stashedIds, ...(mail?.changes.handled.map(({ id }) => id) ?? [])];
+    return outbox.mayHaveEarlierMessage(`${kind}/${entityId}`, deadlineMs, exceptIds);
+  }
+
+  /**
+   * Makes an entity read its outbox messages from the queue named `source`, and loads the entity if
+   * necessary. It does nothing if this node doesn't own the entity's shard.
+   */
+  notifyOfQueuedMessages(id: string, number: number, source: string): void {
+    const shard = this.#shardForAutoActivation(number);
+    if (shard === undefined) return;
+    const nowMs = this.#options.runtime.monotonicMs();
+    if (!shard.activations.has(id))
+      void this.#activate(id, { shard, nowMs, isInLeavingShard: false, isNotified: true });
+    this.find(id, number)?.notifyOfQueuedMessages(source);
+  }
+
+  hasActivations(shard: number, epoch: number | undefined): boolean {
+    const [first] = this.#shards.latest(shard)?.activations.values() ?? [];
+    return first !== undefined && first.epoch === epoch;
+  }
+
+  deliver(
+    id: string,
+    shard: number,
+    { epoch, isLeaving }: Pick<Owner, 'epoch' | 'isLeaving'>,
+    envelope: Envelope,
+    isResent = false,
+  ): void {
+    const { runtime, deletions, requests, isInMaintenance, shedder } = this.#options;
+    if (isInMaintenance === true) return this.refuse(id, envelope, maintenanceError());
+    if (!isResent) shedder.preserveOrder(id, envelope);
+    const handler = requests.get(envelope.method.name);
+    if (handler?.({ id, shard: this.#shards.acquire(shard, epoch) }, envelope) === true) return;
+    const nowMs = runtime.monotonicMs();
+    const receipt =
+      deletions && (receiptOf(envelope.method, envelope.reply) ?? plainAskReceiptOf(envelope.reply));
+    // Don't deduplicate the message that checks an entity's `deleteAt` deadline. It is sent repeatedly with
+    // the same key until the entity is deleted or renewed.
+    // A reliable ask needs its reply, which the entity finds even after a deletion.
+    if (receipt !== undefined && !isExpiryCheck(envelope) && !isReliableAsk(envelope.reply)) {
+      const entity = { id, shard: this.#shards.acquire(shard, epoch) };
+      if (deletions?.deduplicate(entity, envelope, receipt) === true) return recordArrival(envelope, nowMs);
+    }
+    const known = this.find(id, shard);
+    const backlog = known?.backlog ?? shedder.createBacklog(this.#stateLoader !== undefined);
+    const admission = shedder.admit(envelope, known ?? { entityId: id, backlog }, nowMs);
+    if (admission === 'held') recordArrival(envelope, nowMs);
+    else if (admission === 'rejected') this.#shed(id, envelope);
+    else if (known === undefined)
+      void this.#activate(
+        id,
+        { shard: this.#shards.acquire(shard, epoch), nowMs, isInLeavingShard: isLeaving, backlog },
+        envelope,
+      );
+    else if (known.waiting >= waitingMessagesMax)
+      this.refuse(
+        id,
+        envelope,
+        new ActorError('ACTOR_MAILBOX_FULL', 'too many messages are waiting for the entity to start'),
+      );
+    else {
+      known.lastUsedMs = nowMs;
+      known.send(envelope);
+      if (known.waiting > (this.#mostBackloggedActivation?.waiting ?? 0))
+        this.#mostBackloggedActivation = known;
+    }
+  }
+
+  #shed(id: string, envelope: Envelope): void {
+    const { kind, localSystem } = this.#options;
+    const address = entityAddress({ kind, id });
+    localSystem.discard(envelope, address, 'overloaded');
+    envelope.reply?.reject(overloadedError(address));
+  }
+
+  /** Stops the entities whose shard is lost or leaving, and releases the shards that are empty. Call it after each change of ownership. */
+  handleOwnerChange(): void {
+    const { ownership, kind, deletions, reminders } = this.#options;
+    this.#shards.refresh();
+    if (!this.#isClosed) this.#shardDrains.handleOwnerChange();
+    this.#handover.stopDisplacedEntities();
+    const total = ownership.shardsOf(kind) ?? 0;
+    for (let number = 0; number < total; number += 1) {
+      this.releaseShardIfEmpty(number);
+      this.#rememberedEntities?.handleOwnerChange(number);
+      const shard = this.#shards.latest(number);
+      if (shard !== undefined)
+        deletions?.handleOwnerChange(shard, ownership.ownerOf(kind, number)?.isHere === true);
+      reminders?.handleOwnerChange(number);
+    }
+    this.#ensureSingleton();
+  }
+
+  /**
+   * Aborts the `ctx.stopping` signal of all entities, including those that start later. The entities keep
+   * handling messages.
+   */
+  announceStop(): void {
+    this.#isStopAnnounced = true;
+    for (const { present } of this.activations()) present?.announceStop?.();
+  }
+
+  /** Stops all entities, and resolves when they have stopped. */
+  async close(reason: StopReason): Promise<void> {
+    this.#isClosed = true;
+    this.#stopBackgroundWork();
+    await Promise.all(this.activations().map((activation) => activation.stopAndWait(reason)));
+  }
+
+  /** Replaces the stored data of an entity that this node owns. See {@link StateLoader.replaceStored}. */
+  async replaceStored(id: string, number: number, replacement: Replacement): Promise<void> {
+    const shard = this.#shardForAutoActivation(number);
+    if (shard === undefined || this.#stateLoader === undefined)
+      throw new ActorError('ACTOR_SHARD_MOVING', `The entity "${id}" is moving to another node. Try again.`);
+    await this.#stateLoader.replaceStored({ id, shard }, this.find(id, number), replacement);
+  }
+
+  /** Makes the entities that are stopping abandon their background work. */
+  forceStop(): void {
+    for (const activation of this.activations()) activation.forceStop();
+  }
+
+  /** Kills the entities that are still running. Their waiting messages are routed again. */
+  killRemainingEntities(): void {
+    for (const activation of this.activations()) {
+      activation.end({ kind: 'lease-lost' });
+      activation.present?.kill({ kind: 'lease-lost' });
+    }
+  }
+
+  /**
+   * Stops the host's timers and background tasks. Entities that are still active are stopped as if their
+   * lease were lost, so they can no longer reply or write.
+   */
+  stop(): void {
+    this.#isClosed = true;
+    this.#stopBackgroundWork();
+    this.#handover.stop();
+    for (const activation of this.activations()) activation.end({ kind: 'lease-lost' });
+  }
+
+  #stopBackgroundWork(): void {
+    const { deletions, reminders } = this.#options;
+    this.#unsubscribeFromGate();
+    for (const one of [this.#rememberedEntities, this.#shardDrains, deletions, reminders, this.#idleScan])
+      one?.stop();
+    this.#singletonTimer?.cancel();
+  }
+
+  ended(activation: Activation, left: readonly Envelope[]): void {
+    const { shard, entityId } = activation;
+    const fault =
+      activation.startFailure ??
+      (activation.stoppedDuringStart(left) ? { error: stoppedDuringStartError() } : undefined);
+    const { resend } = this.#options;
+    this.#removeActivation(activation);
+    if (activation.isPassivated) activation.onPassivated?.();
+    else this.#rememberedEntities?.restartLater(shard.number);
+    if (activation.needsCleanup) this.#loadForCleanup(activation);
+    this.releaseShardIfEmpty(shard.number);
+    const refuse = fault && this.#createMessageRejecter(entityId, fault.error);
+    for (const envelope of left)
+      if (refuse === undefined) resend(entityId, envelope);
+      else refuse(envelope);
+  }
+
+  /**
+   * Returns a function that rejects the queued messages of an entity that failed to start. A `delete(id)`
+   * request doesn't need the entity to start, so that request and all messages after it are routed again
+   * instead.
+   */
+  #createMessageRejecter(id: string, why: unknown): (envelope: Envelope) => void {
+    let isDeleting = false;
+    return (envelope) => {
+      isDeleting ||= this.#options.deletions?.shouldResendDeleteCall(envelope) === true;
+      if (isDeleting) this.#options.resend(id, envelope);
+      else this.refuse(id, envelope, why);
+    };
+  }
+
+  refuse(id: string, envelope: Envelope, why: unknown): void {
+    this.#options.refuse(id, envelope, why);
+  }
+
+  discardUnstarted(activation: Activation): void {
+    this.#discardActivation(activation, (envelope) => this.#options.resend(activation.entityId, envelope));
+  }
+
+  /**
+   * Returns a copy of the list of activations. A copy is safe to iterate while stopping one entity activates
+   * others.
+   */
+  activations(): readonly Activation[] {
+    return this.#shards.shardsWithActivations().flatMap(({ activations }) => [...activations.values()]);
+  }
+
+  /** Activates an entity. Resolves when its actor has started or has failed to start. */
+  async #activate(
+    id: string,
+    options: Pick<Activation, 'shard' | 'isInLeavingShard'> & {
+      readonly nowMs: number;
+      readonly isLoadedForCleanup?: boolean;
+      readonly isNotified?: boolean;
+      readonly backlog?: Backlog;
+    },
+    first?: Envelope,
+  ): Promise<void> {
+    const { shard } = options;
+    const loader = this.#stateLoader;
+    const [isPersistent, isAwaited] = [loader !== undefined, first !== undefined];
+    const reminders = this.#options.reminders?.forEntity(
+      { id, shard },
+      {
+        isStarting: () => activation.present?.isStarting === true,
+        onOwnershipLost: (error) => activation.onStateLost(error),
+      },
+    );
+    const work = this.#options.meter?.(shard.number);
+    const activation: Activation = new Activation(this, {
+      id,
+      ...options,
+      isPersistent,
+      isAwaited,
+      reminders,
+      work,
+      backlog: options.backlog ?? this.#options.shedder.createBacklog(isPersistent),
+    });
+    if (options.isInLeavingShard) this.#handover.scheduleCheck();
+    shard.activations.set(id, activation);
+    // Clear the shard's cached status, so that the next ownership check doesn't skip the shard and miss this
+    // new activation. If the shard has a new epoch by now, clear the status of its newer `Shard` object,
+    // which is the one that gets checked.
+    (this.#shards.latest(shard.number) ?? shard).lastCheckedOwnershipStatus = undefined;
+    if (first !== undefined) activation.send(first);
+    if (loader === undefined) this.#startActor(activation);
+    else await outsideAsyncContext(this.#options.runtime, () => this.#loadAndStart(activation, loader));
+  }
+
+  /**
+   * Loads the entity's state and starts its actor. If the load fails or the entity is no longer needed, its
+   * messages are rejected or routed again instead.
+   */
+  async #loadAndStart(activation: Activation, loader: StateLoader): Promise<void> {
+    const { entityId, shard } = activation;
+    const isNeeded = (): boolean => shard.activations.get(entityId) === activation;
+    const outcome = await loader.load(activation, isNeeded);
+    if (!isNeeded()) return;
+    if (outcome === 'begins') this.#startActor(activation);
+    else if (outcome === 'unneeded') this.discardUnstarted(activation);
+    else this.#discardActivation(activation, this.#createMessageRejecter(entityId, outcome.fault));
+  }
+
+  /**
+   * Returns the shard if this node owns it, is not handing it over and is not shutting down. Only then may
+   * the host activate its entities without a message.
+   */
+  #shardForAutoActivation(number: number): Shard | undefined {
+    const mayActivate = !this.#isClosed && this.#options.isInMaintenance !== true;
+    return mayActivate ? this.#shards.acquireIfStaying(number) : undefined;
+  }
+
+  /**
+   * Activates the singleton if it is not active, and schedules the next check. The periodic check restarts
+   * the singleton regardless of why it stopped.
+   */
+  #ensureSingleton(): void {
+    const { singletonId: id, runtime } = this.#options;
+    if (id === undefined || this.#isClosed) return;
+    this.#singletonTimer?.cancel();
+    this.#singletonTimer = runtime.after(singletonRestartMs, () => this.#ensureSingleton());
+    const shard = this.#shardForAutoActivation(0);
+    if (shard !== undefined) void this.#ensureActive(id, shard);
+  }
+
+  /** Activates an entity without a message, unless it is active or the node may start no work. */
+  async #ensureActive(id: string, shard: Shard): Promise<void> {
+    if (!this.#options.gate.isOpen) return;
+    const nowMs = this.#options.runtime.monotonicMs();
+    if (!shard.activations.has(id)) await this.#activate(id, { shard, nowMs, isInLeavingShard: false });
+  }
+
+  /**
+   * Loads a deleted entity again after the cleanup of its stored data has failed. The load retries the
+   * cleanup until the store is available.
+   */
+  #loadForCleanup({ entityId: id, shard }: Activation): void {
+    if (this.#shardForAutoActivation(shard.number) !== shard || shard.activations.has(id)) return;
+    const nowMs = this.#options.runtime.monotonicMs();
+    void this.#activate(id, { shard, nowMs, isInLeavingShard: false, isLoadedForCleanup: true });
+  }
+
+  #startActor(activation: Activation): void {
+    const { actor, args, settle } = this.#options;
+    let tenant: Tenant;
+    try {
+      tenant = settle(actor, args(activation.entityId), activation);
+    } catch (error) {
+      this.#discardActivation(activation, this.#createMessageRejecter(activation.entityId, error));
+      return;
+    }
+    if (this.#isStopAnnounced) tenant.announceStop?.();
+    activation.attachActor(tenant);
+  }
+
+  /** Removes an activation that will not start, and passes its waiting messages to `each`. */
+  #discardActivation(activation: Activation, each: (envelope: Envelope) => void): void {
+    this.#removeActivation(activation);
+    this.#rememberedEntities?.restartLater(activation.shard.number);
+    activation.onEnd?.();
+    if (activation.needsCleanup) this.#loadForCleanup(activation);
+    this.releaseShardIfEmpty(activation.shard.number);
+    for (const envelope of activation.takeWaitingMessages()) each(envelope);
+  }
+
+  #removeActivation(activation: Activation): void {
+    const { entityId, shard } = activation;
+    const { kind, outbox } = this.#options;
+    activation.reminders?.release();
+    for (const source of activation.closeInbox()) outbox?.notify(`${kind}/${entityId}`, source);
+    if (this.#mostBackloggedActivation === activation) this.#mostBackloggedActivation = undefined;
+    // Don't remove a newer activation that has already replaced this one.
+    if (shard.activations.get(entityId) === activation) shard.activations.delete(entityId);
+  }
+
+  /** See {@link ShardHandover.releaseIfEmpty}. */
+  releaseShardIfEmpty(number: number): void {
+    this.#handover.releaseIfEmpty(number);
+  }
+}
+
+const stoppedDuringStartError = (): ActorError =>
+  new ActorError('ACTOR_TERMINATED', 'The entity stopped itself before handling its first message.', {
+    details: { isInStart: true },
+  });

@@ -1,0 +1,118 @@
+// Connects one loaded entity to the outbox. It holds the messages and collection items that the entity has not saved
+// yet, and passes the messages that the entity's inbox reads to its activation. It is created only for an entity that
+// uses the outbox or a collection.
+
+import type { Actor, ActorError, SendResult } from '@actor/core';
+import type { BridgePort, Envelope } from '@actor/core/internal';
+import type { MessageContent } from '@actor/core/plugin';
+import { EntityChanges } from '../outbox/entity-changes.ts';
+import type { EntityTypeOutbox } from '../outbox/entity-type-outbox.ts';
+import { Inbox, type InboxOwner } from '../outbox/inbox.ts';
+import type { QueuedDelivery } from '../outbox/queued-delivery.ts';
+import { dequeueHandledMessages } from '../outbox/settle.ts';
+import { isNonEntityKey } from '../persistence/entity-key.ts';
+import type { EntityState } from '../persistence/entity-state.ts';
+import type { WorkGate } from '../../shared/work-gate.ts';
+import type { EntityTypeHooks } from './entity-type-hooks.ts';
+
+/** The settings that all entities of one type share. */
+export interface EntityMailOptions {
+  readonly kind: string;
+  readonly actor: Actor;
+  readonly args: (id: string) => unknown;
+  readonly hooks?: EntityTypeHooks | undefined;
+  readonly gate: WorkGate;
+  readonly localSystem: Pick<BridgePort, 'ref' | 'sent' | 'deliver' | 'discard'>;
+}
+
+/** The activation that receives the messages. */
+export interface MailReceiver {
+  readonly entityId: string;
+  readonly acceptsQueuedMessages: boolean;
+  lastUsedMs: number;
+  send(envelope: Envelope): void;
+}
+
+export class EntityMail implements InboxOwner {
+  readonly key: string;
+  readonly state: EntityState;
+  readonly changes: EntityChanges;
+  readonly inbox: Inbox;
+  readonly #options: EntityMailOptions;
+  readonly #outbox: EntityTypeOutbox;
+  readonly #activation: MailReceiver;
+
+  constructor(
+    options: EntityMailOptions,
+    outbox: EntityTypeOutbox,
+    activation: MailReceiver,
+    state: EntityState,
+  ) {
+    this.#options = options;
+    this.#outbox = outbox;
+    this.#activation = activation;
+    this.key = `${options.kind}/${activation.entityId}`;
+    this.state = state;
+    this.changes = new EntityChanges(outbox, this.key, state);
+    this.inbox = new Inbox(outbox, this);
+  }
+
+  get isDurable(): boolean {
+    return 'isDurable' in this.#options.actor;
+  }
+
+  get isWorkflowRun(): boolean {
+    return this.#options.actor.protocol.methods.has('workflow-cancel');
+  }
+
+  acceptsMessages(): boolean {
+    return this.#options.gate.isOpen && this.#activation.acceptsQueuedMessages;
+  }
+
+  isFinalFailure(error: ActorError): boolean {
+    return this.#options.hooks?.isFinalFailure?.(error) === true;
+  }
+
+  initialState(): unknown {
+    const { actor, args } = this.#options;
+    return actor.definition.state?.(args(this.#activation.entityId));
+  }
+
+  /** Passes a message through the node's interceptors to the activation. The delivery takes the place of a caller. */
+  deliver({ name: method, payload, headers }: MessageContent, delivery: QueuedDelivery): void {
+    const { localSystem, actor } = this.#options;
+    const activation = this.#activation;
+    const { sender: key, receiver } = delivery.message;
+    const sender = isNonEntityKey(key) ? undefined : localSystem.ref(`entity://${key}`);
+    const send = (envelope: Envelope): SendResult => {
+      activation.send(envelope);
+      return 'accepted';
+    };
+    activation.lastUsedMs = this.#outbox.runtime.monotonicMs();
+    localSystem.sent();
+    localSystem.deliver(
+      { path: receiver, uid: undefined, kind: 'tell', method, payload, sender, reply: delivery, headers },
+      { address: `entity://${receiver}`, protocol: actor.protocol, send },
+    );
+  }
+
+  /**
+   * Removes the outbox messages that this entity has already handled from their senders' queues. Resolves
+   * with false if some could not be removed, for example because a sender's store is unavailable.
+   */
+  async dequeueHandledMessages(): Promise<boolean> {
+    await dequeueHandledMessages(this.#outbox, this.key, this.changes);
+    return this.changes.outboxMarkerAfterDeletion === undefined;
+  }
+
+  /** Stops the inbox. Call it when the activation has ended. */
+  stop(): void {
+    this.inbox.stop();
+    this.changes.release();
+    if (this.changes.staged !== undefined)
+      this.#outbox.logger.warn(
+        { entity: this.#activation.entityId },
+        'discarded outbox messages or collection items that were never saved; call ctx.save() after you stage them in background work',
+      );
+  }
+}

@@ -1,0 +1,139 @@
+// Serves the entity queries of one node incarnation. Queries are answered from the stores, and travel between
+// nodes as entity messages.
+
+import type { ActorRef, Logger, NodeId, Runtime } from '@actor/core';
+import { type BridgePort, shardOf } from '@actor/core/internal';
+import type { PeerFeatures } from '@actor/core/plugin';
+import type { OwnershipSelector } from '../../clustering/ownership/ownership-selector.ts';
+import type { QueryTargets } from '../queries/finder.ts';
+import type { IndexDefinition } from '../queries/index-definition.ts';
+import { QueryService } from '../queries/query-service.ts';
+import { ShardOwners } from '../queries/shard-owners.ts';
+import { entityQueriesFeature, decodeJson, type Request, encodeJson } from '../queries/request.ts';
+import type { ShardSet } from '../shards/shard-set.ts';
+import type { EntitiesInspection } from './entities-inspection.ts';
+import { entityAddress } from './entity-address.ts';
+import { EntityState } from '../persistence/entity-state.ts';
+import type { EntityTypeStore } from './entity-type-store.ts';
+
+export interface EntityQueriesOptions {
+  readonly ownerships: Pick<OwnershipSelector, 'of'>;
+  readonly localSystem: BridgePort;
+  readonly features: PeerFeatures;
+  readonly context: { readonly nodeId: NodeId };
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+}
+
+export interface QueriedEntityType {
+  readonly name: string;
+  readonly index: IndexDefinition | undefined;
+  readonly typeStore: EntityTypeStore | undefined;
+  readonly shardSet: ShardSet;
+  readonly ignoresUnnamedStates: boolean;
+  /** Returns the initial state of an entity. */
+  readonly initial: (id: string) => unknown;
+  /** Returns the object through which the entity saves its state, if the entity is active on this node. */
+  readonly loadedStateOf: (id: string, shard: number) => unknown;
+}
+
+export class EntityQueries {
+  readonly #options: EntityQueriesOptions;
+  readonly #queryServicesByType = new Map<string, QueryService>();
+
+  constructor(options: EntityQueriesOptions) {
+    this.#options = options;
+    options.features.offer(entityQueriesFeature);
+  }
+
+  /** Registers an entity type that this node hosts. */
+  host({
+    name: kind,
+    index,
+    typeStore,
+    shardSet,
+    ignoresUnnamedStates,
+    initial,
+    loadedStateOf,
+  }: QueriedEntityType): void {
+    const { ownerships, runtime, logger } = this.#options;
+    const shards = (): number => ownerships.of(kind).shardsOf(kind) ?? 1;
+    const queries = new QueryService({
+      kind,
+      nodeId: this.#options.context.nodeId,
+      index,
+      store: typeStore?.store,
+      gate: typeStore?.store.indexed && typeStore,
+      owners: this.#shardOwnersOf(kind),
+      shards,
+      runtime,
+      logger: logger.child({ entities: kind }),
+      ignoresUnnamedStates,
+      unnamed: typeStore?.createUnnamedStatesCheck(),
+      holdsState: (stored) => typeStore?.isEntityState(stored) === true,
+      stateOf: (id, stored) => typeStore?.decodeState(stored, () => initial(id)),
+      stayingShard: (number) => shardSet.acquireIfStaying(number),
+      markRowStale: (id) => {
+        const loaded = loadedStateOf(id, shardOf(id, shards()));
+        return !(loaded instanceof EntityState) || loaded.markRowStale();
+      },
+    });
+    this.#queryServicesByType.set(kind, queries);
+  }
+
+  /**
+   * Starts building missing index rows for an entity type in the background. Call it after the type's store
+   * has started.
+   */
+  start(kind: string): void {
+    this.#queryServicesByType.get(kind)?.start();
+  }
+
+  /** Notifies the query service of an entity type that its store has been upgraded. */
+  async handleStoreUpgraded(kind: string): Promise<void> {
+    await this.#queryServicesByType.get(kind)?.handleStoreUpgraded();
+  }
+
+  /** Returns the counts of entities that queries may miss, for `inspect()`. Counts of zero are omitted. */
+  unqueryableCountsOf(kind: string): Pick<EntitiesInspection, 'unindexed' | 'newerStates' | 'unnamed'> {
+    const {
+      unindexed = 0,
+      newerStates = 0,
+      unnamed = 0,
+    } = this.#queryServicesByType.get(kind)?.unqueryableCounts ?? {};
+    return {
+      ...(unindexed > 0 && { unindexed }),
+      ...(newerStates > 0 && { newerStates }),
+      ...(unnamed > 0 && { unnamed }),
+    };
+  }
+
+  stop(): void {
+    for (const queries of this.#queryServicesByType.values()) queries.stop();
+  }
+
+  queryTargets(kind: string): QueryTargets {
+    return {
+      local: this.#queryServicesByType.get(kind),
+      owners: this.#shardOwnersOf(kind),
+      runtime: this.#options.runtime,
+    };
+  }
+
+  /** Answers an encoded query that was sent to this node as the owner of a shard. */
+  async answer(kind: string, request: string): Promise<string> {
+    return encodeJson(await this.#queryServicesByType.get(kind)?.answer(decodeJson(request) as Request));
+  }
+
+  #shardOwnersOf(kind: string): ShardOwners {
+    const { ownerships, localSystem, features } = this.#options;
+    return new ShardOwners({
+      kind,
+      shards: () => ownerships.of(kind).shardsOf(kind),
+      ownerOf: (shard) => ownerships.of(kind).ownerOf(kind, shard)?.nodeId,
+      lacksQuerySupport: (nodeId: NodeId) =>
+        features.isIntroduced(nodeId) && !features.isKnownBy(nodeId, entityQueriesFeature),
+      refOf: (id): ActorRef => localSystem.ref(entityAddress({ kind, id }), {}),
+    });
+  }
+}

@@ -1,0 +1,149 @@
+// Proves that this node's store is the one to which an entity type is bound. Until then, the node must not read or write
+// the type's data, because another store would answer as if the entities were empty.
+//
+// The first node that starts a type binds it. It can be bound to another store only after all its nodes have stopped.
+
+import { ActorError, type Logger, type Member } from '@actor/core';
+import type { StoreIdentity } from '@actor/core/plugin';
+import {
+  freeBinding,
+  nextBinding,
+  type StoreBinding,
+  type StoreBindings,
+  unknownBinding,
+} from '../../clustering/ownership/store-binding.ts';
+import type { StoreAdapter } from '../persistence/store-adapter.ts';
+import { isReplicated, replicatedIdentity } from '../../shared/replicated-identity.ts';
+
+export interface StoreProofOptions {
+  readonly kind: string;
+  readonly store: Pick<StoreAdapter, 'identify' | 'group'>;
+  /** Undefined if no consensus decides the owners of the type. */
+  readonly bindings: StoreBindings | undefined;
+  /** Resolves with true if a node has ever started the type on this store. */
+  readonly hasShardCount: () => Promise<boolean>;
+  /** Resolves when this node's first attempt to register the type has ended. */
+  readonly registration: () => Promise<void>;
+  readonly members: () => readonly Member[];
+  readonly isInMaintenance: boolean;
+  readonly logger: Logger;
+}
+
+/** Returns the binding with which a node registers a type before it has read the store. */
+export function initialBinding(store: StoreAdapter | undefined): StoreBinding | undefined {
+  if (store === undefined || store.scope === 'node') return freeBinding;
+  if (store.group !== undefined) return nextBinding(freeBinding, replicatedIdentity(store.group));
+  return store.identify && unknownBinding;
+}
+
+export class StoreProof {
+  readonly #options: StoreProofOptions;
+  #identity: StoreIdentity | undefined;
+  /** The result of the last comparison. It still holds if a node of an earlier release removes the binding. */
+  #isProven: boolean;
+  #isRefused = false;
+  #hasSeenOtherStoreServed = false;
+  #pendingProof: Promise<void> | undefined;
+
+  constructor(options: StoreProofOptions) {
+    const { store, bindings } = options;
+    this.#options = options;
+    this.#identity = store.group === undefined ? undefined : replicatedIdentity(store.group);
+    this.#isProven = bindings === undefined || (store.group ?? store.identify) === undefined;
+  }
+
+  /** True if the store is the bound one, or if this node has no means to check that. */
+  get isProven(): boolean {
+    const { kind, bindings } = this.#options;
+    const bound = this.#identity && bindings?.of(kind).store;
+    if (bound) this.#isProven = bound.id === this.#identity?.id;
+    return this.#isProven;
+  }
+
+  /** True if the store is known to be the wrong one. */
+  get isRefused(): boolean {
+    return this.#isRefused && !this.isProven;
+  }
+
+  /** Runs `body` once the store is proven. @throws as {@link StoreProof.prove} does. */
+  ifProven<T>(body: () => Promise<T>): Promise<T> {
+    return this.isProven ? body() : this.prove().then(body);
+  }
+
+  /** @throws {@link ActorError} ACTOR_STORAGE_UNAVAILABLE for the wrong store; any error of the store or the consensus. */
+  prove(): Promise<void> {
+    if (this.isProven) return Promise.resolve();
+    return (this.#pendingProof ??= this.#prove().finally(() => (this.#pendingProof = undefined)));
+  }
+
+  /**
+   * Compares the store with the binding, and offers to bind it if that is allowed. Before the type is registered, the
+   * offer goes with that registration.
+   * @throws as {@link StoreProof.prove} does.
+   */
+  async offer(): Promise<void> {
+    const { kind, store, bindings, isInMaintenance, logger } = this.#options;
+    if (bindings === undefined || this.isProven) return;
+    const identity = (this.#identity = (await store.identify?.()) ?? this.#identity);
+    if (identity === undefined) return;
+    await bindings.catchUp();
+    const binding = bindings.of(kind);
+    const bound = binding.store;
+    if (bound?.id === identity.id) return bindings.offer(kind, binding);
+    // A group is named in the application's code, so a new one is no wrong address.
+    const isDeliberate = isInMaintenance || (isReplicated(bound) && isReplicated(identity));
+    const mayReplace = isDeliberate && this.#haveAllStopped(bindings.servingHosts(kind));
+    if (!mayReplace && !(await this.#mayBind(binding))) {
+      this.#isRefused = true;
+      await bindings.offer(kind, unknownBinding);
+      throw wrongStoreError(kind, identity, bound);
+    }
+    if (bound !== undefined)
+      logger.warn({ entities: kind, from: bound, to: identity }, 'binding an entity type to another store');
+    await bindings.offer(kind, nextBinding(binding, identity));
+  }
+
+  async #prove(): Promise<void> {
+    const { kind } = this.#options;
+    await this.offer();
+    if (this.isProven) return;
+    await this.#options.registration();
+    // Another node's offer may have come first.
+    await this.offer();
+    if (this.isProven) return;
+    const why = `The store of "${kind}" is not bound to that entity type yet. Retry.`;
+    throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { outcome: 'none' });
+  }
+
+  /**
+   * A host of an ended process only delays the change, until it is evicted. A running one rules it out for good, because
+   * a node with a wrong address would otherwise get the type as soon as the others stop.
+   */
+  #haveAllStopped(hosts: ReturnType<StoreBindings['servingHosts']>): boolean {
+    this.#hasSeenOtherStoreServed ||= this.#options
+      .members()
+      .some((member) =>
+        hosts.some((host) => host.nodeId === member.nodeId && host.incarnation === member.incarnation),
+      );
+    return hosts.length === 0 && !this.#hasSeenOtherStoreServed;
+  }
+
+  async #mayBind({ store, generation }: StoreBinding): Promise<boolean> {
+    const { bindings, hasShardCount } = this.#options;
+    if (store) return false;
+    if (generation !== unknownBinding.generation) return true;
+    // The type has run without a binding. The store on which it ran has its shard count.
+    return bindings?.mayLackShardCounts() === true || hasShardCount();
+  }
+}
+
+/** The error is retryable, so that outbox messages and reliable calls wait for a node with the right store. */
+function wrongStoreError(kind: string, own: StoreIdentity, bound: StoreIdentity | undefined): ActorError {
+  const describe = ({ description, id }: StoreIdentity): string => `${description} (id ${id})`;
+  const expected = bound ? `is bound to ${describe(bound)}` : 'has run on another store before';
+  const why = `The entity type "${kind}" ${expected}, but this node has ${describe(own)}. Correct the store's address on this node. To change the store on purpose, stop all nodes, and start them once with ACTOR_MAINTENANCE=1.`;
+  return new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, {
+    outcome: 'none',
+    details: { kind, store: own, boundStore: bound },
+  });
+}

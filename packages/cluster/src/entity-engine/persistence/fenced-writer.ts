@@ -1,0 +1,173 @@
+// Performs the writes to one key in order, and gives each write a fence: the owner's epoch and the next
+// version number. All further writes fail after a write has had an unknown outcome, or has been rejected
+// because another node has loaded the key.
+
+import { ActorError, isActorError, type Runtime, type StateStore } from '@actor/core';
+import { StatementsFailedError } from '@actor/core/internal';
+import type { Fence, StateTimes } from '@actor/core/plugin';
+import {
+  type CallObserver,
+  isOutcomeUnknown,
+  type RetryPolicy,
+  retryStoreCall,
+} from '../../shared/store-calls.ts';
+import type { ReminderWriteWrapper } from './contributors.ts';
+
+export interface WriteTarget {
+  readonly store: StateStore;
+  readonly key: string;
+  readonly epoch: number;
+  readonly runtime: Runtime;
+}
+
+/** The options of one write. */
+export interface FencedWriteOptions {
+  /** Adds the reminder changes that are committed with the write. */
+  readonly withReminders?: ReminderWriteWrapper | undefined;
+  readonly mayRepeat?: RetryPolicy | undefined;
+  /** The number of events that the write adds to the history. Each uses up a version. */
+  readonly historyCount?: number | undefined;
+}
+
+export class FencedWriter {
+  readonly #target: WriteTarget;
+  readonly #onLost: (why: unknown) => void;
+  readonly #reclaimEmptyKey: () => Promise<boolean>;
+  #version: number;
+  #isStateUnknown = false;
+  #isClosed = false;
+  /** The number of queued or running calls. */
+  #pendingCalls = 0;
+  #queueTail: Promise<void> | undefined;
+  #afterEachCall: (() => unknown) | undefined;
+
+  /**
+   * Creates the writer for a key that has just been loaded.
+   *
+   * @param fence - the epoch and version of the last write, as the load returned them
+   * @param reclaim - called after a rejected write. A store may forget which node owns a key that holds no
+   * data, and then rejects writes to it. `reclaim` resolves with true if that was the cause and this node
+   * owns the key again.
+   */
+  constructor(
+    target: WriteTarget,
+    fence: Fence,
+    onLost: (why: unknown) => void,
+    reclaim: () => Promise<boolean>,
+  ) {
+    this.#reclaimEmptyKey = reclaim;
+    this.#target = target;
+    this.#version = fence.version;
+    this.#onLost = onLost;
+  }
+
+  get isBusy(): boolean {
+    return this.#pendingCalls > 0;
+  }
+
+  get isStateUnknown(): boolean {
+    return this.#isStateUnknown;
+  }
+
+  /** False once all further writes fail. */
+  get canWrite(): boolean {
+    return !this.#isStateUnknown && !this.#isClosed;
+  }
+
+  /** True if the key is known never to have been written. */
+  get isUnwritten(): boolean {
+    return this.#version === 0 && !this.isBusy && !this.#isStateUnknown;
+  }
+
+  /** Sets the listener that runs whenever a call of `enqueue` has ended, before its caller and the next call continue. */
+  afterEachCall(listener: () => unknown): void {
+    this.#afterEachCall = listener;
+  }
+
+  /** Rejects all further calls, because the entity has been deleted. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  /**
+   * Runs `body` after all earlier calls, so that writes stay in order even if the actor doesn't await them.
+   * @param observer - is told the result before the next call starts
+   */
+  enqueue<T>(body: () => Promise<T>, observer?: CallObserver): Promise<T> {
+    this.#pendingCalls += 1;
+    const done = (this.#queueTail ?? Promise.resolve()).then(() => {
+      if (!this.#isClosed) return body();
+      throw new ActorError(
+        'ACTOR_TERMINATED',
+        'The entity has been deleted, so its state can no longer be saved.',
+      );
+    });
+    this.#queueTail = done.then(
+      () => {
+        this.#endCall();
+        observer?.succeeded();
+      },
+      (error: unknown) => {
+        observer?.failed(error);
+        this.#endCall();
+      },
+    );
+    return done;
+  }
+
+  #endCall(): void {
+    this.#afterEachCall?.();
+    this.#pendingCalls -= 1;
+    if (this.#pendingCalls === 0) this.#queueTail = undefined;
+  }
+
+  /**
+   * Performs one write with the next version number. Resolves with a function that can undo the reminder
+   * changes of this write, if it had any.
+   */
+  async write(
+    body: (target: WriteTarget, fence: Fence, times: StateTimes | undefined) => Promise<void>,
+    { withReminders, mayRepeat, historyCount = 0 }: FencedWriteOptions = {},
+    isRetry = false,
+  ): Promise<ReminderWriteWrapper | undefined> {
+    if (this.#isStateUnknown) throw unknownStateError();
+    const { epoch, runtime } = this.#target;
+    const fence = { epoch, version: this.#version + historyCount + 1 };
+    const write = (times?: StateTimes): Promise<void> =>
+      retryStoreCall(runtime, () => body(this.#target, fence, times), mayRepeat);
+    let undo: ReminderWriteWrapper | undefined;
+    try {
+      if (withReminders === undefined) await write();
+      else undo = await withReminders(write);
+    } catch (error) {
+      if (!isRetry && isActorError(error, 'ACTOR_LEASE_LOST') && (await this.#reclaimEmptyKey())) {
+        this.#version = 0;
+        return this.write(body, { withReminders, mayRepeat, historyCount }, true);
+      }
+      throw isOutcomeUnknown(error) || isActorError(error, 'ACTOR_LEASE_LOST')
+        ? this.markStateUnknown(error)
+        : error;
+    }
+    this.#version = fence.version;
+    return undo;
+  }
+
+  /**
+   * Marks the stored state as unknown, and calls `onLost` the first time. Returns the error for the caller to
+   * throw. A `durable()` entity undoes a transaction whose statements have failed, so its state stays known.
+   */
+  markStateUnknown(why: unknown): unknown {
+    if (why instanceof StatementsFailedError) return why;
+    // A deleted entity is stopping anyway, and needs no notification.
+    const isNotified = this.#isStateUnknown || this.#isClosed;
+    this.#isStateUnknown = true;
+    if (!isNotified) this.#onLost(why);
+    return why;
+  }
+}
+
+export const unknownStateError = (): ActorError =>
+  new ActorError(
+    'ACTOR_LEASE_LOST',
+    "The entity's stored state is unknown after an unconfirmed or rejected write. The entity will be reloaded.",
+  );

@@ -1,0 +1,473 @@
+// Encodes and decodes an entity's snapshots and events, and replays events onto a snapshot. It migrates
+// the data of earlier application versions, and preserves the fields of newer ones.
+
+import { isDeepStrictEqual } from 'node:util';
+import { ActorError, type Logger, type Migrations, type StateCodec } from '@actor/core';
+import type { BridgePort, KeptEvent, KeptState } from '@actor/core/internal';
+import { readVersion, type Serializer, storageCorrupt, TaggedJson } from '@actor/core/plugin';
+import { defaultRemotingLimits } from '../../codec/limits.ts';
+import { Msgpack } from '../../codec/msgpack.ts';
+import type { EncodingPurpose } from '../../codec/not-serializable.ts';
+import { unpackOrdinary } from '../../codec/ordinary-bytes.ts';
+import { type PayloadReader, createPayloadReader } from '../../clustering/remoting/payload-codec.ts';
+import { asBuffer } from '../../codec/wire.ts';
+import { EntryEncoder } from './entry-encoder.ts';
+import { type ExpiryTimes, readExpiryMarker, withExpiryMarker } from './expiry-marker.ts';
+import {
+  decodeNewerFields,
+  encodeNewerFields,
+  findUnknownFields,
+  type NewerFields,
+  trackFields,
+} from './newer-fields.ts';
+import { deleteUndefinedFields, hasGetterOrSharedObject } from './plain-containers.ts';
+import { StateUpgrade } from './state-upgrade.ts';
+import {
+  isStoredEntry,
+  type Markers,
+  newerFieldsPattern,
+  noMarkers,
+  outboxMarkerPrefix,
+  readableSinceMarker,
+  type StoredEntry,
+  type Tombstone,
+  tombstoneMarker,
+  withoutMarkers,
+} from './stored-entry.ts';
+
+/** The parts of an actor definition that determine how its state is stored. */
+export interface StateRules {
+  /** Applies an event to a state, by mutating the state or returning a new one. Only `durable()` gets the third argument. */
+  readonly apply?: ((state: unknown, event: unknown, omitsUndefinedFields?: boolean) => unknown) | undefined;
+  /** How an application's entity saves. Undefined for a list or a library's type, which manages its own stored form. */
+  readonly saves?: 'transactions' | 'explicit' | undefined;
+  /** The migration steps for data that earlier application versions have stored. */
+  readonly migrate?: Migrations | undefined;
+  readonly stored?: StateCodec<unknown> | undefined;
+}
+
+export interface StateFormatOptions extends StateRules {
+  readonly serializer: Serializer;
+  readonly logger: Logger;
+  /** Recreates the refs in a decoded state from their addresses. */
+  readonly ref: BridgePort['ref'];
+  /** The store's limit. A snapshot that would exceed it omits the fields of a newer application version. */
+  readonly valueMaxBytes?: number | undefined;
+}
+
+interface WithExpiries {
+  readonly expiries?: ExpiryTimes | undefined;
+}
+
+export interface SavedState extends KeptState {
+  /** True for the state after a transaction, which is immutable and known to be storable. */
+  readonly isChecked?: boolean | undefined;
+}
+
+export class StateFormat {
+  readonly #options: StateFormatOptions;
+  readonly #upgrade: StateUpgrade;
+  readonly #encoder: EntryEncoder;
+  readonly #reader: PayloadReader;
+  /**
+   * Snapshots that were decoded to check whether they are tombstones. They are cached so that a load does not
+   * decode a large state twice.
+   */
+  readonly #decodeCache = new WeakMap<Uint8Array, StoredEntry>();
+  /**
+   * For each snapshot that stems from a newer application version, a function that returns the fields which the
+   * next snapshot must preserve.
+   */
+  readonly #newerFields = new WeakMap<Uint8Array, () => NewerFields>();
+  #hasWarnedOfSnapshot = false;
+  #omitsUndefinedFields: boolean | undefined;
+
+  constructor(options: StateFormatOptions) {
+    this.#options = options;
+    this.#upgrade = new StateUpgrade(options.migrate);
+    this.#encoder = new EntryEncoder({
+      serializer: options.serializer,
+      logger: options.logger,
+      upgrade: this.#upgrade,
+      decodeState: (snapshot) => this.#decode('state', snapshot)[0],
+    });
+    this.#reader = createPayloadReader(options.serializer, {
+      limits: defaultRemotingLimits,
+      ref: (address, { uid, protocol }) => options.ref(address, { uid, protocol }),
+    });
+  }
+
+  /** See {@link EntryEncoder.safeStateBytes}. */
+  get safeStateBytes(): number {
+    return this.#encoder.safeStateBytes;
+  }
+
+  /** Returns true if a snapshot needs no migration. */
+  isCurrent(snapshot: Uint8Array): boolean {
+    return readVersion(snapshot).version >= this.#upgrade.version;
+  }
+
+  /**
+   * Checks that this application version can read the stored data.
+   * @throws {@link ActorError} as {@link StateUpgrade.requireReadable} does.
+   */
+  requireReadable(parts: readonly Uint8Array[]): void {
+    const { version: known } = this.#upgrade;
+    const needed = parts.map((part) => {
+      const { version } = readVersion(part);
+      return version > known && this.#oldestReaderVersion(part, version) <= known ? known : version;
+    });
+    for (const version of new Set(needed)) this.#upgrade.requireReadable(version);
+  }
+
+  /**
+   * Checks that the actor has `apply`. Without it, the next write would lose the recorded events.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID
+   */
+  requireApply(): void {
+    if (this.#options.apply !== undefined) return;
+    const why = 'its state has recorded events, but the actor has no `apply` function to replay them';
+    throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'apply' } });
+  }
+
+  /** Returns the stored deduplication keys, even if this application version can't read the state. */
+  readDeduplicationKeys(parts: readonly Uint8Array[]): readonly string[] {
+    return parts.flatMap((part) => {
+      try {
+        const [, ...receipts] = withoutMarkers(this.#readWithMarkers(part));
+        return receipts;
+      } catch {
+        return [];
+      }
+    });
+  }
+
+  /**
+   * Encodes a snapshot.
+   * @param previous - the snapshot that it replaces, which this format has replayed or encoded. The fields that
+   * a newer application version has added to it are preserved.
+   * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE for a state that would lose data, or that is itself an
+   * instance with methods.
+   */
+  encode(
+    { state, receipts, expiries, isChecked }: SavedState & WithExpiries,
+    markers: Markers = noMarkers,
+    previous?: Uint8Array,
+  ): Uint8Array {
+    const { stored } = this.#options;
+    const content = stored === undefined ? state : stored.encode(state);
+    const before = previous && this.#newerFields.get(previous)?.();
+    const newer = before && trackFields(before, content);
+    const entry = [content, ...withExpiryMarker(receipts, expiries), ...markers] as const;
+    const preserving = newer && this.#encodeWithNewerFields(entry, newer);
+    const bytes =
+      preserving ??
+      (isChecked === true && previous !== undefined
+        ? this.#encoder.encodeChecked(entry, previous)
+        : this.#encoder.encode('state', entry));
+    if (stored === undefined) this.#encoder.requireRoundTrip(state, bytes);
+    if (newer !== undefined && preserving !== undefined) this.#newerFields.set(bytes, () => newer);
+    return bytes;
+  }
+
+  /** Encodes the tombstone that replaces a deleted state until its cleanup has finished. */
+  encodeTombstone({ receipts, reminders }: Tombstone, markers: Markers = noMarkers): Uint8Array {
+    return this.#encoder.encode('state', [
+      undefined,
+      [tombstoneMarker, ...reminders].join(' '),
+      ...receipts,
+      ...markers,
+    ]);
+  }
+
+  /** Decodes a tombstone. Returns undefined if the value is not one. */
+  decodeTombstone(value: Uint8Array): Tombstone | undefined {
+    try {
+      const stored = this.#readWithMarkers(value);
+      this.#decodeCache.set(value, stored);
+      const [content, first = ''] = stored;
+      const [mark, ...reminders] = first.split(' ');
+      if (content !== undefined || mark !== tombstoneMarker) return undefined;
+      const [, ...receipts] = withoutMarkers(stored);
+      return { receipts, reminders };
+    } catch {
+      // The decoding error is reported later, when the state itself is read.
+      return undefined;
+    }
+  }
+
+  /**
+   * Logs once that a snapshot can't be encoded. Otherwise the problem would go unnoticed until the events
+   * reach the size limit and writes fail.
+   */
+  warnSnapshotFailed(error: ActorError): void {
+    if (this.#hasWarnedOfSnapshot) return;
+    this.#hasWarnedOfSnapshot = true;
+    this.#options.logger.warn(
+      { err: error },
+      'failed to write a snapshot, so events are accumulating; use plain data in the state, or define "stored" to encode it',
+    );
+  }
+
+  encodeEvent(
+    { event, receipt, expiries }: KeptEvent & WithExpiries,
+    markers: Markers = noMarkers,
+  ): Uint8Array {
+    return this.#encoder.encode(
+      'event',
+      receipt === undefined
+        ? [event, ...markers]
+        : [event, ...withExpiryMarker([receipt], expiries), ...markers],
+    );
+  }
+
+  /**
+   * Encodes a value that is stored outside a state. {@link StateFormat.decodeEvent} decodes it.
+   * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE
+   */
+  encodePayload(value: unknown): Uint8Array {
+    return this.#encoder.encode('payload', [value]);
+  }
+
+  /** Encodes the content of a snapshot, an event or an item together with its keys and markers. */
+  encodeEntry(root: EncodingPurpose['root'], entry: StoredEntry): Uint8Array {
+    return this.#encoder.encode(root, entry);
+  }
+
+  /** Decodes a snapshot, an event or an item as it is stored: with its markers, and without migrating it. */
+  decodeEntry(stored: Uint8Array): StoredEntry {
+    return this.#readWithMarkers(stored);
+  }
+
+  /** Returns the outbox marker of a snapshot or an event, or undefined if it has none or can't be decoded. */
+  readOutboxMarker(part: Uint8Array, onDamaged?: () => void): string | undefined {
+    try {
+      const stored = this.#readWithMarkers(part);
+      this.#decodeCache.set(part, stored);
+      const [, ...entries] = stored;
+      return entries.findLast((text) => text.startsWith(outboxMarkerPrefix));
+    } catch {
+      // The decoding error is reported later, when the state itself is read.
+      onDamaged?.();
+      return undefined;
+    }
+  }
+
+  /**
+   * Returns a round-trip copy of a value, and its encoded size.
+   * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE
+   */
+  copy<T>(value: T): { readonly copy: T; readonly bytes: number } {
+    const bytes = this.encodePayload(value);
+    return { copy: this.#decode('event', bytes)[0] as T, bytes: bytes.length };
+  }
+
+  /**
+   * Returns a deep copy of a state, as a load would restore it.
+   * @throws any error of {@link StateFormat.encode} or of `stored`.
+   */
+  copyState(state: unknown): unknown {
+    return this.replay(this.encode({ state, receipts: [] }), [], () => undefined).state;
+  }
+
+  /**
+   * Returns a copy of the state that the events of an `entity()` build on. Returns undefined if it records no events,
+   * or if no snapshot can restore the state exactly.
+   */
+  copyBase(state: unknown): { readonly state: unknown } | undefined {
+    const { saves, apply, stored, valueMaxBytes = Infinity } = this.#options;
+    if (saves !== 'explicit' || apply === undefined) return undefined;
+    this.alignWithSnapshot(state);
+    try {
+      const snapshot = this.encode({ state, receipts: [] });
+      const copy = this.replay(snapshot, [], () => undefined).state;
+      const isExact =
+        stored !== undefined || (isDeepStrictEqual(copy, state) && !hasGetterOrSharedObject(state));
+      return isExact && snapshot.length <= valueMaxBytes ? { state: copy } : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+
+  /**
+   * Returns the state after applying a stored event.
+   * @throws any error of `apply`.
+   */
+  applyEvent(state: unknown, event: Uint8Array): unknown {
+    return this.#apply(state, this.decodeEvent(event));
+  }
+
+  #apply(state: unknown, event: unknown): unknown {
+    const { apply, saves } = this.#options;
+    return (
+      (saves === 'transactions' ? apply?.(state, event, this.omitsUndefinedFields) : apply?.(state, event)) ??
+      state
+    );
+  }
+
+  /** True if the serializer omits the fields whose value is undefined, as JSON does. */
+  get omitsUndefinedFields(): boolean {
+    return (this.#omitsUndefinedFields ??= !this.preservesPlainData && this.#losesUndefinedField());
+  }
+
+  #losesUndefinedField(): boolean {
+    try {
+      return !Object.hasOwn(this.copy({ field: undefined }).copy, 'field');
+    } catch {
+      // A serializer that rejects such a field fails the write, so nothing is lost.
+      return false;
+    }
+  }
+
+  /** Makes the state in memory of an `entity()` equal to a snapshot of it. A `durable()` entity's state always is. */
+  alignWithSnapshot(state: unknown): void {
+    if (this.#options.saves === 'explicit') this.#deleteOmittedFields(state);
+  }
+
+  #deleteOmittedFields(state: unknown): void {
+    if (this.#options.stored === undefined && this.omitsUndefinedFields) deleteUndefinedFields(state);
+  }
+
+  /**
+   * Returns the event as a later load would restore it. A class instance loses its methods when it is stored, and
+   * JSON omits undefined fields, so `apply` must not see either.
+   */
+  eventAsRestored({ event }: KeptEvent, bytes: Uint8Array): unknown {
+    if (typeof event !== 'object' || event === null) return event;
+    const isPlain = Array.isArray(event) || Object.getPrototypeOf(event) === Object.prototype;
+    const isPreserved = isPlain && (this.#options.saves !== 'explicit' || this.preservesEvent(event, bytes));
+    return isPreserved ? event : this.#decode('event', bytes)[0];
+  }
+
+  /** True if all plain data is decoded unchanged. JSON, for example, omits undefined fields. */
+  get preservesPlainData(): boolean {
+    return this.#options.serializer instanceof Msgpack;
+  }
+
+  /** Returns true if an event of plain data is decoded unchanged. */
+  preservesEvent(event: unknown, bytes: Uint8Array): boolean {
+    return this.preservesPlainData || isDeepStrictEqual(this.decodeEvent(bytes), event);
+  }
+
+  /** Decodes a stored event, and migrates it to the current version. */
+  decodeEvent(stored: Uint8Array): unknown {
+    return this.#decode('event', stored)[0];
+  }
+
+  /**
+   * Returns the state that results from applying the events to the snapshot.
+   * @param onSnapshot - called with the decoded snapshot, if there is one, before any event is applied
+   */
+  replay(
+    value: Uint8Array | undefined,
+    events: readonly Uint8Array[],
+    initial: () => unknown,
+    onSnapshot?: (state: unknown) => void,
+  ): KeptState & WithExpiries {
+    const expiries = new Map<string, number>();
+    const { stored, saves } = this.#options;
+    const tombstone = value && this.decodeTombstone(value);
+    const isNew = value === undefined || tombstone !== undefined;
+    const [saved, ...receipts]: StoredEntry = isNew
+      ? [undefined, ...(tombstone?.receipts ?? [])]
+      : this.#decode('state', value, initial, expiries);
+    let state = saved;
+    // An entity that saved `undefined` and recorded nothing since restarts with its initial state.
+    const isEmptyState = saved === undefined && stored === undefined && events.length === 0;
+    if (isNew || isEmptyState) state = initial();
+    else if (stored !== undefined) state = stored.decode(saved as never);
+    if (!isNew && !isEmptyState) onSnapshot?.(state);
+    if (saves === 'transactions' && (isNew || isEmptyState || !this.isCurrent(value)))
+      this.#deleteOmittedFields(state);
+    for (const bytes of events) {
+      const [event, ...receipt] = this.#decode('event', bytes, undefined, expiries);
+      state = this.#apply(state, event);
+      receipts.push(...receipt);
+    }
+    return expiries.size === 0 ? { state, receipts } : { state, receipts, expiries };
+  }
+
+  /** Returns the oldest application version that can read the stored data. */
+  #oldestReaderVersion(stored: Uint8Array, version: number): number {
+    const [mark, since, writer] = String(this.#readWithMarkers(stored).at(-1)).split(' ');
+    return mark === readableSinceMarker && Number(writer) === version ? Number(since) : version;
+  }
+
+  #readWithMarkers(stored: Uint8Array): StoredEntry {
+    const seen = this.#decodeCache.get(stored);
+    if (seen !== undefined) {
+      // Remove the value from the cache, because the caller passes it to the actor, which may mutate it.
+      this.#decodeCache.delete(stored);
+      return seen;
+    }
+    const bytes = asBuffer(readVersion(stored).bytes);
+    const ordinary = this.#options.serializer instanceof Msgpack ? unpackOrdinary(bytes) : undefined;
+    const content = ordinary ?? this.#reader.decode(bytes, 0, bytes.length);
+    if (isStoredEntry(content)) return content;
+    throw storageCorrupt('a stored state or event of an entity has an invalid format');
+  }
+
+  /**
+   * @param initial - creates the initial state. Pass it for a snapshot that a later one may replace.
+   * @param expiries - receives the expiry times of the entry's keys
+   */
+  #decode(
+    kind: 'state' | 'event',
+    stored: Uint8Array,
+    initial?: () => unknown,
+    expiries?: Map<string, number>,
+  ): [content: unknown, ...receipts: string[]] {
+    const entry = this.#readWithMarkers(stored);
+    const { version } = readVersion(stored);
+    const newer = kind === 'state' ? this.#readNewerFields(entry, version) : undefined;
+    // The fields are decoded again when they are needed, because the actor may mutate this copy.
+    if (
+      initial !== undefined &&
+      Math.max(version, newer?.version ?? 0) > this.#upgrade.version &&
+      !this.#newerFields.has(stored)
+    )
+      this.#newerFields.set(stored, () => this.#findNewerFields(stored, initial));
+    if (expiries !== undefined) readExpiryMarker(entry, expiries);
+    const [content, ...receipts] = withoutMarkers(entry);
+    return [this.#upgrade.apply(kind, content, version, newer), ...receipts];
+  }
+
+  /** Returns the fields of a snapshot that may belong to a newer application version. */
+  #findNewerFields(snapshot: Uint8Array, initial: () => unknown): NewerFields {
+    const entry = this.#readWithMarkers(snapshot);
+    const { version } = readVersion(snapshot);
+    const listed = this.#readNewerFields(entry, version) ?? { version, fields: [] };
+    if (version <= this.#upgrade.version) return listed;
+    const unknown = findUnknownFields(entry[0], this.#initialContent(initial));
+    return { ...listed, fields: [...listed.fields.filter(({ isDropped }) => isDropped), ...unknown] };
+  }
+
+  #initialContent(initial: () => unknown): unknown {
+    const { stored } = this.#options;
+    try {
+      return stored === undefined ? initial() : stored.encode(initial());
+    } catch {
+      // An entity that has a stored state doesn't need the initial one. All its fields are then tracked.
+      return undefined;
+    }
+  }
+
+  #readNewerFields(entry: StoredEntry, version: number): NewerFields | undefined {
+    const [, writer, text] = (entry.length > 1 && newerFieldsPattern.exec(entry.at(-1) as string)) || [];
+    if (text === undefined || Number(writer) !== version) return undefined;
+    return decodeNewerFields(new TaggedJson(this.#options.ref), text, entry[0]);
+  }
+
+  /** Returns undefined if the fields can't be stored. They must not make a save fail that would succeed without them. */
+  #encodeWithNewerFields(entry: StoredEntry, newer: NewerFields): Uint8Array | undefined {
+    const { logger, valueMaxBytes = Infinity } = this.#options;
+    try {
+      const bytes = this.#encoder.encode('state', entry, ` ${encodeNewerFields(newer)}`);
+      if (bytes.length <= valueMaxBytes) return bytes;
+      throw new RangeError(`the state would exceed the store's limit of ${valueMaxBytes} bytes`);
+    } catch (err) {
+      logger.warn({ err }, 'failed to preserve the fields of a newer application version');
+      return undefined;
+    }
+  }
+}

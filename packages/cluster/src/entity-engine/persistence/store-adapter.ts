@@ -1,0 +1,485 @@
+// Wraps the application's state store for the entity layer. Every call settles even if the store throws or hangs, and concurrent loads are
+// limited. Optional methods are looked up on each use, because a store may expose them only after it has started.
+
+import {
+  ActorError,
+  type CapacityUsage,
+  isActorError,
+  type Logger,
+  type Outcome,
+  type Runtime,
+  silentLogger,
+  type StateStore,
+  type StopOptions,
+} from '@actor/core';
+import { markStoreOutage } from '@actor/core/internal';
+import {
+  type AppendOptions,
+  type Fence,
+  type LoadOptions,
+  type RowOptions,
+  type SaveWriteOptions,
+  Semaphore,
+  type StateIndex,
+  type StateItems,
+  type StateQueue,
+  type StoredState,
+} from '@actor/core/plugin';
+import { CallProgress, type Progress } from '../../shared/progress.ts';
+import { readCapacity } from '../../shared/capacity.ts';
+import { type CallObserver, queueFullError } from '../../shared/store-calls.ts';
+import { OutboxSupportCheck } from './change-check.ts';
+import { openSnapshotStore, openVerifiableStore } from './snapshot-store.ts';
+import { StoreMonitor } from './store-monitor.ts';
+import { ReminderWriteCheck, type WriteCall } from './reminder-write-check.ts';
+import { WrapperCheck } from './wrapper-check.ts';
+
+/** The timeout of each call to the store. */
+const callTimeoutMs = 10_000;
+/** The limit on concurrent loads. A node that takes over shards may have thousands of entities to load. */
+const concurrentLoadsMax = 100;
+const waitingLoadsMax = 100_000;
+const noBytes = new Uint8Array();
+
+export interface AdapterLoadOptions extends LoadOptions {
+  /** Called when the load leaves the queue. If it returns false, the store is not called. */
+  readonly isNeeded?: () => boolean;
+}
+
+/** The optional store members that entity queries and per-entity reminders need. */
+export interface IndexedStore {
+  readonly index: StateIndex;
+  readonly read: NonNullable<StateStore['read']>;
+}
+
+/** The optional store members that the outbox and collections need. */
+export interface QueueStore {
+  readonly queue: Omit<StateQueue, 'isEnabled' | 'enable'>;
+  readonly items: StateItems;
+}
+
+export class StoreAdapter implements StateStore {
+  readonly scope: StateStore['scope'];
+  readonly valueMaxBytes: number;
+  readonly format: StateStore['format'];
+  /** The name of the consensus group that replicates the states. Undefined for other stores. */
+  readonly group: string | undefined;
+  readonly index: StateIndex | undefined;
+  /** True if the last check found that the store still needs `cluster.upgrade()`. */
+  needsUpgrade = false;
+  /** True if the last write with messages or items was rejected because the store needs `cluster.upgrade()`. */
+  needsQueueUpgrade = false;
+  /** Undefined unless the store has both `queue` and `items`. */
+  readonly queueStore: QueueStore | undefined;
+  readonly monitor: StoreMonitor;
+  readonly #outboxSupportCheck: OutboxSupportCheck;
+  readonly #store: StateStore;
+  readonly #wrappedStores: readonly StateStore[];
+  readonly #wrapperCheck: WrapperCheck;
+  readonly #runtime: Runtime;
+  readonly #reminderCheck: ReminderWriteCheck;
+  readonly #loadPermits = new Semaphore(concurrentLoadsMax, {
+    waitingMax: waitingLoadsMax,
+    createError: queueFullError,
+  });
+  readonly #calls = new CallProgress();
+  #pendingStart: Promise<void> | undefined;
+  #isStarted = false;
+
+  /**
+   * Wraps a state store.
+   * @param inner - the stores that the factory reported through `onCreated`. `store` may be the application's
+   * wrapper around them.
+   */
+  constructor(
+    store: StateStore,
+    runtime: Runtime,
+    logger: Logger = silentLogger,
+    inner: readonly StateStore[] = [],
+  ) {
+    this.scope = store.scope;
+    this.valueMaxBytes = store.valueMaxBytes;
+    this.format = store.format;
+    this.group = store.replication?.group;
+    this.monitor = new StoreMonitor(runtime, store.valueMaxBytes);
+    this.#store = store;
+    this.#wrappedStores = inner;
+    this.#wrapperCheck = new WrapperCheck(store, inner, logger);
+    this.#runtime = runtime;
+    this.#reminderCheck = new ReminderWriteCheck(this, logger);
+    const { index } = store;
+    // Check that `index` really is a state index. A store written before indexes existed may have an
+    // unrelated property of that name.
+    this.index = typeof index?.due === 'function' ? this.#adaptIndex(index) : undefined;
+    const { queue, items } = store;
+    const hasQueue = typeof queue?.heads === 'function' && typeof items?.range === 'function';
+    this.queueStore = hasQueue ? this.#adaptQueueStore(queue, items) : undefined;
+    this.#outboxSupportCheck = new OutboxSupportCheck(store, runtime, () => this.isWrapped, inner);
+  }
+
+  /** False if the store is known to be an unchanged built-in one. */
+  get isWrapped(): boolean {
+    const store = this.#store;
+    return (
+      this.#wrappedStores[0] !== store ||
+      ['save', 'append', 'saveWithin'].some((name) => Object.hasOwn(store, name))
+    );
+  }
+
+  /** See {@link OutboxSupportCheck.transformError}. */
+  get transformError(): ActorError | undefined {
+    return this.#outboxSupportCheck.transformError;
+  }
+
+  get isHeldInMemory(): boolean {
+    return this.sizeUsage() !== undefined && !this.replications.some(({ isOnDisk }) => isOnDisk);
+  }
+
+  /** Returns how much of its `totalMaxBytes` the store uses, or undefined if it has no such limit. */
+  sizeUsage(): CapacityUsage | undefined {
+    for (const backend of this.backends)
+      for (const usage of readCapacity(backend)) if (usage.limit === 'store.totalMaxBytes') return usage;
+    return undefined;
+  }
+
+  get read(): StateStore['read'] {
+    const { read } = this.#store;
+    return read && ((key) => this.#startAndCall('read', 'none', () => read.call(this.#store, key)));
+  }
+
+  /** The store's `index` and `read` members, or undefined if it lacks either. */
+  get indexed(): IndexedStore | undefined {
+    const { index, read } = this;
+    return index && read && { index, read };
+  }
+
+  /**
+   * Resolves if the store can write outbox messages and collection items together with a state. See
+   * {@link OutboxSupportCheck.require}.
+   */
+  async requireOutboxSupport(): Promise<void> {
+    try {
+      if (!this.#outboxSupportCheck.hasPassed) await this.#checkOutboxSupport();
+      this.needsQueueUpgrade = false;
+    } catch (error) {
+      if (isActorError(error, 'ACTOR_PROTOCOL_MISMATCH')) this.needsQueueUpgrade = true;
+      throw error;
+    }
+  }
+
+  /** True if {@link StoreAdapter.requireOutboxSupport} has nothing left to do, so that a write needn't wait for it. */
+  get isKnownToAcceptChanges(): boolean {
+    return this.#outboxSupportCheck.hasPassed && !this.needsQueueUpgrade;
+  }
+
+  async #checkOutboxSupport(): Promise<void> {
+    if (!this.#outboxSupportCheck.hasPassed)
+      await this.#startAndCall('isEnabled', 'none', () => this.#outboxSupportCheck.require());
+  }
+
+  /**
+   * Resolves with whether the store can write outbox messages and collection items together with a state.
+   * Unlike {@link StoreAdapter.requireOutboxSupport}, it never rejects.
+   */
+  supportsOutbox(): Promise<boolean> {
+    return this.#checkOutboxSupport().then(
+      () => true,
+      () => false,
+    );
+  }
+
+  /**
+   * Opens a snapshot as a read-only store, which the caller must stop. Resolves with undefined if the store has none.
+   * @param backend - one of `backends`, whose snapshot bypasses the wrapper and is only good for `index.verify`
+   * @throws {@link ActorError} ACTOR_STORAGE_UNAVAILABLE if the store can hold no further snapshot at the moment.
+   */
+  async openSnapshot(backend?: StateStore): Promise<StoreAdapter | undefined> {
+    let opening: Promise<StateStore | undefined> | undefined;
+    try {
+      const store = await this.#startAndCall(
+        'snapshot',
+        'none',
+        () => (opening = backend ? openVerifiableStore(backend) : openSnapshotStore(this.#store, this)),
+      );
+      return store && new StoreAdapter(store, this.#runtime);
+    } catch (error) {
+      // The snapshot may still arrive after the timeout.
+      opening?.then((late) => late?.stop()).catch(() => {});
+      throw error;
+    }
+  }
+
+  /** Undefined if the store has no identity. */
+  get identify(): StateStore['identify'] {
+    // A wrapper around several stores may be moving the data from one to another.
+    const stores = this.backends.length === 1 ? [this.#store, ...this.backends] : [this.#store];
+    const store = stores.find(({ identify }) => typeof identify === 'function');
+    const identify = this.scope === 'node' ? undefined : store?.identify?.bind(store);
+    return identify && (() => this.#startAndCall('identify', 'none', identify));
+  }
+
+  get saveWithin(): StateStore['saveWithin'] {
+    return this.#store.saveWithin?.bind(this.#store);
+  }
+
+  get eventsAfter(): StateStore['eventsAfter'] {
+    const read = this.#store.eventsAfter?.bind(this.#store);
+    return read && ((...query) => this.#startAndCall('eventsAfter', 'none', () => read(...query)));
+  }
+
+  get eventsOf(): StateStore['eventsOf'] {
+    const read = this.#store.eventsOf?.bind(this.#store);
+    return read && ((...query) => this.#startAndCall('eventsOf', 'none', () => read(...query)));
+  }
+
+  /** True if the store retains events for `events()` after a snapshot has replaced them. */
+  get retainsEvents(): boolean {
+    return this.#store.eventsAfter !== undefined;
+  }
+
+  get savesHistory(): boolean {
+    return this.#store.savesHistory === true && !this.isWrapped;
+  }
+
+  /**
+   * Lets the store discard its ownership record for a key that was never written. Does nothing if the store
+   * has no `forget` method.
+   */
+  async forget(key: string, epoch: number): Promise<void> {
+    const { forget } = this.#store;
+    if (forget !== undefined)
+      await this.#callWithTimeout('forget', 'none', () => forget.call(this.#store, key, epoch));
+  }
+
+  /**
+   * The stores that actually hold the data. An application's wrapper around them is bypassed, because it
+   * might count or delay the calls that monitoring makes.
+   */
+  get backends(): readonly StateStore[] {
+    return this.#wrappedStores.length > 0 ? this.#wrappedStores : [this.#store];
+  }
+
+  /** The consensus groups of the backends. Unlike `group`, this looks through an application's wrapper. */
+  get replications(): readonly NonNullable<StateStore['replication']>[] {
+    return this.backends.flatMap(({ replication }) => replication ?? []);
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    const loads = { limit: 'store.waitingLoads', used: this.#loadPermits.waiting, max: waitingLoadsMax };
+    return [loads, ...this.monitor.capacity(), ...this.backends.flatMap(readCapacity)];
+  }
+
+  /** The calls to the store so far. Only an outage counts as a failure. */
+  get progress(): Progress {
+    return this.#calls.progress;
+  }
+
+  get warnings(): readonly string[] {
+    return [...this.monitor.warnings, ...this.#wrapperCheck.warnings, ...this.#reminderCheck.warnings];
+  }
+
+  /** Starts the store once. After a failed start, the next call tries again. */
+  async start(): Promise<void> {
+    this.#pendingStart ??= (async () => this.#store.start())();
+    const starting = this.#pendingStart;
+    try {
+      await starting;
+      this.#isStarted = true;
+    } catch (error) {
+      if (this.#pendingStart === starting) this.#pendingStart = undefined;
+      throw error;
+    }
+  }
+
+  async stop(options?: StopOptions): Promise<void> {
+    await this.#store.stop(options);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  /**
+   * Loads a state. The load waits in a queue while too many others are running.
+   * @throws {@link ActorError} ACTOR_SHARD_MOVING if `isNeeded` returns false; also any error of the store.
+   */
+  async load(key: string, epoch: number, options: AdapterLoadOptions = {}): Promise<StoredState> {
+    const { isNeeded = () => true, ...rest } = options;
+    if (!this.#isStarted) await this.#callWithTimeout('start', 'none', () => this.start());
+    const done = await this.#loadPermits.acquire();
+    try {
+      if (isNeeded()) {
+        const stored = await this.#callWithTimeout('load', 'none', () => this.#store.load(key, epoch, rest), {
+          succeeded: () => this.monitor.recordLoadSuccess(),
+          failed: (error) => this.monitor.recordLoadFailure(key, error),
+        });
+        this.monitor.recordLoad(key, stored);
+        return stored;
+      }
+    } finally {
+      done();
+    }
+    throw new ActorError(
+      'ACTOR_SHARD_MOVING',
+      `The load of ${key} was cancelled because it is no longer needed.`,
+    );
+  }
+
+  save(key: string, value: Uint8Array, fence: Fence, options?: SaveWriteOptions): Promise<void> {
+    return this.#write('save', key, value, fence, options, () =>
+      this.#store.save(key, value, fence, options),
+    );
+  }
+
+  append(key: string, event: Uint8Array, fence: Fence, options?: AppendOptions): Promise<void> {
+    return this.#write('append', key, event, fence, options, () =>
+      this.#store.append(key, event, fence, options),
+    );
+  }
+
+  delete(key: string, fence: Fence, options?: RowOptions): Promise<void> {
+    this.#wrapperCheck.cancelCheck(key);
+    return this.#write('delete', key, noBytes, fence, options, () => this.#store.delete(key, fence, options));
+  }
+
+  #write(
+    call: WriteCall,
+    key: string,
+    bytes: Uint8Array,
+    fence: Fence,
+    options: RowOptions | undefined,
+    body: () => Promise<void>,
+  ): Promise<void> {
+    const times = options?.times;
+    const written = this.#callWithTimeout(call, 'unknown', body, {
+      succeeded: () => {
+        this.monitor.recordWriteSuccess();
+        this.monitor.recordReminderWrite(key, times);
+        if (call === 'append') this.monitor.recordAppend(key, bytes.length);
+        else this.monitor.recordSave(key, bytes.length);
+        if (call !== 'delete') this.#wrapperCheck.checkWrite(call, key, bytes, fence);
+      },
+      failed: (error) => this.monitor.recordWriteFailure(key, error),
+    });
+    if (times === undefined || this.#reminderCheck.forwardsReminders(call)) return written;
+    return written.then(() => this.#reminderCheck.ensureWritten(call, key, fence, times));
+  }
+
+  #adaptQueueStore(queue: StateQueue, items: StateItems): QueueStore {
+    return {
+      queue: {
+        read: (...all) => this.#startAndCall('queue.read', 'none', () => queue.read(...all)),
+        heads: (...all) => this.#startAndCall('queue.heads', 'none', () => queue.heads(...all)),
+        count: (receiver) => this.#startAndCall('queue.count', 'none', () => queue.count(receiver)),
+        update: (...all) => this.#startAndCall('queue.update', 'unknown', () => queue.update(...all)),
+      },
+      items: {
+        get: (names) => this.#startAndCall('items.get', 'none', () => items.get(names)),
+        range: (...all) => this.#startAndCall('items.range', 'none', () => items.range(...all)),
+        clear: (...all) => this.#startAndCall('items.clear', 'unknown', () => items.clear(...all)),
+      },
+    };
+  }
+
+  #adaptIndex(index: StateIndex): StateIndex {
+    const countUnnamed = index.countUnnamed?.bind(index);
+    const tombstones = index.tombstones?.bind(index);
+    const countTombstones = index.countUnnamedTombstones?.bind(index);
+    const otherKinds = index.otherKinds?.bind(index);
+    const verify = index.verify?.bind(index);
+    return {
+      verify: verify && ((after) => this.#startAndCall('verify', 'none', () => verify(after))),
+      otherKinds:
+        otherKinds && ((known) => this.#startAndCall('otherKinds', 'none', () => otherKinds(known))),
+      countUnnamedTombstones:
+        countTombstones &&
+        ((after) => this.#startAndCall('countUnnamedTombstones', 'none', () => countTombstones(after))),
+      tombstones:
+        tombstones && ((...all) => this.#startAndCall('tombstones', 'none', () => tombstones(...all))),
+      countUnnamed: countUnnamed && (() => this.#startAndCall('countUnnamed', 'none', countUnnamed)),
+      keys: (...all) => this.#startAndCall('keys', 'none', () => index.keys(...all)),
+      find: (...all) => this.#startAndCall('find', 'none', () => index.find(...all)),
+      count: (range) => this.#startAndCall('count', 'none', () => index.count(range)),
+      countKeys: (kind) => this.#startAndCall('countKeys', 'none', () => index.countKeys(kind)),
+      putRow: (...all) => this.#startAndCall('putRow', 'unknown', () => index.putRow(...all)),
+      putTimes: (key, times, epoch) =>
+        this.#startAndCall('putTimes', 'unknown', () => index.putTimes(key, times, epoch), {
+          succeeded: () => this.monitor.recordReminderWrite(key, times),
+          failed: (error) => this.monitor.recordWriteFailure(key, error),
+        }),
+      due: (query) => this.#startAndCall('due', 'none', () => index.due(query)),
+      tally: (...all) => this.#startAndCall('tally', 'none', () => index.tally(...all)),
+      isUpgraded: async () => {
+        this.needsUpgrade = !(await this.#startAndCall('isUpgraded', 'none', () => index.isUpgraded()));
+        return !this.needsUpgrade;
+      },
+      upgrade: async () => {
+        const result = await this.#startAndCall('upgrade', 'unknown', () => index.upgrade());
+        this.needsUpgrade = false;
+        return result;
+      },
+    };
+  }
+
+  /** Starts the store if necessary, and then calls it with a timeout. */
+  #startAndCall<T>(
+    call: string,
+    outcome: Outcome,
+    body: () => Promise<T>,
+    observer?: CallObserver,
+  ): Promise<T> {
+    const run = (): Promise<T> => this.#callWithTimeout(call, outcome, body, observer);
+    return this.#isStarted ? run() : this.#callWithTimeout('start', 'none', () => this.start()).then(run);
+  }
+
+  /** Calls the store, and rejects if it does not reply within `callTimeoutMs`. */
+  #callWithTimeout<T>(
+    call: string,
+    outcome: Outcome,
+    body: () => Promise<T>,
+    observer?: CallObserver,
+  ): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const timer = this.#runtime.after(callTimeoutMs, () => fail(timeoutError(call, outcome)));
+      const number = this.#calls.start();
+      const end = (): void => {
+        timer.cancel();
+        this.#calls.end(number);
+      };
+      const fail = (error: unknown): void => {
+        end();
+        if (isOutage(error)) {
+          markStoreOutage(error);
+          this.#calls.countFailure();
+        }
+        observer?.failed(error);
+        reject(error);
+      };
+      try {
+        Promise.resolve(body()).then((answer) => {
+          end();
+          resolve(answer);
+          observer?.succeeded();
+        }, fail);
+      } catch (error) {
+        fail(error);
+      }
+    });
+  }
+}
+
+/**
+ * Returns true if an error from a store call means that the store is unavailable. Stores pass on errors of
+ * their database driver or consensus, so there is no single code to check.
+ */
+const isOutage = (error: unknown): boolean =>
+  !isActorError(error) ||
+  (error.retryable && error.code !== 'ACTOR_STORAGE_FULL' && error.code !== 'ACTOR_LEASE_LOST');
+
+function timeoutError(call: string, outcome: Outcome): ActorError {
+  const why = `The store did not respond to "${call}" within ${callTimeoutMs} ms.`;
+  return new ActorError('ACTOR_STORAGE_IO', why, {
+    details: { call, timeoutMs: callTimeoutMs, isStoreOutage: true },
+    outcome,
+  });
+}

@@ -1,0 +1,316 @@
+// The reminder operations of one active entity. A write of the entity's state includes the reminder changes
+// that the actor passed with it. The write also marks a reminder as handled if it stores that reminder's
+// deduplication key. So when a reminder's handler saves the state, no separate write is needed for the
+// reminder.
+
+import {
+  ActorError,
+  type Headers,
+  isActorError,
+  type Message,
+  type Reminder,
+  type ReminderTime,
+} from '@actor/core';
+import { type KeepOptions, parseStoredName, type ReminderKeeper } from '@actor/core/internal';
+import { requireText } from '@actor/core/plugin';
+import type {
+  ReminderWriteWrapper,
+  ReminderContributor,
+  WriteWithReminders,
+} from '../persistence/contributors.ts';
+import { isOutcomeUnknown } from '../../shared/store-calls.ts';
+import type { EntityLocation } from '../shards/shard.ts';
+import { EntityExpiry, type EntityExpiryContext } from './entity-expiry.ts';
+import {
+  type ReminderChange,
+  expiryReminder,
+  occurrenceKeyIn,
+  occurrenceKeyOf,
+  type StoredReminder,
+} from './reminder.ts';
+import { ReminderDeletionGuard } from './reminder-deletion-guard.ts';
+import type { ReminderStores } from './reminder-stores.ts';
+import type { ReminderFactory } from './reminder-factory.ts';
+import type { ClaimedState, ReminderRecord } from './reminder-record.ts';
+import { StagedReminders } from './staged-reminders.ts';
+
+export interface EntityRemindersContext extends EntityExpiryContext {
+  readonly stores: ReminderStores;
+  readonly factory: ReminderFactory;
+  isRunning(token: string): boolean;
+  list(location: EntityLocation, staged: readonly ReminderChange[]): Promise<readonly Reminder[]>;
+  expiresAt(location: EntityLocation): Promise<number | undefined>;
+}
+
+/** The activation that the reminders belong to. */
+export interface RemindedEntity {
+  /** Returns whether the entity's `onStart` is running. */
+  isStarting(): boolean;
+  /**
+   * Called when the store rejects a reminder change because another node has loaded the entity in the
+   * meantime.
+   */
+  onOwnershipLost(error: unknown): void;
+}
+
+/** The error that aborts a conditional deletion because its condition is false. Nothing has been written. */
+export class DeletionDeclinedError extends ActorError {
+  constructor() {
+    super('ACTOR_TERMINATED', 'The entity was not deleted, because it has not expired.', { outcome: 'none' });
+  }
+}
+
+const writeWithoutReminders: ReminderWriteWrapper = async (write) => {
+  await write(undefined);
+  return writeWithoutReminders;
+};
+
+export class EntityReminders implements ReminderKeeper, ReminderContributor {
+  readonly #context: EntityRemindersContext;
+  readonly #location: EntityLocation;
+  /** The reminders that are stored with the entity's state. Undefined if the store has no index. */
+  readonly #record: ReminderRecord | undefined;
+  readonly #entity: RemindedEntity | undefined;
+  /**
+   * Evaluates the entity's `deleteAt` deadline. Undefined if the store has no index, because such a store
+   * doesn't support deadlines.
+   */
+  readonly expiry: EntityExpiry | undefined;
+  readonly deletionGuard: ReminderDeletionGuard = new ReminderDeletionGuard();
+  /**
+   * The epoch with which the entity was loaded. It is sent with each reminder change, so that the store
+   * rejects the change if another node has loaded the entity since. Undefined with a consensus, because the
+   * shard's epoch is sent instead.
+   */
+  #loadEpoch: number | undefined;
+  #isReleased = false;
+  /** The changes of an all-or-nothing handler, which the next write of the state stores. */
+  #stagedChanges: StagedReminders | undefined;
+
+  constructor(context: EntityRemindersContext, location: EntityLocation, entity: RemindedEntity | undefined) {
+    this.#entity = entity;
+    this.#context = context;
+    this.#location = location;
+    this.#record = context.stores.index?.acquireRecord(location);
+    this.expiry = this.#record && new EntityExpiry(context, this.#record);
+  }
+
+  async set(name: string, time: ReminderTime, message: Message, headers?: Headers): Promise<void> {
+    await this.#storeChange(
+      this.#adjustIfSetByOwnHandler(this.#createSetChange(name, time, message, headers)),
+    );
+  }
+
+  async forget(name: string): Promise<void> {
+    requireText('name', name);
+    await this.#storeChange({ id: this.#location.id, name });
+  }
+
+  stageSet(name: string, time: ReminderTime, message: Message, headers?: Headers): void {
+    const change = this.#createSetChange(name, time, message, headers);
+    (this.#stagedChanges ??= new StagedReminders()).add(change);
+  }
+
+  #createSetChange(name: string, time: ReminderTime, message: Message, headers?: Headers): ReminderChange {
+    const request = { name, time, message };
+    return this.#context.factory.createSetChange(this.#location.id, request, headers, this.#isStarting);
+  }
+
+  stageForget(name: string): void {
+    requireText('name', name);
+    (this.#stagedChanges ??= new StagedReminders()).add({ id: this.#location.id, name });
+  }
+
+  discardStaged(): void {
+    this.#stagedChanges = undefined;
+  }
+
+  list(): Promise<readonly Reminder[]> {
+    const staged = (this.#stagedChanges?.changes ?? []).map((one) => this.#adjustIfSetByOwnHandler(one));
+    return this.#context.list(this.#location, staged);
+  }
+
+  expiresAt(): Promise<number | undefined> {
+    return this.#context.expiresAt(this.#location);
+  }
+
+  async load<T extends ClaimedState>(load: () => Promise<T>): Promise<T> {
+    const loaded = await (this.#record?.loadWithState(load) ?? load());
+    if (this.#location.shard.epoch === undefined) this.#loadEpoch = loaded.epoch;
+    return loaded;
+  }
+
+  wrapperForSave(
+    options: KeepOptions | undefined,
+    receipts: Iterable<string | undefined>,
+  ): ReminderWriteWrapper | undefined {
+    const staged = this.#stagedChanges?.changes.map((change) => this.#adjustIfSetByOwnHandler(change));
+    this.#stagedChanges = undefined;
+    const given = options === undefined ? [] : this.createChanges(options);
+    const changes = staged === undefined ? given : [...staged, ...given];
+    const withReminders = this.wrapperForChanges(changes, receipts, options?.within !== undefined);
+    if (staged === undefined || given.length > 0 || withReminders === undefined) return withReminders;
+    // Unlike the options of a save, `ctx.remind` also works in a store without an index.
+    return async (write) =>
+      (await this.#context.stores.isIndexed(this.#location.shard))
+        ? withReminders(write)
+        : this.#storeBeforeWrite(staged, write);
+  }
+
+  /** Returns the reminder changes in the options of a write. @throws {@link ActorError} naming the invalid option. */
+  createChanges(options: KeepOptions): readonly ReminderChange[] {
+    return this.#context.factory
+      .changesFromSaveOptions(this.#location.id, options, this.#isStarting)
+      .map((change) => this.#adjustIfSetByOwnHandler(change));
+  }
+
+  /**
+   * Returns true if a write can store `changes` after `earlier` ones, and false if only that write can tell.
+   * @throws {@link ActorError} ACTOR_STORAGE_FULL if the reminders would exceed a limit.
+   */
+  checkChanges(earlier: readonly ReminderChange[], changes: readonly ReminderChange[]): boolean {
+    const isIndexed = this.#context.stores.isKnownIndexed(this.#location.shard);
+    return isIndexed && this.#record?.checkChanges(earlier, changes) === true;
+  }
+
+  /** The size of the stored reminders. A write that changes one stores them all. */
+  get storedBytes(): number {
+    return this.#record?.storedSnapshot.wake?.notes.length ?? 0;
+  }
+
+  /** Returns true if the entity is known to have no stored reminder of this name. */
+  lacks(name: string | undefined): boolean {
+    const isIndexed = this.#context.stores.isKnownIndexed(this.#location.shard);
+    return isIndexed && name !== undefined && this.#record?.lacks(name) === true;
+  }
+
+  finishedKeysAmong(receipts: readonly string[]): readonly string[] {
+    const keys = receipts.filter((receipt) => occurrenceKeyIn(receipt) !== undefined);
+    if (keys.length === 0 || !this.#context.stores.isKnownIndexed(this.#location.shard)) return [];
+    const stored = this.#record?.confirmedReminders;
+    if (stored === undefined) return [];
+    const pending = new Set<string | undefined>(Array.from(stored.values(), occurrenceKeyOf));
+    return keys.filter((receipt) => !pending.has(occurrenceKeyIn(receipt)));
+  }
+
+  /** Like `wrapperForSave`, for changes that `createChanges` has returned. */
+  wrapperForChanges(
+    given: readonly ReminderChange[],
+    receipts: Iterable<string | undefined>,
+    isInTransaction: boolean,
+  ): ReminderWriteWrapper | undefined {
+    const { stores } = this.#context;
+    if (given.length > 0) {
+      const withReminders = this.#createWriteWrapper([
+        ...this.#changesForHandledReminders(receipts),
+        ...given,
+      ]);
+      return (write) =>
+        stores.isKnownIndexed(this.#location.shard)
+          ? withReminders(write)
+          : stores.requireIndexed(this.#location.shard).then(() => withReminders(write));
+    }
+    // A write normally also marks the reminders that the entity has handled as done. Skip that inside a
+    // database transaction. The transaction's body may call `remind`, which would wait for this write and so
+    // deadlock.
+    const handled = isInTransaction ? [] : this.#changesForHandledReminders(receipts);
+    if (handled.length === 0) return undefined;
+    return (write) =>
+      this.#createWriteWrapper(handled)(write).catch((error: unknown) => {
+        if (!isActorError(error, 'ACTOR_STORAGE_FULL') || isOutcomeUnknown(error)) throw error;
+        // The state and the reminders may each fit into a write, but not together. Write only the state, and
+        // let the dispatcher store the reminder's outcome separately.
+        return writeWithoutReminders(write);
+      });
+  }
+
+  /**
+   * Resolves with a function that adds the removal of all reminders to the write that deletes the entity.
+   * Resolves with undefined if the shard still stores its reminders in one per-shard list.
+   * @param condition - if it returns false, the deletion is aborted. It is evaluated right before the write,
+   * when no other reminder change can intervene.
+   */
+  async createDeletionWrapper(condition?: () => boolean): Promise<ReminderWriteWrapper | undefined> {
+    if (!(await this.#context.stores.isIndexed(this.#location.shard))) return undefined;
+    const withReminders = this.#createWriteWrapper([{ id: this.#location.id }]);
+    return (write) =>
+      withReminders((times) =>
+        condition?.() === false ? Promise.reject(new DeletionDeclinedError()) : write(times),
+      );
+  }
+
+  /** Releases the reminder record, after the entity has stopped. */
+  release(): void {
+    if (!this.#isReleased) this.#record?.release();
+    this.#isReleased = true;
+  }
+
+  get #isStarting(): boolean {
+    return this.#entity?.isStarting() === true;
+  }
+
+  /**
+   * Adjusts a change if a reminder's own handler is setting that reminder again. Such a change must create a
+   * new occurrence even if the time is the same, because the current occurrence is already being handled.
+   */
+  #adjustIfSetByOwnHandler(change: ReminderChange): ReminderChange {
+    const { id, name } = change;
+    if (name === undefined || name === expiryReminder.name) return change;
+    const known = this.#context.stores.get(this.#location.shard.number)?.of(id).get(name);
+    return known !== undefined && this.#context.isRunning(known.token)
+      ? { ...change, setting: undefined }
+      : change;
+  }
+
+  async #storeChange(change: ReminderChange): Promise<void> {
+    try {
+      await this.deletionGuard.change(() =>
+        this.#context.stores.change(this.#location.shard, change, this.#loadEpoch),
+      );
+    } catch (error) {
+      if (this.#loadEpoch !== undefined && isActorError(error, 'ACTOR_LEASE_LOST'))
+        this.#entity?.onOwnershipLost(error);
+      throw error;
+    }
+  }
+
+  /**
+   * Stores staged changes in a shard's reminder list, which can't share a write with the state. They go first, because a
+   * queued message is delivered again after a crash in between.
+   */
+  async #storeBeforeWrite(
+    changes: readonly ReminderChange[],
+    write: WriteWithReminders,
+  ): Promise<ReminderWriteWrapper> {
+    for (const change of changes)
+      await this.#context.stores.change(this.#location.shard, change, this.#loadEpoch);
+    return writeWithoutReminders(write);
+  }
+
+  #createWriteWrapper(changes: readonly ReminderChange[]): ReminderWriteWrapper {
+    return async (write) => {
+      // Keep the entity's in-memory reminder record alive until the write has finished, even if the entity
+      // stops first. If the entity is activated again, it then gets the same record, which queues its writes
+      // behind this one.
+      const record = this.#context.stores.requireIndex().acquireRecord(this.#location);
+      try {
+        return this.#createWriteWrapper(await record.writeWithState(changes, write));
+      } finally {
+        record.release();
+      }
+    };
+  }
+
+  #changesForHandledReminders(receipts: Iterable<string | undefined>): readonly ReminderChange[] {
+    const { stores, factory } = this.#context;
+    const stored = this.#record?.storedSnapshot;
+    if (stored?.wake === undefined || !factory.isDue(stored.wake.dueMs)) return [];
+    if (stores.get(this.#location.shard.number) === undefined) return [];
+    const storedKeys = new Set(receipts);
+    const isHandled = (reminder: StoredReminder): boolean =>
+      storedKeys.has(`${parseStoredName(reminder.message).name} ${occurrenceKeyOf(reminder)}`);
+    return [...stored.reminders]
+      .filter(([, reminder]) => isHandled(reminder))
+      .map(([name, reminder]) => factory.createChangeForHandledReminder(this.#location.id, name, reminder));
+  }
+}

@@ -1,0 +1,303 @@
+// Queries the state store's index for the due reminders of one entity type, across all shards of this node, and loads those that are due
+// soon into memory. It also detects when the store has been upgraded.
+
+import type { Logger, Runtime, Timer } from '@actor/core';
+import { yieldIfDue } from '@actor/core/internal';
+import { backoffMs, type DueQuery, type ShardTally } from '@actor/core/plugin';
+import { outsideAsyncContext } from '../../shared/async-context.ts';
+import { type EntityLocation, type Shard, ShardKey } from '../shards/shard.ts';
+import type { ShardSet } from '../shards/shard-set.ts';
+import type { Alarm } from './alarm.ts';
+import { IndexedReminderStore, type SharedReminderIndex } from './indexed-reminder-store.ts';
+import {
+  type ReminderSnapshot,
+  type ReminderStorage,
+  ReminderRecord,
+  type ReminderRecordHost,
+} from './reminder-record.ts';
+
+export interface ReminderIndexOptions {
+  readonly store: ReminderStorage;
+  readonly hasMessage: (message: string) => boolean;
+  readonly shards: ShardSet;
+  /**
+   * The maximum number of entities whose reminders are held in memory because they are due soon. After the
+   * limit was reached, more are fetched when the number has dropped to half.
+   * @defaultValue 20,000
+   */
+  readonly soonMax?: number | undefined;
+  /** Called when the store is first found to be upgraded, and then at each poll, about once a minute. */
+  readonly onUpgraded: () => void;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+}
+
+/**
+ * How far ahead of their due time reminders are fetched from the store. It is longer than two check intervals
+ * of the scheduler, so that one slow query delays no reminder.
+ */
+const lookaheadMs = 25_000;
+const dueSoonEntitiesMaxDefault = 20_000;
+/** The minimum number of pages in which the due reminders are fetched when there are enough to reach the memory limit. */
+const pagesPerFullFetchMin = 20;
+/** An embedded store reads a page in one turn of the event loop. */
+const entitiesPerPageMax = 250;
+/**
+ * The interval at which the store is polled even if no reminder is pending. A previous owner's write may
+ * still add a reminder, and the store may be upgraded at any time.
+ */
+const idlePollBackoff = { minMs: 10_000, maxMs: 60_000 };
+/** The number of consecutive failed queries after which reminders are late and a warning is logged. */
+const warnAfterFailedFetches = 3;
+
+/** The reminder records of a shard's entities that are active, due soon or being changed, by id. */
+const recordsShardKey = new ShardKey<Map<string, ReminderRecord>>();
+
+export class ReminderIndex implements ReminderRecordHost, SharedReminderIndex {
+  readonly store: ReminderStorage;
+  readonly runtime: Runtime;
+  readonly hasMessage: (message: string) => boolean;
+  readonly #options: ReminderIndexOptions;
+  /** The per-shard reminder stores whose shards are included in the queries for due reminders. */
+  readonly #attachedStores = new Set<IndexedReminderStore>();
+  readonly #storeShardKey = new ShardKey<IndexedReminderStore>((shard) => this.detach(shard));
+  #isUpgraded = false;
+  /** The upgrade check in flight. Shards that arrive at the same time share one request. */
+  #upgradeCheck: Promise<boolean> | undefined;
+  #pendingCountRequest:
+    | { readonly shards: number[]; readonly tallies: Promise<readonly ShardTally[]> }
+    | undefined;
+  readonly #dueSoonEntitiesMax: number;
+  #dueSoonCount = 0;
+  /**
+   * The earliest due time among the reminders that were not loaded because the memory limit was reached.
+   * Undefined if all were loaded.
+   */
+  #earliestUnloadedDueMs: number | undefined;
+  /**
+   * The query at which the next fetch resumes when there are more overdue reminders than fit in memory.
+   * Starting over could load the same entities every time, and starve the others if those can't start.
+   */
+  #unfinishedDueQuery: DueQuery | undefined;
+  #fetchStatus: 'none' | 'running' | 'again' = 'none';
+  /** The number of consecutive failed fetches. */
+  #failedFetches = 0;
+  #idleTimer: Timer | undefined;
+  #hasWarnedOfDecoding = false;
+  #isStopped = false;
+
+  constructor(options: ReminderIndexOptions) {
+    this.#options = options;
+    this.store = options.store;
+    this.runtime = options.runtime;
+    this.hasMessage = options.hasMessage;
+    this.#dueSoonEntitiesMax = options.soonMax ?? dueSoonEntitiesMaxDefault;
+  }
+
+  get isStopped(): boolean {
+    return this.#isStopped;
+  }
+
+  get isKnownUpgraded(): boolean {
+    return this.#isUpgraded;
+  }
+
+  /**
+   * The end of the look-ahead window: reminders that are due by this time are held in memory. The window is
+   * shortened when the memory limit has left out an earlier reminder.
+   */
+  get lookaheadEndMs(): number {
+    const nowMs = Math.floor(this.runtime.wallMs());
+    return Math.max(nowMs, Math.min(nowMs + lookaheadMs, this.#earliestUnloadedDueMs ?? Infinity));
+  }
+
+  findRecord({ id, shard }: EntityLocation): ReminderRecord | undefined {
+    return shard.get(recordsShardKey)?.get(id);
+  }
+
+  acquireRecord(entity: EntityLocation): ReminderRecord {
+    const { id, shard } = entity;
+    const records =
+      shard.get(recordsShardKey) ?? shard.set(recordsShardKey, new Map<string, ReminderRecord>());
+    const record = records.get(id) ?? new ReminderRecord(this, entity);
+    records.set(id, record);
+    return record.addReference();
+  }
+
+  onRecordReleased(record: ReminderRecord): void {
+    if (this.findRecord(record) === record) record.shard.get(recordsShardKey)?.delete(record.id);
+  }
+
+  onRemindersChanged(record: ReminderRecord, before: ReminderSnapshot, isOwn: boolean): void {
+    const { id: entity, shard, storedSnapshot } = record;
+    shard.get(this.#storeShardKey)?.onRemindersChanged(record, before, isOwn);
+    if (storedSnapshot.fault === undefined || this.#hasWarnedOfDecoding) return;
+    this.#hasWarnedOfDecoding = true;
+    this.#options.logger.warn(
+      { err: storedSnapshot.fault.error, entity },
+      'failed to decode the stored reminders of an entity',
+    );
+  }
+
+  onUnknownOutcome({ shard }: ReminderRecord): void {
+    // The shard may have been acquired again since the write started, so mark the counts of its current
+    // reminder store as stale.
+    this.#storeOf(shard.number)?.markCountsStale();
+  }
+
+  reserveDueSoonSlot(dueMs: number): boolean {
+    const hasCapacity = this.#dueSoonCount < this.#dueSoonEntitiesMax;
+    if (hasCapacity) this.#dueSoonCount += 1;
+    else this.#earliestUnloadedDueMs = Math.min(dueMs, this.#earliestUnloadedDueMs ?? Infinity);
+    return hasCapacity;
+  }
+
+  releaseDueSoonSlot(): void {
+    this.#dueSoonCount -= 1;
+    if (this.#earliestUnloadedDueMs === undefined || this.#dueSoonCount > this.#dueSoonEntitiesMax / 2)
+      return;
+    this.#earliestUnloadedDueMs = undefined;
+    this.fetchDueReminders();
+  }
+
+  /**
+   * Handles a reminder that did not reach its entity. If other due reminders are waiting for memory, this
+   * entity's reminders are evicted so that the others can run first.
+   */
+  handleFailedDelivery({ shard, id }: Pick<Alarm, 'shard' | 'id'>): void {
+    if (this.#earliestUnloadedDueMs !== undefined) this.#storeOf(shard)?.evict(id);
+  }
+
+  /**
+   * Resolves with whether the store is upgraded. It never reuses a request that was sent before this call,
+   * because a shard's previous owner may have seen the upgrade since then, and migrated the shard's
+   * reminders.
+   */
+  async isUpgraded(): Promise<boolean> {
+    if (this.#isUpgraded) return true;
+    this.#upgradeCheck ??= this.#runInNextMacrotask(() => {
+      this.#upgradeCheck = undefined;
+      return this.store.index.isUpgraded();
+    });
+    if ((await this.#upgradeCheck) && !this.#isUpgraded) {
+      this.#isUpgraded = true;
+      this.#options.onUpgraded();
+    }
+    this.#schedulePoll(1);
+    return this.#isUpgraded;
+  }
+
+  /** Resolves with a new reminder store for a shard whose reminders are all stored with their entities. */
+  async open(shard: Shard): Promise<IndexedReminderStore> {
+    const tallies = await this.#countReminders(shard.number);
+    const tally = tallies.find((one) => one.shard === shard.number);
+    return new IndexedReminderStore(this, shard, tally);
+  }
+
+  attach(store: IndexedReminderStore): void {
+    this.detach(store.shard);
+    this.#attachedStores.add(store.shard.set(this.#storeShardKey, store));
+    this.#unfinishedDueQuery = undefined;
+    if (!store.isIdle) this.fetchDueReminders();
+    this.#schedulePoll(1);
+  }
+
+  /** Excludes the shard from the queries, and frees the memory of its reminders. */
+  detach(shard: Shard): void {
+    const store = shard.get(this.#storeShardKey);
+    if (store === undefined) return;
+    shard.delete(this.#storeShardKey);
+    this.#attachedStores.delete(store);
+    store.close();
+  }
+
+  /** Loads the reminders that are due soon into memory. */
+  fetchDueReminders(): void {
+    if (this.#attachedStores.size === 0 || this.#isStopped) return;
+    const isRunning = this.#fetchStatus !== 'none';
+    this.#fetchStatus = 'again';
+    if (!isRunning) void this.#runInNextMacrotask(() => this.#fetchAll());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#idleTimer?.cancel();
+  }
+
+  #storeOf(number: number): IndexedReminderStore | undefined {
+    return this.#options.shards.latest(number)?.get(this.#storeShardKey);
+  }
+
+  #countReminders(shard: number): Promise<readonly ShardTally[]> {
+    const { kind, index } = this.store;
+    const shards = this.#pendingCountRequest?.shards ?? [];
+    shards.push(shard);
+    this.#pendingCountRequest ??= {
+      shards,
+      tallies: this.#runInNextMacrotask(() => {
+        this.#pendingCountRequest = undefined;
+        return index.tally(kind, shards);
+      }),
+    };
+    return this.#pendingCountRequest.tallies;
+  }
+
+  async #fetchAll(): Promise<void> {
+    while (this.#fetchStatus === 'again') {
+      this.#fetchStatus = 'running';
+      try {
+        await this.#fetchPages();
+        this.#failedFetches = 0;
+      } catch (error) {
+        this.#failedFetches += 1;
+        const level = this.#failedFetches === warnAfterFailedFetches ? 'warn' : 'debug';
+        this.#options.logger[level](
+          { err: error },
+          'failed to read due reminders from the store; reminders may be late',
+        );
+      }
+    }
+    this.#fetchStatus = 'none';
+  }
+
+  async #fetchPages(): Promise<void> {
+    const { kind, index } = this.store;
+    const limit = Math.min(entitiesPerPageMax, this.#dueSoonEntitiesMax / pagesPerFullFetchMin);
+    this.#earliestUnloadedDueMs = undefined;
+    const shards = Array.from(this.#attachedStores, ({ shard }) => shard.number);
+    let query = this.#unfinishedDueQuery ?? { kind, shards, untilMs: this.lookaheadEndMs, limit };
+    this.#unfinishedDueQuery = undefined;
+    while (true) {
+      const { hits, next } = await index.due(query);
+      if (this.#isStopped) return;
+      for (const { key, ...times } of hits)
+        this.#storeOf(times.wake.shard)?.addDueEntity(key.slice(kind.length + 1), times);
+      if (this.#earliestUnloadedDueMs !== undefined) break;
+      if (next === undefined) return;
+      query = { ...query, after: next };
+      await yieldIfDue(this.runtime);
+    }
+    if (this.#earliestUnloadedDueMs <= this.runtime.wallMs()) this.#unfinishedDueQuery = query;
+    for (const store of this.#attachedStores) store.evictNotDueSoon();
+  }
+
+  #schedulePoll(attempt: number): void {
+    if (this.#isStopped) return;
+    this.#idleTimer ??= this.runtime.after(backoffMs(idlePollBackoff, attempt), () => {
+      this.#idleTimer = undefined;
+      this.#schedulePoll(attempt + 1);
+      // Retry the migration of any per-shard reminder lists that could not be migrated because the store was
+      // full.
+      if (this.#isUpgraded) this.#options.onUpgraded();
+      // A failure is harmless, because the next poll asks again.
+      this.isUpgraded().catch(() => {});
+      if ([...this.#attachedStores].every(({ isIdle }) => isIdle)) this.fetchDueReminders();
+    });
+  }
+
+  /** Runs `body` in the next macrotask, so that calls in the current one can be batched. */
+  async #runInNextMacrotask<T>(body: () => Promise<T>): Promise<T> {
+    await new Promise<void>((resolve) => this.runtime.macrotask(resolve));
+    return outsideAsyncContext(this.runtime, body);
+  }
+}

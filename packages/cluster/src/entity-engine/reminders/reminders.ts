@@ -1,0 +1,225 @@
+// The reminders of the entities of one type. This class connects the reminder stores, the scheduler and the
+// dispatcher. It serves both the calls of active entities and the calls on an entity handle.
+
+import type { Headers, Reminder } from '@actor/core';
+import { yieldIfDue } from '@actor/core/internal';
+import type { ReminderPage, ReminderRequest } from '@actor/core/internal';
+import { requireText } from '@actor/core/plugin';
+import type { EntityLocation, Shard } from '../shards/shard.ts';
+import type { WorkGate } from '../../shared/work-gate.ts';
+import { ReminderScheduler } from './scheduler.ts';
+import { Calendar } from './calendar.ts';
+import { Dispatcher, type DispatcherOptions } from './dispatcher.ts';
+import { ExpiryChecker, type ExpiryContext } from './expiry-checker.ts';
+import { deadlineOf } from './expiry-rule.ts';
+import { EntityReminders, type EntityRemindersContext, type RemindedEntity } from './entity-reminders.ts';
+import { resolveReminderChange } from './occurrence.ts';
+import {
+  applyChange,
+  type ReminderChange,
+  type RemindersByName,
+  type ReminderCounts,
+  expiryReminder,
+} from './reminder.ts';
+import { ReminderStores, type ReminderStoresOptions } from './reminder-stores.ts';
+import { ReminderFactory, type ReminderFactoryOptions, type SetReminderAttempt } from './reminder-factory.ts';
+import { toCurrentMessage, toListedReminder, whyUndeliverable } from './reminder-message.ts';
+
+export interface RemindersOptions
+  extends
+    Omit<ReminderStoresOptions, 'hasMessage' | 'onOpened'>,
+    Pick<DispatcherOptions, 'mayActivate' | 'send' | 'onOutcomeStored'>,
+    Pick<ReminderFactoryOptions, 'protocol' | 'copy'> {
+  /** Returns the number of shards of the entity type. */
+  readonly shardCount: () => number;
+  readonly gate: WorkGate;
+  readonly expiry?: ExpiryContext | undefined;
+}
+
+export interface PageRequest {
+  /** The cursor from the previous page. */
+  readonly after?: string | undefined;
+}
+
+export class Reminders {
+  readonly #options: RemindersOptions;
+  readonly #factory: ReminderFactory;
+  readonly #context: EntityRemindersContext;
+  readonly #stores: ReminderStores;
+  readonly #dispatcher: Dispatcher;
+  readonly #scheduler: ReminderScheduler;
+
+  constructor(options: RemindersOptions) {
+    this.#options = options;
+    const { gate, protocol, runtime, logger } = options;
+    const mayActivate = (shard: number): boolean => gate.isOpen && options.mayActivate(shard);
+    const whyUnknown = (message: string): string | undefined =>
+      message === expiryReminder.message ? undefined : whyUndeliverable(protocol, message);
+    const hasMessage = (message: string): boolean => whyUnknown(message) === undefined;
+    const calendar = new Calendar();
+    const stores = new ReminderStores({
+      ...options,
+      hasMessage,
+      onOpened: (shard, store) => this.#scheduler.watchShard(shard, store),
+    });
+    const common = { stores, calendar, mayActivate, runtime, logger };
+    this.#stores = stores;
+    const expiries = new ExpiryChecker({ ...options, stores, context: options.expiry });
+    this.#factory = new ReminderFactory({ ...options, calendar, deadlineBase: () => expiries.nowMs() });
+    this.#context = {
+      stores,
+      expiries,
+      factory: this.#factory,
+      send: options.send,
+      isRunning: (token) => this.#scheduler.isRunning(token),
+      isStashed: (token) => this.#scheduler.isStashed(token),
+      expedite: (token) => this.#scheduler.sendNowIfQueued(token),
+      list: async (entity, staged) =>
+        (await this.list(entity, staged)).map((one) => toListedReminder(protocol, one)),
+      expiresAt: (entity) => this.expiresAt(entity),
+    };
+    this.#dispatcher = new Dispatcher({
+      ...common,
+      whyUnknown,
+      hasExpired: ({ shard, id }) =>
+        expiries.decideExpiry(shard, stores.get(shard)?.of(id) ?? new Map()) === 'expired',
+      onOutcomeStored: options.onOutcomeStored,
+      send: (id, reminder, delivery) => {
+        // The handler gets a copy, because it may modify the payload and the reminder may be sent again.
+        const stored = {
+          name: reminder.message,
+          payload: reminder.payload && options.copy(reminder.payload).copy,
+        };
+        const { name: message, payload } = toCurrentMessage(protocol, stored);
+        options.send(id, { ...reminder, message, payload }, delivery);
+      },
+    });
+    this.#scheduler = new ReminderScheduler({ ...common, hasMessage, dispatcher: this.#dispatcher });
+  }
+
+  /**
+   * Starts or stops serving a shard's reminders to match its ownership. Call it for each shard after a change
+   * of ownership.
+   */
+  handleOwnerChange(shard: number): void {
+    this.#stores.handleOwnerChange(shard);
+    this.#context.expiries.handleOwnerChange(shard);
+    if (this.#stores.get(shard) === undefined) this.#dispatcher.abortQueuedDeliveries(shard);
+  }
+
+  /** Schedules the reminders that became due while the node could start no work. */
+  scheduleDueReminders(): void {
+    this.#scheduler.scheduleDueReminders();
+  }
+
+  /**
+   * Returns true if a reminder handler has started and its outcome is not stored yet.
+   * @param shard - the shard to check; all shards by default
+   */
+  hasUnstoredOutcome(shard?: number): boolean {
+    return shard === undefined
+      ? this.#dispatcher.hasAnyUnstoredOutcome
+      : this.#dispatcher.hasUnstoredOutcome(shard);
+  }
+
+  /** Returns the reminders of an entity that is being activated. The caller must release them when the entity stops. */
+  forEntity(location: EntityLocation, entity?: RemindedEntity): EntityReminders {
+    return new EntityReminders(this.#context, location, entity);
+  }
+
+  /** The numbers of reminders and of failed reminders on this node. */
+  get counts(): ReminderCounts {
+    let [reminders, failedReminders] = [0, 0];
+    for (const [, { counts }] of this.#stores.listOpenStores()) {
+      reminders += counts.reminders;
+      failedReminders += counts.failedReminders;
+    }
+    return { reminders, failedReminders };
+  }
+
+  /**
+   * Resolves with the tokens of the reminders that must be removed separately when the entity is deleted. See
+   * {@link ReminderStore.renewalsOf}.
+   */
+  async renewalsOf({ id, shard }: EntityLocation): Promise<readonly string[]> {
+    return (await this.#stores.open(shard)).renewalsOf(id);
+  }
+
+  /** Removes the reminders of a deleted entity that have these tokens. See {@link ReminderStore.drop}. */
+  async drop({ id, shard }: EntityLocation, renewals: readonly string[]): Promise<void> {
+    if (renewals.length > 0) await (await this.#stores.open(shard)).drop(id, new Set(renewals));
+  }
+
+  /** Returns a new token and the current time, which make a request to `set` idempotent. */
+  createSetAttempt(): SetReminderAttempt {
+    return this.#factory.createSetAttempt();
+  }
+
+  /** Sets a reminder without activating the entity. */
+  async set(
+    { id, shard }: EntityLocation,
+    request: ReminderRequest & SetReminderAttempt,
+    headers: Headers | undefined,
+  ): Promise<void> {
+    await this.#stores.change(
+      shard,
+      this.#factory.createStoredSetChange(id, request, headers, false, request),
+    );
+  }
+
+  /** Removes a reminder without activating the entity. */
+  async forget({ id, shard }: EntityLocation, name: string): Promise<void> {
+    requireText('name', name);
+    await this.#stores.change(shard, { id, name });
+  }
+
+  /**
+   * Resolves with the entity's reminders, earliest first, as they are after the `staged` changes. Their messages are as
+   * stored, and the caller migrates them.
+   */
+  async list(
+    { id, shard }: EntityLocation,
+    staged: readonly ReminderChange[] = [],
+  ): Promise<readonly Reminder[]> {
+    const reminders = new Map(await (await this.#stores.open(shard)).read(id));
+    for (const change of staged) applyChange(reminders, resolveReminderChange(reminders, change));
+    return this.#toPublicReminders(reminders);
+  }
+
+  /** Resolves with the entity's `deleteAt`, or undefined if it has none. */
+  async expiresAt({ id, shard }: EntityLocation): Promise<number | undefined> {
+    return deadlineOf(await (await this.#stores.open(shard)).read(id));
+  }
+
+  /** Resolves with a page of the reminders of all entities in the shard. */
+  async page(shard: Shard, { after }: PageRequest): Promise<ReminderPage> {
+    await yieldIfDue(this.#options.runtime);
+    const { entities, last } = await (await this.#stores.open(shard)).page(after);
+    const reminders = entities.flatMap(([id, stored]) =>
+      this.#toPublicReminders(stored).map((one) => ({ id, ...one })),
+    );
+    return { reminders, shards: this.#options.shardCount(), last };
+  }
+
+  stop(): void {
+    this.#scheduler.stop();
+    this.#dispatcher.stop();
+    this.#stores.stop();
+  }
+
+  /** Converts stored reminders to their public form. */
+  #toPublicReminders(stored: RemindersByName): readonly Reminder[] {
+    const own = [...stored].filter(([name]) => name !== expiryReminder.name);
+    return own
+      .map(([name, { token, message, payload, cron, timezone, course }]) => ({
+        name,
+        message: { name: message, payload: payload && this.#options.copy(payload).copy },
+        dueMs: course.end === undefined ? course.dueMs : undefined,
+        cron,
+        timezone,
+        failures: course.failures ?? 0,
+        failure: this.#scheduler.lastErrorOf(token)?.message ?? course.failure,
+      }))
+      .toSorted((a, b) => (a.dueMs ?? Infinity) - (b.dueMs ?? Infinity));
+  }
+}

@@ -1,0 +1,423 @@
+// A state store that survives the loss of nodes without a database. Each write is a log entry in a dedicated
+// consensus group, which every node of the cluster replicates.
+
+import {
+  ActorError,
+  type CapacityUsage,
+  type ConsensusGroup,
+  isActorError,
+  type Outcome,
+  type ReadLevel,
+  type StartOptions,
+  type StateStore,
+  type StateStoreOptions,
+} from '@actor/core';
+import {
+  assert,
+  type CatalogQuestion,
+  catalogReads,
+  type ChangeOptions,
+  demandEpoch,
+  encodeRow,
+  encodeTimes,
+  type Fence,
+  kindOfKey,
+  type ListingChange,
+  listingChangeOf,
+  type LoadOptions,
+  notUpgraded,
+  optionRules as rules,
+  OptionTable,
+  type OwnedState,
+  pause,
+  queueNotEnabled,
+  rowAndTimesOf,
+  type ReplicaStorage,
+  type RowOptions,
+  type SaveWriteOptions,
+  type StateIndex,
+  type StateItems,
+  type StateLimits,
+  type StateQueue,
+  stateRefused,
+  type StateSnapshot,
+  type StateStoreContext,
+  stateStoreOptions,
+  stateTaken,
+  type StateWrite,
+  StorageLife,
+  type StoredState,
+  type StoreIdentity,
+  unlessAborted,
+  type WriteChanges,
+} from '@actor/core/plugin';
+import {
+  decodeState,
+  hashKey,
+  contentOf,
+  encodeCommand,
+  noContent,
+  encodeQuery,
+  type CommandResult,
+  type StateCommand,
+  type StateQuery,
+} from './state-codec.ts';
+import { replicatedIdentity } from '../../shared/replicated-identity.ts';
+import { createDiskGroupJoin, type DiskGroupContext, diskGroupOf } from './disk-group.ts';
+import { DiskStateMachine } from './disk-machine.ts';
+import { decodeIndexResult, encodeIndexQuery, encodeIndexedCommand } from './index-codec.ts';
+import { encodeQueueCommand } from './queue-codec.ts';
+import { createQueueAndItems } from './replicated-queue.ts';
+import { openReplicaView } from './replicated-snapshot.ts';
+import { addsData, EntityStateMachine, storedOnDiskError } from './state-machine.ts';
+import { propose, proposalRetryMs, unsupportedCommandError } from './state-proposal.ts';
+import { UpgradeGate } from './upgrade-gate.ts';
+import { createPatch, patchedValueMinBytes } from './value-patch.ts';
+
+/** The options of {@link replicatedState}. */
+export interface ReplicatedStateOptions extends StateStoreOptions {
+  /**
+   * The name of the consensus group. Stores with the same group name share their data, on any node.
+   * @defaultValue 'entity-state'
+   */
+  readonly group?: string | undefined;
+  /**
+   * Keeps each node's replica on disk, such as `lmdbReplica()` from `@actor/storage-lmdb`. Every node needs it, and it
+   * can't be added or removed once the store has data. With it, `totalMaxBytes` defaults to 10 GB.
+   * @defaultValue the replicas are in memory
+   */
+  readonly storage?: ReplicaStorage | undefined;
+}
+
+export type ReplicatedStateContext = Pick<
+  StateStoreContext,
+  | 'runtime'
+  | 'timing'
+  | 'replicate'
+  | 'machineOf'
+  | 'excludeEarlier'
+  | 'excludeNodesWithoutQueue'
+  | 'mayWritePatches'
+  | 'onCreated'
+> &
+  // Only a store with `storage` needs these.
+  Partial<Pick<StateStoreContext, 'clusterName' | 'nodeId' | 'files' | 'excludeNodesWithoutDiskReplicas'>>;
+
+const diskTotalMaxBytes = 10_000_000_000;
+
+const replicatedStateOptions: OptionTable<ReplicatedStateOptions, 'storage'> = new OptionTable({
+  ...stateStoreOptions.rows,
+  group: { rule: rules.string, default: 'entity-state' },
+  storage: { rule: rules.callable },
+});
+
+/**
+ * Creates a state store that replicates entity states to every node of the cluster. It requires a total-order
+ * consensus such as `raft()`. Each node holds all states, in memory unless `storage` is given.
+ *
+ * To use the store without entities, start it on every voter. Call `index.upgrade()` once before you use its
+ * `index`, and `queue.enable()` once before you use its `queue` or `items`.
+ *
+ * @example
+ * const state = replicatedState({ totalMaxBytes: 1_000_000_000 });
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID if an option is invalid. The returned factory throws the
+ * same code if the cluster has no total-order consensus.
+ */
+export function replicatedState(
+  options: ReplicatedStateOptions = {},
+): (context: ReplicatedStateContext) => ReplicatedState {
+  const { group, storage, ...limits } = replicatedStateOptions.read(options);
+  if (storage !== undefined) limits.totalMaxBytes = options.totalMaxBytes ?? diskTotalMaxBytes;
+  return (context) => {
+    const store = new ReplicatedState(context, group, limits, storage);
+    context.onCreated?.(store);
+    return store;
+  };
+}
+
+/**
+ * A state store that is replicated by consensus. Create it with {@link replicatedState}.
+ *
+ * @example
+ * const carts = cluster.entities(cart, { store: replicatedState() });
+ */
+export class ReplicatedState implements StateStore {
+  readonly scope = 'cluster';
+  /** The name of the consensus group that stores the states. */
+  readonly group: string;
+  /** True if the store has the option `storage`. */
+  readonly isOnDisk: boolean;
+  readonly valueMaxBytes: number;
+  /** The maximum total size of all states in the group, in bytes. */
+  readonly totalMaxBytes: number;
+  readonly queue: StateQueue;
+  readonly items: StateItems;
+  /** Identifies the store by its group, which is unique within the cluster. */
+  readonly identify = (): Promise<StoreIdentity> => Promise.resolve(replicatedIdentity(this.group));
+  readonly #context: ReplicatedStateContext;
+  readonly #limits: StateLimits;
+  readonly #replicate: () => Promise<ConsensusGroup>;
+  readonly #lifecycle = new StorageLife<ConsensusGroup>({
+    open: (signal) => this.#joinGroup(signal),
+    close: () => Promise.resolve(),
+  });
+  readonly #upgradeGate: UpgradeGate;
+  #pendingJoin: Promise<ConsensusGroup> | undefined;
+
+  readonly index: StateIndex = {
+    ...catalogReads((request) => this.#queryIndex(request)),
+    putRow: async (key, row, fence) => this.#putIndexData('row', key, fence, { row: encodeRow(row) }),
+    putTimes: async (key, times, epoch) =>
+      this.#putIndexData('times', key, { epoch, version: 0 }, { times: encodeTimes(times) }),
+    isUpgraded: () => this.#upgradeGate.isUpgraded(),
+    upgrade: () => this.#upgradeGate.upgrade(),
+    countUnnamed: () => this.#upgradeGate.countUnnamedStates(),
+  };
+
+  /** @internal */
+  constructor(context: ReplicatedStateContext, name: string, limits: StateLimits, storage?: ReplicaStorage) {
+    const { replicate } = context;
+    if (replicate === undefined) {
+      const message =
+        'replicatedState() needs a consensus with total order. Configure the nodes with "consensus: raft()", for example.';
+      throw new ActorError('ACTOR_CONFIG_INVALID', message, { details: { path: 'consensus' } });
+    }
+    this.group = name;
+    this.isOnDisk = storage !== undefined;
+    this.valueMaxBytes = limits.valueMaxBytes;
+    this.totalMaxBytes = limits.totalMaxBytes;
+    this.#context = context;
+    this.#limits = limits;
+    this.#upgradeGate = new UpgradeGate(context, () => this.#lifecycle.store);
+    const { queue, items } = createQueueAndItems(context, () => this.#lifecycle.store, this.#upgradeGate);
+    this.queue = queue;
+    this.items = items;
+    this.#replicate =
+      storage === undefined
+        ? () => replicate(name, new EntityStateMachine())
+        : createDiskGroupJoin(requireDiskContext(context), replicate, name, storage);
+  }
+
+  /** @experimental */
+  get replication(): NonNullable<StateStore['replication']> {
+    return { group: this.group, isOnDisk: this.isOnDisk };
+  }
+
+  /**
+   * True if another node has put the store on disk, while this one has no `storage`.
+   * @internal
+   */
+  get lacksStorage(): boolean {
+    const machine = this.#context.machineOf?.(this.group);
+    return !this.isOnDisk && machine instanceof EntityStateMachine && machine.isOnDisk;
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    const { group, totalMaxBytes } = this;
+    const machine = this.#context.machineOf?.(this.isOnDisk ? diskGroupOf(group) : group);
+    const isOnDisk = machine instanceof DiskStateMachine;
+    const used = isOnDisk || machine instanceof EntityStateMachine ? machine.heldBytes : 0;
+    const size = { limit: 'store.totalMaxBytes', scope: group, used, max: totalMaxBytes };
+    return isOnDisk ? [size, ...machine.capacity()] : [size];
+  }
+
+  /** Resolves once this node has joined the consensus group, which requires a quorum. */
+  start(options?: StartOptions): Promise<void> {
+    return this.#lifecycle.start(options);
+  }
+
+  stop(): Promise<void> {
+    return this.#lifecycle.stop();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  async load(name: string, epoch: number, { signal }: LoadOptions = {}): Promise<StoredState> {
+    const [group, gate] = [this.#lifecycle.store, this.#upgradeGate];
+    signal?.throwIfAborted();
+    demandEpoch(epoch);
+    if (!gate.isAutomaticUpgradeChecked) await unlessAborted(gate.upgradeIfClusterIsNew(), signal);
+    const key = hashKey(name);
+    const claim = async (change?: ListingChange): Promise<void> => {
+      const command = encodeCommand({ kind: 'claim', key, epoch });
+      const entry = change === undefined ? command : encodeIndexedCommand(change, command);
+      this.#assertAccepted(...(await propose(this.#context, group, entry, signal)));
+    };
+    // If this epoch already owns the key, as after a passivation, skip the log write. The linearizable read
+    // below detects a newer owner.
+    if ((await this.#query({ kind: 'owner', key }, 'stale', signal)).owner < epoch) await claim();
+    const state = await this.#query({ kind: 'state', key }, 'linearizable', signal);
+    if (state.owner !== epoch) throw stateTaken(state.owner);
+    // Reading the local replica is enough here. The linearizable read above has already brought that replica
+    // up to date.
+    const isUpgraded = gate.isOpen || (await gate.readStatus('stale')).isUpgraded;
+    // A state that an earlier release wrote is stored only under a hash of its key, so add the key's name now
+    // for the index. Skip keys without data, because merely reading an entity must not store its id.
+    const hasContent = state.value !== undefined || state.events.length > 0;
+    if (isUpgraded && hasContent && state.listing === undefined) await claim({ name: toIndexedName(name) });
+    return toStoredState(state);
+  }
+
+  async read(key: string): Promise<StoredState> {
+    return toStoredState(await this.#query({ kind: 'state', key: hashKey(key) }, 'linearizable'));
+  }
+
+  /** @experimental */
+  readonly snapshot = async (): Promise<StateSnapshot> => {
+    const { readOwned, ...view } = await openReplicaView(this.#context.runtime, () => this.#lifecycle.store);
+    return { ...view, store: this, read: async (key) => toStoredState(await readOwned(key)) };
+  };
+
+  save(key: string, value: Uint8Array, fence: Fence, options?: SaveWriteOptions): Promise<void> {
+    const replaces = options?.replaces;
+    const base = value.length >= patchedValueMinBytes && replaces?.by === value ? replaces.value : undefined;
+    return this.#write(key, { kind: 'save', bytes: value }, fence, options, base);
+  }
+
+  append(key: string, event: Uint8Array, fence: Fence, options?: RowOptions & ChangeOptions): Promise<void> {
+    return this.#write(key, { kind: 'append', bytes: event }, fence, options);
+  }
+
+  delete(key: string, fence: Fence, options?: RowOptions): Promise<void> {
+    return this.#write(key, { kind: 'delete' }, fence, options);
+  }
+
+  /** Runs a query on this node's replica of the states. */
+  async #query(request: StateQuery, level: ReadLevel, signal?: AbortSignal): Promise<OwnedState> {
+    return decodeState(await this.#lifecycle.store.read({ query: encodeQuery(request), level, signal }));
+  }
+
+  async #queryIndex(request: CatalogQuestion): Promise<unknown> {
+    const operation = request.call === 'due' || request.call === 'tally' ? 'find reminders' : 'find entities';
+    if (!this.#upgradeGate.isOpen) await this.#assertStoreIsUpgraded(operation);
+    const query = encodeIndexQuery(request);
+    return decodeIndexResult(await this.#lifecycle.store.read({ query, level: 'linearizable' }));
+  }
+
+  /** @param base - The stored value, if the write may be sent as a patch against it. */
+  async #write(
+    name: string,
+    write: StateWrite,
+    fence: Fence,
+    options: (RowOptions & ChangeOptions) | undefined,
+    base?: Uint8Array,
+  ): Promise<void> {
+    const limits = this.#limits;
+    // Reject an oversized value locally: the group would reject it anyway, and it may not fit in a proposal.
+    if (write.kind !== 'delete' && write.bytes.length > limits.valueMaxBytes)
+      throw stateRefused('too-large', limits);
+    const change = listingChangeOf(options);
+    const command = { kind: 'write', key: hashKey(name), write, fence, limits } as const;
+    return this.#proposeChange(name, command, change, change?.times && 'keep times', options?.changes, base);
+  }
+
+  async #putIndexData(
+    kind: 'row' | 'times',
+    name: string,
+    fence: Fence,
+    change: ListingChange,
+  ): Promise<void> {
+    const command = { kind, key: hashKey(name), fence, limits: this.#limits };
+    return this.#proposeChange(name, command, change, kind === 'row' ? 'keep rows' : 'keep times');
+  }
+
+  /**
+   * Proposes a write. The key's name is normally included only if the write adds data, so that deleting an
+   * entity doesn't put its id into the log. If the state machine replies that it needs the name, the write is
+   * proposed again with it. A rejected patch is proposed again as a whole value, which also recognizes a patch
+   * that an earlier attempt has applied.
+   * @param needsUpgradeTo - Describes the operation for the error message, if it requires the state index.
+   */
+  async #proposeChange(
+    name: string,
+    command: Exclude<StateCommand, { kind: 'claim' }>,
+    change: ListingChange | undefined,
+    needsUpgradeTo: string | undefined,
+    changes?: WriteChanges,
+    base?: Uint8Array,
+  ): Promise<void> {
+    const [group, gate] = [this.#lifecycle.store, this.#upgradeGate];
+    const named = { name: toIndexedName(name), ...change };
+    const encode = (one: StateCommand): Uint8Array => {
+      if (changes === undefined && !gate.isOpen && needsUpgradeTo === undefined) return encodeCommand(one);
+      // A write with outbox messages or collection items is always a save or an append, so it includes the
+      // key's name from the start, and never has to be proposed a second time.
+      const listing = this.isOnDisk || addsData(one, change) ? named : (change ?? {});
+      const [header, content] = [encodeCommand(one, noContent), contentOf(one)];
+      if (changes === undefined) return encodeIndexedCommand(listing, header, content);
+      const write = { changes: { receiver: name, ...changes }, command: encodeIndexedCommand(named, header) };
+      return encodeQueueCommand({ kind: 'write', ...write }, content);
+    };
+    // Encode before the first await, because the caller may reuse its buffer after that.
+    const entry = encode(command);
+    const contentOffset = entry.length - contentOf(command).length;
+    const patch = base && this.#mayPatch(group, entry) ? createPatch(base, contentOf(command)) : undefined;
+    const { key, fence, limits } = command;
+    const patchEntry = patch && encode({ kind: 'patch', key, patch, fence, limits });
+    if (changes !== undefined && !gate.isQueueOpen && !(await gate.isQueueEnabled())) throw queueNotEnabled();
+    if (needsUpgradeTo !== undefined && !gate.isOpen) await this.#assertStoreIsUpgraded(needsUpgradeTo);
+    let [result, outcome] = await propose(this.#context, group, patchEntry ?? entry);
+    if (patchEntry !== undefined && result !== 'taken')
+      [result, outcome] = await propose(this.#context, group, entry, undefined, outcome);
+    if (result !== 'unnamed' || changes !== undefined) return this.#assertAccepted(result, outcome);
+    gate.markOpen();
+    const header = encodeCommand(command, noContent);
+    const withName = encodeIndexedCommand(named, header, entry.subarray(contentOffset));
+    return this.#assertAccepted(...(await propose(this.#context, group, withName, undefined, outcome)));
+  }
+
+  /** An entry that is too large gets no patch, because its state could then never be written whole again. */
+  #mayPatch({ proposalMaxBytes = 0 }: ConsensusGroup, entry: Uint8Array): boolean {
+    return entry.length <= proposalMaxBytes && this.#context.mayWritePatches?.() === true;
+  }
+
+  async #assertStoreIsUpgraded(operation: string): Promise<void> {
+    if (!(await this.#upgradeGate.isUpgraded())) throw notUpgraded(operation);
+  }
+
+  #assertAccepted(result: CommandResult, outcome: Outcome): void {
+    if (result === 'taken') return;
+    if (result === 'other-storage') throw storedOnDiskError();
+    if (result === 'unknown' || result === 'unnamed' || result === 'partial') throw unsupportedCommandError();
+    throw stateRefused(result, this.#limits, outcome);
+  }
+
+  async #joinGroup(signal: AbortSignal): Promise<ConsensusGroup> {
+    for (;;) {
+      signal.throwIfAborted();
+      // Reuse the join of an earlier, aborted start if it is still in flight.
+      this.#pendingJoin ??= this.#replicate();
+      try {
+        return await unlessAborted(this.#pendingJoin, signal);
+      } catch (error) {
+        if (!signal.aborted) this.#pendingJoin = undefined;
+        if (!isActorError(error) || !error.retryable) throw error;
+      }
+      await pause(this.#context.runtime, proposalRetryMs, signal);
+    }
+  }
+}
+
+function requireDiskContext(context: ReplicatedStateContext): DiskGroupContext {
+  const { clusterName, nodeId, files } = context;
+  assert(
+    clusterName !== undefined && nodeId !== undefined && files !== undefined,
+    'a store on disk gets the whole context',
+  );
+  return { ...context, clusterName, nodeId, files };
+}
+
+/**
+ * Returns the name under which a key is stored in the index. A key without an entity type can't be found by
+ * any query, so an empty name is stored for it.
+ */
+const toIndexedName = (name: string): string => (kindOfKey(name) === undefined ? '' : name);
+
+const toStoredState = ({ fence, value, events, listing }: OwnedState): StoredState => ({
+  fence,
+  value,
+  events,
+  ...rowAndTimesOf(listing),
+});

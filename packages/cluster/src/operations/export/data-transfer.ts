@@ -1,0 +1,243 @@
+// Serves the export and import requests of a node. It asks all members whether they are in maintenance mode and which
+// entity types they store: before each request, and again afterwards if the result depends on that mode. A request about
+// one entity goes to that entity's owner, and a later page of an export to the node that has read the first.
+
+import { ActorError, isActorError, type Member, type NodeId, type Runtime } from '@actor/core';
+import { shardOf } from '@actor/core/internal';
+import type { Entities } from '../../entity-engine/entities/entities.ts';
+import type { EntityTypeConfig } from '../../entity-engine/entities/entity-type-config.ts';
+import { entityAddress } from '../../entity-engine/entities/entity-address.ts';
+import { createDequeuer } from './dequeuer.ts';
+import { ExportService, parseCursor } from './export-service.ts';
+import { importBatch } from './import-batch.ts';
+import { LineCodec } from './line-codec.ts';
+import type { MaintenanceWatch } from './maintenance-watch.ts';
+import { type MemberReport, MemberReports } from './member-reports.ts';
+import { requireExportRequest, requireImportRequest } from './request-checks.ts';
+import type { ExportPage, ExportRequest, ImportRequest, ImportResult, TransferScope } from './requests.ts';
+import { RestoreGuard } from './restore-guard.ts';
+import { type StoredType, transferRefused } from './stored-type.ts';
+import { UnmarkedImport } from './unmarked-import.ts';
+
+/** The parts of the current node incarnation that a transfer uses. */
+interface TransferIncarnation {
+  readonly components: {
+    readonly console: {
+      ask(nodeId: NodeId, name: string, question: object, timeoutMs: number): Promise<unknown>;
+    };
+    readonly maintenanceWatch: MaintenanceWatch | undefined;
+  };
+  readonly entities: Pick<Entities, 'storeOf' | 'shardCountOf' | 'ownerOf' | 'hostOf' | 'outbox'>;
+  members(): readonly Member[];
+  locate(address: string): NodeId | undefined;
+}
+
+export interface DataTransferOptions {
+  readonly config: {
+    readonly clusterName: string;
+    readonly nodeId: NodeId;
+    readonly runtime: Runtime;
+    readonly maintenance: boolean;
+  };
+  readonly kinds: ReadonlyMap<string, EntityTypeConfig>;
+  /** Aborts when the stores begin to stop. */
+  readonly stopSignal: AbortSignal;
+  /** Returns the current incarnation, and throws unless the node is joining or running. */
+  readonly incarnation: () => TransferIncarnation;
+}
+
+/** The requests that nodes send each other over the channel of the console. */
+export const transferRequestNames: readonly string[] = ['transferReport', 'exportPage', 'importBatch'];
+
+const reportTimeoutMs = 5_000;
+const forwardTimeoutMs = 50_000;
+const restoreHint = 'A running cluster can restore a single entity, with --type and --id.';
+
+export class DataTransfer {
+  readonly #options: DataTransferOptions;
+  readonly #exports: ExportService;
+  readonly #restoreGuard = new RestoreGuard();
+  readonly #unmarkedImport = new UnmarkedImport();
+
+  constructor(options: DataTransferOptions) {
+    this.#options = options;
+    this.#exports = new ExportService({
+      config: options.config,
+      stopSignal: options.stopSignal,
+      shardCountOf: (type) => options.incarnation().entities.shardCountOf(type),
+      collectReports: () => this.#collectReports(),
+      createScope: (reports, ownedType) => this.#createScope(reports, ownedType),
+    });
+  }
+
+  /** See {@link ClusterManager.exportPage}. */
+  async exportPage(request: ExportRequest): Promise<ExportPage> {
+    const { type, id, cursor } = requireExportRequest(request);
+    const { config, incarnation } = this.#options;
+    const reader = parseCursor(cursor)?.node;
+    if (reader !== undefined) {
+      const isPeer =
+        reader !== config.nodeId &&
+        incarnation()
+          .members()
+          .some(({ nodeId }) => nodeId === reader);
+      return (await (isPeer
+        ? this.#askMember(reader, 'exportPage', request, forwardTimeoutMs)
+        : this.answer('exportPage', request))) as ExportPage;
+    }
+    return (await this.#route(
+      'exportPage',
+      request,
+      type === undefined || id === undefined ? undefined : { type, id },
+    )) as ExportPage;
+  }
+
+  /** See {@link ClusterManager.importBatch}. */
+  async importBatch(request: ImportRequest): Promise<ImportResult> {
+    return (await this.#route('importBatch', request, requireImportRequest(request).entity)) as ImportResult;
+  }
+
+  /** Serves a request on this node, without forwarding it. */
+  async answer(name: string, question: object): Promise<unknown> {
+    if (name === 'transferReport') return this.#report();
+    if (name === 'exportPage') return this.#exports.readPage(requireExportRequest(question));
+    const request = requireImportRequest(question);
+    return request.entity === undefined ? this.#import(request) : this.#restore(request, request.entity);
+  }
+
+  async #import(request: ImportRequest): Promise<ImportResult> {
+    const reports = await this.#collectReports();
+    const unmarked = request.phase === undefined ? this.#unmarkedImport : undefined;
+    unmarked?.requireUninterrupted(reports);
+    reports.requireMaintenance('An import', restoreHint);
+    const scope = this.#createScope(reports, undefined);
+    if (unmarked === undefined || request.isCheck) return importBatch(scope, request);
+    unmarked.recordWrite(reports);
+    const result = await importBatch(scope, request);
+    unmarked.requireUninterrupted(await this.#collectReports());
+    return result;
+  }
+
+  async #restore(request: ImportRequest, { type, id }: { type: string; id: string }): Promise<ImportResult> {
+    const reports = await this.#collectReports();
+    if (this.#options.config.maintenance)
+      reports.requireMaintenance(
+        `${type}/${id} is owned by a node in maintenance mode, so its import`,
+        'Or end maintenance mode on all nodes.',
+      );
+    const write = (): Promise<ImportResult> => importBatch(this.#createScope(reports, type), request);
+    return request.isCheck ? write() : this.#restoreGuard.run(`${type}/${id}`, request.attemptId, write);
+  }
+
+  #route(name: string, request: object, entity: ImportRequest['entity']): Promise<unknown> {
+    const { config, incarnation } = this.#options;
+    const owner = entity && incarnation().locate(entityAddress({ kind: entity.type, id: entity.id }));
+    if (owner === undefined || owner === config.nodeId) return this.answer(name, request);
+    return this.#askMember(owner, name, request, forwardTimeoutMs);
+  }
+
+  async #askMember(nodeId: NodeId, name: string, request: object, timeoutMs: number): Promise<unknown> {
+    try {
+      return await this.#options.incarnation().components.console.ask(nodeId, name, request, timeoutMs);
+    } catch (error) {
+      const isOld =
+        isActorError(error, 'ACTOR_PROTOCOL_MISMATCH') ||
+        (isActorError(error) && error.message.startsWith('Unknown console request'));
+      throw isOld
+        ? transferRefused(
+            `${nodeId} runs a release of @actor/cluster without export and import. Upgrade that node.`,
+          )
+        : error;
+    }
+  }
+
+  #report(): MemberReport {
+    const { config, kinds, incarnation } = this.#options;
+    const types = [...kinds.values()].flatMap(({ name, store }) => (store === undefined ? [] : name)).sort();
+    const watch = config.maintenance ? incarnation().components.maintenanceWatch : undefined;
+    return { nodeId: config.nodeId, types, maintenance: watch?.period };
+  }
+
+  async #collectReports(): Promise<MemberReports> {
+    const { config, incarnation } = this.#options;
+    for (const name of this.#options.kinds.keys()) await incarnation().entities.storeOf(name)?.proof.prove();
+    const peers = incarnation()
+      .members()
+      .filter(({ nodeId }) => nodeId !== config.nodeId);
+    const reports = await Promise.all(
+      peers.map(({ nodeId }) => this.#askMember(nodeId, 'transferReport', {}, reportTimeoutMs)),
+    );
+    const own = this.#report();
+    return new MemberReports([own, ...(reports as MemberReport[])], this.#findShardOwners(own.types));
+  }
+
+  #findShardOwners(types: readonly string[]): ReadonlySet<NodeId> {
+    const { entities } = this.#options.incarnation();
+    const owners = new Set<NodeId>();
+    for (const type of types)
+      for (let shard = 0; shard < (entities.shardCountOf(type) ?? 0); shard += 1) {
+        const owner = entities.ownerOf(type, shard);
+        if (owner !== undefined) owners.add(owner);
+      }
+    return owners;
+  }
+
+  /** @param ownedType - the type of the one entity that the request is about, which this node owns */
+  #createScope(
+    { all: reports, isInMaintenance, fingerprint }: MemberReports,
+    ownedType: string | undefined,
+  ): TransferScope {
+    const { clusterName, runtime } = this.#options.config;
+    const allTypes = new Set(reports.flatMap((report) => report.types));
+    const { entities } = this.#options.incarnation();
+    const dequeueHandled = isInMaintenance ? createDequeuer(entities, allTypes, runtime) : undefined;
+    const types = new Map(
+      this.#report().types.map((name) => [name, { ...this.#describeType(name), dequeueHandled }]),
+    );
+    const typesElsewhere = [...allTypes].filter((name) => !types.has(name));
+    const requireType = (name: string): StoredType => {
+      const type = types.get(name);
+      if (type === undefined)
+        throw transferRefused(
+          `This node hosts no entity type "${name}" with a store. It hosts: ${[...types.keys()].join(', ') || 'none'}.`,
+        );
+      const hosts = reports.filter((report) => report.types.includes(name));
+      if (type.typeStore.store.scope === 'node' && hosts.length > 1 && name !== ownedType)
+        throw transferRefused(
+          `Each node has its own store for "${name}", and ${hosts.length} nodes host that type. Start one node on its own.`,
+        );
+      return type;
+    };
+    return { clusterName, runtime, types, typesElsewhere, isInMaintenance, requireType, fingerprint };
+  }
+
+  #describeType(name: string): Omit<StoredType, 'dequeueHandled'> {
+    const { kinds, incarnation } = this.#options;
+    const { runtime, maintenance } = this.#options.config;
+    const { entities } = incarnation();
+    const [config, typeStore, shards] = [
+      kinds.get(name),
+      entities.storeOf(name),
+      entities.shardCountOf(name),
+    ];
+    const host = entities.hostOf(name);
+    if (config === undefined || typeStore === undefined || shards === undefined || host === undefined)
+      throw new ActorError(
+        'ACTOR_NO_ROUTE',
+        `The entity type "${name}" has not started yet. Try again when the node is ready.`,
+        { outcome: 'none' },
+      );
+    const replaceRunning: StoredType['replaceRunning'] = maintenance
+      ? undefined
+      : (id, replacement) => host.replaceStored(id, shardOf(id, shards), replacement);
+    return {
+      name,
+      config,
+      typeStore,
+      shards,
+      runtime,
+      replaceRunning,
+      codec: new LineCodec(typeStore.serialization),
+    };
+  }
+}

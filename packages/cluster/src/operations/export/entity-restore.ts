@@ -1,0 +1,113 @@
+// Replaces an entity with a single write, which switches its state, its items and its reminders at once. The entity
+// must not be active.
+
+import { newMessageId } from '@actor/core/internal';
+import type { StateTimes, StoredState } from '@actor/core/plugin';
+import type { EntityKey } from '../../entity-engine/entities/entity-parts.ts';
+import { cleanupMessage } from '../../entity-engine/collections/item-cleanup.ts';
+import { findLostItems } from '../../entity-engine/collections/lost-items.ts';
+import type { HandledMessage } from '../../entity-engine/persistence/outbox-marker.ts';
+import { blankTombstone, writeTokenPrefix } from '../../entity-engine/persistence/stored-entry.ts';
+import type { EntityEncoder } from './entity-encoder.ts';
+import type { KeyWriter } from './key-writer.ts';
+import type { EntityRecord } from './records.ts';
+import type { ImportRequest } from './requests.ts';
+import { outboxMetadataOf, partsOf, type StoredType } from './stored-type.ts';
+
+type Attempt = Pick<ImportRequest, 'attemptId' | 'replacesMessages'>;
+
+const tokenPrefixOf = (attemptId: string): string => `${writeTokenPrefix}${attemptId}:`;
+
+/** Returns the write token of a restore. It names the attempt, and differs from that of any other write. */
+export const createRestoreToken = (attemptId: string, { runtime }: StoredType): string =>
+  tokenPrefixOf(attemptId) + newMessageId(runtime);
+
+/** Returns true if the entity's last write was a restore by this attempt. */
+export function isRestoredBy(
+  attemptId: string,
+  { typeStore }: StoredType,
+  { value, events }: StoredState,
+): boolean {
+  if (value === undefined || events.length > 0) return false;
+  try {
+    const [, ...strings] = typeStore.payloadFormat.decodeEntry(value);
+    return strings.some((text) => text.startsWith(tokenPrefixOf(attemptId)));
+  } catch {
+    // No restore has written a state that can't be decoded.
+    return false;
+  }
+}
+
+/** Resolves with the entity's reminder record after the write. */
+export async function restoreEntity(
+  type: StoredType,
+  encoder: EntityEncoder,
+  record: EntityRecord,
+  { writer, attemptId, replacesMessages = false }: Attempt & { readonly writer: KeyWriter },
+): Promise<StateTimes | undefined> {
+  const { typeStore, runtime } = type;
+  const { stored } = writer;
+  const times = encoder.timesOf(encoder.decodeReminders(record), stored.times);
+  // The entity must still know which waiting messages it has handled, or they would be delivered a second time. But it
+  // must not skip those that the file inserts again, so they then leave their queues instead.
+  let handled = readHandled(type, stored);
+  if (replacesMessages && handled.length > 0) {
+    await type.dequeueHandled?.(encoder.key, handled);
+    handled = [];
+  }
+  const markers = [...encoder.outboxMarkers(record, handled), createRestoreToken(attemptId, type)];
+  const value = encoder.encodeAsSnapshot(record, markers);
+  const items = (await typeStore.store.supportsOutbox()) ? typeStore.store.queueStore?.items : undefined;
+  // The search also finds the items that an interrupted attempt has left behind.
+  const generations = items === undefined ? [] : await findLostItems(items, encoder.key);
+  const obsolete = generations.filter(
+    ({ from }) => Buffer.compare(from, encoder.itemNames.allItemsRange.from) !== 0,
+  );
+  const send = [...obsolete.map((range) => cleanupMessage(range, runtime)), ...encoder.keyCleanups(record)];
+  const changes = send.length === 0 ? undefined : { send, consume: [], items: [] };
+  if (value !== undefined)
+    await writer.save(value, { row: encoder.rowOf({ value, events: [] }), times, changes });
+  // The sweep of the messages needs the token, also of an entity without a state.
+  else if (changes === undefined && handled.length === 0 && !(replacesMessages && items !== undefined))
+    await writer.delete(times);
+  else
+    await writer.save(typeStore.payloadFormat.encodeTombstone(blankTombstone, markers), {
+      row: 'unlisted',
+      times,
+      changes,
+    });
+  return times ?? stored.times;
+}
+
+/** Returns the parts that the stored state names, and the record's doesn't. */
+export function findObsoleteParts(
+  type: StoredType,
+  encoder: EntityEncoder,
+  record: EntityRecord,
+  stored: StoredState,
+): readonly EntityKey[] {
+  if (type.config.parts === undefined) return [];
+  const keyOf = (part: EntityKey): string => `${part.type}/${part.id}`;
+  const kept = new Set(
+    partsOf(
+      type,
+      record.id,
+      encoder.encodeParts(record, () => []),
+    ).map(keyOf),
+  );
+  try {
+    return partsOf(type, record.id, stored).filter((part) => !kept.has(keyOf(part)));
+  } catch {
+    // A state that can't be decoded is a reason to restore the entity.
+    return [];
+  }
+}
+
+function readHandled(type: StoredType, stored: StoredState): readonly HandledMessage[] {
+  try {
+    return outboxMetadataOf(type, stored).handled ?? [];
+  } catch {
+    // A state that can't be decoded is a reason to restore the entity.
+    return [];
+  }
+}

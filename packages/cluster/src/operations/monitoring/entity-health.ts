@@ -1,0 +1,44 @@
+// The health warnings and gauges for stored entities that a node can't read, index or list.
+
+import type { Metrics } from '@actor/core';
+import { formatCount } from '../../shared/format-count.ts';
+import type { EntitiesInspection } from '../../entity-engine/entities/entities-inspection.ts';
+
+export function entityWarnings(entities: EntitiesInspection): string[] {
+  const { kind, unreadable = 0, unindexed = 0, newerStates = 0, unnamed = 0, needsUpgrade } = entities;
+  const describeCount = (count: number): string => `${formatCount(count, 'entity', 'entities')} of "${kind}"`;
+  return [
+    unreadable > 0 && `This application version can't read the stored state of ${describeCount(unreadable)}.`,
+    unindexed > 0 &&
+      `${describeCount(unindexed)} can't be indexed. The log has the cause, such as an error in index.fields or in a migrate step.`,
+    newerStates > 0 &&
+      `A newer application version has saved ${describeCount(newerStates)}, so this node may reject queries. Run that version on all nodes.`,
+    needsUpgrade === true &&
+      `The store of "${kind}" is not upgraded. When all nodes run this release and you won't roll back, run "actor-ops upgrade".`,
+    unnamed > 0 &&
+      `The store of "${kind}" doesn't know the ids of ${formatCount(unnamed, 'state', 'states')}, so it rejects queries. Send each of those entities any message, or set ignoreUnnamedStates if their entity type was removed.`,
+  ].filter((warning) => warning !== false);
+}
+
+/**
+ * Registers the gauges for unindexed entities and store upgrades, and returns a function that updates them.
+ */
+export function registerIndexGauges(metrics: Metrics): (kinds: readonly EntitiesInspection[]) => void {
+  const unindexed = metrics.gauge('actor_entities_unindexed', 'Entities that this node has failed to index.');
+  const unnamed = metrics.gauge(
+    'actor_store_unnamed_states',
+    'States from an earlier release whose ids the store does not know.',
+  );
+  const needsUpgrade = metrics.gauge(
+    'actor_store_needs_upgrade',
+    '1 while the store is not upgraded, else 0.',
+  );
+  return (kinds) => {
+    for (const one of kinds) {
+      const labels = { entities: one.kind };
+      unindexed.set(one.unindexed ?? 0, labels);
+      unnamed.set(one.unnamed ?? 0, labels);
+      needsUpgrade.set(one.needsUpgrade === true ? 1 : 0, labels);
+    }
+  };
+}
