@@ -1,6 +1,6 @@
-// Finds the first part of a payload that a link would change or reject, such as a class instance or a function. It runs
-// for most local messages to entities, in place of the search for bytes. It copies nothing, reads each field once, and
-// enters no class instance, so it calls none of its getters and no `toJSON`.
+// Finds the first value in a payload that sending it to another node would change or reject, such as a class instance
+// or a function. It runs for most local messages to entities, and also notes binary data, which saves a second pass. It
+// copies nothing, reads each field once, and enters no class instance, so it calls no instance's getters or `toJSON`.
 
 import { isActorError } from '@actor/core';
 import { dataKind, isSubclass, objectKind } from '@actor/core/internal';
@@ -29,7 +29,9 @@ export class NonPlainSearch {
     this.#valuesLeft = elementsMax;
   }
 
-  /** Returns the path of the part, such as `.lines[0]`, or undefined if the payload would arrive as an equal copy. */
+  /**
+   * Returns the path of the first such value, such as `.lines[0]`, or undefined if the payload would arrive unchanged.
+   */
   find(payload: unknown): string | undefined {
     try {
       return this.#findIn(payload, 0);

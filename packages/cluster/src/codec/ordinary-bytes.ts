@@ -62,7 +62,8 @@ class OrdinaryScan {
 
   #skipOtherType(at: number, token: number, depth: number): number {
     if (token === 0xd4 && this.#bytes[at] === extension.shape) return this.#skipShape(at + 1, depth);
-    // Strings, arrays and maps remain. Even tokens have a length of two bytes.
+    // Only strings, arrays and maps remain. The length field has 1 byte for str 8, 2 bytes for the 16-bit formats,
+    // whose tokens are even numbers, and otherwise 4.
     const size = token === 0xd9 ? 1 : token % 2 === 0 ? 2 : 4;
     if (token < 0xd9 || at + size > this.#bytes.length) return rejected;
     const length = this.#bytes.readUIntBE(at, size);

@@ -65,7 +65,8 @@ export class MemberNotifier {
       this.#pendingChanges.set(nodeId, { method: 'addNode', apply });
     } else if (event.kind === 'member-left')
       this.#pendingChanges.set(nodeId, { method: 'removeNode', apply: () => plugin.removeNode(nodeId) });
-    // Adding a lost member would raise the quorum. It is added if it returns.
+    // Drop a dead member's pending change, because adding that member would raise the quorum. It is added if it
+    // returns.
     else if (event.kind === 'member-dead') this.#pendingChanges.delete(nodeId);
     if (this.#isStarted) void this.#deliverChanges(nodeId);
   }

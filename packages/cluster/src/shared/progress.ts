@@ -9,7 +9,7 @@ export interface Progress {
 }
 
 export const noProgress: Progress = { started: 0, ended: 0 };
-/** Work that is late in every round. */
+/** The progress of work that is known to be stuck. It never advances, so `isLate` keeps returning true. */
 export const stuckProgress: Progress = { started: 1, ended: 0 };
 
 /** Returns true if an operation has failed since `before`, or if fewer have ended than had started by then. */

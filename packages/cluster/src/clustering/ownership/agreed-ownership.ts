@@ -411,7 +411,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
 
   async host(kind: EntityTypeSpec, stateVersion?: number): Promise<void> {
     const registering = this.#leaseHolder?.addEntityType(kind, stateVersion);
-    // No other node may host the new type.
+    // A withdrawn node must return if no other node can host the new type.
     this.#withdrawal?.review();
     await registering;
   }

@@ -193,7 +193,10 @@ export class LeaseHolder {
     );
   }
 
-  /** Gives up the lease, and then leaves the shard table. A graceful handover would need a working store and table. */
+  /**
+   * Gives up the lease, and then leaves the shard table. There is no graceful handover, because that needs a working
+   * store and table, which an impaired node may lack.
+   */
   withdraw(): void {
     if (!this.#stopController.signal.aborted) void this.#withdraw();
   }
@@ -289,7 +292,8 @@ export class LeaseHolder {
       const spec = (registered.has(kind.name) ? agreed : undefined) ?? kind;
       if (kind.binding === undefined) return spec;
       const offered = this.#offeredBindings.get(kind.name) ?? kind.binding;
-      // The table of an earlier release stores the binding that it is given, so the agreed one is repeated.
+      // Send the agreed binding unless the offered one is newer, because an earlier release stores it without
+      // comparing.
       return { ...spec, binding: newerBinding(agreed ? bindingOf(agreed) : unknownBinding, offered) };
     });
   }

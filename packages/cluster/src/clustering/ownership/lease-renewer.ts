@@ -63,7 +63,7 @@ export class LeaseRenewer {
   #isConfirmingSettings = false;
   /** The renewal in the lease table that is in flight, and whether the next one has become due meanwhile. */
   #tableRenewal: { isNextDue: boolean } | undefined;
-  /** True if a renewal has ruled out an early end of the lease, and no later one has allowed it. */
+  /** True while the lease table must let this lease run to its expiry, even if the node seems to have crashed. */
   #isFull = false;
   #wasHeld = false;
   #renewalTimer: Timer | undefined;
@@ -85,7 +85,7 @@ export class LeaseRenewer {
     return this.#lease.remainingMs;
   }
 
-  /** The renewals so far. A grant also ends the requests before it. */
+  /** The counts of started and ended renewals. When one is granted, all earlier ones count as ended too. */
   get progress(): Progress {
     return { started: this.#lastSequence, ended: this.#lastSequence - this.#pendingRenewals.size };
   }
@@ -118,7 +118,9 @@ export class LeaseRenewer {
     else this.#tableRenewal.isNextDue = true;
   }
 
-  /** Returns true if the lease can't end early. Otherwise requests such a lease, and has the locks reviewed then. */
+  /**
+   * Returns true if the lease can't end early. Otherwise requests such a lease, and calls `locks.review` once granted.
+   */
   requireFullLease(): boolean {
     if (this.#isFull || this.#options.leaseTable?.canEndEarly !== true) return true;
     this.renew();

@@ -72,7 +72,10 @@ export class PlacementQueue {
     return moves;
   }
 
-  /** Tries the types that have just changed first, so that a new type moves no shards of the others. */
+  /**
+   * Plans the moves that even out the hosts' shard counts over all types. It tries the types that have just changed
+   * first, so that adding a type moves no shards of the others.
+   */
   #planTotals(hosts: readonly Host[], changed: readonly string[]): readonly Move[] {
     const hostsWithTypes = hosts.filter(({ kinds }) => kinds.length > 0);
     const moves: Move[] = [];

@@ -83,7 +83,7 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     countOf(one) - countOf(other) || totals.of(one) - totals.of(other);
   const withFewestShards = (among: readonly Host[]): number =>
     among.reduce((best, host) => (compare(host.id, best.id) < 0 ? host : best)).id;
-  // A host below the average would get another shard back later, so it gives none away for the totals.
+  // To even out the totals, only a host above the average gives up a shard. Any other would get one back later.
   const averageTotal = eligible.reduce((sum, { id }) => sum + totals.of(id), 0) / eligible.length;
   const improvesBalance = (from: number, to: number): boolean => {
     const surplus = countOf(from) - countOf(to);

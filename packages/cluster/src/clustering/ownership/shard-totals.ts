@@ -1,6 +1,6 @@
-// Counts the shards of each host over all entity types, so that placement can balance the types together. Only the
-// shards above the share that every host of a type has are counted. A type that only some hosts run, for example
-// during a deploy, therefore moves no shards of other types. A shard that is moving counts for its next owner.
+// Counts the shards of each host over all entity types, so that placement can balance the types together. For each
+// type, the lowest count among its hosts is subtracted: 5, 5 and 6 shards count as 0, 0 and 1. A type that only some
+// hosts run, as during a deploy, therefore moves no shards of other types. A moving shard counts for its next owner.
 
 import type { Host } from './host.ts';
 import type { Shard } from './shard-table.ts';

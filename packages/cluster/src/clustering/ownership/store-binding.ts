@@ -1,6 +1,6 @@
-// The part of an entity type's record in the shard table that names the type's store. It has no effect on who owns a
-// shard. Earlier releases preserve it, but remove it when they first register the type, as does a node whose store has
-// no identity: neither can tell where the data is.
+// A binding records in the shard table which store holds an entity type's data. It has no effect on who owns a shard. A
+// node of an earlier release, or one whose store has no identity, can't tell where the data is, and so removes the
+// binding when it first registers the type. Otherwise earlier releases preserve it.
 
 import type { Member } from '@actor/core';
 import type { StoreIdentity } from '@actor/core/plugin';
@@ -33,7 +33,7 @@ interface BindableType {
 export function bindingOf(type: BindableType | undefined): StoreBinding {
   if (type === undefined) return freeBinding;
   const { binding, group } = type;
-  // The log is not validated for this field, because all releases must accept the same commands.
+  // Check the field here. The table can't reject an invalid one, because all releases must accept the same commands.
   if (typeof binding?.generation === 'number') return binding;
   return group === undefined ? unknownBinding : nextBinding(freeBinding, replicatedIdentity(group));
 }
@@ -52,7 +52,9 @@ export interface StoreBindings {
   of(kind: string): StoreBinding;
   /** Waits until the copy has every committed change. */
   catchUp(): Promise<void>;
-  /** Adds the binding to this node's registrations. If it is new and the type is registered, waits for the next one. */
+  /**
+   * Proposes the binding whenever this node registers. If it is newer, and the node has the type, registers again now.
+   */
   offer(kind: string, binding: StoreBinding): Promise<void>;
   /** Returns the hosts of other nodes that accept shards of the type. Their processes may have ended. */
   servingHosts(kind: string): readonly Pick<Member, 'nodeId' | 'incarnation'>[];

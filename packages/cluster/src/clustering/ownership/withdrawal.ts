@@ -17,12 +17,17 @@ export interface WithdrawalOptions {
     | undefined;
 }
 
-/** The pause after a node had to return early. Its jitter keeps two impaired nodes from withdrawing together again. */
+/**
+ * The backoff after a withdrawal has ended for lack of other hosts. Its jitter keeps two impaired nodes from
+ * withdrawing together again.
+ */
 const retryAfterMs = 10_000;
 
 export class Withdrawal {
   readonly #options: WithdrawalOptions;
-  /** The members that this node has seen in the shard table. Members without entities, such as web servers, never are. */
+  /**
+   * The members that this node has seen in the shard table. That excludes those without entities, such as web servers.
+   */
   #knownHosts = new Set<NodeId>();
   #reason: ActorError | undefined;
   #retryAtMs = -Infinity;
@@ -43,7 +48,7 @@ export class Withdrawal {
   get isPossible(): boolean {
     const { nodeId, consensus, hosts, leaseHolder } = this.#options;
     const holder = leaseHolder();
-    // A new incarnation has no entity types at first.
+    // A new incarnation has no entity types to check at first, so the current decision stands.
     if (holder?.hasEntityTypes !== true) return this.#reason !== undefined;
     const others = [...hosts()].filter((host) => host.nodeId !== nodeId);
     const hostCount = consensus

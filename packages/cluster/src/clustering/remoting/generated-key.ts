@@ -1,5 +1,6 @@
-// Encodes the description of a generated key. It follows the key in a request's header, if the peer has the feature.
-// A retry carries its age, because the nodes' clocks may differ. Only earlier releases exchange a wall-clock time.
+// Encodes the timeout and first send time of a generated deduplication key. They follow the key in a request's header,
+// if the peer supports them. The send time travels as an age, because the nodes' clocks may differ. Only earlier
+// releases exchange a wall-clock time.
 
 import type { Runtime } from '@actor/core';
 import type { GeneratedKey } from '@actor/core/internal';
@@ -9,7 +10,7 @@ export const generatedKeysFeature: string = 'generated-keys';
 export const keyAgesFeature: string = 'key-ages';
 export const askIdsFeature: string = 'ask-ids';
 
-/** Precedes the form with an age. The other form starts with the timeout, which is positive. */
+/** Marks the encoding with an age. The one with a wall-clock time starts with the timeout, which is never 0. */
 const ageMarker = 0;
 
 const toPositiveInteger = (ms: number): number =>

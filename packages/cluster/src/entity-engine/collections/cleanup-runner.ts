@@ -16,7 +16,7 @@ export interface CleanupRunnerOptions {
   readonly gate: Pick<WorkGate, 'isOpen'>;
 }
 
-/** A later scan finds the lists that exceed this number. */
+/** The limit of scheduled lists. Any further list is left for a later scan. */
 const dueListsMax = 100_000;
 const requestPage = { limit: 500, maxBytes: 1_000_000 };
 /** The number of ranges that are cleared at once. A store must handle as many concurrent loads. */
@@ -29,8 +29,8 @@ const roundPauseMs = 20;
 export class CleanupRunner {
   readonly #options: CleanupRunnerOptions;
   /**
-   * The due lists, each with the sequence number of its last finished request. A read from the start would pass all
-   * finished requests again while a database retains their rows for a snapshot.
+   * The due lists, each with the sequence number after which the next read starts. A read from the start would scan the
+   * deleted requests again, for as long as a database retains their rows for a snapshot.
    */
   readonly #cursorsByList = new Map<string, number | undefined>();
   #isRunning = false;
@@ -64,13 +64,13 @@ export class CleanupRunner {
     this.#isRunning = false;
   }
 
-  /** Resolves with the cursor of the next page. After a short page, further requests collect until the next scan. */
+  /** Runs one page of requests. Resolves with the next cursor, or with undefined to leave the list for the next scan. */
   async #runPage(list: string, after: number | undefined): Promise<number | undefined> {
     const { queue } = this.#options.store;
     const requests = await queue.read(list, { ...requestPage, after });
     const finished = await this.#clearAll([...requests]);
     if (finished.size === 0) return undefined;
-    // Nodes that run the same list during a handoff must lock its rows in the same order.
+    // Delete in list order. Two nodes may run the list during a handoff, and must lock its rows in the same order.
     await queue.update(
       list,
       requests

@@ -13,7 +13,7 @@ import type { ItemRange, NewMessage } from '@actor/core/plugin';
 
 const cleanupReceiver = '$cleanup';
 
-/** Together, the lists can remove more than one database server can write. More would only make each scan longer. */
+/** Several lists let nodes share the work. This many outpace one database server, and more would only slow each scan. */
 const listsPerDueTime = 16;
 
 /** Returns true if the receiver is a list of cleanups that may run now. */

@@ -15,7 +15,7 @@ export interface KeyRetention {
   readonly retentionMs: number | undefined;
   /** True if the actor sets `receiptsMax`, which retains its keys by count. */
   readonly isRetainedByCount: boolean;
-  /** True if the keys that callers pass expire even while they are among the newest. */
+  /** True if a key that the caller has chosen expires after the retention time, even if it is among the newest keys. */
   readonly isRetainedByTimeOnly: boolean;
 }
 
@@ -45,9 +45,12 @@ export function keyRetentionOf({
 
 const diskRetentionMs = 86_400_000;
 const memoryRetentionMs = 3_600_000;
-/** How long a generated key outlasts its call's timeout, for attempts that are still on their way. */
+/** How long a generated key is retained after its call's timeout, because an attempt may still be in transit. */
 const deliveryMarginMs = 240_000;
-/** The retention of a generated key is this time multiplied by a power of two, so that an entity has few windows. */
+/**
+ * The base retention of a generated key. Longer ones are rounded up to this time multiplied by a power of two, so that
+ * many keys expire at the same time. Such a group of keys is called a window: see key-windows.ts.
+ */
 const generatedRetentionMinMs = 300_000;
 /**
  * The fraction of `totalMaxBytes` above which no more keys are added to windows. The
@@ -55,8 +58,8 @@ const generatedRetentionMinMs = 300_000;
  */
 const storeUsageFractionMax = 0.5;
 /**
- * The time span that one group of keys (a window) covers, as a fraction of the retention time. Shorter
- * windows make lookups more expensive, because a lookup checks every unexpired window.
+ * The time span that one window covers, as a fraction of the retention time. Shorter windows make lookups more
+ * expensive, because a lookup checks every unexpired window.
  */
 const windowToRetentionRatio = 0.5;
 /** The time between two checks of a store that doesn't accept items. */
@@ -137,7 +140,7 @@ export class KeyArchivePolicy implements KeyExpiryPolicy {
     );
   }
 
-  /** Returns false if moved keys may only be stored in batches, whose number is limited. */
+  /** Returns false if the store is half full. An entity then retains only its newest keys: see recent-keys.ts. */
   hasRoomForWindows(): boolean {
     const { store, runtime, logger } = this.#options;
     const usage = store.sizeUsage();

@@ -5,7 +5,8 @@
 // Every unexpired key is in the stored state, in a stored reply or in a listed window. To ensure that, a window is
 // added to the list before any key is written to it, and stays listed even if that write fails.
 //
-// The same write also stores the keys as recent-keys.ts describes. In a store that is half full, it does only that.
+// The same write also adds the keys to the list of the entity's newest keys (see recent-keys.ts). If the store is half
+// full, the keys go only into that list, and into no window.
 
 import type { ActorError, Runtime } from '@actor/core';
 import {
@@ -143,7 +144,7 @@ export class KeyArchive implements MovedKeys {
       track: (write) =>
         this.#trackMoveWrite(write, () => {
           windows.onStored();
-          // Only a snapshot keeps no key, and a load then has none to skip.
+          // `keptCount` is 0 only for a snapshot. The snapshot omits the moved keys, so a load has none to discard.
           this.#lastMovedKey = keptCount === 0 ? undefined : last;
           batch.onStored();
           this.#lookups.invalidate(moved);
@@ -193,12 +194,13 @@ export class KeyArchive implements MovedKeys {
     return Math.max(0, Math.min(keysPerMoveMax - sizes.length, Math.floor(freeBytes / bytesPerItem)));
   }
 
-  /** Plans to add each key to the window of its expiry time, or else the current one, and lists those windows. */
+  /** Plans one item for each key, in the window of its expiry time. A key without one gets the full retention time. */
   #planWindows(receipts: readonly string[], expiries: KeyExpiries | undefined): KeyWrite {
     const { runtime, policy } = this.#options;
     const [names, currentMs] = [this.#options.names(), policy.currentWindowMs()];
     const keys = receipts
-      // The reply to an ask lasts as long as a window would, unless a wrapper's `saveWithin` has dropped it.
+      // The key of a reliable ask needs no item, because its stored reply already detects a duplicate. It still gets
+      // one if the store is wrapped, because the wrapper's `saveWithin` may have dropped the reply.
       .filter((receipt) => !(isOfReliableAsk(receipt) && policy.allowsTransactions))
       .map((receipt) => ({ hash: this.#hashKey(receipt), dueMs: expiries?.times.get(receipt) ?? currentMs }));
     for (const { hash, dueMs } of keys) this.#windows.add(dueMs, hash);

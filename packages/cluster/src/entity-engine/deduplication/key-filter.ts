@@ -1,5 +1,5 @@
-// A Bloom filter of key hashes, which grows in layers. It never denies a hash that it was given. Without memory for
-// another layer, it overfills its last one, which only makes false positives more frequent.
+// A scalable Bloom filter of key hashes: it adds a larger layer when the last one is full. It has no false negatives.
+// Without memory for another layer, it overfills the last one, which only makes false positives more frequent.
 
 /** The memory that the filters of one entity type may still take, besides their first layers. */
 export interface FilterBudget {

@@ -1,9 +1,9 @@
-// Tracks the windows of one entity's replies or moved keys, and reads their items. A window holds the items that expire
-// at the same time. Each has a filter in memory, so that a new key needs no read.
+// Looks up one entity's stored replies or archived deduplication keys. These items are grouped by expiry time, and each
+// group is called a window. Each window has a Bloom filter in memory, so that most new keys need no store read.
 //
-// The filters count only once a scan has added the items of earlier activations. This activation adds each hash before
-// it writes the item. Any other write of the entity makes this activation's next write fail, so a filter that has missed
-// it can't repeat an effect.
+// The filters are trusted only after a scan has added the items of earlier activations. This activation adds each hash
+// before it writes the item. If another activation writes in the meantime, the filters miss its items. That can't
+// repeat an effect, because this activation's next write then fails.
 
 import type { ItemPageOptions, StateItems } from '@actor/core/plugin';
 import { ItemNames } from '../collections/item-names.ts';
@@ -14,7 +14,7 @@ import { KeyFilter } from './key-filter.ts';
 const namesPerReadMax = 1_000;
 const firstPage = { limit: 32, maxBytes: 8_000 };
 const laterPage = { limit: 256, maxBytes: 64_000 };
-/** The scan advances by a page after this many keys, so that a short activation doesn't read a long history. */
+/** The scan reads one page for this many keys looked up, so that a short activation doesn't read a long history. */
 const keysPerPage = 8;
 
 type Policy = Pick<KeyArchivePolicy, 'clock' | 'filterBudget'>;
@@ -48,7 +48,7 @@ export class KeyWindows {
     this.#ensureWindow(dueMs).add(hash);
   }
 
-  /** Returns false only if no unexpired window has the hash. */
+  /** Returns true if an unexpired window may contain the hash. False is certain, so the caller can skip the read. */
   mayHave(hash: string): boolean {
     this.#dropExpired();
     if (!this.#isScanned) return true;
@@ -64,7 +64,7 @@ export class KeyWindows {
   ): Promise<(Uint8Array | false)[]> {
     if (!this.#knowsWindows) await this.#findWindows(items, names);
     else if (!this.#isScanned && (this.#keysSincePage += hashes.length) >= keysPerPage)
-      // The lookup doesn't depend on the page, and a later one tries it again.
+      // Ignore a failure: the scan only fills the filters, and a later lookup retries the page.
       await this.#scanPage(items, names, laterPage).catch(() => {});
     const windows = hashes.some((hash) => this.mayHave(hash)) ? this.list() : [];
     const wanted = hashes.flatMap((hash) =>
@@ -94,7 +94,7 @@ export class KeyWindows {
     this.#knowsWindows = true;
   }
 
-  /** Resolves with the expiry time up to which the scan has seen every unexpired window. */
+  /** Adds the next page of stored items to the filters. Resolves with the expiry time that the scan has reached. */
   async #scanPage(items: StateItems, names: ItemNames, options: ItemPageOptions): Promise<number> {
     this.#keysSincePage = 0;
     let reachedMs = Math.floor(this.#policy.clock.earliestMs());

@@ -2,7 +2,8 @@
 // stores the hashes of its keys as one item, called a batch, and deletes the batches that are no longer needed.
 // An activation reads the batches once, and then holds them in memory.
 //
-// If all keys of a batch expire, a cleanup message deletes it. Until then, a deletion of the entity needs it.
+// If every key of a batch has an expiry time, a cleanup message deletes the batch after the last one. Such keys still
+// need a batch, because a deletion of the entity reads the batches to retain the newest keys.
 
 import type { Runtime } from '@actor/core';
 import type { ItemChange, NewMessage, StateItems } from '@actor/core/plugin';
@@ -26,7 +27,7 @@ interface Batch {
 interface BatchOptions {
   /** The time by which all of the keys have expired, or Infinity. */
   readonly dueMs: number;
-  /** False if the store is short of space. An entity that has all of its batches then adds no cleanup messages. */
+  /** False if the store is half full. An entity that already retains `recentKeyCount` keys then schedules no cleanup. */
   readonly hasRoom: boolean;
   /** The number of keys for which the write has room. */
   readonly fittingCount: number;
@@ -66,7 +67,10 @@ export class RecentKeys {
       await (this.#loading ??= this.#read(items).finally(() => (this.#loading = undefined)));
   }
 
-  /** Returns true if a batch has the hash. A match across two neighbouring hashes is as unlikely as a collision. */
+  /**
+   * Returns true if a batch has the hash. The substring search could match across two adjacent hashes, but that is as
+   * unlikely as a hash collision.
+   */
   has(hash: string): boolean {
     return this.#batches?.findLast(({ hashes }) => hashes.includes(hash)) !== undefined;
   }
@@ -98,7 +102,8 @@ export class RecentKeys {
     const merged = expires || fittingCount < mergedKeysMin ? [] : this.#batchesToMergeWith(added.length);
     const removed = [...this.#batchesDisplacedBy(added.length), ...merged];
     const hashes = [...merged.map((batch) => batch.hashes), ...added].join('');
-    // A cleanup may run twice, so later batches must not count up to the number of a batch that it has deleted.
+    // A batch that expires gets a number far ahead of the sequence. Its cleanup may run twice, and would delete a later
+    // batch that reused the number.
     const next = (stored.at(-1)?.number ?? 0) + 1;
     const number = expires ? Math.max(next + recentKeyCount, Math.floor(runtime.wallMs())) : next;
     const names = this.#names();
@@ -126,7 +131,7 @@ export class RecentKeys {
     return merged;
   }
 
-  /** Returns the oldest batches that aren't needed after `count` more keys, but at most one for each key. */
+  /** Returns the oldest batches that can be deleted once `count` keys are added. It returns at most `count` batches. */
   #batchesDisplacedBy(count: number): Batch[] {
     const stored = this.#batches ?? [];
     const displaced: Batch[] = [];

@@ -1,5 +1,5 @@
-// Tells the time by which deduplication keys and replies expire. One node stores a key, and another may look it up or
-// remove it, so a single wrong clock must not shorten its life.
+// The clock for the expiry of deduplication keys and replies. One node stores a key, and another may look it up or
+// remove it. This clock therefore includes the peers' clocks, so that one wrong clock can't expire a key early.
 
 import type { Runtime } from '@actor/core';
 import { clockPrecisionMs, type ClockView, ownClockView } from '../reminders/clock-vote.ts';
@@ -16,14 +16,20 @@ export class RetentionClock {
     this.#peers = peers;
   }
 
-  /** Returns a time that this node's clock and most others have reached, or 0 while that is unknown. Keys expire by it. */
+  /**
+   * Returns a lower bound of the current time, for deciding whether a key has expired. This node's clock and most
+   * others have reached it. Returns 0 while the other clocks are unknown.
+   */
   earliestMs(): number {
     const nowMs = this.#runtime.wallMs();
     const { status, earliestOffsetMs } = this.#viewAt(nowMs);
     return status === 'unknown' ? 0 : nowMs + Math.min(0, earliestOffsetMs);
   }
 
-  /** Returns a time that neither this node's clock nor most others have passed. A retention counts from it. */
+  /**
+   * Returns an upper bound of the current time, for computing the expiry time of a new key. Neither this node's clock
+   * nor most others have passed it.
+   */
   latestMs(): number {
     const nowMs = this.#runtime.wallMs();
     return nowMs + Math.max(0, this.#viewAt(nowMs).latestOffsetMs);

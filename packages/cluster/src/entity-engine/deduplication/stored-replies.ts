@@ -1,9 +1,9 @@
-// Stores the replies of one entity to reliable asks, as items in the same write as the handler's changes. Each
-// is named like a moved deduplication key (see key-archive.ts), and is removed with its window in the same way.
+// Stores the replies of one entity to reliable asks, as items in the same write as the handler's changes. Like archived
+// deduplication keys, replies that expire at the same time form a window, and are removed together.
 //
-// Nothing in the state refers to these items, because a reply must also outlast a deletion, and a refusal must
-// create no entity. So they have a fixed generation, and each activation finds their windows in the store. It
-// can't calculate them, because `deduplicateForMs` may have changed since they were written.
+// Nothing in the state refers to these items, because a reply must outlast a deletion, and a refusal must create no
+// entity. Their names therefore use a fixed generation instead of the entity's, and each activation searches the store
+// for their windows. It can't calculate them, because `deduplicateForMs` may have changed since they were written.
 
 import { ActorError, type ActorErrorOptions, type Runtime } from '@actor/core';
 import {
@@ -59,10 +59,10 @@ export class StoredReplies {
   readonly #entity: ReturnType<typeof parseEntityKey>;
   readonly #names: ItemNames;
   readonly #lookups = new KeyLookups((receipts) => this.#read(receipts));
-  /** The replies that belong to a write that has not ended, by receipt. */
+  /** The replies whose write has not finished, by deduplication key. */
   readonly #unwritten = new Map<string, Uint8Array>();
   readonly #windows: KeyWindows;
-  /** The ask that was last found to be new. Its handler runs next. */
+  /** The last ask for which `find` found no stored reply. Its handler runs next. */
   #newAsk: { readonly receipt: string; readonly hash: string; readonly request: string } | undefined;
   readonly #cleanups = new WindowCleanups();
 
@@ -119,7 +119,7 @@ export class StoredReplies {
     throw new ActorError('ACTOR_STORAGE_FULL', why, { details: { limitBytes, isValueTooLarge: true } });
   }
 
-  /** Lets repeats find a reply whose transaction has joined a write. */
+  /** Makes a reply visible to duplicates of its ask while its write is pending. */
   accept({ receipt, bytes }: EncodedReply): void {
     this.#unwritten.set(receipt, bytes);
   }

@@ -1,12 +1,13 @@
-// Creates one cleanup message for each window of keys or replies that an activation writes to.
+// Schedules the removal of expired deduplication keys and replies. Those that expire at the same time form a window. An
+// activation's first write to a window also sends a cleanup message, which deletes the window when it expires.
 
 import type { Runtime } from '@actor/core';
 import type { NewMessage } from '@actor/core/plugin';
 import { cleanupMessage } from '../collections/item-cleanup.ts';
 import type { ItemNames } from '../collections/item-names.ts';
 
-/** Forgetting a window only costs a second message. */
-const rememberedWindowsMax = 8;
+/** The number of scheduled cleanups to remember. One that is forgotten may be scheduled again, which is harmless. */
+const rememberedCleanupsMax = 8;
 
 export class WindowCleanups {
   /** The expiry times of the windows whose messages are stored. */
@@ -22,7 +23,7 @@ export class WindowCleanups {
     return {
       send: added.map((dueMs) => cleanupMessage(names.keyWindowRange(dueMs), runtime, dueMs)),
       onStored: () => {
-        this.#scheduled = [...this.#scheduled, ...added].slice(-rememberedWindowsMax);
+        this.#scheduled = [...this.#scheduled, ...added].slice(-rememberedCleanupsMax);
       },
     };
   }

@@ -23,22 +23,22 @@ export interface Ask {
   readonly backlog: Backlog;
   readonly kind: AskKind;
   readonly arrivalMs: number;
-  /** The time for which the caller waits from the arrival. */
+  /** How long the caller waits, counted from `arrivalMs`. */
   readonly timeoutMs: number;
-  /** The queue of runs, if the ask is for one. A start has a place in it before its run is loaded. */
+  /** The queue of workflow runs, if the receiver is a run. A `new` ask counts in it even before its run is loaded. */
   readonly runQueue: QueueEstimate | undefined;
 }
 
-/** Returns undefined if the message takes no ticket. */
+/** Returns undefined if load shedding ignores the message, which then gets no `Ticket`. */
 export function askKindOf(
   { method: { name }, payload, reply }: Envelope,
   id: string,
   hooks: SheddingHooks | undefined,
 ): AskKind | undefined {
-  // A delivery from a store takes no ticket, and an ask that is routed again already has one.
+  // Ignore deliveries from a store's queue, which have no `ticket` field, and rerouted asks that were admitted before.
   if (reply?.kind !== 'ask' || !('ticket' in reply) || reply.ticket !== undefined || reply.closed)
     return undefined;
-  // The library's own requests have a "$".
+  // Ignore internal requests, whose names contain a "$", except reads of views.
   if (name.includes('$') && !name.endsWith('$get')) return undefined;
   if (hooks?.isNewWork?.(name, payload, id) === false)
     return hooks.resultWaitMs?.(name, payload) === undefined ? 'accepted' : 'result';

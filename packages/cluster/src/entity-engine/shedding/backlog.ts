@@ -1,23 +1,29 @@
-// Counts the unanswered asks of one entity. While the entity has some and doesn't await its own code, it waits for
-// what all entities share: the event loop and the store. It then has one place in the node's queue, so that a single
-// busy entity doesn't make its node look overloaded. A store call keeps that place even if its caller gives up.
+// Counts the unanswered asks of one entity, and maintains its entry in the node's queue. That queue is a model of the
+// entities that wait for shared resources: the event loop and the store. An entity is in it while it has unanswered
+// asks, unless it only awaits application code. It has at most one entry, so that a single busy entity doesn't make its
+// node look overloaded. The entry stays until a store call has ended, even if the caller gives up.
+//
+// A step is one pass of the entity through that queue. It usually ends with a reply, or with the entity's load.
 
 import type { Runtime } from '@actor/core';
 import type { Overload } from './overload.ts';
 import type { StoreCalls } from './store-calls.ts';
 import { WaitEstimate } from './wait-estimate.ts';
 
-/** Replies within this time, such as those of one write, are one step of the node's queue. */
+/** Replies that are less than this time apart, such as those of one write, count as one step. */
 const sameStepMs = 1;
 
 export class Backlog {
-  /** The asks that haven't started. Those that wait for a write share it, so they don't delay each other. */
+  /** The asks that haven't started. Asks that wait for their write are left out, because they share that write. */
   readonly mailbox: WaitEstimate = new WaitEstimate();
   /** Undefined until an ask has timed out behind a long mailbox. */
   overload: Overload | undefined = undefined;
   /** The reads of the entity's views, which bypass its mailbox. */
   viewReads: Backlog | undefined = undefined;
-  /** The timeout of the last new ask. For a run, that is its caller's whole wait, of which a poll knows only the rest. */
+  /**
+   * The timeout of the last new ask. For a workflow run, that is the caller's total wait, whereas a later poll for the
+   * result carries only the remaining time.
+   */
   startTimeoutMs = 0;
   readonly #nodeQueue: WaitEstimate;
   readonly #storeCalls: StoreCalls;
@@ -25,7 +31,7 @@ export class Backlog {
   #unansweredCount = 0;
   #isReturning = false;
   #inNodeQueueSinceMs: number | undefined = undefined;
-  /** The time that the entity had spent in the node's queue since its last step, when it began to await its own code. */
+  /** The time spent in the node's queue during this step. It is carried over while the entity awaits application code. */
   #waitedMs = 0;
   #lastStepMs = -Infinity;
   #isAwaitingOwnCode = false;
@@ -42,7 +48,10 @@ export class Backlog {
     this.#runtime = runtime;
   }
 
-  /** A new ask passes the node's queue twice if it is behind its entity's load or write, or behind several asks. */
+  /**
+   * The number of times that a new ask must wait in the node's queue. It is 2 if the entity first has to finish its
+   * load, a write or several other asks.
+   */
   get passes(): number {
     return this.#needsLoad ||
       this.#hasAbandonedCall ||
@@ -53,7 +62,7 @@ export class Backlog {
 
   add(nowMs: number): void {
     this.#unansweredCount += 1;
-    this.#updatePlace(nowMs);
+    this.#updateQueueEntry(nowMs);
   }
 
   remove(hasStarted: boolean, isWithdrawn: boolean, nowMs: number): void {
@@ -62,12 +71,12 @@ export class Backlog {
       this.#storeCallCount > 0 && (hasStarted ? isWithdrawn : this.#unansweredCount === 0);
     if (hasWaitedForStore) this.#hasAbandonedCall = true;
     else if (hasStarted) this.#endStep(!isWithdrawn, nowMs);
-    this.#updatePlace(nowMs);
+    this.#updateQueueEntry(nowMs);
   }
 
   setAwaitingOwnCode(isAwaiting: boolean): void {
     this.#isAwaitingOwnCode = isAwaiting;
-    this.#updatePlace();
+    this.#updateQueueEntry();
   }
 
   /** Keeps an entity that has asks in the node's queue until this call of the store has ended. */
@@ -77,22 +86,26 @@ export class Backlog {
       const nowMs = this.#runtime.monotonicMs();
       if (hasSucceeded) this.#storeCalls.noteSuccess(startMs, nowMs, this.startTimeoutMs);
       this.#storeCallCount -= 1;
-      // A call that fails may have been stuck, without delaying any other.
+      // Only a successful call counts toward the queue's service rate. A failed one may have hung without delaying
+      // others.
       if (hasSucceeded && (this.#hasAbandonedCall || (this.#needsLoad && this.#hasWaitedItsTurn(nowMs))))
         this.#endStep(true, nowMs);
       this.#needsLoad &&= !hasSucceeded;
       this.#hasAbandonedCall &&= this.#storeCallCount > 0;
-      this.#updatePlace(nowMs);
+      this.#updateQueueEntry(nowMs);
     };
     this.#storeCallCount += 1;
-    this.#updatePlace(startMs);
+    this.#updateQueueEntry(startMs);
     call.then(
       () => end(true),
       () => end(false),
     );
   }
 
-  /** Returns false if the entity has passed the others, as a load does while they wait for the event loop. */
+  /**
+   * Returns true if the entity has waited for over half of the queue's recent wait. A quicker load has bypassed the
+   * queue, for example while the other entities wait for the event loop, and would inflate the service rate.
+   */
   #hasWaitedItsTurn(nowMs: number): boolean {
     return nowMs - (this.#inNodeQueueSinceMs ?? nowMs) > this.#nodeQueue.recentWaitMs(nowMs) / 2;
   }
@@ -106,7 +119,7 @@ export class Backlog {
     this.#waitedMs = 0;
   }
 
-  #updatePlace(nowMs?: number): void {
+  #updateQueueEntry(nowMs?: number): void {
     const workCount = this.#unansweredCount + Number(this.#hasAbandonedCall);
     const isQueued = workCount > 0 && (!this.#isAwaitingOwnCode || this.#storeCallCount > 0);
     const isReturning = isQueued && (workCount > 1 || (this.#needsLoad && this.#unansweredCount > 0));

@@ -1,6 +1,7 @@
-// Holds back new asks that the node's queue has no room for, while they may not be rejected. A store call can't be
-// withdrawn, so a store would otherwise work for long after its callers have given up. A held ask costs nothing when it
-// times out. Asks leave in their order of arrival, and no later message to their entity passes them.
+// Delays new asks while the node's queue is full, but no timeout has yet allowed the node to reject them. A store call
+// can't be cancelled, so the store would otherwise work long after the callers have given up, whereas a held ask costs
+// nothing when it times out. Asks are released in order of arrival, and no later message to their entity overtakes
+// them.
 
 import type { Runtime } from '@actor/core';
 import type { Envelope } from '@actor/core/internal';
@@ -14,13 +15,13 @@ export interface HeldAsk {
 
 interface HeldAsksOptions {
   readonly runtime: Runtime;
-  /** Is polled for the oldest ask. */
+  /** Returns true if the ask must stay held. It is polled for the oldest ask. */
   readonly mustWait: (ask: HeldAsk) => boolean;
   readonly resend: (id: string, envelope: Envelope) => void;
 }
 
 const pollIntervalMs = 5;
-/** Beyond this number, the oldest ask goes on to its entity, whose own limits then apply. */
+/** The limit of held asks. Beyond it, the oldest ask is released to its entity, whose own limits then apply. */
 const heldMax = 100_000;
 
 export class HeldAsks {

@@ -1,7 +1,8 @@
-// Decides which asks to one entity type a node rejects as overload. An ask waits in two queues: behind the other asks of
-// its entity, and behind other entities, for the event loop and the store. It is rejected if it would miss its own deadline
-// in them as they are now: here by an estimate, before any load or read, and by its ticket before it starts. Nothing is
-// rejected until a caller with as long a timeout has timed out. `RunOverloads` has a stricter rule for workflows.
+// Decides which asks to one entity type an overloaded node rejects. An ask waits in two queues: its entity's mailbox,
+// and the node's queue, in which entities wait for the event loop and the store. It is rejected if it would miss its
+// deadline. That is checked twice: here on arrival, from the estimated waits, and by its `Ticket` just before its
+// handler starts. No ask is rejected until one with an equal or longer timeout has timed out. `RunOverloads` has a
+// stricter rule for workflows.
 //
 // Each entity type measures the node's queue by its own entities, so a slow store sheds only the types that wait for it.
 // Tells, streams, outbox messages and reminders are never shed, so they get the capacity first.
@@ -33,11 +34,14 @@ interface Receiver {
   readonly callsWaitSinceMs?: number | undefined;
 }
 
-/** The longest estimated wait of an admitted ask, as a part of its timeout. */
+/** A queue is full if its estimated wait exceeds this fraction of the ask's remaining time. */
 const waitFraction = 0.8;
-/** Held asks refill the node's queue to this part of their timeout. That keeps the store busy, and is soon cleared. */
+/**
+ * Held asks are released until the wait in the node's queue reaches this fraction of their timeout. Such a queue keeps
+ * the store busy, but drains quickly.
+ */
 const refillFraction = 0.4;
-/** A queue with a shorter wait is not the cause of a timeout, and its overload ends. */
+/** A queue is long if its wait exceeds this fraction of a timeout. Only a long queue starts or prolongs an overload. */
 const overloadedFraction = 0.2;
 
 export class LoadShedder implements TicketIssuer {
@@ -62,7 +66,7 @@ export class LoadShedder implements TicketIssuer {
     return new Backlog(this.#nodeQueue, this.#storeCalls, this.runtime, needsLoad);
   }
 
-  /** Delivers the asks that are held for an entity, if this message would pass them. Call it first for every new message. */
+  /** Releases an entity's held asks if this message would overtake them. Call it first for every new message. */
   preserveOrder(id: string, envelope: Envelope): void {
     const held = this.#heldAsks;
     if (!held.isEmpty && askKindOf(envelope, id, this.#hooks) !== 'new') held.releaseAllOf(id);
@@ -122,7 +126,8 @@ export class LoadShedder implements TicketIssuer {
 
   #holds(entityId: string, timeoutMs: number, isNodeFull: boolean): boolean {
     const [held, store] = [this.#heldAsks, this.#storeCalls];
-    // An impatient ask would time out here, even if it needs no store, and would delay the asks behind it until then.
+    // Hold an ask with an unusually short timeout only to preserve its entity's order. It may not need the store, but
+    // would time out while held, and delay the asks behind it until then.
     if (store.isShortTimeout(timeoutMs)) return held.hasAnyOf(entityId);
     return !held.isEmpty || (isNodeFull && store.isQueueing);
   }
@@ -151,6 +156,9 @@ export class LoadShedder implements TicketIssuer {
 const isMailboxLong = ({ mailbox }: Backlog, timeoutMs: number, nowMs: number): boolean =>
   mailbox.isLongerThan(timeoutMs * overloadedFraction, nowMs);
 
-/** Handlers may differ much in cost, and a mailbox that is too long is cleared at its head. So it needs more proof. */
+/**
+ * Returns true if the estimated wait exceeds `waitMs`, and recent asks have really waited half that long. The estimate
+ * alone is unreliable, because handlers differ in cost. An ask admitted wrongly can still be rejected before it starts.
+ */
 const isMailboxFull = ({ mailbox }: Backlog, waitMs: number, nowMs: number): boolean =>
   mailbox.isLongerThan(waitMs, nowMs) && mailbox.recentWaitMs(nowMs) > waitMs / 2;

@@ -1,7 +1,10 @@
-// Tells whether the asks of a queue may be rejected at all. Only a timeout starts an overload, so a load that is answered
-// in full is never shed. It ends when the queue has been short for a while. A rejection has no effect on it.
+// Tracks whether a queue is overloaded, which is the precondition for rejecting its asks. Only a timeout starts an
+// overload, so nothing is shed while every ask is answered in time. The overload ends when the queue has been short for
+// a while. Rejections don't prolong it.
 
-/** Equal timeouts differ a little when their asks arrive. */
+/**
+ * The tolerance for comparing timeouts. Asks that were sent with the same timeout arrive with slightly different ones.
+ */
 const sameTimeoutFactor = 1.01;
 
 export class Overload {
@@ -10,7 +13,7 @@ export class Overload {
   /** The longest timeout that has expired in this overload, or 0 if there is no overload. */
   timeoutMs = 0;
 
-  /** @param quietMs - the time for which the queue must be short */
+  /** @param quietMs - how long the queue must stay short for the overload to end */
   constructor(quietMs = 3_000) {
     this.#quietMs = quietMs;
   }
@@ -26,7 +29,7 @@ export class Overload {
     else if (nowMs >= this.#untilMs) this.timeoutMs = 0;
   }
 
-  /** Returns true if an ask with this timeout may be rejected. A timeout proves nothing about longer ones. */
+  /** Returns true if an ask with this timeout may be rejected. An ask with a longer one than has expired may succeed. */
   affects(timeoutMs: number): boolean {
     return this.timeoutMs > 0 && timeoutMs <= this.timeoutMs * sameTimeoutFactor;
   }

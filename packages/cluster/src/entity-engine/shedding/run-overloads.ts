@@ -1,8 +1,9 @@
 // Decides which asks a node rejects because workflow runs are behind. The calls of accepted runs are never rejected, so
 // the node makes room for them by rejecting new runs, and the asks that compete with those calls.
 //
-// An overload lasts while runs wait for longer than the timeout that has started it, or admitted work finds them behind.
-// If it only rejects callers who might have been answered in time, it ends.
+// An overload starts when a caller times out while runs are behind. It is prolonged while runs wait longer than that
+// caller's timeout, or while admitted asks queue behind delayed runs or their calls. Rejections don't prolong it,
+// because the rejected callers might have been answered in time.
 
 import type { QueueEstimate } from '@actor/core/internal';
 import type { Ask } from './ask.ts';
@@ -10,24 +11,30 @@ import { Overload } from './overload.ts';
 import type { WaitEstimate } from './wait-estimate.ts';
 
 interface RunLimit {
-  /** The longest wait, as a part of the ask's timeout. */
+  /** The longest estimated wait in the queue of runs, as a fraction of the ask's timeout. */
   readonly waitFraction: number;
   /** A shorter queue always has room, so that there is work to do while the store is being read or written. */
   readonly lengthMin: number;
 }
 
-/** A run passes the node's queue many times, so even a short one delays it. */
+/**
+ * The node is busy if the wait in its queue exceeds this fraction of a timeout. The fraction is small, because a run
+ * waits in that queue many times.
+ */
 const nodeWaitFraction = 0.04;
-/** After a wave of runs has ended, their rate is overestimated by up to a factor of two. */
+/** The limit for asks that start no run. It is low, because a burst of finished runs can double the estimated rate. */
 const runLimit: RunLimit = { waitFraction: 0.3, lengthMin: 6 };
-/** The start of a run is shed last, because the asks that have prepared it would be wasted. */
+/** The limit for asks that start a run. It is higher, because rejecting a start wastes the asks that prepared it. */
 const runLimitForStarts: RunLimit = { waitFraction: 0.4, lengthMin: 8 };
 const inboxWaitFraction = 0.15;
-/** Longer timeouts get no longer queues, because the runs would then end in waves that are too far apart to measure. */
+/**
+ * The cap on the timeout from which the limits are computed. With longer queues, runs would finish in bursts that are
+ * too far apart to measure their rate.
+ */
 const timeoutMaxMs = 5_000;
-/** An overload must outlast the gaps between waves of runs. */
+/** How long runs must keep up for an overload to end. It must exceed the gaps between bursts of runs. */
 const quietMs = 10_000;
-/** Runs and calls that have waited for less than this part of an admitted ask's timeout don't prolong an overload. */
+/** An admitted ask prolongs an overload only if runs or their calls have waited for this fraction of its timeout. */
 const caughtUpFraction = 0.05;
 const saturatedLoad = 0.75;
 
@@ -50,7 +57,7 @@ export class RunOverloads {
     this.#nodeQueues.push(queue);
   }
 
-  /** Starts an overload if the runs are behind. A caller also times out if its run sleeps or waits for a message. */
+  /** Starts an overload only if the runs are behind, because a caller also times out while its run sleeps or waits. */
   noteTimeout(runs: QueueEstimate, timeoutMs: number, nowMs: number): void {
     if (!hasWaited(runs, timeoutMs * inboxWaitFraction, nowMs)) return;
     const overload = this.#overloads.get(runs) ?? new Overload(quietMs);
@@ -63,7 +70,7 @@ export class RunOverloads {
     const cappedMs = Math.min(timeoutMs, timeoutMaxMs);
     const inboxWaitMs = nowMs - callsWaitSinceMs;
     for (const [runs, overload] of this.#overloads) {
-      // The runs of waiting calls may be on other nodes, or passivated.
+      // Check the inbox too: its calls may come from runs that `runs` omits, because they are remote or passivated.
       const haveWaited = (waitMs: number): boolean => inboxWaitMs > waitMs || hasWaited(runs, waitMs, nowMs);
       overload.noteQueue(overload.timeoutMs > 0 && haveWaited(overload.timeoutMs), nowMs);
       if (!overload.affects(timeoutMs)) continue;
@@ -77,7 +84,7 @@ export class RunOverloads {
     return false;
   }
 
-  /** On a node with capacity to spare, runs are slow because of their own steps. */
+  /** Returns true if the event loop or a store is a bottleneck. Otherwise shedding would not make the runs faster. */
   #isBusy(timeoutMs: number, nowMs: number): boolean {
     const isSaturated = (this.#loop?.load ?? 0) > saturatedLoad;
     return (

@@ -1,25 +1,28 @@
 // Measures the store calls of one entity type, to tell whether holding an ask back can help. A store that works in
 // parallel has many calls in flight without a queue, and giving it fewer would only make their callers time out.
 
-/** The time constant of the recent duration. */
+/** The time constant of `#recentMs`, the moving average of the calls' duration. */
 const recentWindowMs = 250;
-/** The time constants with which the usual duration follows the recent one. A growing queue must not become usual. */
+/**
+ * The time constants with which the baseline, `#usualMs`, follows `#recentMs`. It rises slowly, so that a growing queue
+ * doesn't become the baseline.
+ */
 const [riseWindowMs, fallWindowMs] = [30_000, 3_000];
 /** Calls that take this much longer than usual are waiting in a queue. */
 const queueingFactor = 1.5;
 /** The number of calls over which the timeouts are averaged. */
 const timeoutCount = 8;
-/** An ask with less than this part of the typical timeout is of another sort, and may need no store. */
+/** A timeout below this fraction of the typical one is short. It suggests an ask that doesn't need the store. */
 const shortTimeoutFraction = 0.5;
 
 export class StoreCalls {
-  /** The recent duration is weighted by duration, so that quick reads among the writes don't change it. */
+  /** The sums behind `#recentMs`. Each call is weighted by its duration, so that quick reads don't hide slow writes. */
   #durationSumMs = 0;
   #squareSum = 0;
   #recentMs = 0;
   #usualMs = 0;
   #lastEndMs = -Infinity;
-  /** The mean of the reciprocals of the timeouts, on which a few very long timeouts have little effect. */
+  /** The moving average of 1 / timeout. Unlike a plain average, it is barely affected by a few very long timeouts. */
   #urgency = 0;
 
   /** True while calls take much longer than usual. */

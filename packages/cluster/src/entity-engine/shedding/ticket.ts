@@ -1,4 +1,5 @@
-// Follows one ask from its admission by the entity's owner until it is closed.
+// A ticket tracks one admitted ask until the ask is closed. It updates the queue estimates, reports a timeout, and
+// decides whether the ask has waited too long to start.
 
 import type { Runtime } from '@actor/core';
 import type { ReplySink } from '@actor/core/internal';
@@ -8,20 +9,26 @@ import type { WaitEstimate } from './wait-estimate.ts';
 export interface TicketIssuer {
   readonly runtime: Runtime;
   mayReject(ask: Ask): boolean;
-  /** Returns the times from start to reply of such asks, for those that had to wait. */
+  /** Returns the handler's durations for asks with this message name. Only asks that started late are measured. */
   handlerTimesOf(ask: Ask): WaitEstimate;
   /** @param isQueued - false if the ask was waiting in a stash */
   noteTimeout(ask: Ask, isQueued: boolean, nowMs: number): void;
 }
 
-/** An ask that has waited for less than this part of its timeout always starts, even if its handler is too slow for it. */
+/** An ask that has waited less than this fraction of its timeout always starts, even if it can't finish in time. */
 const promptFraction = 0.2;
-/** An ask doesn't start if its reply is expected after this part of its timeout. */
+/** During an overload, an ask doesn't start if its reply is expected after this fraction of its timeout. */
 const replyFraction = 0.9;
-/** A poll is answered by a timer at its caller's deadline, which may fire a little early. */
+/**
+ * A reply after this fraction of the timeout counts as a timeout. A poll for a run's result is answered by a timer at
+ * the caller's deadline, and that timer may fire a little early.
+ */
 const deadlineFraction = 0.999;
 
-/** Returns true if a closed ask has timed out. One that is cancelled or refused just before has timed out on another clock. */
+/**
+ * Returns true if a closed ask has timed out. That includes an ask that was cancelled or refused shortly before its
+ * deadline, because the caller's timer may fire before this node's.
+ */
 export const hasTimedOut = (
   { withdrawn, stage }: ReplySink,
   { arrivalMs, timeoutMs }: Pick<Ask, 'arrivalMs' | 'timeoutMs'>,
@@ -35,7 +42,7 @@ export class Ticket {
   readonly #issuer: TicketIssuer;
   readonly #reply: ReplySink;
   readonly #ask: Ask;
-  /** Later than the arrival if the ask was held. */
+  /** The time at which the ask entered the mailbox. It is later than `arrivalMs` if the ask was held. */
   readonly #admittedMs: number;
   #isInBacklog = true;
   #isInMailbox = true;
@@ -52,7 +59,7 @@ export class Ticket {
     if (ask.kind === 'new') ask.runQueue?.add(nowMs);
   }
 
-  /** Call it at the head of the mailbox. The ask starts unless this returns true. */
+  /** Returns true if the ask must be rejected, and otherwise records its start. Call it when the ask is next to run. */
   isTooLate(): boolean {
     if (!this.#isInMailbox) return false;
     const [issuer, ask] = [this.#issuer, this.#ask];

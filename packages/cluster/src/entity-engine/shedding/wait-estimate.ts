@@ -1,13 +1,13 @@
-// Estimates the wait in a queue of asks from its length and the pace at which it has recently moved (Little's law). It
-// takes constant space, and reads no clock. Rejected asks don't affect it.
+// Estimates the wait in a queue from its length and its recent service rate (Little's law). It takes constant space,
+// and reads no clock. Rejected asks don't affect it.
 
-/** A shorter queue is never long, so that there is always work to do and to measure. */
+/** A queue with fewer items never counts as long, so that there is always work to do and to measure. */
 const lengthMin = 4;
-/** A queue counts as long only once its items have really waited for this part of the estimate. */
+/** A queue counts as long only once its items have really waited for this fraction of the wait limit. */
 const waitedFractionMin = 1 / 16;
-/** The time constant of the pace. A longer one would hide that a store has become slow. */
-const paceWindowMs = 1_000;
-/** The time constant with which the recent wait fades. It spans a slow handler. */
+/** The time constant of the service rate. A longer one would hide that a store has become slow. */
+const rateWindowMs = 1_000;
+/** The time constant with which the recent wait decays while no item is served. It must outlast a slow handler. */
 const fadeWindowMs = 3_000;
 /** The number of items over which the recent wait is averaged. */
 const recentCount = 4;
@@ -18,10 +18,10 @@ export class WaitEstimate {
   returningCount = 0;
   #lastServedMs = -Infinity;
   #arrivalSumMs = 0;
-  /** The number of served items and the time taken to serve them, each weighted by its age at `#lastServedMs`. */
+  /** The number of served items and the time taken to serve them. Both decay exponentially, up to `#lastServedMs`. */
   #servedCount = 0;
   #busyMs = 0;
-  /** The longest step is not part of `#busyMs`. */
+  /** The longest recent service time. It is excluded from `#busyMs`, because it may be an outlier. */
   #longestStepMs = 0;
   #recentWaitMs = 0;
 
@@ -37,10 +37,10 @@ export class WaitEstimate {
 
   /** @param isFinished - false if the item has left while its work goes on, so that only its wait counts */
   noteServed(arrivalMs: number, nowMs: number, isFinished = true): void {
-    const weight = Math.exp((this.#lastServedMs - nowMs) / paceWindowMs);
+    const weight = Math.exp((this.#lastServedMs - nowMs) / rateWindowMs);
     const count = this.#servedCount * weight;
     this.#recentWaitMs += (nowMs - arrivalMs - this.#recentWaitMs) / Math.min(count + 1, recentCount);
-    // The pace must be the queue's capacity, and not its load. So idle time doesn't count, and a short queue counts little.
+    // The rate must measure capacity, not load. So leave out idle time, and weight each sample by the queue's length.
     const share = this.length + 1;
     this.#servedCount = isFinished ? count + share : count;
     const stepMs = share * (nowMs - Math.max(arrivalMs, this.#lastServedMs));
@@ -61,13 +61,13 @@ export class WaitEstimate {
   isLongerThan(waitMs: number, nowMs: number, extraCount = 0): boolean {
     const { length } = this;
     if (length < lengthMin) return false;
-    // Items that are stuck delay nothing if the others pass them quickly. A queue that has stopped has a handler that
-    // hangs, which shedding would hide.
+    // Require that served items have really waited. Stuck items delay nothing if the others overtake them. And if no
+    // item is served at all, a handler hangs, which shedding would hide.
     const recentMs = this.recentWaitMs(nowMs);
-    // A store that batches or works in parallel gets faster with a burst.
+    // Require the same of the queued items: a store that batches or works in parallel may absorb a fresh burst.
     const meanAgeMs = nowMs - this.#arrivalSumMs / length;
     if (recentMs <= waitMs && Math.min(recentMs, meanAgeMs) <= waitMs * waitedFractionMin) return false;
-    // One pause or slow handler says nothing about the pace, unless the waits are already long.
+    // Ignore the longest service time, which may be a single pause or slow handler, unless the waits are already long.
     const longestStepMs = recentMs > waitMs / 2 ? this.#longestStepMs : 0;
     return (length + extraCount) * (this.#busyMs + longestStepMs) > waitMs * this.#servedCount;
   }

@@ -15,7 +15,7 @@ export interface ReadinessSources {
 
 interface CoordinationStatus {
   readonly outage: ActorError | undefined;
-  /** True if `outage` and that of the ownership affect all nodes alike. */
+  /** True if `outage` and `ownership.outage` affect all nodes alike. */
   readonly isOutageShared?: boolean;
   readonly isSettled: boolean;
   readonly ownership: {
