@@ -27,7 +27,7 @@ export const receiverOutageOf = (error: unknown): 'full' | 'unavailable' | undef
 function classifyErrorIgnoringCauses({ code, details, outcome }: ActorError): ReceiverOutage | undefined {
   // The details of a refusal belong to the application.
   if (code === 'ACTOR_REFUSED') return undefined;
-  // A request that timed out after it may have started can be the reason why its handler hangs.
+  // A timeout counts only if the request never started. Otherwise the request itself may have made the handler hang.
   if (code === 'ACTOR_ASK_TIMEOUT' && outcome === 'none') return 'unavailable';
   const { receiverOutage } = details;
   return receiverOutage === 'full' || receiverOutage === 'unavailable' ? receiverOutage : outagesByCode[code];

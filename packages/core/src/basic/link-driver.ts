@@ -38,7 +38,8 @@ export class LinkDriver {
     if (this.#isStopped) return;
     const nowMs = this.#runtime.monotonicMs();
     for (const packet of this.#link.poll(nowMs)) this.#send(packet);
-    // A timer that is too early stays, because most deadlines move before they are reached.
+    // Keep a timer that will fire too early. Most deadlines move before they are reached, so resetting it is wasted
+    // work.
     const dueMs = this.#link.nextDeadlineMs();
     if (dueMs >= this.#timerDueMs) return;
     this.#timer?.cancel();

@@ -30,8 +30,8 @@ export interface ViewFrame extends ViewPosition {
 }
 
 /**
- * The header with which a read waits for the write that a `durable()` entity has in flight. A reader needs it if it has
- * got an outbox message from that write, because the store can show the message before the entity has its acknowledgement.
+ * The header that makes a view read wait for the write that a `durable()` entity has in flight. The receiver of an
+ * outbox message needs it to read the sender: the message can arrive before the sender learns that its write succeeded.
  * @experimental
  */
 export const afterWritesHeader = 'view-after-writes';

@@ -43,7 +43,7 @@ function searchMethod(name: 'indexOf' | 'lastIndexOf' | 'includes') {
   return function (this: unknown[], ...args: [item: unknown, from?: number]): number | boolean {
     const [item] = args;
     const elements = elementsOf(this);
-    // The methods differ in how they treat holes and NaN.
+    // Leave `undefined` and NaN to the built-in methods, which differ in how they treat holes and NaN.
     if (elements === undefined || item === undefined || Number.isNaN(item))
       return Reflect.apply(Array.prototype[name], this, args) as number | boolean;
     const { length } = this;

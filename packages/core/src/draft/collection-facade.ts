@@ -1,6 +1,6 @@
-// Creates the Map or Set that the application sees. A proxy would fail the brand checks of `node:assert`, and a
-// subclass its comparison of prototypes. So the facade is a real collection whose own, non-enumerable methods
-// hide the built-in ones.
+// Creates the facade of a drafted Map or Set, which is the object that the application sees. It is a real collection
+// whose own, non-enumerable methods hide the built-in ones. A proxy would fail the brand checks of `node:assert`, and a
+// subclass would fail its comparison of prototypes.
 
 import { inspectFacade, inspectKey, partKey } from './part.ts';
 

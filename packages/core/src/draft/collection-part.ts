@@ -19,7 +19,7 @@ type Collection = Map<unknown, unknown> | Set<unknown>;
 export class CollectionPart extends Part implements Entries, SlotHolder {
   readonly facade: object;
   readonly #base: Collection;
-  /** Has the current keys, and the values of those that are not in `#slots`. */
+  /** The collection with the current keys. Its values are current too, unless `#slots` overrides them. */
   #source: Collection;
   /** False while `#source` belongs to a committed tree. */
   #ownsSource = false;
@@ -27,7 +27,9 @@ export class CollectionPart extends Part implements Entries, SlotHolder {
   readonly #slots = new Map<unknown, unknown>();
   /** The committed key for each object that was handed out as a key. */
   #committedKeys: Map<unknown, unknown> | undefined;
-  /** The last keys of `#source`, starting with the first object that was added and is not adopted. */
+  /**
+   * The keys added since the first object key that is not adopted yet, including that key. `adoptSlot` reinserts them.
+   */
   #lastKeys: Set<unknown> | undefined;
 
   constructor(owner: PartOwner, kind: 'map' | 'set', nesting: Nesting, base: object) {
@@ -57,7 +59,7 @@ export class CollectionPart extends Part implements Entries, SlotHolder {
     this.owner.beginWrite();
     if (isObject(key)) {
       this.#ownSource();
-      // A key keeps its identity, so only the objects inside it can be replaced.
+      // Wrap the key, so that `admit` replaces only objects inside it. The key itself must keep its identity.
       this.owner.admit([key]);
     }
     if (!this.#source.has(key)) {
@@ -143,7 +145,7 @@ export class CollectionPart extends Part implements Entries, SlotHolder {
       for (const entry of this.#source.entries()) this.#put(result, ...(built.get(entry[0]) ?? entry));
       return result;
     }
-    // The source moves into the new tree, which saves a copy. `#slots` still hides the built values.
+    // Reuse `#source` in the new tree, which saves a copy. The handler still reads these entries from `#slots`.
     const result = this.#ownsSource ? this.#source : this.#copySource();
     this.#ownsSource = false;
     for (const [key, value] of built.values()) this.#put(result, key, value);

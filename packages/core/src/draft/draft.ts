@@ -1,5 +1,5 @@
-// The state as one transaction sees it. The committed state is a tree that is never changed: a draft records
-// changes beside it, and `finish` returns a new tree that shares the unchanged parts.
+// A draft is the state as one transaction sees it. The committed state is an immutable tree: the draft records changes
+// beside it, and `finish` returns a new tree that shares the unchanged subtrees. part.ts defines this folder's terms.
 //
 // `immer` and `mutative` work the same way, but a change to a date or to bytes reaches their committed state,
 // `console.log` prints their internals, and their maps and sets fail `assert.deepStrictEqual`.
@@ -18,7 +18,7 @@ import { type BuildSource, StateBuilder } from './state-builder.ts';
 export function endedError(): ActorError {
   return new ActorError(
     'ACTOR_CONFIG_INVALID',
-    'The handler has ended, so its context and state can no longer be changed. For a value of your own, ' +
+    'The handler has ended, so its context and state can no longer be changed. To get a copy that stays writable, ' +
       'call ctx.copy() in the handler. To change the state later, send the entity a message.',
   );
 }
@@ -40,14 +40,16 @@ export class Draft implements BuildSource, SlotHolder {
   #payload: Payload | undefined;
   #isWritable: boolean;
   #isSealed = false;
-  /** False until something is written, or a leaf is handed out. */
+  /** False until the handler writes, or reads a date or bytes, whose changes can't be intercepted. */
   #mayHaveChanged = false;
   #committedOpaques: Set<unknown> | undefined;
-  /** In a read-only draft: the leaves that were handed out, each with the content that it must still have. */
+  /**
+   * In a read-only draft: the dates and bytes that the handler has read, each with the content that it must still have.
+   */
   #expectedLeaves: Map<object, object> | undefined;
   /** In a read-only draft: the slots that have received an object in the current `allowWrites`. */
   #assigned: [holder: SlotHolder, key: unknown][] | undefined;
-  /** What was handed out for each object of an adopted or borrowed value. */
+  /** The draft of each adopted or borrowed object, so that every read of that object returns the same draft. */
   #adopted: Map<object, unknown> | undefined;
 
   /** @param readOnlyReason - if given, a write outside `allowWrites` throws an error with this message */
@@ -130,7 +132,7 @@ export class Draft implements BuildSource, SlotHolder {
   admit(value: unknown): unknown {
     if (!isObject(value)) return value;
     const part = partOf(value);
-    // A part of an earlier state is read-only.
+    // Copy a value from another draft, such as that of an earlier transaction, because it is read-only.
     if (part !== undefined) return part.owner === this ? value : plainCopy(value);
     if (this.#payload === undefined) return value;
     return this.#payload.replaceBorrowed(value, (borrowed) => this.handOut(borrowed, adoptedNesting));
@@ -179,7 +181,8 @@ export class Draft implements BuildSource, SlotHolder {
   #wrapInstance(instance: object, nesting: Nesting): unknown {
     const plain = this.#payload === undefined ? instance : this.#payload.toPlain(instance);
     if (plain === instance) return instance;
-    // A draft of the instance itself shows the changes that the handler still makes through the payload.
+    // If the plain form is just the instance's fields, draft the instance itself. The state then reflects the changes
+    // that the handler later makes through the payload.
     const isItsFields =
       !hasToJson(instance) &&
       dataKind(plain as object) === 'object' &&
@@ -201,7 +204,7 @@ export class Draft implements BuildSource, SlotHolder {
     this.#state = adopt(this.#state);
   }
 
-  /** Returns a guarded copy of an object that belongs to the application. */
+  /** Copies an object of the application, and returns a draft of the copy, so that later writes are detected. */
   #adopt(value: unknown): unknown {
     if (!isObject(value) || this.#isGuarded(value)) return value;
     return this.handOut(

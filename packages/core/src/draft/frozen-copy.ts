@@ -1,5 +1,5 @@
 // The copy of a committed state that views read. It is ordinary frozen data, so a read passes through no proxy, and a
-// write can't reach the committed state. Successive states share their unchanged parts, and so do their copies.
+// write can't reach the committed state. Successive states share their unchanged subtrees, and so do their copies.
 //
 // Dates and bytes can't be frozen. A change to one lasts only until the next `read`.
 
@@ -10,12 +10,21 @@ import { plainCopy } from './plain-copy.ts';
 import { copyLeaf, dataKind, type Fields, isBytes, isObject, setField } from './plain-data.ts';
 
 const viewsOnlyRead = "A view can't change the state. Work on a copy, as with toSorted() or slice().";
-/** Stands for the copy of bytes, or of a map or set of bytes. Each `read` gets its own copy or draft of such a value. */
+/**
+ * Marks a value that has no frozen copy for all reads to share: bytes, which can't be frozen, or a map or set that
+ * holds bytes. Each `read` gets its own copy or read-only draft of such a value.
+ */
 const unshared = Symbol('unshared');
-/** The fields of a state are copied on first use. A state with more is a dictionary, which getters would slow down. */
+/**
+ * A state with up to this many top-level fields gets getters that copy each field on first use. A larger one is
+ * probably a dictionary, which getters would slow down.
+ */
 const lazyFieldsMax = 64;
 
-/** A method that hides a built-in one. It is an own property, because a subclass would fail a comparison of prototypes. */
+/**
+ * A replacement for a mutating method of a Date, Map or Set, which `Object.freeze` doesn't block. It is installed as an
+ * own property, because a subclass would fail a comparison of prototypes.
+ */
 interface Guard {
   readonly name: string;
   readonly value: unknown;
@@ -99,15 +108,15 @@ export class FrozenCopy {
     if (!isObject(value)) return value;
     const copies = (this.#copies ??= new WeakMap());
     let copy = copies.get(value);
-    if (copy === undefined) copies.set(value, (copy = this.#create(value, isRoot)));
+    if (copy === undefined) copies.set(value, (copy = this.#createCopy(value, isRoot)));
     return copy;
   }
 
-  #create(value: object, isRoot: boolean): unknown {
+  #createCopy(value: object, isRoot: boolean): unknown {
     const copyAll = (items: Iterable<unknown>): unknown[] => [...items].map((item) => this.#copyOf(item));
     switch (dataKind(value)) {
       case 'object':
-        return this.#createObject(value as Fields, isRoot);
+        return this.#createObjectCopy(value as Fields, isRoot);
       case 'array': {
         const items = copyAll(value as unknown[]);
         for (let at = 0; at < items.length; at += 1)
@@ -132,7 +141,7 @@ export class FrozenCopy {
     }
   }
 
-  #createObject(fields: Fields, isRoot: boolean): object {
+  #createObjectCopy(fields: Fields, isRoot: boolean): object {
     const keys = Object.keys(fields);
     const isLazy = isRoot && keys.length <= lazyFieldsMax;
     const copy = {};
@@ -144,7 +153,7 @@ export class FrozenCopy {
     return Object.freeze(copy);
   }
 
-  /** Defines a property that hands out a committed value on its first use after each `read`. */
+  /** Defines a getter that looks up or creates the copy of a committed value, once for each `read`. */
   #defineGetter(holder: object, key: string | number, committed: unknown): void {
     let readCount = 0;
     let value: unknown;

@@ -1,5 +1,11 @@
-// Defines a part: the draft of one container of the committed state. Each read of a container's slot gets its
-// own part, so a part knows its committed value but not its parent.
+// Defines `Part`, and the terms of this folder:
+// - A part is the draft of one container in the state: an object, an array, a map or a set.
+// - A facade is the proxy or collection through which the handler uses a part.
+// - A slot is one field, element or entry of a container.
+// - A leaf is a date or bytes. Its changes can't be intercepted, so the handler gets a copy.
+// - An adopted value is an object from outside the committed state that the draft has wrapped to track its writes.
+//
+// A part is created when the handler first reads its slot. It knows its committed value, but not its parent.
 
 import { type ContainerKind, isObject } from './plain-data.ts';
 
@@ -8,29 +14,31 @@ export const partKey: unique symbol = Symbol('draft');
 export const inspectKey: unique symbol = Symbol.for('nodejs.util.inspect.custom');
 /** Stands for the committed value of a slot that the committed state doesn't have. */
 export const absent: unique symbol = Symbol('absent');
-/** Stands for the key of a slot that is itself a key of a map or a member of a set. */
+/** The placeholder in an error's path for a map's key or a set's member, which has no key of its own. */
 export const keySlot: unique symbol = Symbol('key');
 
 /**
- * The containers around a value, with one letter for each. The encoders count their depth differently, so a
- * committed value is known to be storable only at the nesting where it was found.
+ * The containers from the root to a value, with one letter for each: `om` is inside a map inside an object or array.
+ * The encoders limit depth in different ways, so a committed value is known to be storable only at its old nesting.
  */
 export type Nesting = string;
 export const nestingInside = (nesting: Nesting, kind: ContainerKind): Nesting =>
   nesting + (kind === 'map' ? 'm' : kind === 'set' ? 's' : 'o');
 
-/** The nesting of an adopted value. It matches no place in a tree, so the value is built as a new one. */
+/** The nesting of an adopted value. It equals no real nesting, so the builder validates and copies the value. */
 export const adoptedNesting: Nesting = '+';
 
 /** The draft that a part belongs to. */
 export interface PartOwner {
-  /** Throws if the draft is sealed or read-only. A part calls it before each write, which hides something of `base`. */
+  /**
+   * Throws if the draft is sealed or read-only. A part calls it before each write. `base` is the object that it wraps.
+   */
   beginWrite(base?: object): void;
   /** Returns what the handler gets for a committed value: a facade, a copy of a leaf, or the value itself. */
   handOut(value: unknown, nesting: Nesting): unknown;
-  /** Returns what a slot holds for a value that the handler puts into it. */
+  /** Returns what to put into a slot for an assigned value. Other drafts are copied, and borrowed objects are wrapped. */
   admit(value: unknown): unknown;
-  /** Returns the draft that stands for an object of the caller, or else the value itself. */
+  /** Returns the draft of an adopted or borrowed object, or else the value itself. */
   draftOf(value: unknown): unknown;
   /** Reports that the handler has put an object into a slot. */
   noteAssigned(holder: SlotHolder, key: unknown): void;

@@ -1,6 +1,6 @@
-// A payload as a handler sees it. Within a node, a message carries the caller's own objects, so their data is copied,
-// as a link would do. An object with behaviour may have private data that a copy would lack. The handler borrows such
-// an object from the caller, and the state gets what another node would have received.
+// Isolates a handler from the caller's objects. Within a node, a message carries those objects themselves, so their
+// data is copied, as if it had come from another node. An object with methods or getters may have private data that a
+// copy would lack. It is borrowed instead: the handler gets the original, and the state gets its plain data.
 
 import { hasToJson, objectKind, typeTag, usesToJson } from '../contract/object-kind.ts';
 import { ActorError } from '../errors.ts';
@@ -17,7 +17,7 @@ export class Payload {
   #unvisited: object[] | undefined;
   /** For each borrowed object that the state has copied, a function that tells whether it is unchanged since. */
   #copyChecks: Map<object, () => boolean> | undefined;
-  /** The same for every borrowed object, since the handler first put an object into the state. */
+  /** Such a check for every borrowed object. It detects changes since the handler first put an object into the state. */
   #shareChecks: Map<object, () => boolean> | undefined;
 
   constructor(sent: object) {
@@ -54,8 +54,8 @@ export class Payload {
   }
 
   /**
-   * Converts the top level of a class instance as a link does. Returns the instance itself if it is not from this
-   * payload, or has no form that can be stored.
+   * Converts the top level of a class instance to plain data, as sending it to another node would. Returns the instance
+   * itself if it is not from this payload, or has no form that can be stored.
    */
   toPlain(instance: object): unknown {
     if (this.#copiedInstances?.has(instance) !== true && !this.#isBorrowed(instance)) return instance;
@@ -78,7 +78,10 @@ export class Payload {
       (this.#copyChecks ??= new Map()).set(value, createUnchangedCheck(value));
   }
 
-  /** Throws if the state lacks a change that it would have with a payload from another node. */
+  /**
+   * Throws if a borrowed object has changed since the state copied it. The state would miss that change, although it
+   * would have it if the caller were on another node.
+   */
   requireCopiesCurrent(): void {
     for (const isUnchanged of this.#copyChecks?.values() ?? [])
       if (!isUnchanged()) throw changedError('after the state had copied it');
@@ -99,7 +102,7 @@ export class Payload {
     return this.#copiedInstances?.has(value) === true ? { ...value } : value;
   }
 
-  /** Returns the value itself if it is a ref or is borrowed. */
+  /** Returns a shallow copy, or the value itself if it is a ref or must be borrowed. */
   #copyShallow(value: object): object {
     if (partOf(value) !== undefined) return plainCopy(value);
     switch (dataKind(value)) {
@@ -144,7 +147,7 @@ export class Payload {
 const changedError = (when: string): ActorError =>
   new ActorError(
     'ACTOR_CONFIG_INVALID',
-    `A part of a payload with methods was changed ${when}. Send plain data, or store a structuredClone() of the part.`,
+    `The payload contains an object that is not plain data, such as a class instance. It or its content was changed ${when}. Send plain data, or store a structuredClone() of the changed value.`,
   );
 
 function createUnchangedCheck(value: object): () => boolean {
@@ -215,7 +218,7 @@ function replaceChildren(container: object, replace: (child: object) => unknown)
     const collection = container as Map<unknown, unknown> | Set<unknown>;
     const before = [...collection.entries()].flat();
     const after = before.map(replaced);
-    // Refilling a collection would restart a loop over it.
+    // Leave an unchanged collection alone, because refilling it would restart a loop over it.
     if (after.every((one, at) => Object.is(one, before[at]))) return;
     collection.clear();
     for (let at = 0; at < after.length; at += 2)

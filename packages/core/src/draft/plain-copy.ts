@@ -1,5 +1,5 @@
-// Copies values that leave a transaction, so that they are ordinary data and not parts of its draft. Anything that is
-// not plain data is passed by reference. Nothing here recurses, so cycles and any depth are safe.
+// Copies values that leave a transaction, so that they are ordinary data and contain no drafts. Anything that is not
+// plain data is passed by reference. Nothing here recurses, so cycles and any depth are safe.
 
 import { partOf } from './part.ts';
 import { copyLeaf, dataKind, type Fields, isObject, setField } from './plain-data.ts';

@@ -37,12 +37,12 @@ function move(array: unknown[], start: number, count: number, items: readonly un
 export class RecordPart extends Part implements ProxyHandler<object>, Elements {
   readonly facade: object;
   readonly #base: Fields;
-  /** Has the current keys, and the values of those that are not in `#slots`. */
+  /** The object or array with the current keys. Its values are current too, unless `#slots` overrides them. */
   #source: Fields;
   /** False while `#source` belongs to a committed tree. */
   #ownsSource = false;
   #mayHaveOtherKeys = false;
-  /** True if an index may lead to another committed element than it does in the base. */
+  /** True if elements have shifted, so that they can't be compared with `#base` by index. */
   #hasMovedElements = false;
   /** The values that were written, and the objects that were handed out. */
   #slots: Slots | undefined;
@@ -129,7 +129,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
     const source = this.#source as unknown as unknown[];
     const slots = this.#slots?.elements(source.length);
     for (let at = start; at >= 0 && at < source.length; at += step) {
-      // A committed element without a slot needs no draft, because a new draft could not be the item.
+      // Compare an unread element without drafting it, because the caller can't hold a draft that doesn't exist yet.
       const element = this.isAdopted || slots?.[at] !== undefined ? this.#read(at) : source[at];
       if (element === this.owner.draftOf(item)) return at;
     }
@@ -166,7 +166,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
       built.push([key, after]);
       if (Object.is(after, before)) return;
       hasChanged = true;
-      // JSON omits a field whose value is undefined, so even an old key may be new to it.
+      // Count the key even if the field existed, because JSON omitted it if its value was undefined.
       builder.grow(slotBytes + (this.kind === 'object' ? primitiveBytes(key) : 0));
     };
     const mayHaveHoles = this.#mayHaveOtherKeys && this.kind === 'array';
@@ -177,7 +177,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
     if (this.#mayHaveOtherKeys && this.#countNewKeys(builder)) hasChanged = true;
     if (!hasChanged) return base;
     builder.grow(containerBytes);
-    // The source moves into the new tree, which saves a copy. `#slots` still hides the built values.
+    // Reuse `#source` in the new tree, which saves a copy. The handler still reads these keys from `#slots`.
     const result = this.#ownsSource && holes.length === 0 ? this.#source : this.#copySource();
     this.#ownsSource = false;
     for (const [key, value] of built) setField(result, key, value);
@@ -213,7 +213,8 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
     const committed = this.#source[key];
     if (typeof committed !== 'object' && typeof committed !== 'function') return committed;
     const value = this.handOut(committed);
-    // The handler can still change a borrowed source, so its drafts are remembered by identity, in the owner.
+    // Don't cache the children of an adopted object by key, because the handler may replace them through the payload.
+    // The owner caches their drafts by identity.
     if (value !== committed && !this.isAdopted) (this.#slots ??= new Slots()).set(key, value);
     return value;
   }

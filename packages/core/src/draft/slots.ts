@@ -1,13 +1,14 @@
-// Holds what a handler has written to an object or an array, and the objects that it has read from there. The slots of
-// an array's elements are an array too, so moving them costs as much as moving the elements.
+// The overlay that a draft keeps over a committed object or array. Each entry, called a slot, holds a value that the
+// handler has written, or the draft of a child that it has read. An array's slots are kept in a parallel array, so that
+// `shift` and `splice` move them as cheaply as the elements.
 
 import type { SlotHolder } from './part.ts';
 import { valuesMax } from './size-bounds.ts';
 
-/** An index of an array is always a number. */
+/** A property key. An array index is always a number here, although a proxy receives it as a string. */
 export type Key = string | symbol | number;
 
-/** A slot doesn't know its key, so it can still be adopted after it has moved. */
+/** A box for one value. It doesn't store its key, so a reference to it stays valid when array elements shift. */
 export class Slot implements SlotHolder {
   value: unknown;
 
@@ -57,7 +58,8 @@ export class Slots {
 
   /** Returns the slots of an array of this length. A caller that moves or removes elements must do the same to them. */
   elements(length: number): (Slot | undefined)[] {
-    // The engine keeps a sparse array in a hash table, and visits all of it to move or remove an element.
+    // Make the array dense first. The engine keeps a sparse one in a hash table, and visits all of it to move an
+    // element.
     if (!this.#isDense && length < valuesMax) {
       const dense = new Array<Slot | undefined>(length).fill(undefined);
       this.#elements = Object.assign(dense, this.#elements);

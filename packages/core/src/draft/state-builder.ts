@@ -1,6 +1,6 @@
-// Builds a committed tree from the values that a handler has left in a draft. One pass validates them, copies
-// them and adds up their size. A committed part is reused at most once, and only at its old nesting, so it
-// adds neither size nor depth. Anywhere else it is copied like a new value.
+// Builds a committed tree from the values that a handler has left in a draft. One pass validates them, copies them and
+// adds up their size. A committed subtree is reused at most once, and only at its old nesting, so it adds neither size
+// nor depth. Anywhere else it is copied like a new value.
 
 import { typeTag } from '../contract/object-kind.ts';
 import { ActorError, isActorError } from '../errors.ts';

@@ -21,11 +21,11 @@ const turnStretchMax = 8;
 /** The number of items that end a turn even if the clock doesn't advance, as in a simulation. */
 const turnItemsMax = 100_000;
 /**
- * Reading the clock costs half as much as a local tell. Once a turn has had time for `floodItems` in a row, the clock is
- * therefore read only for every `floodStride`th item, except for entities, views and continued handlers.
+ * Reading the clock costs half as much as a local tell. After this many items in a row within the turn's budget, it is
+ * therefore read only once per `itemsPerClockSample` items. Entities, views and continued handlers are always timed.
  */
-const floodItems = 64;
-const floodStride = 16;
+const itemsBeforeClockSampling = 64;
+const itemsPerClockSample = 16;
 /** The most microtasks for which the next item waits, so that the code after an `await` is timed before it starts. */
 const continuationMicrotasksMax = 4;
 
@@ -53,7 +53,7 @@ export class Dispatcher {
   #hasUntimedReactions = false;
   #turnUsedMs = 0;
   #turnItemCount = 0;
-  #floodStartsAtItem = floodItems;
+  #samplingStartsAtItem = itemsBeforeClockSampling;
   #nextTimedItem = 0;
   #lastClockMs = 0;
   #microtasksToWait = 0;
@@ -114,8 +114,8 @@ export class Dispatcher {
     this.#readClock();
     if (this.#hasUntimedReactions) this.#microtasksToWait = continuationMicrotasksMax;
     this.#hasUntimedReactions = false;
-    const isFlood = this.#turnItemCount >= this.#floodStartsAtItem && !this.#isBudgetSpent;
-    this.#nextTimedItem = isFlood ? this.#turnItemCount + floodStride : 0;
+    const isSampling = this.#turnItemCount >= this.#samplingStartsAtItem && !this.#isBudgetSpent;
+    this.#nextTimedItem = isSampling ? this.#turnItemCount + itemsPerClockSample : 0;
     return !this.#isBudgetSpent;
   }
 
@@ -185,7 +185,7 @@ export class Dispatcher {
   #startTiming(): void {
     if (this.#isTiming) return;
     this.#isTiming = true;
-    this.#floodStartsAtItem = this.#turnItemCount + floodItems;
+    this.#samplingStartsAtItem = this.#turnItemCount + itemsBeforeClockSampling;
     this.#nextTimedItem = 0;
     this.#lastClockMs = this.#runtime.monotonicMs();
     afterReactions(this.#runtime, this.#stopTiming);
