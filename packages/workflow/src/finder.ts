@@ -11,7 +11,7 @@ type Finder = Pick<EntityFinder<RunFields>, 'find' | 'count'>;
 const isTombstone = ({ state, step }: FoundEntity<RunFields>): boolean =>
   state === 'new' && step === deletedRunStepMarker;
 
-/** Replaces the advice to add a list, because a workflow has no `index` option. */
+/** Rewords the error for a query without an index. The original suggests the `index` option, which workflows lack. */
 function explainMissingList(error: unknown): never {
   if (!isActorError(error, 'ACTOR_CONFIG_INVALID') || error.details['list'] === undefined) throw error;
   const why =

@@ -141,8 +141,9 @@ export const makeUnknownMessageRetryable = <T>(reply: Promise<T>): Promise<T> =>
   });
 
 /**
- * Starts a child or the run of a schedule. Only a label waits for the node's upgrade: a release that doesn't know users
- * starts the run without one, so that the children of a user's run keep starting during a deploy.
+ * Starts a child or the run of a schedule, with the inherited user and label. If the owner's release lacks labels, a
+ * labelled start fails with a retryable error. A release that lacks users starts the run without its user, so that
+ * children keep starting during a deploy.
  */
 export const startWithInheritedTags = (
   ask: RunRef['ask'],

@@ -11,7 +11,7 @@ export class RunCall {
   readonly #identity: CallIdentity & { readonly key: string };
   readonly #runtime: Runtime;
   readonly #sinceCreatedMs: () => number;
-  /** Measures from the first attempt made here that the run may have stored. */
+  /** A stopwatch that starts at this process's first attempt that may have taken effect. */
   #sinceStoredMs: (() => number) | undefined;
 
   constructor(runtime: Runtime, { key = newToken(runtime), retryMs, ageMs }: CallIdentity) {

@@ -28,7 +28,7 @@ interface OpenBatch {
   bytes: number;
 }
 
-/** How long a batch collects jobs while an earlier one is in flight. An unreachable batch delays others by no more. */
+/** How long a batch collects jobs while an earlier one is in flight. It bounds the delay that a stuck batch causes. */
 const lingerMaxMs = 25;
 
 export class Enqueuer {
@@ -96,7 +96,7 @@ export class Enqueuer {
     this.#batchesInFlight += 1;
     void (batch.jobs.length === 1 ? this.#startEach(batch) : this.#startTogether(batch)).then(() => {
       this.#batchesInFlight -= 1;
-      // The callers that have just been answered can still join with their next jobs.
+      // Send the open batches after a macrotask, so that the callers that were just answered can add their next jobs.
       for (const next of this.#openBatches.values()) this.#target.runtime.macrotask(() => this.#close(next));
     });
   }

@@ -1,5 +1,5 @@
-// The deadline of a run, which is stored with its first round. A separate reminder enforces it, because an earlier
-// release clears the usual one of a waiting run. That release logs a reminder that it doesn't know, and retains it.
+// The deadline of a run, which is stored with its first round. It has a reminder of its own, so that it survives a
+// rollback: an earlier release clears the usual reminder of a waiting run, but only logs an unknown one.
 
 import { FinalError } from '../final-error.ts';
 import type { Workflow } from '../workflow.ts';

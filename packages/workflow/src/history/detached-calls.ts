@@ -20,7 +20,7 @@ import { serializedByteLength, toRunError, type ValueCodec } from './values.ts';
 export interface DetachedCallsUpdate {
   /** All calls that remain unfinished. */
   readonly calls: readonly DetachedCall[];
-  /** The calls that have now failed for good. */
+  /** The calls that have just failed permanently. */
   readonly failures: readonly FailedCall[];
   /** The calls to send with the write that stores the update. */
   readonly unsent?: readonly DetachedCall[];
@@ -41,8 +41,8 @@ const noRoomError = {
 const measure = (calls: readonly DetachedCall[]): number => serializedByteLength(JSON.stringify(calls));
 
 /**
- * Adds the unfinished calls of a function that has ended. Without room, a call that awaits a retry fails, and one in
- * flight is left out.
+ * Adds the unfinished calls of a function that has ended to the detached calls. Beyond `callsMaxBytes`, a call that
+ * awaits a retry fails, and a call in flight is not tracked.
  */
 export function detachCalls(
   { waits, entries, detachedCalls = [] }: History,
@@ -68,7 +68,7 @@ export function detachCalls(
       to,
       method,
       payload,
-      // Only the code could tell which errors `when` allows to retry.
+      // A policy with `when` gets no retries, because that function can't be stored.
       retry: { max: when === undefined ? Math.min(max, Number.MAX_SAFE_INTEGER) : 0, minMs, maxMs },
       tries: wait.tries,
       ...(record === undefined ? { dueMs: wait.dueMs ?? nowMs } : { outcome: record.outcome }),

@@ -91,7 +91,7 @@ export const liveTombstones = (starts: StartCallLog | undefined, nowMs: number):
 
 /**
  * Returns a copy of `starts` without its current start call and with `tombstone` added. If there are too many, it
- * retains the newest and those that expire last, so that short calls don't displace a user's own key.
+ * retains the newest and those that expire last, so that short-lived generated keys don't displace a user's own key.
  */
 export function withTombstone(starts: StartCallLog | undefined, tombstone: Tombstone): StartCallLog {
   const all = [...liveTombstones(starts, tombstone.atMs), tombstone];

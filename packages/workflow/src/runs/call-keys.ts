@@ -1,5 +1,5 @@
-// The run's side of a call's identity. The id retains the call's key for as long as the caller may repeat it, also
-// after the run is deleted and the next one has started. A repeat that comes later than that is rejected.
+// Deduplicates the calls to a run. A call's key is stored under the run's id for as long as the caller may retry, even
+// after the run is deleted and another has started with that id. A later retry is rejected.
 
 import { ActorError } from '@actor/core';
 import { findReceipt, type Receipt } from '../history/history.ts';
@@ -64,8 +64,9 @@ export const listLiveReceipts = ({ journal, nowMs }: Runner): readonly Receipt[]
     .map(({ isOpen: _, ...receipt }) => ({ ...receipt, isOfEarlierRun: true }));
 
 /**
- * Returns when the call of a message began, by this node's clock. The age leaves out the time that this attempt was on
- * its way. The sender's time adds that, and so it counts only if it is earlier by no more than a delivery can take.
+ * Returns when the call of a message began, by this node's clock. `nowMs - elapsedMs` is too late by the message's
+ * transit time. `sentMs` is not, but comes from the sender's clock, so it is used only if it is earlier by at most
+ * `retryGraceMs`.
  */
 export function callStartMs(
   { nowMs }: Runner,

@@ -39,7 +39,8 @@ export async function offerSlotToRun(
   }
   const node = slots.findSlotHolderNodeId(limit, turn);
   if (node !== undefined || runner.journal.history.summary.turn !== turn) return node;
-  const message = "The run is queued, but can't accept a slot now. Offer it again.";
+  const message =
+    "The run is queued for a concurrency or rate limit, but can't start its step yet. Retry later.";
   const refusal = { protocol: runner.host.workflow.protocol.name, name: 'ACTOR_SHARD_MOVING' };
   throw new ActorError('ACTOR_REFUSED', message, { details: { message }, refusal });
 }

@@ -105,8 +105,8 @@ export class Journal {
   }
 
   /**
-   * Returns true if the index row should omit the call that the next summary names. Only sending a call starts that
-   * period, so the run's other branches can't hide a call that has waited for long.
+   * Returns true if the call that the next summary names is recent, so that the index row omits it (see row.ts). Only
+   * sending a call makes it recent, so writes by the run's other branches can't hide a long wait.
    */
   namesRecentCall(summary: Summary): boolean {
     const wasRecent = this.history.summary.isRecentCall === true;
@@ -182,7 +182,7 @@ export class Journal {
     const { history } = this;
     const changes = this.#changes;
     const options = this.#buildSaveOptions(history);
-    // A run with pages is stored once more, because the pages are deleted after the write that drops their ids.
+    // A run with pages can't become a tombstone yet: its pages are deleted only after a write that drops their ids.
     const tombstone = history.pages === undefined ? buildExpiredHistory(history, this.#host) : undefined;
     const isSnapshot =
       (tombstone ?? this.#storedTombstone) !== undefined ||
@@ -206,7 +206,7 @@ export class Journal {
         this.#storedTombstone = instead?.state;
         return;
       } catch (error) {
-        // A tombstone has a short life, which could be over before the store is back. So a retry stores the run.
+        // A retry stores the run instead of its tombstone, because the tombstone could expire before the store is back.
         if (instead !== undefined) this.#storedWakeAndDeleteTimes = stored;
         instead = undefined;
         const wouldRepeatStep =

@@ -32,7 +32,7 @@ export class UnawaitedCalls {
     this.#step = step;
   }
 
-  /** Follows a call of the step, and returns the promise for the step's code, which withdraws the call with `signal`. */
+  /** Tracks a call of the step, and returns the promise for the step's code. `signal` is the call's own abort signal. */
   add(reply: Promise<unknown>, signal: AbortSignal | undefined): Promise<unknown> {
     const errors = (this.#errors ??= new CallErrors());
     return reply.catch((error: unknown) => {
@@ -63,7 +63,7 @@ export class UnawaitedCalls {
     refusals.throwIfUnhandled();
   }
 
-  /** The error's handler may be a `Promise.all` or a race that has already settled, and that discards it. */
+  /** Logs the error even if it counts as handled, because a settled `Promise.all` or `Promise.race` would discard it. */
   #logLateFailure(err: unknown): void {
     this.#owner.log.warn({ err, step: this.#step }, 'a call failed after its step or undo had returned');
   }

@@ -9,8 +9,8 @@ import type { Attempt } from './attempt.ts';
 /** How long an attempt waits for the next reply. It is longer than a failover with the default settings. */
 const replyWaitMaxMs = 60_000;
 /**
- * The same if the wait holds up other work: the run has to move, or the undo has a slot of a concurrency limit. The
- * attempt ends instead of lending that slot, because the limit must cover all that the undo does meanwhile.
+ * How long an attempt waits for a reply while it holds up other work: the run has to move, or the undo has a slot of a
+ * concurrency limit. The attempt then ends. It can't just release the slot, because the undo's code may still run.
  */
 const shortReplyWaitMaxMs = 1_000;
 
