@@ -44,7 +44,7 @@ const resultMaxBytes = 1_000_000;
  * expired keys don't accumulate.
  */
 const expiredKeysPerCallMax = 4;
-/** The number of calls after which one searches from the start, for keys that had expired when they were committed. */
+/** One in this many calls ignores the cursor, to find keys that were committed after it had passed their expiry time. */
 const callsPerFullSearch = 1_000;
 const resultSerializer = new TaggedJson();
 
@@ -92,7 +92,8 @@ export async function once<T>(
         returning result, (select floor(extract(epoch from kept_until) * 1000) ${expired} limit 1) as oldest_ms`,
       values: [key, keepMs, fromMs],
     });
-    // The oldest key includes locked ones, whose deletion may be rolled back. A concurrent call must not undo a full search.
+    // Move the cursor to the oldest expired key, even a locked one, whose deletion may be rolled back. If a concurrent
+    // call has moved the cursor, leave it, because that may have been a full search that moved it back.
     const oldestMs = rows[0]?.['oldest_ms'] ?? null;
     if (oldestMs !== null && (isFullSearch || cursor.fromMs === fromMs)) cursor.fromMs = Number(oldestMs);
     const storedResult = rows[0]?.['result'];

@@ -165,7 +165,8 @@ export class Database {
           const isReplaced = reportsOutages
             ? isOutage || isConflict
             : isConflict && !isTransactionConflict(error);
-          // An application that has committed on its own must not run again.
+          // `idle` means that the application's callback has ended the transaction itself, and may have committed.
+          // Don't report `outcome: 'none'` then, because a retry would repeat its writes.
           if (status !== 'idle' && isReplaced) throw databaseError(failure, operation, 'none');
           throw isTransactionAborted(error) ? rolledBackError(operation, failure) : error;
         }

@@ -19,7 +19,10 @@ export interface FastFailoverOptions extends Pick<
   readonly onEnded: () => void;
 }
 
-/** The pauses before each check. A session ends a little later than a link. After the last check, the lease decides. */
+/**
+ * The delay before each check. There are several, because a database session ends a little later than a link. After the
+ * last check, the lease is left to expire.
+ */
 const checkDelaysMs = [10, 40, 150, 300, 500, 1_000];
 
 export class FastFailover {
@@ -105,7 +108,10 @@ export class FastFailover {
     await Promise.all(checks);
   }
 
-  /** The port is probed between two readings of the same beat, so both facts are about the process that wrote it. */
+  /**
+   * Ends the lease if the port refuses connections. `rows.end` requires that the lease has not been renewed since it
+   * was read, so the closed port and the ended session belong to the same process.
+   */
   async #endIfRefused(lease: RecordedLease, address: NodeAddress): Promise<void> {
     const { addresses, rows, logger, onEnded, signal } = this.#options;
     if ((await addresses.isRefused?.(address)) !== true || signal.aborted) return;

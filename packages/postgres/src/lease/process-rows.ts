@@ -1,5 +1,5 @@
 // The statements of `fastFailover`. A renewal can record its process and its database session in the lease row. The
-// record names its beat, so any later renewal without a record withdraws it.
+// record includes the row's renewal counter (`beat`), so any later renewal without a record invalidates it.
 
 import type { NodeAddress, NodeId } from '@actor/core';
 
@@ -42,8 +42,9 @@ export const processRecordSql = (process: string, beat: string, loginPid: string
 const isRecordedSql = `not is_closed and beat = (process->>'beat')::bigint`;
 
 /**
- * A session whose id was reused counts as alive. When one session crashes, the server ends all the others without
- * changing its start time, so a session from before the renewal must be left too.
+ * The SQL condition that the recorded session has ended while the server kept running. A session whose id was reused
+ * counts as alive. Some session from before the renewal must still exist: when one session crashes, the server ends all
+ * the others without changing its start time.
  */
 const hasSessionEndedSql = `(process->>'server')::bigint = ${serverStartSql}
   and not exists (select from pg_stat_activity where pid = (process->>'pid')::integer)
@@ -75,8 +76,8 @@ export class ProcessRows {
   }
 
   /**
-   * Withdraws the records of earlier processes with this node id and address. The port and the member row now belong to
-   * this process, so they say nothing about those. Call it before the first renewal and the first heartbeat.
+   * Clears the records of earlier processes with this node id and address. This process now has the port and the member
+   * row, so neither shows whether an earlier one is alive. Call it before the first renewal and heartbeat.
    */
   async withdrawPredecessors(nodeId: NodeId, address: string): Promise<void> {
     const text = `update ${this.#schema}.cluster_lease set process = null

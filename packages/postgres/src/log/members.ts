@@ -54,7 +54,7 @@ export class Members {
   #inactivityCheckStart: { readonly sinceMs: number; readonly members: readonly Member[] } | undefined;
   #isLeaving = false;
   #isImpaired = false;
-  /** True while this node is impaired, unless the cluster has had to do without a leader. */
+  /** True while this node declines to lead because it is impaired. It is reset if the cluster stays without a leader. */
   #isStandingDown = false;
 
   constructor(options: MembersOptions) {
@@ -106,7 +106,7 @@ export class Members {
     );
   }
 
-  /** Returns the other members whose last heartbeat was that recent when this node last read the table. */
+  /** Returns the other members whose last heartbeat was within `ms` when this node last read the table. */
   peersSeenWithin(ms: number): readonly Member[] {
     const { nodeId: own } = this.#options;
     return this.#members.filter(

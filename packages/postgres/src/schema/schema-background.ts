@@ -5,7 +5,10 @@
 
 import { forceIndexScanSettingsSql, grantToWriters, searchTempSchemaLastSql } from './schema-rows.ts';
 
-/** The length of a slot of the sweep. Slots are numbered from the Unix epoch, and the schema stores such a number. */
+/**
+ * The length of one time slot of the daily sweep for empty rows. The schema stores a slot's number, which counts from
+ * the Unix epoch.
+ */
 export const sweepSlotMs = 600_000;
 /** The number of slots in which the sweep covers the table `entity`. They add up to a day. */
 export const slotsPerSweep = 144;
@@ -40,8 +43,8 @@ const scanRangesSql = `
   end $$;`;
 
 /**
- * The SQL of `confirm_commit`, which has the purpose of `confirming-lock.ts` for a statement without a row of its own.
- * `setval` always writes to the server's log and assigns a transaction id, so the commit waits like that of a write.
+ * The SQL of `confirm_commit`, which makes a statement wait for the standby without locking a row (see
+ * `confirming-lock.ts`). `setval` always writes to the server's log and assigns a transaction id, like a real write.
  */
 const confirmCommitSql = `
   create sequence if not exists commit_confirmation;
@@ -54,8 +57,8 @@ const confirmCommitSql = `
 const currentSlotSql = `floor(extract(epoch from now()) * 1000 / ${sweepSlotMs})::bigint`;
 
 /**
- * The SQL of `claim_sweep_slot`, which gives each slot that has started to one caller, and otherwise returns null.
- * Concurrent callers may get slots that are a little early. After a long downtime or a wrong clock, one sweep is due.
+ * The SQL of `claim_sweep_slot`, which returns the next unclaimed slot that is due, or null. Concurrent callers may get
+ * slots a little early. After a long downtime or a clock jump, the backlog is reset to one full sweep.
  */
 const claimSweepSlotSql = `
   create sequence if not exists sweep_slot;

@@ -92,7 +92,7 @@ export class EntityItems implements StateItems {
     const { tables, schema, clusterName } = this.#options;
     const { database, readiness } = tables();
     if (!(await readiness.hasQueueTables())) return clears.map(() => true);
-    // A retried call finds nothing left to delete, but must still wait like a write.
+    // A retried call finds nothing left to delete, but must still wait for the standby: see `confirming-lock.ts`.
     const text = `
       select nth, ${quoteIdentifier(schema)}.clear_items($1, first, before, count_max) as is_empty,
         ${confirmationSql(this.#options, 'true')}

@@ -17,9 +17,10 @@ export interface QueueTablesOptions {
 
 const hasStandbySql = "current_setting('synchronous_standby_names') <> ''";
 
-/** The functions whose result must be as durable as a write, each with the SQL condition under which it may not be. */
+/** The functions whose result must survive a failover, each with the SQL condition for waiting for the standby. */
 const confirmationConditions = new Map([
-  // A retried call finds nothing left to change. If it has waited for a row's lock, it still has a transaction id.
+  // Always wait, because a retried call writes nothing. A transaction id is no proof of a write: a lock assigns one
+  // too.
   ['update_messages', 'true'],
   // If a failover lost a message after its delivery, the sender's retry would queue it again.
   ['read_messages', hasStandbySql],

@@ -9,8 +9,8 @@ const deletionsPerBatchMax = 1_000;
 const eventsPerBatchMax = 10_000;
 
 /**
- * Removes one batch. Resolves to true if it was full, in which case more may remain. After a short batch, further rows
- * should collect, because each batch takes a commit and locks rows of `event_pruned` that all nodes share.
+ * Removes one batch. Resolves to true if it was full, in which case more may remain. Otherwise the caller should pause,
+ * because each batch takes a commit and locks rows of `event_pruned` that all nodes share.
  */
 export async function pruneRetainedEventBatch(
   database: Pick<Database, 'query'>,
