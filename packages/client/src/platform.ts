@@ -25,7 +25,7 @@ export type ClientSocketClass = new (url: string, protocol: string) => ClientSoc
 
 interface BrowserGlobals extends Partial<Pick<EventTarget, 'addEventListener' | 'removeEventListener'>> {
   readonly WebSocket?: ClientSocketClass;
-  /** React Native has none without a polyfill. */
+  /** The Web Crypto API, which React Native lacks without a polyfill. */
   readonly crypto?: { getRandomValues(bytes: Uint8Array): Uint8Array };
   readonly location?: { readonly href: string };
 }
@@ -50,7 +50,10 @@ export const platformRuntime: ClientRuntime = {
     new Uint8Array(length).map(() => Math.random() * 256),
 };
 
-/** Returns a new idempotency key. Processes that are restored from one snapshot share the sequence of `random`. */
+/**
+ * Returns a new idempotency key. It prefers `randomBytes`, because processes that are restored from one snapshot share
+ * the sequence of `random`.
+ */
 export const generateKey = (runtime: ClientRuntime): string =>
   runtime.randomBytes?.(12).join('.') ?? `${runtime.random()}${runtime.random()}`;
 

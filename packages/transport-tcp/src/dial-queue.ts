@@ -9,10 +9,10 @@ import type { Route } from './route.ts';
 
 type QueuedRoute = Pick<Route, 'isDialing' | 'isEnded'>;
 
-/** Fewer slots would delay the link to the leader in a small cluster whose nodes are busy. */
+/** The number of concurrent dials. Fewer would delay the link to the leader in a small cluster whose nodes are busy. */
 const slotCount = 8;
 const checkIntervalMs = 2;
-/** Opening the three connections of a link takes about half as many turns. */
+/** The checks after which a dial loses its slot. Opening a link takes about half as many turns of the event loop. */
 const checksPerDialMax = 25;
 
 export class DialQueue<R extends QueuedRoute> {
@@ -44,7 +44,7 @@ export class DialQueue<R extends QueuedRoute> {
   #fillSlots(): void {
     for (const route of this.#slots.keys()) if (!route.isDialing) this.#slots.delete(route);
     while (this.#slots.size < slotCount) {
-      // All nodes have the same list of peers, and would otherwise dial the same one first.
+      // Pick at random, because all nodes have the same list of peers, and would otherwise dial the same one first.
       const route = [...this.#waiting][Math.floor(this.#runtime.random() * this.#waiting.size)];
       if (route === undefined) break;
       this.#waiting.delete(route);

@@ -36,7 +36,7 @@ interface LaneActivity {
   isUsed: boolean;
   /** The number of checks since the last activity that were skipped, because the lane was unused. */
   skippedChecks: number;
-  /** The number of other checks since then. */
+  /** The number of checks since the last activity that were not skipped. */
   silentChecks: number;
   isPinged: boolean;
 }
@@ -45,7 +45,7 @@ interface LaneActivity {
 const checkIntervalMaxMs = 1_000;
 /** An unused lane may be silent for one `keepAliveMs` per this many links. */
 const linksPerInterval = 10;
-/** The most intervals for which it may be silent, because firewalls drop connections that are silent for minutes. */
+/** The most intervals for which an unused lane may be silent. Firewalls drop connections that are idle for minutes. */
 const unusedIntervalsMax = 20;
 
 export class KeepAlive {

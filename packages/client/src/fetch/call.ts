@@ -34,7 +34,7 @@ export async function call(
   const expire = (): void =>
     controller.abort(new ActorError('ACTOR_ASK_TIMEOUT', 'The call timed out.', { outcome: outcome() }));
 
-  /** While no attempt may have run, the caller gets the token function's own error. */
+  /** Backs off after the token function has thrown. If no attempt can have run yet, it rethrows that error instead. */
   async function retryToken(cause: unknown): Promise<void> {
     if (firstSentMs === undefined) throw cause;
     const options = { cause, outcome: outcome(), retryable: true };
@@ -61,8 +61,9 @@ export async function call(
         const hasNotRun = error.outcome === 'none';
         if (hasNotRun) firstSentMs = earlierMs;
         Object.assign(error, { outcome: outcome() });
-        // An older gateway doesn't know the route. Its rejection shows that a gateway is there, so the very next
-        // request may get a bare reply. Each attempt starts over, because a proxy may lead to both releases.
+        // An older gateway rejects the `enveloped` route. That proves that a gateway is there, so retry at once with
+        // `tagged`, and trust its bare reply. Later attempts use `enveloped` again, as a proxy may lead to both
+        // releases.
         const mayBeOlder: boolean =
           form === 'enveloped' && hasNotRun && error.code === 'ACTOR_UNKNOWN_MESSAGE';
         form = mayBeOlder ? 'tagged' : 'enveloped';

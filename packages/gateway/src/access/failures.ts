@@ -81,8 +81,9 @@ const opaqueFailure: Failure = { code: 'ACTOR_REMOTE', outcome: 'unknown', retry
 const storedAnswers = new WeakSet<ActorError>();
 
 /**
- * Lets the client know if this error, with which a receiver has answered a reliable ask, is the same for every attempt.
- * A refusal by `to` is not, and neither is one with a workflow's own code, which describes the run as it is now.
+ * Marks a receiver's error for a reliable ask as stored, which tells the client that every attempt gets the same error.
+ * A refusal by the `to` function is not stored. Neither is a `WORKFLOW_` error, which describes the run's current
+ * state.
  */
 export function markIfStored<E>(error: E): E {
   const isRefusal =

@@ -1,5 +1,5 @@
-// Names the handlers that keep failing. A failure rate misses them, because retries back off, so that usually none
-// falls between two snapshots. This module is pure.
+// Names the handlers that keep failing. A failure rate misses them: retries back off, so there is usually no failure
+// between two snapshots. This module is pure.
 
 import { compareBySeverity, type Finding, limitFindings } from './finding.ts';
 import { actorName, formatCount, formatDuration, pluralize } from './format.ts';

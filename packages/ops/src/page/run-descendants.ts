@@ -24,7 +24,7 @@ export interface Descendants {
 }
 
 const readsMax = 2_000;
-/** A read that fails may have waited for its timeout. */
+/** The search stops after this many failed reads, because each may take a whole timeout. */
 const unreadableMax = 20;
 const concurrentReads = 4;
 

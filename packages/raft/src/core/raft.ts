@@ -126,8 +126,8 @@ export class Raft {
     return this.#log.last;
   }
   /**
-   * An index in this node's log that the group has committed. A leader stops sending the commit index to a
-   * follower that acknowledges nothing, but still reveals it when it confirms a read.
+   * The highest index in this node's log that is known to be committed. It includes confirmed read indexes, because a
+   * follower that acknowledges no entries stops receiving the commit index, but still gets its reads confirmed.
    */
   get knownCommitIndex(): number {
     return Math.max(this.#log.commit, Math.min(this.#localReads.awaitedIndex, this.#log.last));

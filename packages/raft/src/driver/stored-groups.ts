@@ -71,7 +71,7 @@ const noopStateMachine: StateMachine = {
   async restore() {},
 };
 
-/** Reads the named groups from the state of the control group, by number. This disk may have no log of some. */
+/** Returns the named groups that the control group's state lists, by number, even those with no log on this disk. */
 export async function readRegisteredGroups({
   log,
   snapshots,

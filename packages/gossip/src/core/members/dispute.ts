@@ -14,7 +14,7 @@ export interface DisputeOptions {
   readonly accusation: Accusation;
   /** False if the accused node has noticed no failure, which means that it was paused and not cut off. */
   readonly hasLostContact: boolean;
-  /** If the two nodes have declared each other dead, the one whose verdict alone had a majority. */
+  /** If the two nodes have declared each other dead, and only one of them had a majority for that, this names it. */
   readonly majorityHolder?: 'accused' | 'accuser' | undefined;
   readonly members: MemberTable;
   readonly settings: SwimSettings;
@@ -67,13 +67,16 @@ export class Dispute {
     return undefined;
   }
 
-  /** On a tie, a majority wins, and a node that was paused loses, or else the side without the lowest node id. */
+  /**
+   * Returns true if the accused's side loses to the accuser's. The larger side wins. On a tie, a side with a majority
+   * wins; failing that, a node that was paused loses; failing that, the side with the lowest node id wins.
+   */
   #losesWith(side: readonly NodeId[]): boolean {
     const { accused, accuser, accusation, hasLostContact, majorityHolder } = this.options;
     const { members, first } = accusation;
     if (members !== side.length) return members > side.length;
     if (majorityHolder !== undefined) return majorityHolder === 'accuser';
-    // Two sides can't both be a majority. The accuser then counts members that it has yet to give up on.
+    // If this side is a majority, the tie is false: the accuser still counts members that it can no longer reach.
     const known = this.options.members.list();
     if (known.some(({ nodeId }) => nodeId === accuser.nodeId) && 2 * side.length > known.length) return false;
     if (!hasLostContact) return true;

@@ -12,7 +12,10 @@ function hasState({ text }: RoutedRecord): boolean {
 
 /** Works on records that the cluster has checked. */
 export class ReplyKeys {
-  /** The expiry times of the replies of each entity that has a state. No other entity can have archived keys. */
+  /**
+   * The expiry times of each entity's replies. Only entities with a state are listed, because the replies are turned
+   * into archived deduplication keys, which need a state.
+   */
   readonly #windows = new Map<EntityKey | undefined, Set<number>>();
 
   /** Yields a `keys` record for each reply that follows the record of its entity. */

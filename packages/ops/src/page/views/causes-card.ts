@@ -6,7 +6,7 @@ import { listRuns, type RunFilter } from '../run-list.ts';
 import type { ConsoleSession } from './session.ts';
 import { Card, link, mutedText, table } from './widgets.ts';
 
-/** Every visit of the list counts again, so this is less than a bulk action reads. */
+/** The most runs to count. It is lower than a bulk action's limit, because every visit to the list counts again. */
 const countedRunsMax = 10_000;
 const shownCausesMax = 10;
 
