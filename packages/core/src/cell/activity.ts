@@ -17,7 +17,6 @@ import type { Tenure } from '../kernel/ownership.ts';
 import { LazyFields } from './lazy-fields.ts';
 import type { Child } from './child-list.ts';
 import { isThenable } from '../async/thenable.ts';
-import type { UnitOfWork } from './unit-of-work.ts';
 import { PendingWork } from '../kernel/pending-work.ts';
 
 export type RunFailure = { readonly error: unknown } | undefined;
@@ -97,22 +96,15 @@ export abstract class Activity<C extends Child<C>> implements Caller {
   /** Schedules the actor if it has anything to do. */
   protected abstract scheduleIfReady(): void;
 
+  /** Called when an `async` hook or timer callback has its `runId`, and is about to run. */
+  protected beforeAsyncCallback?(): void;
+  /** Called when an invocation that the actor has awaited has ended, before the next message is scheduled. */
+  protected afterAwaitedInvocation?(): void;
   /**
-   * Called when a handler, hook or timer callback has returned or thrown. If the invocation has changes that
-   * must be stored together, such as a state change and an outbox message, this method saves them, or rolls
-   * them back if `hasFailed` is true. Returns the promise of the save, if there is one. The invocation counts
-   * as running until that promise settles.
+   * Lets a subclass add work, such as a write, to a hook or timer callback that has returned or thrown. If it returns
+   * true, the invocation goes on, and the subclass calls `again` when that work has ended.
    */
-  protected abstract endUnitOfWork(unit: UnitOfWork, hasFailed: boolean): Promise<void> | undefined;
-
-  /**
-   * Called before `endUnitOfWork`. Rolls back an invocation that is not all-or-nothing, if it was cut short. If the
-   * result is a promise, the caller must await it as part of the invocation, and call this method again.
-   */
-  protected abstract rollBackIfCutShort(failure: RunFailure): Promise<void> | undefined;
-
-  /** Ends the wait of the background writes that were waiting for an invocation, after it has ended. */
-  protected abstract resumeWaitingWrites(unit: UnitOfWork): void;
+  protected extendCallback?(failure: RunFailure, again: (failure: RunFailure) => void): boolean;
 
   beginInvocation(): void {
     this.runId = this.kernel.nextRunId();
@@ -138,17 +130,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
     done: (failure: RunFailure) => void,
   ): void {
     const onSettled = (failure: RunFailure): void => {
-      const writes = failure && this.rollBackIfCutShort(failure);
-      if (writes !== undefined) {
-        this.awaitInvocation(writes, () => onSettled(failure));
-        return;
-      }
-      const unit = this.lazyFields?.unitOfWork;
-      const saving = unit && this.endUnitOfWork(unit, failure !== undefined);
-      if (saving !== undefined) {
-        this.awaitInvocation(saving, onSettled);
-        return;
-      }
+      if (this.extendCallback?.(failure, onSettled) === true) return;
       // A hook that rethrows the abort reason of its own `ctx.signal` was cancelled, which doesn't count as a
       // failure.
       const wasCancelled = failure !== undefined && this.isAbortReason(failure.error);
@@ -156,7 +138,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
       done(wasCancelled ? undefined : failure);
     };
     this.beginInvocation();
-    if (isAsyncBody && this.lazyFields !== undefined) this.lazyFields.asyncCallbackRunId = this.runId;
+    if (isAsyncBody) this.beforeAsyncCallback?.();
     let result: unknown;
     let isPending: boolean;
     try {
@@ -195,8 +177,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
       onSettled(failure, value);
       kernel.currentCaller = before;
       this.lazyFields?.views?.touch();
-      const unit = this.lazyFields?.unitOfWork;
-      if (unit?.waitingWrites.isEmpty === false && this.runId !== runId) this.resumeWaitingWrites(unit);
+      if (this.runId !== runId) this.afterAwaitedInvocation?.();
       this.scheduleIfReady();
     };
     const fail = (error: unknown): void => settle({ error });
@@ -210,11 +191,6 @@ export abstract class Activity<C extends Child<C>> implements Caller {
 
   /** Aborts the running handler or hook and stops waiting for it. Its result is ignored. */
   protected abandonInvocation(): void {
-    const unit = this.lazyFields?.unitOfWork;
-    if (unit?.isOpen === true) {
-      this.ownership?.stager?.().abandon();
-      unit.closeAfterRollback();
-    } else unit?.waitingWrites.reject();
     this.abort();
     if (this.isAwaitingHandler) this.kernel.awaitingActors.remove(this);
     this.isAwaitingHandler = false;

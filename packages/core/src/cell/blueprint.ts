@@ -9,7 +9,6 @@ import type { Supervision } from '../contract/supervision.ts';
 import type { ProtocolCounts } from '../kernel/counts.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { Behaviour, type HandlerInterceptors, type Definition } from './behaviour.ts';
-import { StagingHistory } from './staging-history.ts';
 import { viewRequestsOf, type ViewRequestType } from './view-function.ts';
 
 type BlueprintKernel = Pick<Kernel, 'interceptors' | 'protocols' | 'counts'>;
@@ -68,7 +67,6 @@ export class Blueprint {
   declare readonly isEntity: boolean;
   /** How long a handler waits for a reply, without other activity, before the deadlock detector counts it as blocked. */
   declare readonly blockedAfterMs: number;
-  declare readonly stagingHistory: StagingHistory;
 
   constructor(actor: Actor, { interceptors: systemWide, counts }: BlueprintKernel, cache: BlueprintCache) {
     this.cache = cache;
@@ -80,7 +78,6 @@ export class Blueprint {
     this.#actor = actor;
     this.protocol = actor.protocol;
     this.isEntity = 'isEntity' in actor && actor.isEntity === true;
-    this.stagingHistory = new StagingHistory(this.isEntity);
     this.blockedAfterMs = chooseBlockedAfterMs(definition.detectDeadlocks, this.isEntity);
     this.definition = definition as unknown as Definition;
     this.initialBehaviour = new Behaviour(actor, definition.on, this.counts, handlerInterceptors);

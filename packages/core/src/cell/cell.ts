@@ -49,7 +49,6 @@ import { areCommonSpawnOptions } from '../options/fast-checks.ts';
 import type { Logger } from '../runtime/logger.ts';
 import { Streams } from './streams.ts';
 import type { ActorTimer, TimerSpec } from './timers.ts';
-import type { UnitOfWork } from './unit-of-work.ts';
 import { ViewedContext } from './viewed-context.ts';
 
 /** @internal The key under which an actor, such as a pool, provides a factory for a specialized cell. */
@@ -140,7 +139,6 @@ export class Cell extends Receiver implements ContextOwner {
   ): void {
     const { reply } = mailbox;
     const { counts, returnsPromise: knownAsync } = entry;
-    if (reply?.kind === 'ask' && reply.isQueued === true) this.openForQueuedMessage();
     this.beginInvocation();
     const stopTiming =
       counts.ok < counts.nextSampleAtOkCount ? undefined : this.kernel.meter?.startTiming(counts);
@@ -253,7 +251,7 @@ export class Cell extends Receiver implements ContextOwner {
 
   // Waits for an asynchronous handler and then completes its message. This is a separate method because a
   // closure inside `invokeHandler` would cost an allocation for every message.
-  private awaitHandlerResult(
+  protected awaitHandlerResult(
     promise: unknown,
     mailbox: Mailbox,
     counts: MessageCounts,
@@ -340,14 +338,12 @@ export class Cell extends Receiver implements ContextOwner {
     return withInterceptors(interceptors, view, run);
   }
 
-  private onHandlerSuccess(
+  protected onHandlerSuccess(
     mailbox: Mailbox,
     counts: MessageCounts,
     result: unknown,
     isDuplicate = false,
   ): void {
-    const unit = this.lazyFields?.unitOfWork;
-    if (unit !== undefined && this.saveBeforeReply(unit, mailbox, counts, result)) return;
     const { reply } = mailbox;
     if (!mailbox.isStashed) {
       counts.ok += 1;
@@ -364,35 +360,13 @@ export class Cell extends Receiver implements ContextOwner {
     this.endInvocation();
   }
 
-  /** Starts the implicit save of a handler that has returned, and returns true. Returns false if none is needed. */
-  private saveBeforeReply(
-    unit: UnitOfWork,
-    mailbox: Mailbox,
-    counts: MessageCounts,
-    result: unknown,
-  ): boolean {
-    // A message from the store's outbox queue normally causes a save when its handler returns, and that save
-    // removes it from the queue. If the handler has only stashed the message, the message must stay in the
-    // queue, so the save is skipped.
-    if (mailbox.isStashed && !unit.hasStagedChanges) unit.close();
-    // A handler that has lost its lease may have skipped its work, so its message must stay in the queue too.
-    const saving =
-      this.rollBackIfCutShort(undefined) ??
-      this.endUnitOfWork(unit, unit.hasQueuedMessage && this.ownership?.isHeld === false);
-    if (saving === undefined) return false;
-    this.awaitHandlerResult(result === undefined ? saving : saving.then(() => result), mailbox, counts);
-    return true;
+  /** Records the key of a reliable message or a reminder that is about to be confirmed. */
+  protected confirmReliableMessage(receipt: string | undefined): void {
+    this.context?.addDeduplicationKey(receipt);
   }
 
-  private onHandlerError(mailbox: Mailbox, counts: MessageCounts, error: unknown): void {
-    const writes = this.rollBackIfCutShort({ error });
-    if (writes !== undefined) {
-      this.awaitInvocation(writes, () => this.onHandlerError(mailbox, counts, error));
-      return;
-    }
+  protected onHandlerError(mailbox: Mailbox, counts: MessageCounts, error: unknown): void {
     const { method, reply, isStashed } = mailbox;
-    const unit = this.lazyFields?.unitOfWork;
-    if (unit !== undefined) void this.endUnitOfWork(unit, true);
     // A cancelled handler ends by throwing the reason of its own aborted signal, which is not a failure.
     const wasCancelled = this.isAbortReason(error);
     const isReported = reply?.closed === false && reply.isTell !== true && !isStashed;
@@ -479,13 +453,13 @@ export class Cell extends Receiver implements ContextOwner {
     return cell;
   }
 
-  /** Starts an entity as an anonymous child of this actor. */
-  spawnEntity(actor: Actor, args: unknown, ownership: Tenure): Cell {
+  /** Starts an entity as an anonymous child of this actor. `defaultClass` applies unless it has a `cellFactory`. */
+  spawnEntity(actor: Actor, args: unknown, ownership: Tenure, defaultClass?: typeof Cell): Cell {
     const { kernel } = this;
     if (this.isStoppingOrStopped) throw terminatedError(kernel.origin, 'stops');
     const blueprint = this.blueprint.cache.of(actor);
     const init = { kernel, blueprint, parent: this, name: undefined, args, supervise: undefined, ownership };
-    const cell = createCell(actor, init);
+    const cell = createCell(actor, init, defaultClass);
     this.addChild(cell);
     return cell;
   }
@@ -514,7 +488,7 @@ export class Cell extends Receiver implements ContextOwner {
   }
 }
 
-function createCell(actor: Actor, init: CellInit): Cell {
+function createCell(actor: Actor, init: CellInit, DefaultClass: typeof Cell = Cell): Cell {
   const factory = (actor as { readonly [cellFactory]?: (init: CellInit) => Cell })[cellFactory];
-  return factory?.(init) ?? new Cell(init);
+  return factory?.(init) ?? new DefaultClass(init);
 }

@@ -73,6 +73,27 @@ export interface ContextOwner {
   /** The abort signal of the handler, hook or timer callback that the calling code belongs to. */
   readonly signal: AbortSignal;
 
+  /** The id of the running invocation, or 0 if the actor is idle. */
+  readonly runId: number;
+  /** Undefined for a plain actor and a `durable()` entity. */
+  readonly saveGuard?: SaveGuard;
+
+  spawn(actor: Actor, options?: SpawnOptions & { readonly args?: unknown }): ContextOwner;
+  /**
+   * Returns the child that the ref points to, or undefined if the ref points to no local actor. Throws if
+   * that actor is not a child.
+   */
+  childAt(ref: ActorRef): ContextOwner | undefined;
+  addWatch(ref: ActorRef, target: Recipient): void;
+  removeWatch(ref: ActorRef, target: Recipient): void;
+  stash(): void;
+  unstashAll(): void;
+  become(handlers: Readonly<Record<string, unknown>> | undefined): void;
+  timers(): Timers;
+}
+
+/** Keeps the explicit saves of an `entity()` or `actor()` from storing half of a handler's change. */
+export interface SaveGuard {
   /**
    * Runs `body`, which stages an outbox message or a collection change. The running handler is all-or-nothing from
    * then on, unless the calling code is background work.
@@ -96,8 +117,6 @@ export interface ContextOwner {
   onSaveRejected(runId: number): void;
   /** Called before an invocation first accesses the state, with the id of the last one that did, or 0 for other code. */
   beforeStateUse(earlierRunId: number): void;
-  /** The id of the running invocation, or 0 if the actor is idle. */
-  readonly runId: number;
   /** True if the running handler has staged something since its last write, or may still do so. */
   readonly hasUnfinishedChanges: boolean;
   /**
@@ -107,17 +126,4 @@ export interface ContextOwner {
   takeQueuedReceipt(): string | undefined;
   /** Wraps the `within` option of a save, so that the saving handler can't stage anything during its transaction. */
   guardTransaction(within: NonNullable<SaveOptions['within']>): SaveOptions['within'];
-
-  spawn(actor: Actor, options?: SpawnOptions & { readonly args?: unknown }): ContextOwner;
-  /**
-   * Returns the child that the ref points to, or undefined if the ref points to no local actor. Throws if
-   * that actor is not a child.
-   */
-  childAt(ref: ActorRef): ContextOwner | undefined;
-  addWatch(ref: ActorRef, target: Recipient): void;
-  removeWatch(ref: ActorRef, target: Recipient): void;
-  stash(): void;
-  unstashAll(): void;
-  become(handlers: Readonly<Record<string, unknown>> | undefined): void;
-  timers(): Timers;
 }

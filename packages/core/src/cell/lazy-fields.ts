@@ -13,7 +13,6 @@ import type { Child, ChildList } from './child-list.ts';
 import type { SystemCommand } from './system-command.ts';
 import type { Streams } from './streams.ts';
 import type { Timers } from './timers.ts';
-import type { UnitOfWork } from './unit-of-work.ts';
 import type { Views } from './views.ts';
 import type { Watches } from './watches.ts';
 
@@ -30,11 +29,6 @@ export class LazyFields<C extends Child<C>> {
   commands: RingBuffer<SystemCommand> | undefined = undefined;
   timers: Timers | undefined = undefined;
   pendingWork: PendingWork | undefined = undefined;
-  unitOfWork: UnitOfWork | undefined = undefined;
-  /** The id of the last invocation that has saved or recorded. */
-  lastWriterRunId = 0;
-  /** The id of the last hook or timer callback that has run in its own async context. */
-  asyncCallbackRunId = 0;
   streams: Streams | undefined = undefined;
   /** Set from the start for an actor with views, and otherwise never. */
   views: Views | undefined = undefined;

@@ -1,7 +1,6 @@
 // Implements the lifecycle of an actor: start, failure, restart and stop. The other layers of a cell are
 // activity.ts (the current run), tree-node.ts (children and watches), run-loop.ts (scheduling),
-// background-write-guard.ts, committer.ts and unsaved-change-guard.ts (all-or-nothing writes), and
-// receiver.ts and cell.ts (messages).
+// and receiver.ts and cell.ts (messages).
 //
 // ```
 //   new ──run──▶ starting ──onStart──▶ running ──fails──▶ restarting ──onStop, backoff──▶ new
@@ -27,7 +26,7 @@ import type { Tenure } from '../kernel/ownership.ts';
 import { RefHandle } from '../ref/ref-handle.ts';
 import type { TreeNode } from './tree-node.ts';
 import { isGracefulStop, type SystemCommand } from './system-command.ts';
-import { UnsavedChangeGuard } from './unsaved-change-guard.ts';
+import { RunLoop } from './run-loop.ts';
 import type { ViewedState } from './view-values.ts';
 import { Views } from './views.ts';
 
@@ -50,7 +49,7 @@ export interface CellInit {
   readonly ownership?: Tenure | undefined;
 }
 
-export abstract class Lifecycle extends UnsavedChangeGuard {
+export abstract class Lifecycle extends RunLoop {
   declare readonly parent: Lifecycle | undefined;
   declare readonly args: unknown;
   declare readonly self: ActorRef;
@@ -98,8 +97,7 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
 
   /** Returns the stored state for the views. The constructor calls it, before the fields of a subclass exist. */
   protected followCommits(): ViewedState | undefined {
-    const onCommit = (): void => this.lazyFields?.views?.noteCommit();
-    return this.ownership?.keeper?.followCommits?.(() => this.initialState(), onCommit);
+    return undefined;
   }
 
   /**
@@ -204,12 +202,21 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
         { ...this.logFields, stopTimeoutMs },
         'abandoned a handler or hook that did not finish within stopTimeoutMs',
       );
-      this.blockWritesIfHandlerMayStage();
-      this.abandonMessage();
-      this.abandonInvocation();
-      if (this.isTearingDown()) this.afterOnStop();
-      this.scheduleIfReady();
+      this.onStopTimeout();
     });
+  }
+
+  protected onStopTimeout(): void {
+    this.abandonMessage();
+    this.abandonInvocation();
+    if (this.isTearingDown()) this.afterOnStop();
+    this.scheduleIfReady();
+  }
+
+  /** Restarts the actor after the running invocation, without a backoff, unless it is restarting or stopping by then. */
+  protected enqueueRestart(error: ActorError): void {
+    const history = this.lazyFields?.restarts?.history ?? [];
+    this.enqueueCommand({ kind: 'verdict', decision: { kind: 'restart', delayMs: 0, history }, error });
   }
 
   protected override beginStart(): void {
@@ -270,7 +277,7 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
     context.createLocal();
   }
 
-  protected override initialState(): unknown {
+  protected initialState(): unknown {
     return this.blueprint.definition.state?.(this.args);
   }
 
@@ -368,9 +375,8 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
     return this.ownership?.self.address ?? this.parent?.entityAddress;
   }
 
-  private applyDecision(decision: SupervisionDecision, error: unknown): void {
+  protected applyDecision(decision: SupervisionDecision, error: unknown): void {
     if (decision.kind === 'resume') return;
-    if (this.mayOnStopSaveUnfinishedChanges) this.rollBack();
     if (decision.kind === 'restart') {
       this.ensureLazyFields().restarts = {
         history: decision.history,
@@ -474,8 +480,7 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
     this.afterPendingWork('isWriting', () => this.finishTeardown());
   }
 
-  private finishTeardown(): void {
-    this.warnIfConfirmedChangeIsUnsaved();
+  protected finishTeardown(): void {
     this.context = undefined;
     if (this.phase === 'stopping') {
       this.completeStop();

@@ -263,10 +263,6 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
     return this.isCalledFromCurrentRun() === true ? this.mailbox : undefined;
   }
 
-  protected override get isHandlingMessage(): boolean {
-    return this.mailbox?.method !== undefined;
-  }
-
   get messageName(): string | undefined {
     return this.mailbox?.method?.name;
   }
@@ -293,15 +289,7 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
 
   get ownReceipt(): string | undefined {
     if (this.isCalledFromCurrentRun() !== true || this.mailbox?.isStashed !== false) return undefined;
-    const { receipt } = this.mailbox;
-    return receipt === this.lazyFields?.unitOfWork?.takenOverMessageReceipt ? undefined : receipt;
-  }
-
-  takeQueuedReceipt(): string | undefined {
-    const unit = this.lazyFields?.unitOfWork;
-    if (unit?.hasQueuedMessage !== true || this.isCalledFromCurrentRun() !== true) return undefined;
-    unit.close();
-    return (unit.takenOverMessageReceipt = this.mailbox?.receipt);
+    return this.mailbox.receipt;
   }
 
   stash(): void {

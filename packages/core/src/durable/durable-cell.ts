@@ -190,11 +190,6 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
       );
   }
 
-  /** A hook that is cut short is rolled back like any other transaction. */
-  protected override rollBackIfCutShort(): undefined {
-    return undefined;
-  }
-
   /** The abort listeners run before the rollback, because they may read the draft. */
   protected override onDeadlinePassed(error: ActorError): void {
     this.abort(error);

@@ -14,6 +14,7 @@ import type { Recipient, Watcher } from '../contract/recipient.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { ActorError } from '../errors.ts';
+import { ExplicitSaveCell } from '../explicit-saves/explicit-save-cell.ts';
 import type { Addressee, Bridge, BridgePort, ForeignRef, Inbound, Tenant } from '../kernel/bridge.ts';
 import type { DeadlockProbePort } from '../kernel/deadlock-probe.ts';
 import type { Kernel } from '../kernel/kernel.ts';
@@ -116,7 +117,9 @@ export class SystemPort implements BridgePort {
   }
 
   settle(actor: Actor, args: unknown, ownership: Tenure): Tenant {
-    return this.#root.spawnEntity(actor, args, ownership);
+    // `durable()` brings its own class of cell, which takes precedence.
+    const maySave = ownership.keeper !== undefined || 'isEntity' in actor;
+    return this.#root.spawnEntity(actor, args, ownership, maySave ? ExplicitSaveCell : undefined);
   }
 
   watch(path: string, uid: number | undefined, watcher: Watcher): void {

@@ -1,6 +1,8 @@
 // Remembers which handlers of a definition have used the outbox or a collection, and predicts from that whether a
-// running handler will. The prediction is a guess. It exists only for background-write-guard.ts, where it is
+// running handler will. The prediction is a guess. It exists only for explicit-save-cell.ts, where it is
 // documented behaviour of `entity()` and `actor()`. Don't use it for anything else.
+
+const histories = new WeakMap<object, StagingHistory>();
 
 export class StagingHistory {
   readonly #isEntity: boolean;
@@ -9,6 +11,13 @@ export class StagingHistory {
 
   constructor(isEntity: boolean) {
     this.#isEntity = isEntity;
+  }
+
+  /** Returns the history that all entities of one definition share in a system. */
+  static of(blueprint: { readonly isEntity: boolean }): StagingHistory {
+    const history = histories.get(blueprint) ?? new StagingHistory(blueprint.isEntity);
+    histories.set(blueprint, history);
+    return history;
   }
 
   get isEmpty(): boolean {

@@ -1,5 +1,5 @@
 // Holds the writes from background work that wait for the running handler, and limits that wait.
-// background-write-guard.ts decides which writes must wait.
+// explicit-save-cell.ts decides which writes must wait.
 
 import { ActorError } from '../errors.ts';
 import type { Runtime } from '../runtime/runtime.ts';
