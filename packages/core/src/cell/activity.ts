@@ -13,7 +13,7 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { Headers } from '../contract/envelope.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { Run, Caller } from '../kernel/run.ts';
-import type { Tenure } from '../kernel/ownership.ts';
+import type { Tenure } from '../kernel/tenure.ts';
 import { LazyFields } from './lazy-fields.ts';
 import type { Child } from './child-list.ts';
 import { isThenable } from '../async/thenable.ts';

@@ -38,7 +38,7 @@ import { requireAvailableName } from './child-list.ts';
 import { MessageScope } from './message-scope.ts';
 import { timerMarker, terminatedMarker, isMarker } from './marker-methods.ts';
 import { type MessageCounts, outcomeOf } from '../kernel/counts.ts';
-import type { Tenure } from '../kernel/ownership.ts';
+import type { Tenure } from '../kernel/tenure.ts';
 import type { CellInit } from './lifecycle.ts';
 import { Mailbox } from './mailbox.ts';
 import { Receiver } from './receiver.ts';

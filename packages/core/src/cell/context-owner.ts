@@ -9,7 +9,7 @@ import type { Recipient } from '../contract/recipient.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { MessageOrigin } from './message-scope.ts';
 import type { Kernel } from '../kernel/kernel.ts';
-import type { Tenure } from '../kernel/ownership.ts';
+import type { Tenure } from '../kernel/tenure.ts';
 import type { PendingWork } from '../kernel/pending-work.ts';
 import type { Logger } from '../runtime/logger.ts';
 import type { SystemCommand } from './system-command.ts';

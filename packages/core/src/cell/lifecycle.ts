@@ -22,7 +22,7 @@ import {
 import { type ActorError, isActorError } from '../errors.ts';
 import { HandlerDeadline } from '../kernel/handler-deadline.ts';
 import type { Kernel } from '../kernel/kernel.ts';
-import type { Tenure } from '../kernel/ownership.ts';
+import type { Tenure } from '../kernel/tenure.ts';
 import { RefHandle } from '../ref/ref-handle.ts';
 import type { TreeNode } from './tree-node.ts';
 import { isGracefulStop, type SystemCommand } from './system-command.ts';

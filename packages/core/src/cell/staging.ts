@@ -20,7 +20,7 @@ import type { Recipient } from '../contract/recipient.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { formatStoredName, messageVersionOf, storedNameOf } from '../contract/stored-name.ts';
 import { ActorError } from '../errors.ts';
-import type { ChangeStager } from '../kernel/ownership.ts';
+import type { ChangeStager } from '../kernel/tenure.ts';
 import { InterceptedRecipient } from '../ref/intercepted-recipient.ts';
 import type { ContextOwner } from './context-owner.ts';
 

@@ -10,7 +10,7 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { StreamSink } from '../contract/reply.ts';
 import { Run, type Caller } from '../kernel/run.ts';
-import type { Tenure } from '../kernel/ownership.ts';
+import type { Tenure } from '../kernel/tenure.ts';
 
 export class StreamRun implements Runnable, Caller {
   readonly self: ActorRef;

@@ -5,7 +5,7 @@ import { toBase64 } from '../contract/base64.ts';
 import { ActorError } from '../errors.ts';
 import type { ProtocolCounts } from '../kernel/counts.ts';
 import type { Kernel } from '../kernel/kernel.ts';
-import type { CommittedState, Tenure } from '../kernel/ownership.ts';
+import type { CommittedState, Tenure } from '../kernel/tenure.ts';
 import type { Timer } from '../runtime/runtime.ts';
 import type { FrozenState, ViewFunction } from './view-function.ts';
 import { ViewSeries } from './view-series.ts';

@@ -24,7 +24,7 @@ import type { Method } from '../contract/method.ts';
 import { FrozenCopy } from '../draft/frozen-copy.ts';
 import { ActorError, isActorError } from '../errors.ts';
 import type { MessageCounts } from '../kernel/counts.ts';
-import type { ChangeStager, Tenure } from '../kernel/ownership.ts';
+import type { ChangeStager, Tenure } from '../kernel/tenure.ts';
 import { type Caller, type OutputGate, Run } from '../kernel/run.ts';
 import type { ReplyLookup } from '../kernel/transaction-store.ts';
 import type { InitialStateCheck } from './initial-state-check.ts';

@@ -6,7 +6,7 @@ import type { Recipient } from '../contract/recipient.ts';
 import type { SendResult } from '../contract/ref.ts';
 import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
 import type { Kernel } from '../kernel/kernel.ts';
-import type { Tenure } from '../kernel/ownership.ts';
+import type { Tenure } from '../kernel/tenure.ts';
 import type { OutputGate } from '../kernel/run.ts';
 import { HeaderRecipient } from '../ref/header-recipient.ts';
 import { InterceptedRecipient } from '../ref/intercepted-recipient.ts';

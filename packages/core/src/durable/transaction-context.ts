@@ -19,7 +19,7 @@ import type { Reminder, ReminderTime, WakeOptions } from '../contract/reminder.t
 import type { Topic } from '../contract/topic.ts';
 import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
 import type { Kernel } from '../kernel/kernel.ts';
-import type { ChangeStager } from '../kernel/ownership.ts';
+import type { ChangeStager } from '../kernel/tenure.ts';
 import type { Caller } from '../kernel/run.ts';
 import { optionsError } from '../options/issue.ts';
 import type { Timer } from '../runtime/runtime.ts';

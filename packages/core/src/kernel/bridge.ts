@@ -23,7 +23,7 @@ import type { ActorRef, SendResult } from '../contract/ref.ts';
 import type { ReplySink, StreamSink } from '../contract/reply.ts';
 import type { Recipient, Watcher } from '../contract/recipient.ts';
 import type { DeadlockProbePort } from './deadlock-probe.ts';
-import type { Tenure } from './ownership.ts';
+import type { Tenure } from './tenure.ts';
 
 /**
  * Connects an actor system to other nodes. The cluster implements it.

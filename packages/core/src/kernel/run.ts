@@ -7,7 +7,7 @@ import type { ActorRef, SendResult } from '../contract/ref.ts';
 import type { StartupAsks } from './startup-asks.ts';
 import { causesMax, type Cause } from '../contract/reply.ts';
 import type { HandlerDeadline } from './handler-deadline.ts';
-import type { Tenure } from './ownership.ts';
+import type { Tenure } from './tenure.ts';
 import type { Timer } from '../runtime/runtime.ts';
 import type { PendingWork } from './pending-work.ts';
 import { keepShape } from '../shapes.ts';

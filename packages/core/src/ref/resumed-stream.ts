@@ -5,7 +5,7 @@ import { isActorError } from '../errors.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { mayFareBetter, waitBeforeRetry, retryDelayMaxMs } from './retry.ts';
-import type { Tenure } from '../kernel/ownership.ts';
+import type { Tenure } from '../kernel/tenure.ts';
 
 export interface ResumedStreamOptions {
   readonly kernel: Kernel;

@@ -18,7 +18,7 @@ import { ExplicitSaveCell } from '../explicit-saves/explicit-save-cell.ts';
 import type { Addressee, Bridge, BridgePort, ForeignRef, Inbound, Tenant } from '../kernel/bridge.ts';
 import type { DeadlockProbePort } from '../kernel/deadlock-probe.ts';
 import type { Kernel } from '../kernel/kernel.ts';
-import type { Tenure } from '../kernel/ownership.ts';
+import type { Tenure } from '../kernel/tenure.ts';
 import { RefHandle } from '../ref/ref-handle.ts';
 
 export class SystemPort implements BridgePort {
