@@ -25,7 +25,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
   declare readonly kernel: Kernel;
   abstract readonly self: ActorRef;
   abstract readonly address: string;
-  abstract readonly ownership: Tenure | undefined;
+  abstract readonly tenure: Tenure | undefined;
   abstract readonly headers: Headers | undefined;
   /** True while an asynchronous handler, hook or timer callback is in progress. */
   declare protected isAwaitingHandler: boolean;
@@ -59,7 +59,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
    * stop.
    */
   get pendingWork(): PendingWork | undefined {
-    return this.ownership && (this.ensureLazyFields().pendingWork ??= new PendingWork(this.kernel.runtime));
+    return this.tenure && (this.ensureLazyFields().pendingWork ??= new PendingWork(this.kernel.runtime));
   }
 
   /**
@@ -142,7 +142,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
     let result: unknown;
     let isPending: boolean;
     try {
-      const hasContext = isAsyncBody || this.ownership?.isReadOnly === true;
+      const hasContext = isAsyncBody || this.tenure?.isReadOnly === true;
       result = hasContext ? this.kernel.runAs(this.getRun(), body) : this.kernel.runIsolated(body);
       isPending = isThenable(result);
     } catch (error) {
@@ -164,14 +164,14 @@ export abstract class Activity<C extends Child<C>> implements Caller {
     isOwnCode = true,
   ): void {
     const { runId, kernel } = this;
-    if (isOwnCode) this.ownership?.backlog?.setAwaitingOwnCode(true);
+    if (isOwnCode) this.tenure?.backlog?.setAwaitingOwnCode(true);
     this.isAwaitingHandler = true;
     kernel.awaitingActors.add(this);
     const settle = (failure: RunFailure, value?: unknown): void => {
       if (this.runId !== runId) return;
       this.isAwaitingHandler = false;
       kernel.awaitingActors.remove(this);
-      this.ownership?.backlog?.setAwaitingOwnCode(false);
+      this.tenure?.backlog?.setAwaitingOwnCode(false);
       const before = kernel.currentCaller;
       kernel.currentCaller = this;
       onSettled(failure, value);
@@ -194,7 +194,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
     this.abort();
     if (this.isAwaitingHandler) this.kernel.awaitingActors.remove(this);
     this.isAwaitingHandler = false;
-    this.ownership?.backlog?.setAwaitingOwnCode(false);
+    this.tenure?.backlog?.setAwaitingOwnCode(false);
     this.endInvocation();
   }
 

@@ -86,9 +86,9 @@ export class Cell extends Receiver implements ContextOwner {
     const { reply } = mailbox;
     const { context } = this;
     const entry = this.behaviour.entryFor(method);
-    if (this.ownership?.isHeld === false) {
+    if (this.tenure?.isHeld === false) {
       const envelope = mailbox.releaseCurrent();
-      if (!isMarker(method)) this.ownership.inherit(envelope, true);
+      if (!isMarker(method)) this.tenure.inherit(envelope, true);
       return;
     }
     if (entry === undefined || context === undefined || reply?.closed === true) {
@@ -151,7 +151,7 @@ export class Cell extends Receiver implements ContextOwner {
       const runsAsync =
         knownAsync === true ||
         (reply?.kind === 'ask' && reply.key !== undefined) ||
-        this.ownership?.isReadOnly === true;
+        this.tenure?.isReadOnly === true;
       if (runsAsync || knownAsync === undefined)
         handlerContext = context.boundTo(new MessageScope(this, this.runId, mailbox));
       else if (!context.isBoundTo(mailbox)) handlerContext = this.context = context.forSender(mailbox);
@@ -196,7 +196,7 @@ export class Cell extends Receiver implements ContextOwner {
     if (receipt === undefined || reply === undefined) return false;
     const found =
       this.hasHandled(context, receipt) ||
-      this.ownership?.keeper?.findReceipt?.(
+      this.tenure?.keeper?.findReceipt?.(
         receipt,
         (max) =>
           mailbox
@@ -277,7 +277,7 @@ export class Cell extends Receiver implements ContextOwner {
       if (spec !== undefined) this.handleTimer(spec);
     } else if (reply?.closed === true) {
       this.kernel.discard(envelope, this.address, reply.withdrawn ?? 'cancelled');
-    } else if (isDeletion(method) && this.ownership !== undefined && reply?.kind === 'ask') {
+    } else if (isDeletion(method) && this.tenure !== undefined && reply?.kind === 'ask') {
       // The request is recorded as the actor's current message while the deletion runs. If the actor is
       // killed in the meantime, the caller then gets an error, as the caller of any other message would.
       mailbox.setCurrent(envelope);
@@ -294,7 +294,7 @@ export class Cell extends Receiver implements ContextOwner {
     this.kernel.processedMessageCount += 1;
     const hasStash = this.mailbox?.stash?.some((stashed) => stashed.reply?.closed !== true) === true;
     this.invokeCallback(
-      () => this.ownership?.expire?.(reply, context?.root.receipts ?? [], hasStash) ?? context?.delete(),
+      () => this.tenure?.expire?.(reply, context?.root.receipts ?? [], hasStash) ?? context?.delete(),
       true,
       (failure) => {
         if (failure === undefined) reply.resolve(undefined);
@@ -347,7 +347,7 @@ export class Cell extends Receiver implements ContextOwner {
     const { reply } = mailbox;
     if (!mailbox.isStashed) {
       counts.ok += 1;
-      if (this.ownership?.isHeld === false) reply?.reject(leaseLostError(this.address, 'unknown'));
+      if (this.tenure?.isHeld === false) reply?.reject(leaseLostError(this.address, 'unknown'));
       else if (reply?.kind === 'ask') {
         if (reply.key === undefined) reply.resolve(result);
         else {
@@ -373,7 +373,7 @@ export class Cell extends Receiver implements ContextOwner {
     if (!isStashed) {
       counts[outcomeOf(error, wasCancelled)] += 1;
       const { address } = this;
-      if (this.ownership?.isHeld === false) reply?.reject(leaseLostError(address, 'unknown'));
+      if (this.tenure?.isHeld === false) reply?.reject(leaseLostError(address, 'unknown'));
       else if (wasCancelled) reply?.reject(handlerCancelledError(address));
       else reply?.reject(toCallerError(address, method?.name ?? '', error));
     }
@@ -382,7 +382,7 @@ export class Cell extends Receiver implements ContextOwner {
       this.fail(error, {
         isReported,
         isQueued: reply?.kind === 'ask' && reply.isQueued === true,
-        isPersisted: this.ownership?.keeper !== undefined,
+        isPersisted: this.tenure?.keeper !== undefined,
         message: method?.name,
       });
   }
@@ -454,11 +454,11 @@ export class Cell extends Receiver implements ContextOwner {
   }
 
   /** Starts an entity as an anonymous child of this actor. `defaultClass` applies unless it has a `cellFactory`. */
-  spawnEntity(actor: Actor, args: unknown, ownership: Tenure, defaultClass?: typeof Cell): Cell {
+  spawnEntity(actor: Actor, args: unknown, tenure: Tenure, defaultClass?: typeof Cell): Cell {
     const { kernel } = this;
     if (this.isStoppingOrStopped) throw terminatedError(kernel.origin, 'stops');
     const blueprint = this.blueprint.cache.of(actor);
-    const init = { kernel, blueprint, parent: this, name: undefined, args, supervise: undefined, ownership };
+    const init = { kernel, blueprint, parent: this, name: undefined, args, supervise: undefined, tenure };
     const cell = createCell(actor, init, defaultClass);
     this.addChild(cell);
     return cell;

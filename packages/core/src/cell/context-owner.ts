@@ -35,7 +35,7 @@ export interface ContextOwner {
    * The entity's id, lease and store, as supplied by the cluster. It is undefined if the actor is not an
    * entity.
    */
-  readonly ownership: Tenure | undefined;
+  readonly tenure: Tenure | undefined;
   /**
    * The writes, asks and background work that an entity finishes before it stops. It is undefined for other
    * actors.

@@ -46,25 +46,25 @@ export interface CellInit {
   readonly args: unknown;
   readonly supervise: Supervision | undefined;
   /** The entity's id, lease and store, if the actor is an entity. */
-  readonly ownership?: Tenure | undefined;
+  readonly tenure?: Tenure | undefined;
 }
 
 export abstract class Lifecycle extends RunLoop {
   declare readonly parent: Lifecycle | undefined;
   declare readonly args: unknown;
   declare readonly self: ActorRef;
-  declare readonly ownership: Tenure | undefined;
+  declare readonly tenure: Tenure | undefined;
   declare protected readonly blueprint: Blueprint;
   /** The `ctx` object that holds the actor's current state. It is undefined while the actor has no state. */
   declare protected context: CellContext | undefined;
 
-  constructor({ kernel, blueprint, parent, name, args, supervise, ownership }: CellInit) {
+  constructor({ kernel, blueprint, parent, name, args, supervise, tenure }: CellInit) {
     super(kernel, parent, name);
     this.args = args;
-    this.ownership = ownership;
+    this.tenure = tenure;
     this.blueprint = blueprint;
     this.context = undefined;
-    this.self = ownership?.self ?? RefHandle.create(kernel, this.recipient(), blueprint.protocol);
+    this.self = tenure?.self ?? RefHandle.create(kernel, this.recipient(), blueprint.protocol);
     if (supervise !== undefined) this.ensureLazyFields().supervise = supervise;
     if (parent !== undefined) blueprint.counts.runningActorCount += 1;
     if (blueprint.viewRequests !== undefined) this.ensureLazyFields().views = this.createViews();
@@ -72,7 +72,7 @@ export abstract class Lifecycle extends RunLoop {
   }
 
   private createViews(): Views {
-    const { kernel, ownership, blueprint } = this;
+    const { kernel, tenure, blueprint } = this;
     const onFailure = (error: unknown, view: string): void => {
       if (this.logIfRefusal(error)) return;
       this.recordFailure(error, view);
@@ -80,7 +80,7 @@ export abstract class Lifecycle extends RunLoop {
     };
     return new Views(this, blueprint, {
       kernel,
-      ownership,
+      tenure,
       counts: blueprint.counts,
       committed: this.followCommits(),
       memory: () => this.context,
@@ -175,8 +175,7 @@ export abstract class Lifecycle extends RunLoop {
 
   /** Returns the result of the running handler or hook. If that is a promise, it rejects after `handlerTimeoutMs`. */
   withDeadline(result: unknown): unknown {
-    const timeoutMs =
-      this.blueprint.definition.handlerTimeoutMs ?? this.ownership?.handlerTimeoutMs ?? Infinity;
+    const timeoutMs = this.blueprint.definition.handlerTimeoutMs ?? this.tenure?.handlerTimeoutMs ?? Infinity;
     if (timeoutMs === Infinity || this.runId === 0 || !isThenable(result)) return result;
     const onPassed = this.onDeadlinePassed.bind(this);
     const deadline = new HandlerDeadline(result, { runtime: this.kernel.runtime, timeoutMs, onPassed });
@@ -252,7 +251,7 @@ export abstract class Lifecycle extends RunLoop {
 
   protected createState(context: CellContext): boolean {
     const { definition } = this.blueprint;
-    const keeper = this.ownership?.keeper;
+    const keeper = this.tenure?.keeper;
     if (definition.state !== undefined || definition.local !== undefined || keeper !== undefined) {
       this.beginInvocation();
       try {
@@ -269,7 +268,7 @@ export abstract class Lifecycle extends RunLoop {
   }
 
   private static initializeContext(this: void, cell: Lifecycle, context: CellContext): void {
-    const keeper = cell.ownership?.keeper;
+    const keeper = cell.tenure?.keeper;
     if (keeper === undefined) context.state = cell.initialState();
     else context.restore(keeper.restore(cell.initialState.bind(cell)));
     // `local` is created after `state`. If `state` throws, `onStop` doesn't run, so nothing would release the
@@ -314,7 +313,7 @@ export abstract class Lifecycle extends RunLoop {
    * expected to fail, and a restart would only interrupt its views.
    */
   logIfReadOnly(err: unknown): boolean {
-    if (this.ownership?.hasRejectedWrite !== true) return false;
+    if (this.tenure?.hasRejectedWrite !== true) return false;
     this.kernel.log('debug', { ...this.logFields, err }, 'ignored a failure of a read-only entity');
     return true;
   }
@@ -372,7 +371,7 @@ export abstract class Lifecycle extends RunLoop {
   }
 
   private get entityAddress(): string | undefined {
-    return this.ownership?.self.address ?? this.parent?.entityAddress;
+    return this.tenure?.self.address ?? this.parent?.entityAddress;
   }
 
   protected applyDecision(decision: SupervisionDecision, error: unknown): void {
@@ -386,7 +385,7 @@ export abstract class Lifecycle extends RunLoop {
       this.tearDown('restarting', { kind: 'restarting', error });
       return;
     }
-    if (this.phase === 'starting') this.ownership?.failed(error);
+    if (this.phase === 'starting') this.tenure?.failed(error);
     this.tearDown('stopping', { kind: 'failed', error });
     // A top-level actor doesn't escalate, because its parent is the system's internal root, which has no
     // supervision strategy.
@@ -532,7 +531,7 @@ export abstract class Lifecycle extends RunLoop {
     this.context = undefined;
     this.abandonMailbox();
     this.removeFromTree();
-    this.ownership?.ended();
+    this.tenure?.ended();
     if (this.parent === undefined) return;
     this.blueprint.counts.runningActorCount -= 1;
     if (this.kernel.events.readers === 0) return;

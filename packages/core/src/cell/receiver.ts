@@ -145,16 +145,16 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
 
   /** The actor's address. An entity has the same address on every node. */
   override get address(): string {
-    return this.ownership === undefined ? super.address : this.self.address;
+    return this.tenure === undefined ? super.address : this.self.address;
   }
 
   override get path(): string {
-    return this.ownership === undefined ? super.path : this.self.path;
+    return this.tenure === undefined ? super.path : this.self.path;
   }
 
   private rejectAfterStop(envelope: Envelope, isFromMailbox = false): SendResult {
-    if (this.ownership !== undefined) {
-      this.ownership.inherit(envelope, isFromMailbox);
+    if (this.tenure !== undefined) {
+      this.tenure.inherit(envelope, isFromMailbox);
       return 'accepted';
     }
     this.kernel.discard(envelope, this.address, 'terminated');
@@ -173,11 +173,11 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
       return false;
     if (reply.closed) return false;
     const isDeleteCall = isDeletion(envelope.method) && reply.kind === 'ask' && reply.key === undefined;
-    if (isDeleteCall && this.ownership !== undefined) {
+    if (isDeleteCall && this.tenure !== undefined) {
       // The caller wants to delete an entity that has failed and is waiting to restart. Deleting doesn't need
       // a running entity, so the entity stops instead of restarting, and the cluster then performs the
       // deletion.
-      this.ownership.failed(pendingRestart.error);
+      this.tenure.failed(pendingRestart.error);
       this.enqueueCommand({ kind: 'stop', reason: { kind: 'failed', error: pendingRestart.error } });
       return false;
     }

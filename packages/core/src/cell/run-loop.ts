@@ -107,7 +107,7 @@ export abstract class RunLoop extends TreeNode implements Runnable {
   run(limit: number): number {
     const { kernel } = this;
     kernel.currentCaller = this;
-    const work = this.ownership?.work;
+    const work = this.tenure?.work;
     work?.begin();
     let count = 0;
     while (count < limit && !this.isAwaitingHandler) {
@@ -120,7 +120,7 @@ export abstract class RunLoop extends TreeNode implements Runnable {
         if (!this.acceptsMessages || !this.handleNext()) break;
       }
       count += 1;
-      if (!kernel.dispatcher.endItem(this.ownership !== undefined, this.isAwaitingHandler)) break;
+      if (!kernel.dispatcher.endItem(this.tenure !== undefined, this.isAwaitingHandler)) break;
     }
     this.lazyFields?.views?.touch();
     work?.end(count, this.isAwaitingHandler);
@@ -192,7 +192,7 @@ export abstract class RunLoop extends TreeNode implements Runnable {
     if (!timers.hasDueTimers || this.isPaused) return false;
     const spec = timers.next(this.acceptsMessages && this.hasMessages());
     if (spec === undefined) return false;
-    if (this.ownership?.isHeld !== false) this.handleTimer(spec);
+    if (this.tenure?.isHeld !== false) this.handleTimer(spec);
     return true;
   }
 

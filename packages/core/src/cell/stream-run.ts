@@ -14,7 +14,7 @@ import type { Tenure } from '../kernel/tenure.ts';
 
 export class StreamRun implements Runnable, Caller {
   readonly self: ActorRef;
-  readonly ownership: Tenure | undefined;
+  readonly tenure: Tenure | undefined;
   readonly envelope: Envelope;
   readonly #kernel: Kernel;
   readonly #consumer: StreamSink;
@@ -29,7 +29,7 @@ export class StreamRun implements Runnable, Caller {
 
   constructor(
     kernel: Kernel,
-    actor: Pick<Caller, 'self' | 'ownership'> & {
+    actor: Pick<Caller, 'self' | 'tenure'> & {
       readonly envelope: Envelope;
       readonly sink: StreamSink;
       readonly onValue: (() => void) | undefined;
@@ -37,7 +37,7 @@ export class StreamRun implements Runnable, Caller {
     onEnd: (failure: { readonly error: unknown } | undefined) => void,
   ) {
     this.self = actor.self;
-    this.ownership = actor.ownership;
+    this.tenure = actor.tenure;
     this.envelope = actor.envelope;
     this.#kernel = kernel;
     this.#consumer = actor.sink;
@@ -121,7 +121,7 @@ export class StreamRun implements Runnable, Caller {
     if (this.#hasEnded) return;
     if (typeof result !== 'object')
       throw new TypeError("The stream handler's iterator returned a result that is not an object.");
-    if (this.ownership?.isHeld === false) this.stop(leaseLostError(this.self.address, 'unknown'));
+    if (this.tenure?.isHeld === false) this.stop(leaseLostError(this.self.address, 'unknown'));
     else if (result.done === true) {
       this.#consumer.end();
       this.#end(undefined);

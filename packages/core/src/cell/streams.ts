@@ -16,7 +16,7 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { Caller } from '../kernel/run.ts';
 import { StreamRun } from './stream-run.ts';
 
-export interface StreamOwner extends Pick<Caller, 'self' | 'ownership'> {
+export interface StreamOwner extends Pick<Caller, 'self' | 'tenure'> {
   readonly kernel: Kernel;
   readonly address: string;
 }
@@ -74,7 +74,7 @@ export class Streams {
     { sink, counts, onValue, onEnd }: ServedStream,
     createHandler: (run: StreamRun) => () => unknown,
   ): void {
-    const { kernel, address, self, ownership } = this.#owner;
+    const { kernel, address, self, tenure } = this.#owner;
     // The per-user limit applies only to streams that are opened from outside any actor. A stream that an
     // actor opens merely inherits the `subject` header of the message that the actor is handling.
     const subject = envelope.sender === undefined ? envelope.headers?.['subject'] : undefined;
@@ -84,7 +84,7 @@ export class Streams {
       sink.reject(refusal);
       return;
     }
-    const run: StreamRun = new StreamRun(kernel, { self, ownership, envelope, sink, onValue }, (failure) => {
+    const run: StreamRun = new StreamRun(kernel, { self, tenure, envelope, sink, onValue }, (failure) => {
       onEnd?.();
       if (this.#runningStreams.delete(run)) this.#adjustUserCount(subject, -1);
       counts[failure === undefined ? 'ok' : outcomeOf(failure.error)] += 1;

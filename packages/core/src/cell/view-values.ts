@@ -16,7 +16,7 @@ export type ViewedState = CommittedState | (CommittedState & FrozenState);
 /** The actor whose views are computed. */
 export interface ViewedActor {
   readonly kernel: Kernel;
-  readonly ownership: Tenure | undefined;
+  readonly tenure: Tenure | undefined;
   readonly counts: ProtocolCounts;
   /** Undefined if the actor has no store, or its cluster is too old. */
   readonly committed: ViewedState | undefined;
@@ -199,14 +199,14 @@ export class ViewValues {
   }
 
   #evaluate(entry: Entry): unknown {
-    const { ownership, memory } = this.#actor;
+    const { tenure, memory } = this.#actor;
     const readMemory = (): ReturnType<typeof memory> => {
       this.#readsMemory = true;
       entry.touchCount = this.#touchCount;
       this.#schedulePoll();
       return memory();
     };
-    if (ownership?.keeper !== undefined && this.#committed === undefined)
+    if (tenure?.keeper !== undefined && this.#committed === undefined)
       throw new ActorError(
         'ACTOR_CONFIG_INVALID',
         'Upgrade @actor/cluster to use views in an entity with a store.',
@@ -216,7 +216,7 @@ export class ViewValues {
       state: this.#committed === undefined ? readMemory()?.state : this.#committed.read(),
       frozen: this.#committed !== undefined && 'thaw' in this.#committed ? this.#committed : undefined,
       local: () => readMemory()?.local,
-      entityId: ownership?.entityId,
+      entityId: tenure?.entityId,
       subject,
       params,
     });

@@ -143,12 +143,12 @@ export class Views {
   }
 
   #serve(envelope: Envelope): SendResult {
-    const { kernel, address, ownership } = this.#owner;
+    const { kernel, address, tenure } = this.#owner;
     const type = this.#typeOf(envelope);
     const { reply } = envelope;
     if (type === undefined || reply === undefined || this.#discardIfClosed(envelope)) return 'dropped';
-    if (ownership?.isHeld === false) {
-      ownership.inherit(envelope);
+    if (tenure?.isHeld === false) {
+      tenure.inherit(envelope);
       return 'accepted';
     }
     if (reply.kind === 'stream' && (this.#streams?.size ?? 0) >= this.#blueprint.viewStreamsMax)
@@ -236,8 +236,8 @@ export class Views {
 
   /** Returns an error if the actor has stopped or lost its lease while an interceptor was waiting. */
   #unavailableError(): ActorError | undefined {
-    const { address, ownership } = this.#owner;
-    if (ownership?.isHeld === false) return leaseLostError(address, 'none');
+    const { address, tenure } = this.#owner;
+    if (tenure?.isHeld === false) return leaseLostError(address, 'none');
     return this.#isServing ? undefined : streamEndedError(address, this.#stopReason ?? { kind: 'stopped' });
   }
 

@@ -37,7 +37,7 @@ const noSender = { sender: undefined, headers: undefined };
 const recentAsksMax = 100;
 
 export class DurableCell extends Cell implements GatedEntity, RunnerHost {
-  declare readonly ownership: Tenure & Required<Pick<Tenure, 'stager' | 'openTransactions'>>;
+  declare readonly tenure: Tenure & Required<Pick<Tenure, 'stager' | 'openTransactions'>>;
   readonly outputGate: OutputGate = new TransactionGate(this);
   readonly #initialStateCheck: InitialStateCheck;
   readonly #runner: TransactionRunner;
@@ -47,7 +47,7 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
   #recentAsks: Set<string> | undefined;
 
   constructor(init: CellInit, settings: DurableSettings, initialStateCheck: InitialStateCheck) {
-    if (init.ownership?.openTransactions === undefined || init.ownership.keeper === undefined) {
+    if (init.tenure?.openTransactions === undefined || init.tenure.keeper === undefined) {
       const why = `"${init.blueprint.protocol.name}" is defined with durable(), so it needs a store and a newer @actor/cluster.`;
       throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
     }
@@ -57,7 +57,7 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
   }
 
   get stager(): ChangeStager {
-    return this.ownership.stager();
+    return this.tenure.stager();
   }
 
   override get isIdle(): boolean {
@@ -94,7 +94,7 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
   protected override createState(context: CellContext): boolean {
     if (!super.createState(context)) return false;
     this.#initialStateCheck.report(this);
-    const store = this.ownership.openTransactions(context);
+    const store = this.tenure.openTransactions(context);
     this.#runner.open(context.state, store);
     return true;
   }

@@ -15,7 +15,7 @@ import type { Transaction } from './transaction.ts';
 
 export interface GatedEntity {
   readonly kernel: Kernel;
-  readonly ownership: Tenure;
+  readonly tenure: Tenure;
   readonly log: Logger;
   /** The transaction whose handler has started the calling code, even if that handler has ended. */
   readonly callersTransaction: Transaction | undefined;
@@ -31,15 +31,15 @@ export class TransactionGate implements OutputGate {
   }
 
   sendTell({ method, payload, sender, headers }: Envelope, recipient: Recipient): SendResult {
-    const { kernel, ownership, callersTransaction: transaction } = this.#entity;
+    const { kernel, tenure, callersTransaction: transaction } = this.#entity;
     const isHeld = transaction !== undefined && transaction.outcome !== 'stored';
     const copy = isHeld ? plainCopy(payload) : withoutDrafts(payload);
     const envelope = new Envelope(method, copy, sender, undefined, headers);
-    if (!isHeld) return kernel.send(envelope, recipient, ownership);
+    if (!isHeld) return kernel.send(envelope, recipient, tenure);
     if (transaction.outcome === 'rolled-back') return this.#drop(envelope, recipient);
     // The interceptors run now, because they may read the handler's async context, such as its trace.
     const result = passWrappers(envelope, recipient, (passed, inner) => {
-      transaction.addOutput({ onCommit: () => void kernel.send(passed, inner, ownership) });
+      transaction.addOutput({ onCommit: () => void kernel.send(passed, inner, tenure) });
       return 'accepted';
     });
     // An interceptor has made the message a dead letter, and `system.stats()` expects those to have been sent.

@@ -41,7 +41,7 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
 
   protected override followCommits(): ViewedState | undefined {
     const onCommit = (): void => this.lazyFields?.views?.noteCommit();
-    return this.ownership?.keeper?.followCommits?.(() => this.initialState(), onCommit);
+    return this.tenure?.keeper?.followCommits?.(() => this.initialState(), onCommit);
   }
 
   protected override invokeHandler(
@@ -78,7 +78,7 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
     // A handler that has lost its lease may have skipped its work, so its message must stay in the queue too.
     const saving =
       this.rollBackIfCutShort(undefined) ??
-      this.endUnitOfWork(unit, unit.hasQueuedMessage && this.ownership?.isHeld === false);
+      this.endUnitOfWork(unit, unit.hasQueuedMessage && this.tenure?.isHeld === false);
     if (saving === undefined) return false;
     this.awaitHandlerResult(result === undefined ? saving : saving.then(() => result), mailbox, counts);
     return true;
@@ -110,7 +110,7 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
 
   protected override abandonInvocation(): void {
     if (this.unit?.isOpen === true) {
-      this.ownership?.stager?.().abandon();
+      this.tenure?.stager?.().abandon();
       this.unit.closeAfterRollback();
     } else this.unit?.waitingWrites.reject();
     super.abandonInvocation();
@@ -199,7 +199,7 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
   /** Copies the state for a later comparison. Returns undefined if that is impossible within `maxBytes`. */
   private rememberState(maxBytes?: number): UnitOfWork['equalsStateAtStart'] {
     return this.kernel.runIsolated(() =>
-      this.ownership?.keeper?.comparer?.().remember(this.context?.peekState(), maxBytes),
+      this.tenure?.keeper?.comparer?.().remember(this.context?.peekState(), maxBytes),
     );
   }
 
@@ -276,14 +276,14 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
   private wouldOnlyCreateEntity(unit: UnitOfWork): boolean {
     if (unit.hasStagedChanges || unit.hasBackgroundChanges || this.lazyFields?.commands !== undefined)
       return false;
-    return this.ownership?.keeper?.hasState === false && this.isStateSaved;
+    return this.tenure?.keeper?.hasState === false && this.isStateSaved;
   }
 
   /** Returns whether the state in memory equals the stored one, or undefined if that can't be determined. */
   private isStateStored(): boolean | undefined {
-    const { ownership, context } = this;
+    const { tenure, context } = this;
     return (
-      context && this.kernel.runIsolated(() => ownership?.keeper?.comparer?.().isStored(context.peekState()))
+      context && this.kernel.runIsolated(() => tenure?.keeper?.comparer?.().isStored(context.peekState()))
     );
   }
 
@@ -303,8 +303,8 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
   /** Undoes an invocation that has not changed the state. */
   private discardStagedChanges(unit: UnitOfWork): void {
     unit.rolledBackRuns.add(this.getRun());
-    this.ownership?.stager?.().discard?.();
-    this.ownership?.reminders?.discardStaged?.();
+    this.tenure?.stager?.().discard?.();
+    this.tenure?.reminders?.discardStaged?.();
     unit.close();
   }
 
@@ -313,24 +313,24 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
     unit.rolledBackRuns.add(this.getRun());
     this.rollBack();
     // The rollback has also discarded what background work had staged, so that work's save must not succeed.
-    if (unit.hasBackgroundChanges) this.ownership?.stager?.().abandon();
+    if (unit.hasBackgroundChanges) this.tenure?.stager?.().abandon();
     unit.closeAfterRollback();
     this.restartIfRollbackAffectsOthers();
   }
 
   /** Discards the staged changes, and replaces the state with the one that was stored last. */
   private rollBack(): void {
-    const { ownership, context } = this;
+    const { tenure, context } = this;
     this.warnIfConfirmedChangeIsUnsaved();
-    ownership?.reminders?.discardStaged?.();
+    tenure?.reminders?.discardStaged?.();
     try {
-      const stored = this.kernel.runIsolated(() => ownership?.keeper?.restore(this.initialState.bind(this)));
+      const stored = this.kernel.runIsolated(() => tenure?.keeper?.restore(this.initialState.bind(this)));
       if (stored !== undefined) context?.root.restore(stored);
     } catch {
       // The rollback has failed, because a write is still in flight or the definition's `state` function
       // threw. The state in memory may contain the failed handler's changes, so block all writes until the
       // entity is loaded again.
-      ownership?.stager?.().abandon();
+      tenure?.stager?.().abandon();
     }
   }
 
@@ -342,7 +342,7 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
   private reloadIfCallerWasRolledBack(): ActorError | undefined {
     const caller = this.kernel.caller();
     if (caller === undefined || this.unit?.rolledBackRuns.has(caller) !== true) return undefined;
-    this.ownership?.stager?.().abandon();
+    this.tenure?.stager?.().abandon();
     const why =
       'The handler that started this code has failed and was rolled back, so the code can no longer save, use the outbox or change a collection or a reminder.';
     return new ActorError('ACTOR_TERMINATED', why, { outcome: 'none' });
@@ -358,7 +358,7 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
       this.blueprint.definition.onStart !== undefined ||
       this.pendingWork?.hasBackgroundWork === true ||
       mayReferToState(this.context?.local);
-    if (this.phase !== 'running' || !isAffected || this.ownership?.hasRejectedWrite === true) return;
+    if (this.phase !== 'running' || !isAffected || this.tenure?.hasRejectedWrite === true) return;
     this.enqueueRestart(
       new ActorError('ACTOR_TERMINATED', 'The actor restarts because its state was rolled back.'),
     );
@@ -379,7 +379,7 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
   // that may find such changes copies a small state before it uses it.
 
   beforeStateUse(earlierRunId: number): void {
-    if (this.ownership?.keeper === undefined) return;
+    if (this.tenure?.keeper === undefined) return;
     const { lastWriterRunId, unit: existing } = this;
     if (existing?.hasQueuedMessage === false) existing.equalsStateAtStart = undefined;
     if (
@@ -402,7 +402,7 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
    * must await it as part of the invocation, and call this method again.
    */
   private rollBackIfCutShort(failure: RunFailure): Promise<void> | undefined {
-    if (this.ownership?.keeper === undefined || this.phase !== 'running') return undefined;
+    if (this.tenure?.keeper === undefined || this.phase !== 'running') return undefined;
     const { runId, pendingWork } = this;
     const existing = this.unit;
     const isSaveRejected = existing?.rejectedSaveRunId === runId && this.isHandlingMessage;
@@ -438,7 +438,7 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
     if (this.inheritingRunId !== this.runId || this.lastWriterRunId === this.runId) return false;
     if (equals === undefined) return true;
     return (
-      this.kernel.runIsolated(() => this.ownership?.keeper?.comparer?.().isRememberedStored(equals)) !== true
+      this.kernel.runIsolated(() => this.tenure?.keeper?.comparer?.().isRememberedStored(equals)) !== true
     );
   }
 
@@ -470,7 +470,7 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
    */
   protected override confirmReliableMessage(receipt: string | undefined): void {
     super.confirmReliableMessage(receipt);
-    if (this.ownership?.keeper === undefined || !this.hasUsedState) return;
+    if (this.tenure?.keeper === undefined || !this.hasUsedState) return;
     if (this.lastWriterRunId === this.runId) return;
     const unit = this.unitOfWork();
     unit.unsavedConfirmedMessageName = this.messageName;
@@ -527,7 +527,7 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
 
   /** Keeps `onStop` from saving, if the handler that is being abandoned may have changed the state for a message that it hasn't staged yet. */
   private blockWritesIfHandlerMayStage(): void {
-    if (this.mayStillStage && !this.stagingHistory.isEmpty) this.ownership?.stager?.().abandon();
+    if (this.mayStillStage && !this.stagingHistory.isEmpty) this.tenure?.stager?.().abandon();
   }
 
   /** True if `onStop` could save a change that a failed handler has made for a message that it hadn't staged yet. */

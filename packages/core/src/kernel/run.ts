@@ -22,7 +22,7 @@ export interface Caller {
    * The lease of the sending entity, which must still be held for a message to be sent. It is undefined if
    * the sender is not an entity.
    */
-  readonly ownership: Tenure | undefined;
+  readonly tenure: Tenure | undefined;
   /** The headers of the message being handled, which outgoing messages inherit. */
   readonly headers: Headers | undefined;
   /** The tracker that counts the caller's pending asks. It is undefined unless the caller is an entity. */
@@ -55,7 +55,7 @@ export class Run implements Caller, Cause {
   declare readonly self: ActorRef;
   declare readonly run: number;
   declare readonly parent: Cause | undefined;
-  declare readonly ownership: Tenure | undefined;
+  declare readonly tenure: Tenure | undefined;
   declare readonly headers: Headers | undefined;
   declare readonly pendingWork: PendingWork | undefined;
   /** The asks that `onStart` has made, which are checked for deadlocks. It is undefined outside `onStart`. */
@@ -85,7 +85,7 @@ export class Run implements Caller, Cause {
   ) {
     this.actor = actor;
     this.self = actor.self;
-    this.ownership = actor.ownership;
+    this.tenure = actor.tenure;
     this.headers = actor.headers;
     this.pendingWork = actor.pendingWork;
     this.startupAsks = startupAsks;

@@ -47,7 +47,7 @@ export class MethodTable {
         if (gate !== undefined)
           return gate.sendTell(new Envelope(method, payload, sender, undefined, caller?.headers), recipient);
         kernel.sentMessageCount += 1;
-        if (caller?.ownership?.isHeld === false)
+        if (caller?.tenure?.isHeld === false)
           return kernel.dropAfterLeaseLoss(new Envelope(method, payload, sender), recipient.address);
         const headers = caller?.headers;
         return recipient.tell === undefined || headers !== undefined
@@ -81,7 +81,7 @@ export class MethodTable {
           if (signal !== undefined) call.cancelOn(signal);
           if (caller?.pendingWork !== undefined) call.trackIn(caller.pendingWork);
           const envelope = new Envelope(method, admitted, caller?.self, call, caller?.headers);
-          kernel.send(envelope, recipient, caller?.ownership);
+          kernel.send(envelope, recipient, caller?.tenure);
         });
       },
 
@@ -96,12 +96,12 @@ export class MethodTable {
         const { aheadMax, timeoutMs, signal, resume, resumeTimeoutMs } = streamOptions.read(options);
         // The sender is the actor that opens the stream, not the one that first iterates it.
         const caller = kernel.caller();
-        const { self: sender, ownership, headers } = caller ?? {};
+        const { self: sender, tenure, headers } = caller ?? {};
         const admitted = admit(caller, payload);
         const cause = caller?.cause();
         const openWith = (value: unknown, limitMs: number): AsyncIterableIterator<unknown> => {
           const open = (sink: StreamCall): void =>
-            void kernel.send(new Envelope(method, value, sender, sink, headers), recipient, ownership);
+            void kernel.send(new Envelope(method, value, sender, sink, headers), recipient, tenure);
           const limits = { aheadMax, timeoutMs: limitMs, signal };
           return new StreamCall({ kernel, recipient, method, cause, open, ...limits }).iterator();
         };
@@ -110,7 +110,7 @@ export class MethodTable {
         return new ResumedStream(admitted, {
           kernel,
           recipient,
-          ownership,
+          tenure,
           resume,
           open: openWith,
           ...limits,

@@ -53,7 +53,7 @@ export async function sendReliably(
   const caller = kernel.caller();
   const { self: sender, headers } = caller ?? {};
   const lease = options?.[leaseOption];
-  const ownership = lease ?? caller?.ownership;
+  const tenure = lease ?? caller?.tenure;
   const cause = caller?.cause();
   const untilMs = runtime.monotonicMs() + timeoutMs;
   const remainingMs = (): number => Math.max(0, untilMs - runtime.monotonicMs());
@@ -74,7 +74,7 @@ export async function sendReliably(
       cause?.startupAsks?.add(call);
       if (signal !== undefined)
         call.cancelOn(signal, () => lease?.isHeld === true && call.stage !== 'queued');
-      kernel.send(new Envelope(method, payload, sender, call, headers), recipient, ownership);
+      kernel.send(new Envelope(method, payload, sender, call, headers), recipient, tenure);
     });
   let outcome: Outcome = 'none';
   let rejections = 0;
@@ -95,7 +95,7 @@ export async function sendReliably(
       if (outcome === 'unknown') ageMs ??= sinceSentMs;
       if (remainingMs() === 0)
         throw unacknowledgedError(recipient.address, method, { timeoutMs, tries, outcome, cause: error });
-      const maySend = !kernel.stopped && ownership?.isHeld !== false;
+      const maySend = !kernel.stopped && tenure?.isHeld !== false;
       if (!maySend || !mayFareBetter(error, recipient)) throw withOutcome(error, outcome);
       if (isOverloadedError(error)) {
         const waitMs = overloadBackoffMs((rejections += 1), timeoutMs, remainingMs(), runtime.random());

@@ -14,7 +14,7 @@ export interface ResumedStreamOptions {
    * The lease of the sending entity, which must still be held for a message to be sent. It is undefined if
    * the sender is not an entity.
    */
-  readonly ownership: Tenure | undefined;
+  readonly tenure: Tenure | undefined;
   readonly signal: AbortSignal | undefined;
   /** The time limit for the whole stream, or Infinity. */
   readonly timeoutMs: number;
@@ -85,7 +85,7 @@ export class ResumedStream implements AsyncIterableIterator<unknown> {
    * @throws the given error if a retry can't help or the time is up.
    */
   async #reopen(error: unknown, untilMs: number): Promise<void> {
-    const { kernel, recipient, ownership, signal, resumeTimeoutMs, resume, open } = this.#options;
+    const { kernel, recipient, tenure, signal, resumeTimeoutMs, resume, open } = this.#options;
     const { runtime } = kernel;
     const nowMs = runtime.monotonicMs();
     // The retry delay and the time limit for retries are reset if this is the first failure. They are also
@@ -97,7 +97,7 @@ export class ResumedStream implements AsyncIterableIterator<unknown> {
     }
     const remainingMs = (): number =>
       Math.min(untilMs, (this.#failingSinceMs ?? 0) + resumeTimeoutMs) - runtime.monotonicMs();
-    const maySend = (): boolean => !kernel.stopped && ownership?.isHeld !== false;
+    const maySend = (): boolean => !kernel.stopped && tenure?.isHeld !== false;
     const isPermanent = signal?.aborted === true || !isActorError(error) || !mayFareBetter(error, recipient);
     if (isPermanent || !maySend() || remainingMs() <= 0) this.#fail(error);
     this.#attemptCount += 1;

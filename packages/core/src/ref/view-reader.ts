@@ -61,7 +61,7 @@ export class ViewReader {
   readonly #methods: ViewMethods;
   readonly #params: unknown;
   /** The actor that created this reader. Requests that are sent later still carry its identity and headers. */
-  readonly #caller: { readonly [K in 'self' | 'ownership' | 'headers']: Caller[K] | undefined };
+  readonly #caller: { readonly [K in 'self' | 'tenure' | 'headers']: Caller[K] | undefined };
 
   /**
    * @param ref - for a `userView`, a ref with the `subject` header
@@ -79,7 +79,7 @@ export class ViewReader {
     this.#methods = viewMethodsOf(view);
     this.#params = params;
     const caller = options?.isShared === true ? undefined : this.#kernel.caller();
-    this.#caller = { self: caller?.self, ownership: caller?.ownership, headers: caller?.headers };
+    this.#caller = { self: caller?.self, tenure: caller?.tenure, headers: caller?.headers };
   }
 
   /** Reads the value once, without changing `source`. Until the timeout, it retries if the actor moves or restarts. */
@@ -119,7 +119,7 @@ export class ViewReader {
    * can't help. Abort one watch before you start the next on the same reader.
    */
   async watch(signal: AbortSignal, observer: ViewObserver): Promise<void> {
-    const { self, ownership } = this.#caller;
+    const { self, tenure } = this.#caller;
     const { runtime } = this.#kernel;
     let failures = 0;
     let liveSinceMs = Infinity;
@@ -148,7 +148,7 @@ export class ViewReader {
       await waitBeforeRetry(this.#kernel, (failures += 1), Infinity, signal);
       if (signal.aborted) return;
       if (this.#kernel.stopped) throw terminatedError(this.#kernel.origin);
-      if (self !== undefined && ownership?.isHeld === false) throw leaseLostError(self.address, 'none');
+      if (self !== undefined && tenure?.isHeld === false) throw leaseLostError(self.address, 'none');
     }
   }
 
@@ -201,12 +201,12 @@ export class ViewReader {
   }
 
   #send(method: Method, sink: ReplySink | StreamSink): void {
-    const { self, ownership, headers } = this.#caller;
-    this.#kernel.send(new Envelope(method, this.#params, self, sink, headers), this.#recipient, ownership);
+    const { self, tenure, headers } = this.#caller;
+    this.#kernel.send(new Envelope(method, this.#params, self, sink, headers), this.#recipient, tenure);
   }
 
   #mayRetry(error: unknown): boolean {
-    const maySend = !this.#kernel.stopped && this.#caller.ownership?.isHeld !== false;
+    const maySend = !this.#kernel.stopped && this.#caller.tenure?.isHeld !== false;
     return maySend && isActorError(error) && mayFareBetter(error, this.#recipient);
   }
 }

@@ -108,18 +108,16 @@ export class SystemPort implements BridgePort {
     const envelope = new Envelope(method, payload, caller?.self, undefined, caller?.headers);
     const target = RefHandle.targetOf(to);
     if (!isInvalid)
-      return (
-        caller?.outputGate?.sendTell(envelope, target) ?? kernel.send(envelope, target, caller?.ownership)
-      );
+      return caller?.outputGate?.sendTell(envelope, target) ?? kernel.send(envelope, target, caller?.tenure);
     kernel.sentMessageCount += 1;
     kernel.discard(envelope, to.address, 'payload-invalid');
     return 'dropped';
   }
 
-  settle(actor: Actor, args: unknown, ownership: Tenure): Tenant {
+  settle(actor: Actor, args: unknown, tenure: Tenure): Tenant {
     // `durable()` brings its own class of cell, which takes precedence.
-    const maySave = ownership.keeper !== undefined || 'isEntity' in actor;
-    return this.#root.spawnEntity(actor, args, ownership, maySave ? ExplicitSaveCell : undefined);
+    const maySave = tenure.keeper !== undefined || 'isEntity' in actor;
+    return this.#root.spawnEntity(actor, args, tenure, maySave ? ExplicitSaveCell : undefined);
   }
 
   watch(path: string, uid: number | undefined, watcher: Watcher): void {
