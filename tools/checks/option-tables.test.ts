@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { configOptions, remotingLimitOptions } from '../../packages/cluster/src/config/config-check.ts';
 import { optionDefaultsFor } from '../../packages/cluster/src/config/config.ts';
-import { entityOptions } from '../../packages/cluster/src/entity-engine/entities/entity-options.ts';
+import { entityOptions } from '../../packages/cluster/src/entity-engine/context/entity-options.ts';
 import { heartbeatOptions } from '../../packages/cluster/src/clustering/membership/heartbeat-options.ts';
 import type { OptionRow } from '../../packages/core/src/options/table.ts';
 import { consulOptions } from '../../packages/discovery-consul/src/options.ts';

@@ -48,7 +48,7 @@ export type {
   EntityArguments,
   EntityOptions,
   IndexedEntityOptions,
-} from './entity-engine/entities/entity-options.ts';
+} from './entity-engine/context/entity-options.ts';
 export type { SingletonOptions } from './entity-engine/entities/singleton.ts';
 export type { ConfigFault } from './config/config-fault.ts';
 export type { ClusterResume } from './node/cluster-resume.ts';
@@ -76,7 +76,7 @@ export type {
 export type { OutboxBacklog, OutboxInspection } from './entity-engine/outbox/outbox-inspection.ts';
 export type { OwnershipInspection } from './clustering/ownership/agreed-ownership.ts';
 export type { Lock, LockOptions } from './clustering/ownership/lock.ts';
-export type * from './entity-engine/queries/query.ts';
+export type * from './entity-engine/indexes/query.ts';
 export { defaultRemotingLimits, type RemotingLimits } from './codec/limits.ts';
 export { msgpack } from './codec/msgpack.ts';
 export type { ActorMessage } from './codec/wire.ts';
@@ -91,9 +91,9 @@ export {
   replicatedState,
 } from './entity-engine/replicated-store/replicated-state.ts';
 export { describeRecovery } from './entity-engine/replicated-store/recovery-report.ts';
-export type { EntityKey, EntityParts } from './entity-engine/entities/entity-parts.ts';
+export type { EntityKey, EntityParts } from './entity-engine/context/entity-parts.ts';
 export type {
   EntityTypeHooks,
   RedactionContext,
   RunOutline,
-} from './entity-engine/entities/entity-type-hooks.ts';
+} from './entity-engine/context/entity-type-hooks.ts';

@@ -10,8 +10,8 @@ export const contents = {
 
     'cluster/config/config-check.ts configOptions': '`new ClusterManager()`',
     'cluster/config/config-check.ts remotingLimitOptions': '`remoting` of `new ClusterManager()`',
-    'cluster/entity-engine/entities/entity-options.ts entityOptions': '`cluster.entities()`',
-    'cluster/entity-engine/queries/index-definition.ts indexOptions': '`index` of `cluster.entities()`',
+    'cluster/entity-engine/context/entity-options.ts entityOptions': '`cluster.entities()`',
+    'cluster/entity-engine/indexes/index-definition.ts indexOptions': '`index` of `cluster.entities()`',
     'cluster/entity-engine/queries/plan.ts findOptions': '`entities.find()`',
     'cluster/entity-engine/queries/plan.ts countOptions': '`entities.count()`',
     'cluster/entity-engine/queries/plan.ts rangeOptions': 'A range in `where`',

@@ -1,7 +1,7 @@
 // The `covering` option of an index is a hint for the store, and changes nothing else about a row.
 
 import { expect, test } from 'vitest';
-import { IndexDefinition } from '../../src/entity-engine/queries/index-definition.ts';
+import { IndexDefinition } from '../../src/entity-engine/indexes/index-definition.ts';
 
 const fields = () => ({ status: 'open' });
 const rowWith = (covering?: boolean) =>

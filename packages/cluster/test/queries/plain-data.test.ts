@@ -1,8 +1,8 @@
 // An index with `readsPlainData` takes the row of a save from the state in memory.
 
 import { expect, test, vi } from 'vitest';
-import { IndexDefinition } from '../../src/entity-engine/queries/index-definition.ts';
-import { StateRow } from '../../src/entity-engine/queries/state-row.ts';
+import { IndexDefinition } from '../../src/entity-engine/indexes/index-definition.ts';
+import { StateRow } from '../../src/entity-engine/indexes/state-row.ts';
 
 const value = new Uint8Array();
 const fields = (state: unknown) => ({ origin: (state as { origin: string }).origin });

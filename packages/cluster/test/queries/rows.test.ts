@@ -6,8 +6,8 @@ import type { RowOptions } from '@actor/core/plugin';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { StoreAdapter } from '../../src/entity-engine/persistence/store-adapter.ts';
 import type { EntityState } from '../../src/entity-engine/persistence/entity-state.ts';
-import { IndexDefinition } from '../../src/entity-engine/queries/index-definition.ts';
-import { StateRow } from '../../src/entity-engine/queries/state-row.ts';
+import { IndexDefinition } from '../../src/entity-engine/indexes/index-definition.ts';
+import { StateRow } from '../../src/entity-engine/indexes/state-row.ts';
 import { formatOf, TestEntity, newStore, runtime, settle, stateLoads } from '../persistence/state-helpers.ts';
 
 const key = 'list/one';

@@ -1,6 +1,6 @@
 import { type IndexValue, placeMaxBytes } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
-import { isSortKeyInRange, encodeSortKey, sortKeyRange } from '../../src/entity-engine/queries/sort-keys.ts';
+import { isSortKeyInRange, encodeSortKey, sortKeyRange } from '../../src/entity-engine/indexes/sort-keys.ts';
 
 const long = 'x'.repeat(256);
 const { MAX_VALUE: most, MIN_VALUE: least } = Number;

@@ -2,8 +2,8 @@
 
 import { memoryStateStore, systemRuntime } from '@actor/core';
 import { expect, test } from 'vitest';
-import { IndexDefinition } from '../../src/entity-engine/queries/index-definition.ts';
-import { sortKeyRange } from '../../src/entity-engine/queries/sort-keys.ts';
+import { IndexDefinition } from '../../src/entity-engine/indexes/index-definition.ts';
+import { sortKeyRange } from '../../src/entity-engine/indexes/sort-keys.ts';
 import { StoreReader } from '../../src/entity-engine/queries/store-reader.ts';
 import { StoredRows } from '../../src/entity-engine/queries/stored-rows.ts';
 

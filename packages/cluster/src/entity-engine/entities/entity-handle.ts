@@ -15,7 +15,7 @@ import {
 import { EntityProtocol, shardOf } from '@actor/core/internal';
 
 import { type QueryTargets, createFinder } from '../queries/finder.ts';
-import type { AnyFields, EntityFinder, NoFields } from '../queries/query.ts';
+import type { AnyFields, EntityFinder, NoFields } from '../indexes/query.ts';
 import { toListedReminder, toStoredMessage } from '../reminders/reminder-message.ts';
 import type { EntityEvent, EntityEventsOptions } from './entity-events.ts';
 

@@ -13,7 +13,7 @@ import { dequeueHandledMessages } from '../outbox/settle.ts';
 import { isNonEntityKey } from '../persistence/entity-key.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { WorkGate } from '../../shared/work-gate.ts';
-import type { EntityTypeHooks } from './entity-type-hooks.ts';
+import type { EntityTypeHooks } from '../context/entity-type-hooks.ts';
 
 /** The settings that all entities of one type share. */
 export interface EntityMailOptions {

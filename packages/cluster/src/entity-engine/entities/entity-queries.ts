@@ -6,7 +6,7 @@ import { type BridgePort, shardOf } from '@actor/core/internal';
 import type { PeerFeatures } from '@actor/core/plugin';
 import type { OwnershipSelector } from '../../clustering/ownership/ownership-selector.ts';
 import type { QueryTargets } from '../queries/finder.ts';
-import type { IndexDefinition } from '../queries/index-definition.ts';
+import type { IndexDefinition } from '../indexes/index-definition.ts';
 import { QueryService } from '../queries/query-service.ts';
 import { ShardOwners } from '../queries/shard-owners.ts';
 import { entityQueriesFeature, decodeJson, type Request, encodeJson } from '../queries/request.ts';

@@ -2,10 +2,10 @@
 
 import type { Actor } from '@actor/core';
 import type { EntityTypeSpec } from '../../clustering/ownership/entity-type-spec.ts';
-import type { IndexDefinition } from '../queries/index-definition.ts';
+import type { IndexDefinition } from '../indexes/index-definition.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
-import type { EntityParts } from './entity-parts.ts';
-import type { EntityTypeHooks } from './entity-type-hooks.ts';
+import type { EntityParts } from '../context/entity-parts.ts';
+import type { EntityTypeHooks } from '../context/entity-type-hooks.ts';
 
 /** The application's configuration of an entity type that this node can host. */
 export interface EntityTypeConfig extends EntityTypeSpec {

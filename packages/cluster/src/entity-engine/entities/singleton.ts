@@ -5,7 +5,7 @@ import type { Actor, Protocol } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import type { EntityTypeConfig } from './entity-type-config.ts';
 import { entityAddress, type EntityName } from './entity-address.ts';
-import { type EntityOptions, entityOptions, createEntityType } from './entity-options.ts';
+import { type EntityOptions, entityOptions, createEntityType } from '../context/entity-options.ts';
 
 export type SingletonOptions<A, Ordered extends boolean = boolean, S = unknown> = Pick<
   EntityOptions<void, Ordered, S>,

@@ -7,7 +7,7 @@ import { completesWithin } from '../../shared/shutdown.ts';
 import type { QueryService } from './query-service.ts';
 import type { ShardOwners } from './shard-owners.ts';
 import { parseCountQuery, parseFindQuery } from './plan.ts';
-import type { AnyFields, EntityFinder, FoundPage } from './query.ts';
+import type { AnyFields, EntityFinder, FoundPage } from '../indexes/query.ts';
 import type { ApplicationRequest } from './request.ts';
 
 /** The targets that can answer queries on an entity type, in one incarnation of the node. */

@@ -8,8 +8,8 @@ import { type IndexRow, isRowStamp, pause, type StateIndex } from '@actor/core/p
 import { outsideAsyncContext } from '../../shared/async-context.ts';
 import { BuildConflicts } from './build-conflicts.ts';
 import { pauseAfterStep } from './build-pause.ts';
-import { fitsRowSizeLimit, idOf, isSameValue, type IndexDefinition } from './index-definition.ts';
-import { stateVersionsInStamps, versionOfStamp } from './row-stamp.ts';
+import { fitsRowSizeLimit, idOf, isSameValue, type IndexDefinition } from '../indexes/index-definition.ts';
+import { stateVersionsInStamps, versionOfStamp } from '../indexes/row-stamp.ts';
 import {
   staleRowsMax,
   isUnindexable,

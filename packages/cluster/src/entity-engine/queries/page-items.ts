@@ -3,11 +3,11 @@
 // the entity's stored state.
 
 import type { IndexHit, StoredState } from '@actor/core/plugin';
-import { idOf, type IndexDefinition } from './index-definition.ts';
+import { idOf, type IndexDefinition } from '../indexes/index-definition.ts';
 import type { IndexBuilder } from './index-builder.ts';
-import { isSortKeyInRange } from './sort-keys.ts';
+import { isSortKeyInRange } from '../indexes/sort-keys.ts';
 import type { QueryPlan } from './plan.ts';
-import type { AnyFields, FoundPage } from './query.ts';
+import type { AnyFields, FoundPage } from '../indexes/query.ts';
 import { mergeHits } from './store-reader.ts';
 import { isUnindexable, type StoredRows } from './stored-rows.ts';
 

@@ -18,9 +18,9 @@ import {
   fieldsPerCompositeIndexMax,
   compositeIndexName,
   invalidValueMessage,
-} from './index-definition.ts';
-import { type Bounds, nextSortKey, sortKeyRange } from './sort-keys.ts';
-import type { AnyFields, CountQuery, FindQuery } from './query.ts';
+} from '../indexes/index-definition.ts';
+import { type Bounds, nextSortKey, sortKeyRange } from '../indexes/sort-keys.ts';
+import type { AnyFields, CountQuery, FindQuery } from '../indexes/query.ts';
 
 /** A query plan: the range of sort keys to read from one list (composite index) in the store. */
 export interface QueryPlan {

@@ -14,7 +14,7 @@ import { type IndexHit, pause, storageError, type StoredState } from '@actor/cor
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { Shard } from '../shards/shard.ts';
 import { BuildClaims } from './build-claims.ts';
-import { idOf, type IndexDefinition } from './index-definition.ts';
+import { idOf, type IndexDefinition } from '../indexes/index-definition.ts';
 import { IndexBuilder } from './index-builder.ts';
 import { type ShardOwners, shardsMovingError } from './shard-owners.ts';
 import { toPageItem, toPageItems } from './page-items.ts';
@@ -26,7 +26,7 @@ import {
   narrowPlanUpTo,
   type Query,
 } from './plan.ts';
-import type { AnyFields, FoundPage } from './query.ts';
+import type { AnyFields, FoundPage } from '../indexes/query.ts';
 import type { PartialResultRequest, Request } from './request.ts';
 import { mergeHits, StoreReader, type StoreReaderOptions } from './store-reader.ts';
 import { isUnindexable, StoredRows, type StoredRowsOptions } from './stored-rows.ts';

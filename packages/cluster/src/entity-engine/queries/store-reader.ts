@@ -17,9 +17,9 @@ import {
   type StateIndex,
   type WithBehind,
 } from '@actor/core/plugin';
-import { idOf } from './index-definition.ts';
+import { idOf } from '../indexes/index-definition.ts';
 import type { IndexBuilder } from './index-builder.ts';
-import { isSortKeyInRange } from './sort-keys.ts';
+import { isSortKeyInRange } from '../indexes/sort-keys.ts';
 import { type QueryPlan, narrowPlanAfter } from './plan.ts';
 import { staleRowsMax, type ComputedRow, type StoredRows } from './stored-rows.ts';
 

@@ -14,9 +14,9 @@ import {
   type StoredState,
 } from '@actor/core/plugin';
 import { queueFullError } from '../../shared/store-calls.ts';
-import { idOf, type IndexDefinition, compositeIndexName } from './index-definition.ts';
-import type { AnyFields } from './query.ts';
-import { isFromOtherFieldsFunction, stateVersionsInStamps, versionOfStamp } from './row-stamp.ts';
+import { idOf, type IndexDefinition, compositeIndexName } from '../indexes/index-definition.ts';
+import type { AnyFields } from '../indexes/query.ts';
+import { isFromOtherFieldsFunction, stateVersionsInStamps, versionOfStamp } from '../indexes/row-stamp.ts';
 
 export interface StoredRowsOptions {
   readonly kind: string;

@@ -6,7 +6,7 @@ import type { StoreAdapter } from '../../entity-engine/persistence/store-adapter
 import type { EntityTypeConfig } from '../../entity-engine/entities/entity-type-config.ts';
 import type { FindableEntities } from '../../entity-engine/entities/entity-handle.ts';
 import type { QueryTargets } from '../../entity-engine/queries/finder.ts';
-import type { AnyFields } from '../../entity-engine/queries/query.ts';
+import type { AnyFields } from '../../entity-engine/indexes/query.ts';
 import type { StateFormat } from '../../entity-engine/persistence/state-format.ts';
 import type { CursorTokens } from './cursors.ts';
 import type { InspectFilter } from './inspect-filter.ts';

@@ -16,7 +16,7 @@ import type { EntityTypeConfig } from '../../entity-engine/entities/entity-type-
 import { entityAddress } from '../../entity-engine/entities/entity-address.ts';
 import type { FindableEntities } from '../../entity-engine/entities/entity-handle.ts';
 import { parseSource } from '../../entity-engine/outbox/queue-source.ts';
-import type { AnyFields } from '../../entity-engine/queries/query.ts';
+import type { AnyFields } from '../../entity-engine/indexes/query.ts';
 import {
   sendOperatorMessage,
   callTimeoutMs,

@@ -2,7 +2,7 @@
 // between nodes and to a browser.
 
 import type { NodeId } from '@actor/core';
-import type { RunOutline } from '../../entity-engine/entities/entity-type-hooks.ts';
+import type { RunOutline } from '../../entity-engine/context/entity-type-hooks.ts';
 
 /**
  * An application value converted to JSON for display. It uses the type tags of payloads, such as `{ "$date": "…" }`, and three more:

@@ -3,7 +3,7 @@
 
 import { shardOf } from '@actor/core/internal';
 import { type ItemPage, type ItemRange, messageOf, readVersion, type StoredState } from '@actor/core/plugin';
-import type { EntityKey } from '../../entity-engine/entities/entity-parts.ts';
+import type { EntityKey } from '../../entity-engine/context/entity-parts.ts';
 import { appendedKeyOf, ItemNames } from '../../entity-engine/collections/item-names.ts';
 import type { OutboxMetadata } from '../../entity-engine/persistence/outbox-marker.ts';
 import { hashDeduplicationKey } from '../../entity-engine/persistence/key-hashes.ts';

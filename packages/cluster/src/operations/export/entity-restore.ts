@@ -3,7 +3,7 @@
 
 import { newMessageId } from '@actor/core/internal';
 import type { StateTimes, StoredState } from '@actor/core/plugin';
-import type { EntityKey } from '../../entity-engine/entities/entity-parts.ts';
+import type { EntityKey } from '../../entity-engine/context/entity-parts.ts';
 import { cleanupMessage } from '../../entity-engine/collections/item-cleanup.ts';
 import { findLostItems } from '../../entity-engine/collections/lost-items.ts';
 import type { HandledMessage } from '../../entity-engine/persistence/outbox-marker.ts';

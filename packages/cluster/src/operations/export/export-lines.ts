@@ -1,7 +1,7 @@
 // Reads everything that an export contains, in the order of the file: entities, then stored replies, then messages.
 
 import { isActorError } from '@actor/core';
-import type { EntityKey } from '../../entity-engine/entities/entity-parts.ts';
+import type { EntityKey } from '../../entity-engine/context/entity-parts.ts';
 import type { StoreAdapter } from '../../entity-engine/persistence/store-adapter.ts';
 import { EntityReader, type LineChunks } from './entity-reader.ts';
 import type { ExportSource } from './export-source.ts';

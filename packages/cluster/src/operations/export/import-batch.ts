@@ -3,7 +3,7 @@
 
 import { yieldIfDue } from '@actor/core/internal';
 import type { NewMessage } from '@actor/core/plugin';
-import type { EntityKey } from '../../entity-engine/entities/entity-parts.ts';
+import type { EntityKey } from '../../entity-engine/context/entity-parts.ts';
 import { hashEntityKey } from '../../entity-engine/collections/item-names.ts';
 import { ImportLedger } from './import-ledger.ts';
 import { atLine, ImportTally, LineError, type ParsedLine } from './import-lines.ts';

@@ -3,7 +3,7 @@
 import { isActorError, type Runtime } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
 import { messageOf } from '@actor/core/plugin';
-import type { EntityKey } from '../../entity-engine/entities/entity-parts.ts';
+import type { EntityKey } from '../../entity-engine/context/entity-parts.ts';
 import type { Progress } from './import-ledger.ts';
 import type { DataRecord } from './records.ts';
 import type { ImportLine, ImportResult } from './requests.ts';

@@ -1,7 +1,7 @@
 // The requests with which `actor-ops export` and `actor-ops import` move data, and what a node knows while it serves one.
 
 import type { Runtime } from '@actor/core';
-import type { EntityKey } from '../../entity-engine/entities/entity-parts.ts';
+import type { EntityKey } from '../../entity-engine/context/entity-parts.ts';
 import type { StoredType } from './stored-type.ts';
 
 /** A request for one page of an export. @experimental */

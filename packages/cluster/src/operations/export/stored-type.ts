@@ -3,7 +3,7 @@
 import { ActorError, type Runtime } from '@actor/core';
 import type { StateIndex, StoredState } from '@actor/core/plugin';
 import type { EntityTypeConfig } from '../../entity-engine/entities/entity-type-config.ts';
-import type { EntityKey } from '../../entity-engine/entities/entity-parts.ts';
+import type { EntityKey } from '../../entity-engine/context/entity-parts.ts';
 import type { EntityTypeStore } from '../../entity-engine/entities/entity-type-store.ts';
 import type { Replacement } from '../../entity-engine/entities/state-loader.ts';
 import {

@@ -4,10 +4,10 @@ import type { Actor, Consensus, Messages, Metadata, OptionIssue, StateStoreFacto
 import { optionRules as rules, optionsError, OptionTable, unchangeable } from '@actor/core/plugin';
 // oxlint-disable-next-line no-restricted-imports -- an earlier release of @actor/workflow passes no hooks
 import { hooksOfEarlierWorkflow } from '../legacy/workflow-hooks.ts';
-import { indexOptions, IndexDefinition } from '../queries/index-definition.ts';
-import type { AnyFields, IndexOptions } from '../queries/query.ts';
+import { indexOptions, IndexDefinition } from '../indexes/index-definition.ts';
+import type { AnyFields, IndexOptions } from '../indexes/query.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
-import type { EntityTypeConfig } from './entity-type-config.ts';
+import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import type { EntityParts } from './entity-parts.ts';
 import type { EntityTypeHooks } from './entity-type-hooks.ts';
 
