@@ -3,11 +3,11 @@
 
 import { type Metadata, parseAddress } from '@actor/core';
 import type { Membership } from '@actor/core/plugin';
-import type { EntityTypeConfig } from '../entity-engine/entities/entity-type-config.ts';
 import { runShutdownSteps } from '../shared/shutdown.ts';
 import type { Components } from './components.ts';
 import type { DeathNotice } from './death-notice.ts';
 import type { IncarnationOptions } from './incarnation-options.ts';
+import type { EntityTypeConfig } from '../entity-engine/context/entity-options.ts';
 
 /** The members of `Incarnation` that are needed to start and stop its components. */
 export interface ComponentOwner {
@@ -143,8 +143,8 @@ function startOwnership(owner: ComponentOwner): void {
       // Leave out entity types with `exclusive: false`, because their shards are assigned without the
       // consensus, and those that can't have an owner until more nodes have their store.
       kinds: () =>
-        [...kinds()].flatMap(({ name, isExclusive }) =>
-          isExclusive === false || owner.components.entities?.storeWaits.has(name) === true ? [] : name,
+        [...kinds()].flatMap(({ name, exclusive }) =>
+          exclusive === false || owner.components.entities?.storeWaits.has(name) === true ? [] : name,
         ),
     },
   );

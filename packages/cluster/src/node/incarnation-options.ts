@@ -4,12 +4,12 @@ import type { ActorSystem, MembershipEvent, NodeAddress } from '@actor/core';
 import type { PluginContext, Timing } from '@actor/core/plugin';
 import type { CompleteConfig } from '../config/config.ts';
 import type { EntitiesOptions } from '../entity-engine/entities/entities.ts';
-import type { EntityTypeConfig } from '../entity-engine/entities/entity-type-config.ts';
 import type { Services } from '../clustering/services/services.ts';
 import type { ConsoleChannelOptions } from './console-channel.ts';
 import type { Coordination } from './coordination.ts';
 import type { Inspection } from '../operations/monitoring/inspection.ts';
 import type { Pause } from './pause.ts';
+import type { EntityTypeConfig } from '../entity-engine/context/entity-options.ts';
 
 export interface IncarnationOptions {
   /** The config at the time when the incarnation was created. */

@@ -12,13 +12,13 @@ import {
 } from '@actor/core';
 import { type Membership, messageOf } from '@actor/core/plugin';
 import type { Entities } from '../entity-engine/entities/entities.ts';
-import type { EntityTypeConfig } from '../entity-engine/entities/entity-type-config.ts';
 import { runShutdownSteps, completesWithin, type WorkBudget } from '../shared/shutdown.ts';
 import { startComponents, stopComponents } from './component-order.ts';
 import { Components } from './components.ts';
 import { type DeathNotice, watchForSuccessor } from './death-notice.ts';
 import type { IncarnationOptions } from './incarnation-options.ts';
 import { leavingSteps } from './leaving.ts';
+import type { EntityTypeConfig } from '../entity-engine/context/entity-options.ts';
 
 /**
  * The maximum fraction of a leaving node's handover time that it spends on telling the other nodes to forget

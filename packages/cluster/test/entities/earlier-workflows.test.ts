@@ -1,6 +1,6 @@
 import { actor, protocol, tell } from '@actor/core';
 import { expect, test } from 'vitest';
-import { createEntityType } from '../../src/entity-engine/context/entity-options.ts';
+import { createEntityType } from '../../src/entity-engine/entities/entity-type.ts';
 
 const hooksOf = (message: string) =>
   createEntityType(actor(protocol('order', { [message]: tell() }), { on: { [message]() {} } }), {}, () => {

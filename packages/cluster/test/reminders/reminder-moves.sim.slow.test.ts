@@ -17,6 +17,7 @@ import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
 import { World } from '../world.ts';
 import { openGate } from '../open-gate.ts';
+import { typeContext } from '../type-context.ts';
 
 let world: World;
 beforeEach(() => (world = new World()));
@@ -123,13 +124,11 @@ test('a remind request that arrives while the shard changes owner is routed agai
   const request = { name: 'x', time: { afterMs: 1 }, message: message('ring', 0) };
   const envelope = new Envelope(new Method('$remind', 'ask'), request, undefined, reply);
   const resent: unknown[] = [];
-  const ways = { handled: expect.unreachable, resend: (...all: unknown[]) => void resent.push(all) };
   const requests = createSystemRequestHandlers({
+    ...typeContext(Bell, { runtime, resend: (...all) => void resent.push(all) }),
+    localSystem: { handled: expect.unreachable } as never,
     reminders,
-    runtime,
     answerQuery: expect.unreachable,
-    refuseDelete: undefined,
-    ...ways,
   });
   expect(requests.get('$remind')?.({ id: 'a', shard }, envelope)).toBe(true);
   await pass(1_000);

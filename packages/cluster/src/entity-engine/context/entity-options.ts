@@ -1,13 +1,10 @@
-// The options of `entities()`, and their validation.
+// The options of `entities()`, and their validation. Every part of an entity type finds them in its context, as `config`.
 
-import type { Actor, Consensus, Messages, Metadata, OptionIssue, StateStoreFactory } from '@actor/core';
-import { optionRules as rules, optionsError, OptionTable, unchangeable } from '@actor/core/plugin';
-// oxlint-disable-next-line no-restricted-imports -- an earlier release of @actor/workflow passes no hooks
-import { hooksOfEarlierWorkflow } from '../legacy/workflow-hooks.ts';
-import { indexOptions, IndexDefinition } from '../indexes/index-definition.ts';
+import type { Actor, Consensus, Metadata, StateStoreFactory } from '@actor/core';
+import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { indexOptions, type IndexDefinition } from '../indexes/index-definition.ts';
 import type { AnyFields, IndexOptions } from '../indexes/query.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
-import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import type { EntityParts } from './entity-parts.ts';
 import type { EntityTypeHooks } from './entity-type-hooks.ts';
 
@@ -153,7 +150,7 @@ export type IndexedEntityOptions<A, S, F, Ordered extends boolean = boolean> = E
   readonly index?: IndexOptions<S, F> | undefined;
 };
 
-type AnyEntityOptions = Partial<IndexedEntityOptions<unknown, unknown, AnyFields>>;
+export type AnyEntityOptions = Partial<IndexedEntityOptions<unknown, unknown, AnyFields>>;
 
 /** The options argument for entities without an index. It is required if the actor takes `args`. */
 export type EntityArguments<A, Ordered extends boolean = boolean, S = unknown> = [A] extends [void]
@@ -252,72 +249,16 @@ export const entityOptions: OptionTable<
   },
 );
 
-/**
- * Validates the options, and returns the configuration of the entity type.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the invalid options.
- */
-export function createEntityType<M extends Messages, S, A>(
-  actor: Actor<M, S, A>,
-  options: Partial<EntityOptions<A>>,
-  open: (factory: StateStoreFactory, mayLose: boolean) => StoreAdapter,
-): EntityTypeConfig {
-  const checked = entityOptions.read(options as AnyEntityOptions);
-  const { shards, passivateAfterMs, where, args, store, index, stateLoss, exclusive, remember, balanceBy } =
-    checked;
-  const { name } = actor.protocol;
-  if (checked.deduplicateForMs !== undefined && actor.definition.receiptsMax !== undefined) {
-    const message = "can't be combined with the actor's receiptsMax, which retains keys by count";
-    throw optionsError([{ path: 'deduplicateForMs', message, hint: 'remove receiptsMax' }]);
-  }
-  if (store === undefined && 'isDurable' in actor) {
-    const hint = 'use replicatedState() or postgres().state, or memoryStateStore() in a test';
-    throw optionsError([
-      { path: 'store', message: `is required, because "${name}" is defined with durable()`, hint },
-    ]);
-  }
-  const opened = store && open(store, stateLoss === 'accepted');
-  if (index !== undefined && opened?.indexed === undefined) {
-    const hint = 'use replicatedState(), postgres().state or another built-in store';
-    throw optionsError([{ path: 'index', message: 'needs a store that supports queries', hint }]);
-  }
-  return {
-    name,
-    shards,
-    where,
-    passivateAfterMs,
-    handlerTimeoutMs: checked.handlerTimeoutMs,
-    serializePayloads: checked.serializePayloads,
-    actor: actor as unknown as Actor,
-    args: args ?? (() => undefined),
-    isExclusive: exclusive,
-    isRemembered: remember,
-    balanceBy: balanceBy ?? (store !== undefined && stateLoss === undefined ? 'load' : 'count'),
-    singletonId: undefined,
-    inspect: options.inspect,
-    refuseDelete: checked.refuseDelete,
-    parts: checked.parts,
-    hooks: checked.hooks ?? hooksOfEarlierWorkflow(actor.protocol),
-    deduplicateForMs: checked.deduplicateForMs,
-    deduplicateBy: checked.deduplicateBy,
-    store: opened,
-    index: index && new IndexDefinition(index, actor.definition, 'isDurable' in actor),
-    ignoresUnnamedStates: checked.ignoreUnnamedStates,
-  };
-}
-
-/**
- * Validates a change to the options of an entity type, and returns the errors. `kind` is undefined if this
- * node doesn't host the type.
- */
-export function validateEntityTypeChange(
-  path: string,
-  kind: EntityTypeConfig | undefined,
-  changes: unknown,
-): readonly OptionIssue[] {
-  if (kind === undefined) return [{ path, message: 'is not an entity type that this node hosts' }];
-  if (kind.singletonId !== undefined)
-    return [unchangeable(path, { never: 'a singleton is never passivated' })];
-  return entityOptions
-    .issuesOfChange({}, changes)
-    .map((issue) => ({ ...issue, path: issue.path === 'changes' ? path : `${path}.${issue.path}` }));
+/** The validated options of an entity type under their public names, and what follows from them. */
+export interface EntityTypeConfig extends Omit<
+  ReturnType<typeof entityOptions.read>,
+  'args' | 'store' | 'index'
+> {
+  readonly name: string;
+  readonly actor: Actor;
+  readonly args: (id: string) => unknown;
+  readonly store: StoreAdapter | undefined;
+  readonly index: IndexDefinition | undefined;
+  /** The id of the singleton, which is always active. Undefined for other entity types. */
+  readonly singletonId: string | undefined;
 }

@@ -2,45 +2,16 @@
 // separate store items, and how long keys are retained. If moving is not allowed, each entity holds a
 // limited number of keys in its state.
 
-import type { Actor, Logger, Runtime } from '@actor/core';
 import type { GeneratedKey } from '@actor/core/internal';
 import type { KeyExpiryPolicy } from '../persistence/key-expiries.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { FilterBudget } from './key-filter.ts';
 import type { RetentionClock } from './retention-clock.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-/** What the application has configured for one entity type. */
-export interface KeyRetention {
-  /** The entity option `deduplicateForMs`. */
-  readonly retentionMs: number | undefined;
-  /** True if the actor sets `receiptsMax`, which retains its keys by count. */
-  readonly isRetainedByCount: boolean;
-  /** True if a key that the caller has chosen expires after the retention time, even if it is among the newest keys. */
-  readonly isRetainedByTimeOnly: boolean;
-}
-
-export interface KeyArchivePolicyOptions extends KeyRetention {
+export interface KeyArchivePolicyOptions extends TypeContext {
   readonly store: StoreAdapter;
   readonly clock: RetentionClock;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-}
-
-export function keyRetentionOf({
-  actor,
-  deduplicateForMs,
-  deduplicateBy,
-}: {
-  readonly actor: Actor;
-  readonly deduplicateForMs?: number | undefined;
-  readonly deduplicateBy?: string | undefined;
-}): KeyRetention {
-  const isRetainedByCount = actor.definition.receiptsMax !== undefined;
-  return {
-    retentionMs: deduplicateForMs,
-    isRetainedByCount,
-    isRetainedByTimeOnly: deduplicateBy === 'time',
-  };
 }
 
 const diskRetentionMs = 86_400_000;
@@ -81,14 +52,13 @@ export class KeyArchivePolicy implements KeyExpiryPolicy {
   }
 
   get retentionMs(): number {
-    const { retentionMs, store } = this.#options;
-    return retentionMs ?? (store.isHeldInMemory ? memoryRetentionMs : diskRetentionMs);
+    const { config, store } = this.#options;
+    return config.deduplicateForMs ?? (store.isHeldInMemory ? memoryRetentionMs : diskRetentionMs);
   }
 
   lifetimeMsOf(generated: GeneratedKey | undefined): number | undefined {
-    const { isRetainedByCount, isRetainedByTimeOnly } = this.#options;
-    if (isRetainedByCount) return undefined;
-    if (generated === undefined) return isRetainedByTimeOnly ? this.retentionMs : undefined;
+    if (this.#isRetainedByCount) return undefined;
+    if (generated === undefined) return this.isRetainedByTimeOnly ? this.retentionMs : undefined;
     const doublings = Math.ceil(
       Math.log2((generated.timeoutMs + deliveryMarginMs) / generatedRetentionMinMs),
     );
@@ -96,7 +66,11 @@ export class KeyArchivePolicy implements KeyExpiryPolicy {
   }
 
   get isRetainedByTimeOnly(): boolean {
-    return this.#options.isRetainedByTimeOnly;
+    return this.#options.config.deduplicateBy === 'time';
+  }
+
+  get #isRetainedByCount(): boolean {
+    return this.#options.config.actor.definition.receiptsMax !== undefined;
   }
 
   get clock(): RetentionClock {
@@ -120,8 +94,8 @@ export class KeyArchivePolicy implements KeyExpiryPolicy {
 
   /** Returns true if a write may move keys now. The first call starts a check of the store, and returns false. */
   allowsKeyArchiving(): boolean {
-    const { store, isRetainedByCount } = this.#options;
-    if (isRetainedByCount || store.queueStore === undefined) return false;
+    const { store } = this.#options;
+    if (this.#isRetainedByCount || store.queueStore === undefined) return false;
     if (!this.#acceptsItems) void this.#checkStore();
     return this.#acceptsItems;
   }

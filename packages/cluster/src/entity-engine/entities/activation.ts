@@ -1,14 +1,6 @@
 // One activation of an entity on this node: its actor, and the messages that wait for the actor to start.
 
-import {
-  ActorError,
-  type ActorRef,
-  isActorError,
-  type Protocol,
-  type Runtime,
-  type StopReason,
-  type Timer,
-} from '@actor/core';
+import { ActorError, type ActorRef, isActorError, type StopReason, type Timer } from '@actor/core';
 import type {
   Envelope,
   ReplySink,
@@ -31,20 +23,15 @@ import type { EntityMail, MailReceiver } from './entity-mail.ts';
 import { ExpiryGate, isExpiryCheck } from '../reminders/expiry-gate.ts';
 import type { Backlog } from '../shedding/backlog.ts';
 import { readOnlyError, ReadOnlyMode } from './read-only-mode.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
 /** The host that an activation belongs to. */
 export interface ActivationHost {
-  readonly isHeld: boolean;
-  readonly runtime: Runtime;
-  readonly protocol: Protocol;
-  readonly handlerTimeoutMs: number | undefined;
-  refOf(id: string): ActorRef;
+  readonly context: TypeContext;
   /** Connects an entity whose state has been loaded to the outbox. */
   createMail(activation: Activation, state: EntityState): EntityMail;
   /** Resolves with true if an outbox message that was sent before the deadline may still wait for the entity. */
   mayHaveEarlierMessage(activation: Activation, deadlineMs: number): Promise<boolean>;
-  /** Rejects a message because the entity can't be activated before the sender's deadline. */
-  refuse(id: string, envelope: Envelope, why: unknown): void;
   /**
    * Discards an activation whose actor has not started, because the activation was stopped or no message
    * waits for it any longer.
@@ -177,7 +164,7 @@ export class Activation implements Tenure, MailReceiver {
   }
 
   get handlerTimeoutMs(): number | undefined {
-    return this.#host.handlerTimeoutMs;
+    return this.#host.context.config.handlerTimeoutMs;
   }
 
   get epoch(): number | undefined {
@@ -189,14 +176,14 @@ export class Activation implements Tenure, MailReceiver {
   }
 
   get self(): ActorRef {
-    return this.#readOnly?.self ?? this.#host.refOf(this.entityId);
+    return this.#readOnly?.self ?? this.#host.context.refOf(this.entityId);
   }
 
   /**
    * Makes a deleted entity read-only, unless a message waits for it. Returns true if it did.
    */
-  async enterReadOnlyMode(isRemembered: boolean): Promise<boolean> {
-    const mode = new ReadOnlyMode(this.self, this.#host.protocol, isRemembered);
+  async enterReadOnlyMode(): Promise<boolean> {
+    const mode = new ReadOnlyMode(this.self, this.#host.context.config);
     const hasMessage = (): boolean => this.hasWaitingMessage((envelope) => mode.isEndedBy(envelope));
     if (hasMessage()) return false;
     // An outbox message that has ended the previous activation must not find this one read-only too.
@@ -234,7 +221,7 @@ export class Activation implements Tenure, MailReceiver {
   get isHeld(): boolean {
     // Once an activation has been stopped for a lost lease, it may never write or reply again, even if the
     // node regains the shard before the actor has finished stopping.
-    return this.#stopReason?.kind !== 'lease-lost' && this.#host.isHeld;
+    return this.#stopReason?.kind !== 'lease-lost' && this.#host.context.ownership.isHeld;
   }
 
   send(envelope: Envelope): void {
@@ -242,7 +229,7 @@ export class Activation implements Tenure, MailReceiver {
     if (tenant !== undefined && !this.isEnding && this.#readOnly?.isEndedBy(envelope) === true)
       this.#leaveReadOnlyMode(envelope);
     if (tenant === undefined || this.#stopReason !== undefined) {
-      this.#queueMessage(envelope, this.#host.runtime.monotonicMs());
+      this.#queueMessage(envelope, this.#host.context.runtime.monotonicMs());
       return;
     }
     this.#sentMessageCount += 1;
@@ -255,12 +242,12 @@ export class Activation implements Tenure, MailReceiver {
       (expiry.mayHavePassed || this.#expiryGate !== undefined || isExpiryCheck(envelope))
     ) {
       this.#expiryGate ??= new ExpiryGate(expiry, {
-        runtime: this.#host.runtime,
+        runtime: this.#host.context.runtime,
         isHandling: () => !tenant.isIdle,
         isEnding: () => this.isEnding,
         mayHaveEarlierMessage: () => this.mayHaveEarlierMessage(),
         send: (passed) => void tenant.send(passed),
-        refuse: (held, why) => this.#host.refuse(this.entityId, held, why),
+        refuse: (held, why) => this.#host.context.refuse(this.entityId, held, why),
       });
       this.#expiryGate.sendOrHold(envelope);
     } else tenant.send(envelope);
@@ -496,7 +483,7 @@ export class Activation implements Tenure, MailReceiver {
     // unknown. That activation had already checked it against the entity's `deleteAt` deadline and accepted
     // it. So treat the message as having arrived before the deadline.
     const hasDeadline = this.reminders?.expiry?.deadlineMs !== undefined;
-    this.#queueMessage(envelope, hasDeadline ? -Infinity : this.#host.runtime.monotonicMs());
+    this.#queueMessage(envelope, hasDeadline ? -Infinity : this.#host.context.runtime.monotonicMs());
   }
 
   #queueMessage(envelope: Envelope, arrivalMs: number): void {
@@ -551,7 +538,7 @@ export class Activation implements Tenure, MailReceiver {
   /** Rejects the waiting messages that match the predicate. */
   rejectWaitingMessages(predicate: (envelope: Envelope) => boolean, why: unknown): void {
     for (const envelope of this.takeMatchingWaiting(predicate))
-      this.#host.refuse(this.entityId, envelope, why);
+      this.#host.context.refuse(this.entityId, envelope, why);
   }
 
   /** Removes and returns all waiting messages. */
@@ -563,12 +550,12 @@ export class Activation implements Tenure, MailReceiver {
   }
 
   #startWaitTimer(envelope: Envelope): Timer | undefined {
-    const { runtime } = this.#host;
+    const { runtime } = this.#host.context;
     const leftMs = (envelope.reply?.deadlineMs ?? Infinity) - runtime.monotonicMs();
     if (leftMs === Infinity) return undefined;
     return runtime.after(Math.max(0, leftMs * loadWaitFraction), () => {
       this.#waitingMessages?.delete(envelope);
-      this.#host.refuse(this.entityId, envelope, notLoadedError(this.loadError));
+      this.#host.context.refuse(this.entityId, envelope, notLoadedError(this.loadError));
       if (this.#isTriggeredByMessage && this.waiting === 0) this.#host.discardUnstarted(this);
     });
   }

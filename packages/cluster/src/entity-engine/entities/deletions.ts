@@ -1,24 +1,18 @@
 // Deletes the stored data of the entities of one type. Each shard stores the deduplication keys of its
 // recently deleted entities, so that a retried message is acknowledged instead of recreating the entity.
 
-import { ActorError, isActorError, type Logger, type Runtime, type Timer } from '@actor/core';
+import { ActorError, isActorError, type Timer } from '@actor/core';
 import { type Envelope, isDeletion, isOfPlainAsk } from '@actor/core/internal';
 import { messageOf, storageError } from '@actor/core/plugin';
 import { Delivery } from '../reminders/delivery.ts';
 import { type EntityLocation, type Shard, ShardKey } from '../shards/shard.ts';
 import { type DeletedKeys, keyRetentionMs } from '../deduplication/deleted-keys.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-export interface DeletionsOptions {
+export interface DeletionsOptions extends TypeContext {
   /** Loads the deduplication keys of a shard's deleted entities. */
   readonly load: (shard: Shard) => Promise<DeletedKeys>;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-  /** Counts a message as handled. Called for each message that is answered without reaching an actor. */
-  readonly handled: () => void;
-  /** Passes a message back to the router, which delivers it to the entity's current owner. */
-  readonly resend: (id: string, envelope: Envelope) => void;
-  readonly refuse: (id: string, envelope: Envelope, why: unknown) => void;
 }
 
 interface DeletedKeyList {
@@ -65,7 +59,7 @@ export class Deletions {
    * if the message must be delivered to the entity.
    */
   deduplicate({ id, shard }: EntityLocation, envelope: Envelope, receipt: string): boolean {
-    const { runtime, handled, resend, refuse } = this.#options;
+    const { runtime, localSystem, resend, refuse } = this.#options;
     const { reply } = envelope;
     const { keys, loading } = this.#getOrLoadKeyList(shard);
     if (keys?.has(id, receipt, runtime.wallMs()) === false) return false;
@@ -75,7 +69,7 @@ export class Deletions {
           new ActorError('ACTOR_REPLY_EXPIRED', 'The entity handled this ask before it was deleted.'),
         );
       else if (reply?.kind === 'ask') reply.resolve(undefined);
-      handled();
+      localSystem.handled();
     } else if (this.#waitingMessageCount >= waitingMessagesMax)
       refuse(
         id,
@@ -96,13 +90,13 @@ export class Deletions {
 
   /** Handles a `delete(id)` call for an entity that is loaded but has not started. */
   async handleDeleteCall(id: string, message: Envelope, state: EntityState): Promise<void> {
-    const { handled, refuse } = this.#options;
+    const { localSystem, refuse } = this.#options;
     const { reply } = message;
     if (reply?.kind !== 'ask' || reply.closed) {
       refuse(id, message, 'the caller is no longer waiting for the deletion');
       return;
     }
-    handled();
+    localSystem.handled();
     try {
       await state.delete(state.receipts);
       reply.resolve(undefined);

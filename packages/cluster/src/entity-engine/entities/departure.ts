@@ -6,20 +6,16 @@
 // `stopTimeoutMs` has expired. Meanwhile it keeps handling the type's messages, because the other nodes still
 // route them here.
 
-import type { Logger, Member, Runtime, Timer } from '@actor/core';
+import type { Timer } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import type { OwnershipSelector } from '../../clustering/ownership/ownership-selector.ts';
 import { completesWithin, type WorkBudget } from '../../shared/shutdown.ts';
 import type { Activation } from './activation.ts';
 import type { EntityHost } from './entity-host.ts';
 import type { EntityRouter } from './entity-router.ts';
 import { handoverPollMs } from './shard-handover.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 
-export interface DepartureOptions {
-  readonly ownerships: OwnershipSelector;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-  readonly members: () => readonly Member[];
+export interface DepartureOptions extends EngineContext {
   readonly router: EntityRouter;
   readonly hosts: ReadonlyMap<string, EntityHost>;
   /**

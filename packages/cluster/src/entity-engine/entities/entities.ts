@@ -1,22 +1,19 @@
 // The entity runtime of one node incarnation: the router, and one host for each entity type.
 
-import type { ActorError, CapacityUsage, Member, NodeId, StopReason } from '@actor/core';
-import { type BridgePort, type Cause, shardOf } from '@actor/core/internal';
-import type { PeerFeatures, PluginContext, Serializer } from '@actor/core/plugin';
+import type { ActorError, CapacityUsage, NodeId, StopReason } from '@actor/core';
+import { type Cause, shardOf } from '@actor/core/internal';
+import type { PluginContext } from '@actor/core/plugin';
 import type { Check } from '../../clustering/impairment/check.ts';
 import type { NodeLoad } from '../../clustering/load/node-load.ts';
 import { type OutboxReceivers, OutboxService, type OutboxServiceOptions } from '../outbox/outbox-service.ts';
 import type { Ownership } from '../../clustering/ownership/ownership.ts';
-import type { OwnershipSelector } from '../../clustering/ownership/ownership-selector.ts';
 import type { ChangedKinds } from '../../clustering/ownership/entity-type-spec.ts';
 import type { QueryTargets } from '../queries/finder.ts';
 import { Handovers, handoversFeature } from '../reminders/handovers.ts';
 import { PeerClocks } from '../reminders/peer-clocks.ts';
-import { ShardSet } from '../shards/shard-set.ts';
 import { entityAddress, readEntityAddress } from './entity-address.ts';
 import { outsideAsyncContext } from '../../shared/async-context.ts';
 import type { WorkBudget } from '../../shared/shutdown.ts';
-import type { WorkGate } from '../../shared/work-gate.ts';
 import { closedGate } from './maintenance.ts';
 import type { Activation } from './activation.ts';
 import { Departure } from './departure.ts';
@@ -24,7 +21,6 @@ import type { EntitiesInspection, ShardsInspection } from './entities-inspection
 import { type EntityEvent, entityEvents, type EntityEventsOptions } from './entity-events.ts';
 import type { EntityHost } from './entity-host.ts';
 import { EntityHostFactory } from './entity-host-factory.ts';
-import type { EntityTypeConfig } from './entity-type-config.ts';
 import { EntityQueries } from './entity-queries.ts';
 import { EntityResolver } from './entity-resolver.ts';
 import { EntityRouter } from './entity-router.ts';
@@ -35,18 +31,16 @@ import { StoreStarter, type StoreStarterOptions } from './store-starter.ts';
 import { initialBinding } from './store-proof.ts';
 import { stateVersionOf } from './state-version.ts';
 import { RetentionClock } from '../deduplication/retention-clock.ts';
+import type { EngineContext } from '../context/engine-context.ts';
+import type { EntityTypeConfig } from '../context/entity-options.ts';
 
-export interface EntitiesOptions extends Pick<OutboxServiceOptions, 'protocolOf'>, StoreStarterOptions {
-  readonly ownerships: OwnershipSelector;
-  readonly serializer: Serializer;
+export interface EntitiesOptions
+  extends
+    EngineContext,
+    Pick<OutboxServiceOptions, 'protocolOf'>,
+    Pick<StoreStarterOptions, 'inspectGroups'> {
+  readonly openChannel: PluginContext['channel'];
   readonly link: LinkSettings;
-  readonly localSystem: BridgePort;
-  readonly features: PeerFeatures;
-  readonly context: Pick<PluginContext, 'nodeId' | 'channel'>;
-  readonly members: () => readonly Member[];
-  readonly gate: WorkGate;
-  /** True if the node opens its stores, but runs no entity and changes no stored data. */
-  readonly isInMaintenance: boolean;
   /** Measures the load that each shard causes. Undefined if load is not measured. */
   readonly load?: NodeLoad | undefined;
   /** Returns whether the node at this origin, such as `tcp://host:port`, is reachable. */
@@ -80,7 +74,7 @@ export class Entities implements OutboxReceivers {
   #isStopped = false;
 
   constructor(options: EntitiesOptions) {
-    const { ownerships, runtime, localSystem } = options;
+    const { nodeId, ownerships, runtime, localSystem, openChannel } = options;
     this.#options = options;
     this.#storeStarter = new StoreStarter(options, (kind) => this.#departure.drains(kind));
     this.#queries = new EntityQueries(options);
@@ -93,29 +87,20 @@ export class Entities implements OutboxReceivers {
       isAwaited: (cause) => this.#isAwaitedByStoppingEntity(cause),
       readsAge: (nodeId) => options.features.isKnownBy(nodeId, handoversFeature),
     });
-    const { context, members, features, logger } = options;
     this.#departure = new Departure({
       ...options,
       router: this.#router,
       hosts: this.#hosts,
       stopTimeouts: this.#stopTimeoutMsByType,
     });
-    const { nodeId } = context;
-    const peers = (): readonly NodeId[] => members().flatMap(({ nodeId: id }) => (id === nodeId ? [] : id));
     this.#peerClocks = new PeerClocks({
-      nodeId,
-      features,
-      peers,
+      ...options,
       hasOtherHosts: () => ownerships.for(true).hasHostOtherThan?.(nodeId) === true,
-      runtime,
-      logger,
-      channel: context.channel('clocks', 'control'),
+      channel: openChannel('clocks', 'control'),
     });
     this.#handovers = new Handovers({
-      features,
-      peers,
-      runtime,
-      channel: context.channel('handovers', 'user'),
+      ...options,
+      channel: openChannel('handovers', 'user'),
       heldShards: (kind) => [
         ...this.#router.shardsWithPendingMessages(kind),
         ...(this.#hosts.get(kind)?.activeShards ?? []),
@@ -123,10 +108,8 @@ export class Entities implements OutboxReceivers {
     });
     this.outbox = new OutboxService({
       ...options,
-      nodeId,
-      peers,
       gate: options.isInMaintenance ? closedGate : options.gate,
-      channel: context.channel('outbox', 'user'),
+      channel: openChannel('outbox', 'user'),
       ref: (...to) => localSystem.ref(...to),
       requireEntityId: (id) => void entityAddress({ kind: '', id }),
       receivers: this,
@@ -169,36 +152,28 @@ export class Entities implements OutboxReceivers {
    */
   admit(kind: EntityTypeConfig): void {
     const { ownerships } = this.#options;
-    const { store, isExclusive = ownerships.hasConsensus } = kind;
+    const { store, exclusive = ownerships.hasConsensus } = kind;
     // The shard count can't be checked yet for a store other than `replicatedState()`. Such a store has its
     // own saved shard count, which overrides the configured one, and `host()` reads it only later.
     if (store !== undefined && store.group === undefined) return;
-    ownerships.for(isExclusive).admit?.(kind, stateVersionOf(kind));
+    ownerships.for(exclusive).admit?.(kind, stateVersionOf(kind));
   }
 
   /** Starts hosting an entity type on this node. */
   async host(kind: EntityTypeConfig): Promise<void> {
     const { ownerships } = this.#options;
-    const { name, store, isExclusive = ownerships.hasConsensus } = kind;
+    const { name, store, exclusive = ownerships.hasConsensus } = kind;
     if (this.#hosts.has(name)) return;
-    const ownership = ownerships.for(isExclusive);
+    const ownership = ownerships.for(exclusive);
     this.#ownerships.add(ownership);
-    const shardSet = new ShardSet<Activation>(name, ownership);
+    const context = this.#hostFactory.createContext(kind, ownership);
     const typeStore =
-      store && this.#hostFactory.createTypeStore(kind, store, ownership, () => registering.catch(() => {}));
+      store && this.#hostFactory.createTypeStore(context, store, () => registering.catch(() => {}));
     if (typeStore !== undefined) this.#typeStores.set(name, typeStore);
-    this.#hosts.set(name, this.#hostFactory.createHost(kind, ownership, shardSet, typeStore));
+    this.#hosts.set(name, this.#hostFactory.createHost(context, typeStore));
     const { stopTimeoutMs } = kind.actor.definition;
     if (stopTimeoutMs !== undefined) this.#stopTimeoutMsByType.set(name, stopTimeoutMs);
-    this.#queries.host({
-      name,
-      index: kind.index,
-      typeStore,
-      shardSet,
-      ignoresUnnamedStates: kind.ignoresUnnamedStates === true,
-      initial: (id) => kind.actor.definition.state?.(kind.args(id)),
-      loadedStateOf: (id, shard) => this.#hosts.get(name)?.find(id, shard)?.keeper,
-    });
+    this.#queries.host(context, typeStore);
     const registering: Promise<void> = this.#register(kind, ownership, typeStore);
     await registering;
   }

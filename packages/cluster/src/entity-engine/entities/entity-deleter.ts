@@ -1,7 +1,7 @@
 // Deletes a loaded entity and its stored data. A single write commits the deletion, and leaves a tombstone if
 // reminders or other data must be cleaned up. If that cleanup fails, the entity's next load finishes it.
 
-import { isActorError, type Logger, type Runtime } from '@actor/core';
+import { isActorError } from '@actor/core';
 import { isDeletion, isOfReminder } from '@actor/core/internal';
 import type { Activation } from './activation.ts';
 import type { Deletions } from './deletions.ts';
@@ -14,20 +14,14 @@ import type { RememberedEntities } from './remembered-entities.ts';
 import type { Reminders } from '../reminders/reminders.ts';
 import type { Tombstone } from '../persistence/stored-entry.ts';
 import type { UnreadableStates } from '../persistence/unreadable-states.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-export interface EntityDeleterOptions {
-  readonly runtime: Runtime;
-  readonly logger: Logger;
+export interface EntityDeleterOptions extends TypeContext {
   readonly deletions: Deletions | undefined;
   readonly reminders: Reminders | undefined;
   /** Reactivates entities after a crash or a move. Undefined unless the entity type has `remember: true`. */
   readonly remembered: RememberedEntities | undefined;
   readonly unreadable: UnreadableStates;
-  /**
-   * Counts a message as handled. Called for each message that is answered without reaching the entity's
-   * actor.
-   */
-  readonly handled: () => void;
 }
 
 export class EntityDeleter {
@@ -60,13 +54,13 @@ export class EntityDeleter {
     state: EntityState,
     isNeeded: () => boolean,
   ): ReturnType<typeof expireAtLoad> | undefined {
-    const { runtime, handled } = this.#options;
+    const { runtime, localSystem } = this.#options;
     const expiry = activation.reminders?.expiry;
     if (expiry === undefined || !(expiry.mayHavePassed || activation.hasWaitingMessage(isExpiryCheck)))
       return undefined;
     const deleteIf = (condition: () => boolean): Promise<boolean> =>
       this.deleteIf(activation, state, state.receipts, condition);
-    return expireAtLoad({ activation, expiry, deleteIf, isNeeded, handled, runtime });
+    return expireAtLoad({ activation, expiry, deleteIf, isNeeded, localSystem, runtime });
   }
 
   /**

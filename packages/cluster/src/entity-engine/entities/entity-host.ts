@@ -3,13 +3,9 @@
 // messages that it has not started to handle are routed again.
 
 import {
-  type Actor,
   ActorError,
-  type ActorRef,
   type CapacityUsage,
-  type Logger,
   type Protocol,
-  type Runtime,
   type StopReason,
   type Timer,
   type Unsubscribe,
@@ -21,21 +17,20 @@ import {
   overloadedError,
   receiptOf,
   type Tenant,
-  type Tenure,
   type WorkMeter,
 } from '@actor/core/internal';
-import { assert, type Semaphore } from '@actor/core/plugin';
+import { assert } from '@actor/core/plugin';
 import { Activation, type ActivationHost } from './activation.ts';
 import { outsideAsyncContext } from '../../shared/async-context.ts';
 import { recordArrival } from '../reminders/arrivals.ts';
 import type { Deletions } from './deletions.ts';
-import { EntityMail, type EntityMailOptions } from './entity-mail.ts';
+import { EntityMail } from './entity-mail.ts';
 import type { LocalEntities } from './entity-router.ts';
 import { isExpiryCheck } from '../reminders/expiry-gate.ts';
 import { maintenanceError } from './maintenance.ts';
 import type { EntityTypeOutbox } from '../outbox/entity-type-outbox.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
-import type { Owner, Ownership } from '../../clustering/ownership/ownership.ts';
+import type { Owner } from '../../clustering/ownership/ownership.ts';
 import { RememberedEntities, type RememberedEntitiesOptions } from './remembered-entities.ts';
 import type { Reminders } from '../reminders/reminders.ts';
 import type { Shard } from '../shards/shard.ts';
@@ -45,30 +40,18 @@ import type { LoadShedder } from '../shedding/load-shedder.ts';
 import { entityAddress } from './entity-address.ts';
 import { IdleScan } from './idle-scan.ts';
 import type { LocalPayloads } from './local-payloads.ts';
-import { ShardDrains } from './shard-drains.ts';
+import { ShardDrains, type ShardDrainsOptions } from './shard-drains.ts';
 import { ShardHandover } from './shard-handover.ts';
 import { type Replacement, StateLoader, type StateLoaderOptions } from './state-loader.ts';
 import type { RequestHandler } from './system-requests.ts';
 import { UnreadableStates } from '../persistence/unreadable-states.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-export interface EntityHostOptions extends EntityMailOptions {
-  readonly passivateAfterMs: number;
-  readonly handlerTimeoutMs?: number | undefined;
+export interface EntityHostOptions extends TypeContext<Activation>, Pick<ShardDrainsOptions, 'isCongested'> {
   readonly localPayloads?: LocalPayloads | undefined;
-  readonly refuseDelete?: ((id: string) => string | undefined) | undefined;
-  /** The id of the only instance if the entity type is a singleton, and otherwise undefined. */
-  readonly singletonId: string | undefined;
-  readonly ownership: Ownership;
   readonly shedder: LoadShedder;
-  /** True if the host must reject every message and activate no entity. */
-  readonly isInMaintenance?: boolean | undefined;
-  readonly shards: ShardSet<Activation>;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-  readonly settle: (actor: Actor, args: unknown, tenure: Tenure) => Tenant;
   /** Returns the meter that measures the load of a shard. Undefined if load is not measured. */
   readonly meter?: ((shard: number) => WorkMeter) | undefined;
-  readonly refOf: (id: string) => ActorRef;
   /** Loads the stored state of an entity. Undefined if the entity type has no store. */
   readonly loadState: StateLoaderOptions['loadState'] | undefined;
   /**
@@ -76,8 +59,6 @@ export interface EntityHostOptions extends EntityMailOptions {
    * type has `remember: true`.
    */
   readonly loadRememberedIds: RememberedEntitiesOptions['load'] | undefined;
-  /** Limits the number of concurrent background loads from the entity type's store. */
-  readonly loadLimit?: Semaphore | undefined;
   /**
    * Deletes entities, and deduplicates messages to deleted ones. Undefined if the entity type has no store.
    */
@@ -91,17 +72,6 @@ export interface EntityHostOptions extends EntityMailOptions {
    * activating the entity.
    */
   readonly requests: ReadonlyMap<string, RequestHandler>;
-  /** Returns true if the router's buffer is so full that further messages may soon be rejected. */
-  readonly isCongested: () => boolean;
-  /**
-   * Counts a message as handled. Called for each message that is answered without reaching the entity's
-   * actor.
-   */
-  readonly handled: () => void;
-  /** Passes a message that the entity has not started to handle back to the router. */
-  readonly resend: (id: string, envelope: Envelope) => void;
-  /** Rejects a message because its entity can't be activated. */
-  readonly refuse: (id: string, envelope: Envelope, why: unknown) => void;
 }
 
 /** The maximum number of messages that wait for one entity to start. */
@@ -136,7 +106,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
   #isStopAnnounced = false;
 
   constructor(options: EntityHostOptions) {
-    const { shards, loadState, loadRememberedIds: load, loadLimit, runtime, logger } = options;
+    const { shards, loadState, loadRememberedIds: load, runtime, logger } = options;
     this.#options = options;
     this.#shards = shards;
     this.#shardDrains = new ShardDrains(options);
@@ -147,14 +117,13 @@ export class EntityHost implements LocalEntities, ActivationHost {
     });
     const select = (number: number): Shard | undefined => this.#shardForAutoActivation(number);
     const activate = (id: string, shard: Shard): Promise<void> => this.#ensureActive(id, shard);
-    const remembered =
-      load && new RememberedEntities({ shards, select, load, loadLimit, activate, runtime, logger });
+    const remembered = load && new RememberedEntities({ ...options, select, load, activate });
     const isHere = (number: number): boolean => select(number) !== undefined;
     const unreadable = loadState && new UnreadableStates({ runtime, logger, isHere });
     this.#rememberedEntities = remembered;
     this.#unreadableStates = unreadable;
     this.#stateLoader = unreadable && new StateLoader({ ...options, loadState, remembered, unreadable });
-    this.#idleScan = new IdleScan(runtime, shards, options.passivateAfterMs);
+    this.#idleScan = new IdleScan(runtime, shards, options.config.passivateAfterMs);
     this.#unsubscribeFromGate = options.gate.onOpen(() => this.#startHeldWork());
   }
 
@@ -170,20 +139,12 @@ export class EntityHost implements LocalEntities, ActivationHost {
     if (!this.#isClosed) this.#idleScan.setPassivateAfterMs(passivateAfterMs);
   }
 
-  get isHeld(): boolean {
-    return this.#options.ownership.isHeld;
-  }
-
-  get runtime(): Runtime {
-    return this.#options.runtime;
+  get context(): TypeContext {
+    return this.#options;
   }
 
   get protocol(): Protocol {
-    return this.#options.actor.protocol;
-  }
-
-  get handlerTimeoutMs(): number | undefined {
-    return this.#options.handlerTimeoutMs;
+    return this.#options.config.actor.protocol;
   }
 
   get localPayloads(): LocalPayloads | undefined {
@@ -223,10 +184,6 @@ export class EntityHost implements LocalEntities, ActivationHost {
   /** The number of entities that can't be activated because their stored state is unreadable. */
   get unreadableCount(): number | undefined {
     return this.#unreadableStates?.count;
-  }
-
-  refOf(id: string): ActorRef {
-    return this.#options.refOf(id);
   }
 
   find(id: string, shard: number): Activation | undefined {
@@ -274,7 +231,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
     isResent = false,
   ): void {
     const { runtime, deletions, requests, isInMaintenance, shedder } = this.#options;
-    if (isInMaintenance === true) return this.refuse(id, envelope, maintenanceError());
+    if (isInMaintenance) return this.#options.refuse(id, envelope, maintenanceError());
     if (!isResent) shedder.preserveOrder(id, envelope);
     const handler = requests.get(envelope.method.name);
     if (handler?.({ id, shard: this.#shards.acquire(shard, epoch) }, envelope) === true) return;
@@ -300,7 +257,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
         envelope,
       );
     else if (known.waiting >= waitingMessagesMax)
-      this.refuse(
+      this.#options.refuse(
         id,
         envelope,
         new ActorError('ACTOR_MAILBOX_FULL', 'too many messages are waiting for the entity to start'),
@@ -421,12 +378,8 @@ export class EntityHost implements LocalEntities, ActivationHost {
     return (envelope) => {
       isDeleting ||= this.#options.deletions?.shouldResendDeleteCall(envelope) === true;
       if (isDeleting) this.#options.resend(id, envelope);
-      else this.refuse(id, envelope, why);
+      else this.#options.refuse(id, envelope, why);
     };
-  }
-
-  refuse(id: string, envelope: Envelope, why: unknown): void {
-    this.#options.refuse(id, envelope, why);
   }
 
   discardUnstarted(activation: Activation): void {
@@ -502,7 +455,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
    * the host activate its entities without a message.
    */
   #shardForAutoActivation(number: number): Shard | undefined {
-    const mayActivate = !this.#isClosed && this.#options.isInMaintenance !== true;
+    const mayActivate = !this.#isClosed && !this.#options.isInMaintenance;
     return mayActivate ? this.#shards.acquireIfStaying(number) : undefined;
   }
 
@@ -511,7 +464,8 @@ export class EntityHost implements LocalEntities, ActivationHost {
    * the singleton regardless of why it stopped.
    */
   #ensureSingleton(): void {
-    const { singletonId: id, runtime } = this.#options;
+    const { config, runtime } = this.#options;
+    const id = config.singletonId;
     if (id === undefined || this.#isClosed) return;
     this.#singletonTimer?.cancel();
     this.#singletonTimer = runtime.after(singletonRestartMs, () => this.#ensureSingleton());
@@ -537,10 +491,10 @@ export class EntityHost implements LocalEntities, ActivationHost {
   }
 
   #startActor(activation: Activation): void {
-    const { actor, args, settle } = this.#options;
+    const { actor, args } = this.#options.config;
     let tenant: Tenant;
     try {
-      tenant = settle(actor, args(activation.entityId), activation);
+      tenant = this.#options.localSystem.settle(actor, args(activation.entityId), activation);
     } catch (error) {
       this.#discardActivation(activation, this.#createMessageRejecter(activation.entityId, error));
       return;

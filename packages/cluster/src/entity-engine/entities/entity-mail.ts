@@ -2,8 +2,8 @@
 // yet, and passes the messages that the entity's inbox reads to its activation. It is created only for an entity that
 // uses the outbox or a collection.
 
-import type { Actor, ActorError, SendResult } from '@actor/core';
-import type { BridgePort, Envelope } from '@actor/core/internal';
+import type { ActorError, SendResult } from '@actor/core';
+import type { Envelope } from '@actor/core/internal';
 import type { MessageContent } from '@actor/core/plugin';
 import { EntityChanges } from '../outbox/entity-changes.ts';
 import type { EntityTypeOutbox } from '../outbox/entity-type-outbox.ts';
@@ -12,18 +12,7 @@ import type { QueuedDelivery } from '../outbox/queued-delivery.ts';
 import { dequeueHandledMessages } from '../outbox/settle.ts';
 import { isNonEntityKey } from '../persistence/entity-key.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
-import type { WorkGate } from '../../shared/work-gate.ts';
-import type { EntityTypeHooks } from '../context/entity-type-hooks.ts';
-
-/** The settings that all entities of one type share. */
-export interface EntityMailOptions {
-  readonly kind: string;
-  readonly actor: Actor;
-  readonly args: (id: string) => unknown;
-  readonly hooks?: EntityTypeHooks | undefined;
-  readonly gate: WorkGate;
-  readonly localSystem: Pick<BridgePort, 'ref' | 'sent' | 'deliver' | 'discard'>;
-}
+import type { TypeContext } from '../context/type-context.ts';
 
 /** The activation that receives the messages. */
 export interface MailReceiver {
@@ -38,49 +27,44 @@ export class EntityMail implements InboxOwner {
   readonly state: EntityState;
   readonly changes: EntityChanges;
   readonly inbox: Inbox;
-  readonly #options: EntityMailOptions;
+  readonly #context: TypeContext;
   readonly #outbox: EntityTypeOutbox;
   readonly #activation: MailReceiver;
 
-  constructor(
-    options: EntityMailOptions,
-    outbox: EntityTypeOutbox,
-    activation: MailReceiver,
-    state: EntityState,
-  ) {
-    this.#options = options;
+  constructor(context: TypeContext, outbox: EntityTypeOutbox, activation: MailReceiver, state: EntityState) {
+    this.#context = context;
     this.#outbox = outbox;
     this.#activation = activation;
-    this.key = `${options.kind}/${activation.entityId}`;
+    this.key = `${context.kind}/${activation.entityId}`;
     this.state = state;
     this.changes = new EntityChanges(outbox, this.key, state);
     this.inbox = new Inbox(outbox, this);
   }
 
   get isDurable(): boolean {
-    return 'isDurable' in this.#options.actor;
+    return 'isDurable' in this.#context.config.actor;
   }
 
   get isWorkflowRun(): boolean {
-    return this.#options.actor.protocol.methods.has('workflow-cancel');
+    return this.#context.config.actor.protocol.methods.has('workflow-cancel');
   }
 
   acceptsMessages(): boolean {
-    return this.#options.gate.isOpen && this.#activation.acceptsQueuedMessages;
+    return this.#context.gate.isOpen && this.#activation.acceptsQueuedMessages;
   }
 
   isFinalFailure(error: ActorError): boolean {
-    return this.#options.hooks?.isFinalFailure?.(error) === true;
+    return this.#context.config.hooks?.isFinalFailure?.(error) === true;
   }
 
   initialState(): unknown {
-    const { actor, args } = this.#options;
+    const { actor, args } = this.#context.config;
     return actor.definition.state?.(args(this.#activation.entityId));
   }
 
   /** Passes a message through the node's interceptors to the activation. The delivery takes the place of a caller. */
   deliver({ name: method, payload, headers }: MessageContent, delivery: QueuedDelivery): void {
-    const { localSystem, actor } = this.#options;
+    const { localSystem, config } = this.#context;
     const activation = this.#activation;
     const { sender: key, receiver } = delivery.message;
     const sender = isNonEntityKey(key) ? undefined : localSystem.ref(`entity://${key}`);
@@ -92,7 +76,7 @@ export class EntityMail implements InboxOwner {
     localSystem.sent();
     localSystem.deliver(
       { path: receiver, uid: undefined, kind: 'tell', method, payload, sender, reply: delivery, headers },
-      { address: `entity://${receiver}`, protocol: actor.protocol, send },
+      { address: `entity://${receiver}`, protocol: config.actor.protocol, send },
     );
   }
 

@@ -1,80 +1,51 @@
 // Serves the entity queries of one node incarnation. Queries are answered from the stores, and travel between
 // nodes as entity messages.
 
-import type { ActorRef, Logger, NodeId, Runtime } from '@actor/core';
-import { type BridgePort, shardOf } from '@actor/core/internal';
-import type { PeerFeatures } from '@actor/core/plugin';
-import type { OwnershipSelector } from '../../clustering/ownership/ownership-selector.ts';
+import type { ActorRef, NodeId } from '@actor/core';
+import { shardOf } from '@actor/core/internal';
 import type { QueryTargets } from '../queries/finder.ts';
-import type { IndexDefinition } from '../indexes/index-definition.ts';
 import { QueryService } from '../queries/query-service.ts';
 import { ShardOwners } from '../queries/shard-owners.ts';
 import { entityQueriesFeature, decodeJson, type Request, encodeJson } from '../queries/request.ts';
-import type { ShardSet } from '../shards/shard-set.ts';
 import type { EntitiesInspection } from './entities-inspection.ts';
 import { entityAddress } from './entity-address.ts';
 import { EntityState } from '../persistence/entity-state.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
-
-export interface EntityQueriesOptions {
-  readonly ownerships: Pick<OwnershipSelector, 'of'>;
-  readonly localSystem: BridgePort;
-  readonly features: PeerFeatures;
-  readonly context: { readonly nodeId: NodeId };
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-}
-
-export interface QueriedEntityType {
-  readonly name: string;
-  readonly index: IndexDefinition | undefined;
-  readonly typeStore: EntityTypeStore | undefined;
-  readonly shardSet: ShardSet;
-  readonly ignoresUnnamedStates: boolean;
-  /** Returns the initial state of an entity. */
-  readonly initial: (id: string) => unknown;
-  /** Returns the object through which the entity saves its state, if the entity is active on this node. */
-  readonly loadedStateOf: (id: string, shard: number) => unknown;
-}
+import type { Activation } from './activation.ts';
+import type { TypeContext } from '../context/type-context.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 
 export class EntityQueries {
-  readonly #options: EntityQueriesOptions;
+  readonly #context: EngineContext;
   readonly #queryServicesByType = new Map<string, QueryService>();
 
-  constructor(options: EntityQueriesOptions) {
-    this.#options = options;
-    options.features.offer(entityQueriesFeature);
+  constructor(context: EngineContext) {
+    this.#context = context;
+    context.features.offer(entityQueriesFeature);
   }
 
   /** Registers an entity type that this node hosts. */
-  host({
-    name: kind,
-    index,
-    typeStore,
-    shardSet,
-    ignoresUnnamedStates,
-    initial,
-    loadedStateOf,
-  }: QueriedEntityType): void {
-    const { ownerships, runtime, logger } = this.#options;
+  host(context: TypeContext<Activation>, typeStore: EntityTypeStore | undefined): void {
+    const { kind, nodeId, ownerships, runtime, logger, shards: shardSet } = context;
+    const { actor, args, index, ignoreUnnamedStates } = context.config;
     const shards = (): number => ownerships.of(kind).shardsOf(kind) ?? 1;
     const queries = new QueryService({
       kind,
-      nodeId: this.#options.context.nodeId,
+      nodeId,
       index,
       store: typeStore?.store,
       gate: typeStore?.store.indexed && typeStore,
       owners: this.#shardOwnersOf(kind),
       shards,
       runtime,
-      logger: logger.child({ entities: kind }),
-      ignoresUnnamedStates,
+      logger,
+      ignoreUnnamedStates,
       unnamed: typeStore?.createUnnamedStatesCheck(),
       holdsState: (stored) => typeStore?.isEntityState(stored) === true,
-      stateOf: (id, stored) => typeStore?.decodeState(stored, () => initial(id)),
+      stateOf: (id, stored) => typeStore?.decodeState(stored, () => actor.definition.state?.(args(id))),
       stayingShard: (number) => shardSet.acquireIfStaying(number),
       markRowStale: (id) => {
-        const loaded = loadedStateOf(id, shardOf(id, shards()));
+        const loaded = shardSet.latest(shardOf(id, shards()))?.activations.get(id)?.keeper;
         return !(loaded instanceof EntityState) || loaded.markRowStale();
       },
     });
@@ -116,7 +87,7 @@ export class EntityQueries {
     return {
       local: this.#queryServicesByType.get(kind),
       owners: this.#shardOwnersOf(kind),
-      runtime: this.#options.runtime,
+      runtime: this.#context.runtime,
     };
   }
 
@@ -126,7 +97,7 @@ export class EntityQueries {
   }
 
   #shardOwnersOf(kind: string): ShardOwners {
-    const { ownerships, localSystem, features } = this.#options;
+    const { ownerships, localSystem, features } = this.#context;
     return new ShardOwners({
       kind,
       shards: () => ownerships.of(kind).shardsOf(kind),

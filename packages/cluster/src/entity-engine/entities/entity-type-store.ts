@@ -1,7 +1,7 @@
 // Reads and writes everything that is stored for one entity type: the state of each entity, and each shard's
-// lists of remembered entities, deleted keys and reminders. This is the only file that imports from legacy/.
+// lists of remembered entities, deleted keys and reminders.
 
-import { type Actor, isActorError, type Logger, type Runtime } from '@actor/core';
+import { isActorError, type Logger } from '@actor/core';
 import type { BridgePort, KeptState } from '@actor/core/internal';
 import { type Serializer, type StoredState, TaggedJson } from '@actor/core/plugin';
 
@@ -15,7 +15,6 @@ import { EntityState } from '../persistence/entity-state.ts';
 import type { LoadStateOptions } from '../persistence/state-holder.ts';
 import { StateFormat, type StateRules } from '../persistence/state-format.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
-import type { IndexDefinition } from '../indexes/index-definition.ts';
 import type { UnnamedStatesCheck } from '../queries/query-service.ts';
 import { StateRow } from '../indexes/state-row.ts';
 import type { ReminderIndex } from '../reminders/reminder-index.ts';
@@ -26,27 +25,16 @@ import { addDeletion, DeletedKeys } from '../deduplication/deleted-keys.ts';
 import { ImportMarker } from './import-marker.ts';
 import { StoreProof, type StoreProofOptions } from './store-proof.ts';
 import { applyChange, RememberedIds } from './remembered-ids.ts';
+import type { TypeContext } from '../context/type-context.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 
-export interface EntityTypeStoreOptions extends Pick<
-  StoreProofOptions,
-  'bindings' | 'registration' | 'members'
-> {
-  readonly kind: string;
-  /** Returns the number of shards. */
-  readonly shards: () => number;
-  readonly actor: Actor;
-  readonly isOfLibrary?: boolean | undefined;
+/** This is not a whole `TypeContext`, because an export also reads entity types that no node hosts. See `withStore`. */
+export interface EntityTypeStoreOptions
+  extends
+    EngineContext,
+    Pick<TypeContext, 'kind' | 'config' | 'ownership'>,
+    Pick<StoreProofOptions, 'registration'> {
   readonly store: StoreAdapter;
-  readonly index?: IndexDefinition | undefined;
-  readonly serializer: Serializer;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-  readonly ref: BridgePort['ref'];
-  readonly isInMaintenance: boolean;
-  /**
-   * Raises a shard's ownership epoch above `seen`, a higher epoch that the store has already recorded for it.
-   */
-  readonly surpass: (shard: number, epoch: number, seen: number) => Promise<void>;
 }
 
 /** The options of a load that come from the entity's activation. */
@@ -74,6 +62,7 @@ export class EntityTypeStore {
   readonly importMarker: ImportMarker;
   readonly proof: StoreProof;
   readonly #options: EntityTypeStoreOptions;
+  readonly #ref: BridgePort['ref'] = (...to) => this.#options.localSystem.ref(...to);
   readonly #serializer: Serializer;
   readonly #stateFormat: StateFormat;
   readonly #listFormats: Readonly<Record<ShardListName, StateFormat>>;
@@ -83,17 +72,18 @@ export class EntityTypeStore {
   readonly #missingFields: MissingFieldCheck | undefined;
 
   constructor(options: EntityTypeStoreOptions) {
-    const { kind, actor, store, serializer, logger, ref } = options;
+    const { kind, config, ownership, store, serializer, logger } = options;
     this.store = store;
     this.importMarker = new ImportMarker(kind, store, options.isInMaintenance);
     this.proof = new StoreProof({
       ...options,
+      bindings: ownership.storeBindings,
       hasShardCount: async () => (await this.storedShardCount()) !== undefined,
     });
     this.#options = options;
-    this.#serializer = store.format === 'json' ? new TaggedJson(ref) : serializer;
+    this.#serializer = store.format === 'json' ? new TaggedJson(this.#ref) : serializer;
     this.#logger = logger.child({ entities: kind });
-    this.eventFormat = this.#createFormat({ migrate: actor.definition.migrate });
+    this.eventFormat = this.#createFormat({ migrate: config.actor.definition.migrate });
     this.payloadFormat = this.#createFormat({});
     this.#stateFormat = this.createStateFormat();
     this.#listFormats = {
@@ -106,9 +96,9 @@ export class EntityTypeStore {
   }
 
   /** What a format needs to encode values with the node's serializer, whichever format the store has. */
-  get serialization(): Pick<EntityTypeStoreOptions, 'serializer' | 'logger' | 'ref'> {
-    const { serializer, logger, ref } = this.#options;
-    return { serializer, logger, ref };
+  get serialization(): Pick<EngineContext, 'serializer' | 'logger'> & Pick<BridgePort, 'ref'> {
+    const { serializer, logger } = this.#options;
+    return { serializer, logger, ref: this.#ref };
   }
 
   /** Returns the same formats and keys for another store, such as a snapshot, and optionally for another entity type. */
@@ -156,9 +146,10 @@ export class EntityTypeStore {
    * that only inspects states must not share the instance that entities use.
    */
   createStateFormat(): StateFormat {
-    const { actor, isOfLibrary } = this.#options;
+    const { actor, hooks } = this.#options.config;
+    const isOfLibrary = hooks !== undefined;
     const { apply, migrate, stored } = actor.definition;
-    const saves = 'isDurable' in actor ? 'transactions' : isOfLibrary === true ? undefined : 'explicit';
+    const saves = 'isDurable' in actor ? 'transactions' : isOfLibrary ? undefined : 'explicit';
     return this.#createFormat({
       apply: apply as StateRules['apply'],
       migrate,
@@ -169,7 +160,8 @@ export class EntityTypeStore {
 
   /** Loads an entity's state. See {@link EntityState.load}. */
   loadState({ id, shard }: EntityLocation, options: EntityLoadOptions = {}): Promise<EntityState> {
-    const { kind, store, runtime, index } = this.#options;
+    const { kind, store, runtime } = this.#options;
+    const { index } = this.#options.config;
     const { holder, reminders, isNeeded, isBeingDeleted } = options;
     return this.#loadRecord(shard, {
       store,
@@ -259,10 +251,11 @@ export class EntityTypeStore {
 
   /** Returns the keys of all records that the entity type may have besides the states of its entities. */
   #listInternalRecordKeys(): readonly string[] {
-    const { kind, shards } = this.#options;
+    const { kind, config, ownership } = this.#options;
+    const length = ownership.shardsOf(config.name) ?? config.shards;
     const keysOf = (shard: number): string[] =>
       Object.values(shardListKeySuffixes).map((suffix) => `${kind}:${shard}${suffix}`);
-    return [this.shardCountKey, ...Array.from({ length: shards() }, (_, shard) => keysOf(shard)).flat()];
+    return [this.shardCountKey, ...Array.from({ length }, (_, shard) => keysOf(shard)).flat()];
   }
 
   #loadShardList(name: ShardListName, shard: Shard, onLost?: () => void): Promise<EntityState> {
@@ -287,8 +280,10 @@ export class EntityTypeStore {
     try {
       return await this.ifOpen(() => EntityState.load(options, epoch));
     } catch (error) {
+      const { ownership, config } = this.#options;
       const { epoch: seen } = isActorError(error, 'ACTOR_LEASE_LOST') ? error.details : {};
-      if (epoch !== undefined && typeof seen === 'number') await this.#options.surpass(number, epoch, seen);
+      if (epoch !== undefined && typeof seen === 'number')
+        await ownership.surpass(config.name, number, epoch, seen);
       throw error;
     }
   }
@@ -298,7 +293,7 @@ export class EntityTypeStore {
       ...rules,
       serializer: this.#serializer,
       logger: this.#logger,
-      ref: this.#options.ref,
+      ref: this.#ref,
       valueMaxBytes: this.store.valueMaxBytes,
     });
   }

@@ -1,7 +1,6 @@
 // Checks the `deleteAt` deadline of an entity whose state has been loaded but whose actor has not started. An
 // expired entity is deleted without running any of its code.
 
-import type { Runtime } from '@actor/core';
 import type { Envelope } from '@actor/core/internal';
 import { pause, storageError } from '@actor/core/plugin';
 import type { EntityExpiry } from '../reminders/entity-expiry.ts';
@@ -16,18 +15,13 @@ import {
   expiryPollDelayMs,
   undecidedExpiryError,
 } from '../reminders/expiry-waits.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-export interface ExpiryAtLoadOptions {
+export interface ExpiryAtLoadOptions extends Pick<TypeContext, 'runtime' | 'localSystem'> {
   readonly activation: Activation;
   readonly expiry: EntityExpiry;
   readonly deleteIf: ConditionalDelete;
   readonly isNeeded: () => boolean;
-  /**
-   * Counts a message as handled. Called for each message that is answered without reaching the entity's
-   * actor.
-   */
-  readonly handled: () => void;
-  readonly runtime: Runtime;
 }
 
 /**
@@ -85,7 +79,7 @@ export async function expireAtLoad(
  * sent. The timer keeps sending checks for as long as the deadline is stored.
  */
 async function replyToExpiryChecks(
-  { activation, handled }: ExpiryAtLoadOptions,
+  { activation, localSystem }: ExpiryAtLoadOptions,
   body?: () => Promise<unknown>,
 ): Promise<void> {
   const replies = activation
@@ -93,7 +87,7 @@ async function replyToExpiryChecks(
     .flatMap(({ reply }) => (reply?.kind === 'ask' ? reply : []));
   for (const reply of replies) {
     reply.stage = 'started';
-    handled();
+    localSystem.handled();
   }
   try {
     await body?.();

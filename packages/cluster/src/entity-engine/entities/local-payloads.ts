@@ -1,13 +1,13 @@
 // Handles a payload whose sender is on the node that owns the entity. With `serializePayloads`, it passes through the
 // codec of a link, so that a handler can't tell where its caller is. Otherwise the node warns if the handler could.
 
-import { type ActorError, isActorError, type Logger } from '@actor/core';
-import { type BridgePort, Envelope, withCopiedBytes } from '@actor/core/internal';
+import { type ActorError, isActorError } from '@actor/core';
+import { Envelope, withCopiedBytes } from '@actor/core/internal';
 import type { PayloadLimits } from '../../codec/msgpack-format.ts';
 import { NonPlainSearch } from '../../codec/non-plain-data.ts';
 import { notSerializable } from '../../codec/not-serializable.ts';
 import { entityAddress, type EntityName } from './entity-address.ts';
-import type { EntityTypeConfig } from './entity-type-config.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
 /** How this node's links treat payloads. */
 export interface LinkSettings {
@@ -16,10 +16,8 @@ export interface LinkSettings {
   readonly roundTrip: (payload: unknown, message: string) => unknown;
 }
 
-interface LocalPayloadsOptions {
+interface LocalPayloadsOptions extends TypeContext {
   readonly link: LinkSettings;
-  readonly logger: Logger;
-  readonly localSystem: Pick<BridgePort, 'discard'>;
 }
 
 export interface LocalPayloads {
@@ -28,10 +26,8 @@ export interface LocalPayloads {
 }
 
 /** Returns undefined if the payloads of the entity type are neither serialized nor checked. */
-export function createLocalPayloads(
-  { serializePayloads, hooks, actor }: EntityTypeConfig,
-  options: LocalPayloadsOptions,
-): LocalPayloads | undefined {
+export function createLocalPayloads(options: LocalPayloadsOptions): LocalPayloads | undefined {
+  const { serializePayloads, hooks, actor } = options.config;
   if (serializePayloads === true) return new SerializedPayloads(options);
   // A type with hooks belongs to a library, so the application can't set its options.
   if (serializePayloads === false || hooks !== undefined) return undefined;

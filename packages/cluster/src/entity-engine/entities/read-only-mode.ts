@@ -3,6 +3,7 @@
 import { ActorError, type ActorRef, type Protocol } from '@actor/core';
 import { declaredNameOf, type Envelope, ignoreUnhandledRejections } from '@actor/core/internal';
 import { isExpiryCheck } from '../reminders/expiry-gate.ts';
+import type { EntityTypeConfig } from '../context/entity-options.ts';
 
 /** Returns true for a request that reads a view, even one that this version of the application lacks. */
 function isViewRequest({ method: { name } }: Envelope, protocol: Protocol): boolean {
@@ -14,13 +15,12 @@ export class ReadOnlyMode {
   readonly self: ActorRef;
   hasRejectedWrite = false;
   readonly #protocol: Protocol;
-  readonly #isRemembered: boolean;
+  readonly #remember: boolean;
 
-  /** @param isRemembered - true if the entity type has `remember: true` */
-  constructor(self: ActorRef, protocol: Protocol, isRemembered: boolean) {
+  constructor(self: ActorRef, { actor: { protocol }, remember }: EntityTypeConfig) {
     this.self = self;
     this.#protocol = protocol;
-    this.#isRemembered = isRemembered;
+    this.#remember = remember;
   }
 
   /** Returns true if the message may create the entity. */
@@ -31,7 +31,7 @@ export class ReadOnlyMode {
 
   /** True if the activation has omitted a write, so that only a new one may handle messages. */
   get needsNewActivation(): boolean {
-    return this.hasRejectedWrite || this.#isRemembered;
+    return this.hasRejectedWrite || this.#remember;
   }
 }
 

@@ -4,23 +4,17 @@
 // and both get a few seconds to finish. If something takes longer, the move is postponed, and the shard handles messages again. So a long
 // handler is never cut off, and never blocks the other entities of its shard for long. Streams don't count: they end when the shard moves.
 
-import type { Logger, Runtime, Timer } from '@actor/core';
+import type { Timer } from '@actor/core';
 import { backoffMs } from '@actor/core/plugin';
-import type { Ownership } from '../../clustering/ownership/ownership.ts';
 import { type Shard, ShardKey } from '../shards/shard.ts';
-import type { ShardSet } from '../shards/shard-set.ts';
 import type { Activation } from './activation.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
 type DrainedEntity = Pick<Activation, 'entityId' | 'isHandling' | 'pause' | 'resume' | 'stopBackgroundWork'>;
 
-export interface ShardDrainsOptions {
-  readonly kind: string;
-  readonly ownership: Pick<Ownership, 'delayMove' | 'postponeMove'>;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
+export interface ShardDrainsOptions extends TypeContext<DrainedEntity> {
   /** Returns true if the router's buffer is so full that further messages may soon be rejected. */
   readonly isCongested: () => boolean;
-  readonly shards: ShardSet<DrainedEntity>;
 }
 
 /**

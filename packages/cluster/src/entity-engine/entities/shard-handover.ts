@@ -1,20 +1,15 @@
 // Hands the shards of one entity type over to their next owners. It stops the entities of a shard that is lost or
 // leaving, and releases a leaving shard only when nothing runs in it.
 
-import type { Runtime, Timer } from '@actor/core';
-import type { Ownership } from '../../clustering/ownership/ownership.ts';
+import type { Timer } from '@actor/core';
 import type { Reminders } from '../reminders/reminders.ts';
-import type { ShardSet } from '../shards/shard-set.ts';
 import type { Activation } from './activation.ts';
 import type { ShardDrains } from './shard-drains.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-export interface ShardHandoverOptions {
-  readonly kind: string;
-  readonly ownership: Ownership;
-  readonly shards: ShardSet<Activation>;
+export interface ShardHandoverOptions extends TypeContext<Activation> {
   readonly drains: ShardDrains;
   readonly reminders: Reminders | undefined;
-  readonly runtime: Runtime;
   /** Makes the host check its shards as it does after a change of ownership. */
   readonly checkAgain: () => void;
 }

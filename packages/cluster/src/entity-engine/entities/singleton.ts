@@ -3,9 +3,9 @@
 
 import type { Actor, Protocol } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import type { EntityTypeConfig } from './entity-type-config.ts';
 import { entityAddress, type EntityName } from './entity-address.ts';
-import { type EntityOptions, entityOptions, createEntityType } from '../context/entity-options.ts';
+import { type EntityOptions, entityOptions, type EntityTypeConfig } from '../context/entity-options.ts';
+import { createEntityType } from './entity-type.ts';
 
 export type SingletonOptions<A, Ordered extends boolean = boolean, S = unknown> = Pick<
   EntityOptions<void, Ordered, S>,

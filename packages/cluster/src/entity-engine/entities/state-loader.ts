@@ -3,7 +3,6 @@
 
 import { ActorError, isActorError } from '@actor/core';
 import { isError, pause } from '@actor/core/plugin';
-import type { Ownership } from '../../clustering/ownership/ownership.ts';
 import { type Activation, notLoadedError } from './activation.ts';
 import { isDeleteCall } from './deletions.ts';
 import type { ChangeContributor } from '../persistence/commit.ts';
@@ -17,10 +16,6 @@ import { EntityDeleter, type EntityDeleterOptions } from './entity-deleter.ts';
 import type { EntityLoadOptions } from './entity-type-store.ts';
 
 export interface StateLoaderOptions extends EntityDeleterOptions {
-  readonly kind: string;
-  /** The id of the only instance if the entity type is a singleton, and otherwise undefined. */
-  readonly singletonId: string | undefined;
-  readonly ownership: Ownership;
   readonly loadState: (entity: EntityLocation, options: EntityLoadOptions) => Promise<EntityState>;
   readonly outbox: EntityTypeOutbox | undefined;
 }
@@ -122,7 +117,7 @@ export class StateLoader {
    */
   async load(activation: Activation, isNeeded: () => boolean): Promise<LoadOutcome> {
     const { entityId, shard } = activation;
-    const { runtime, logger, singletonId, loadState, remembered } = this.#options;
+    const { runtime, logger, config, loadState, remembered } = this.#options;
     for (let loads = 1; ; loads += 1) {
       try {
         while (this.#pendingCallFor(entityId) !== undefined) await this.#pendingCallFor(entityId);
@@ -180,7 +175,7 @@ export class StateLoader {
         if (version !== undefined) return this.#handleNewerState(activation, { version, error }, isNeeded);
         // A caller receives the load error in its reply. A singleton starts without any caller, so its error
         // is logged as a warning.
-        const level = singletonId === undefined ? 'debug' : 'warn';
+        const level = config.singletonId === undefined ? 'debug' : 'warn';
         logger[level]({ err: error, entity: entityId }, 'failed to load the state of an entity');
         activation.loadError = error;
         await pause(runtime, activation.isLoadedForCleanup ? cleanupRetryMs : loadRetryMs);
@@ -199,15 +194,15 @@ export class StateLoader {
   /** Makes the entity read-only if it was deleted and no message waits for it. Otherwise it may be remembered. */
   async #rememberOrMakeReadOnly(activation: Activation, state: EntityState): Promise<void> {
     const { entityId, shard } = activation;
-    const { singletonId, remembered } = this.#options;
+    const { config, remembered } = this.#options;
     // The list of remembered entities is unavailable in a shard that is moving away.
     const mayWrite =
-      singletonId !== undefined ||
+      config.singletonId !== undefined ||
       state.isUnwritten ||
       state.hasState ||
       state.times?.wake !== undefined ||
       (await remembered?.has(entityId, shard.number).catch(() => false)) === true;
-    if (mayWrite || !(await activation.enterReadOnlyMode(remembered !== undefined)))
+    if (mayWrite || !(await activation.enterReadOnlyMode()))
       await remembered?.remember(entityId, shard.number);
   }
 

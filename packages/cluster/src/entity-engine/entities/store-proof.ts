@@ -3,7 +3,7 @@
 //
 // The first node that starts a type binds it. It can be bound to another store only after all its nodes have stopped.
 
-import { ActorError, type Logger, type Member } from '@actor/core';
+import { ActorError } from '@actor/core';
 import type { StoreIdentity } from '@actor/core/plugin';
 import {
   freeBinding,
@@ -14,8 +14,9 @@ import {
 } from '../../clustering/ownership/store-binding.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import { isReplicated, replicatedIdentity } from '../../shared/replicated-identity.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 
-export interface StoreProofOptions {
+export interface StoreProofOptions extends EngineContext {
   readonly kind: string;
   readonly store: Pick<StoreAdapter, 'identify' | 'group'>;
   /** Undefined if no consensus decides the owners of the type. */
@@ -24,9 +25,6 @@ export interface StoreProofOptions {
   readonly hasShardCount: () => Promise<boolean>;
   /** Resolves when this node's first attempt to register the type has ended. */
   readonly registration: () => Promise<void>;
-  readonly members: () => readonly Member[];
-  readonly isInMaintenance: boolean;
-  readonly logger: Logger;
 }
 
 /** Returns the binding with which a node registers a type before it has read the store. */

@@ -4,14 +4,7 @@
 // The start also ensures that each type keeps its shard count. The lists of reminders, remembered entities and deleted
 // keys are stored per shard, and would not be found with a different count.
 
-import {
-  type ActorError,
-  type GroupInspection,
-  isActorError,
-  type Logger,
-  type Runtime,
-  type Timer,
-} from '@actor/core';
+import { type ActorError, type GroupInspection, isActorError, type Timer } from '@actor/core';
 import { pause, storageError } from '@actor/core/plugin';
 import type { Check } from '../../clustering/impairment/check.ts';
 import { noProgress } from '../../shared/progress.ts';
@@ -21,10 +14,9 @@ import type { Ownership } from '../../clustering/ownership/ownership.ts';
 import { findReplicaProblem, findWaitForPeers } from '../persistence/replica-problem.ts';
 import { completesWithin } from '../../shared/shutdown.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 
-export interface StoreStarterOptions {
-  readonly runtime: Runtime;
-  readonly logger: Logger;
+export interface StoreStarterOptions extends EngineContext {
   readonly inspectGroups: () => readonly GroupInspection[];
 }
 

@@ -1,31 +1,23 @@
 // Handles system requests such as `$remind` and `$query`. They are addressed to an entity, but its host
 // answers them without activating it.
 
-import { ActorError, type Headers, isActorError, type Runtime } from '@actor/core';
+import { ActorError, type Headers, isActorError } from '@actor/core';
 import { Envelope, type ReminderRequest } from '@actor/core/internal';
 import { pause, storageError } from '@actor/core/plugin';
 import type { SetReminderAttempt } from '../reminders/reminder-factory.ts';
 import type { PageRequest, Reminders } from '../reminders/reminders.ts';
 import type { EntityLocation } from '../shards/shard.ts';
 import { rejectIfDeleteForbidden } from './deletions.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
 /** Returns true if the handler takes responsibility for the message, and false if the message must go on to the entity. */
 export type RequestHandler = (entity: EntityLocation, envelope: Envelope) => boolean;
 
-export interface SystemRequestsOptions {
+export interface SystemRequestsOptions extends TypeContext {
   /** The reminders of the entity type. Undefined if the type has no store. */
   readonly reminders: Reminders | undefined;
   /** Resolves with the encoded reply to an encoded query. */
   readonly answerQuery: (request: string) => Promise<string>;
-  readonly refuseDelete: ((id: string) => string | undefined) | undefined;
-  /**
-   * Counts a message as handled. Called for each message that is answered without reaching the entity's
-   * actor.
-   */
-  readonly handled: () => void;
-  /** Passes a request back to the router, which delivers it to the shard's current owner. */
-  readonly resend: (id: string, envelope: Envelope) => void;
-  readonly runtime: Runtime;
 }
 
 type ReminderCall = (
@@ -58,12 +50,12 @@ export function createSystemRequestHandlers(
 }
 
 function reminderHandler(options: SystemRequestsOptions, call: ReminderCall): RequestHandler {
-  const { reminders, handled, resend, runtime } = options;
+  const { reminders, localSystem, resend, runtime } = options;
   return (entity, envelope) => {
     const { payload, reply, headers } = envelope;
     if (reply?.kind !== 'ask') return false;
     if (reminders === undefined) {
-      handled();
+      localSystem.handled();
       const why =
         'store: reminders require a store, and this entity type has none. Pass a store to entities().';
       reply.reject(new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } }));
@@ -71,7 +63,7 @@ function reminderHandler(options: SystemRequestsOptions, call: ReminderCall): Re
     }
     call(reminders, entity, payload, headers).then(
       (value) => {
-        handled();
+        localSystem.handled();
         reply.resolve(value);
       },
       async (error: unknown) => {
@@ -83,7 +75,7 @@ function reminderHandler(options: SystemRequestsOptions, call: ReminderCall): Re
           resend(entity.id, envelope);
           return;
         }
-        handled();
+        localSystem.handled();
         reply.reject(isActorError(error) ? error : storageError(error, 'storing a reminder'));
       },
     );
@@ -102,9 +94,12 @@ function withIdempotencyToken(envelope: Envelope, reminders: Reminders | undefin
   return new Envelope(method, request, sender, reply, headers);
 }
 
-function handleQuery({ answerQuery, handled }: SystemRequestsOptions, { payload, reply }: Envelope): boolean {
+function handleQuery(
+  { answerQuery, localSystem }: SystemRequestsOptions,
+  { payload, reply }: Envelope,
+): boolean {
   if (reply?.kind !== 'ask') return false;
-  handled();
+  localSystem.handled();
   answerQuery(payload as string).then(
     (encoded) => reply.resolve(encoded),
     (error: unknown) => reply.reject(storageError(error, 'reading a query', 'ACTOR_PAYLOAD_INVALID')),
@@ -113,7 +108,7 @@ function handleQuery({ answerQuery, handled }: SystemRequestsOptions, { payload,
 }
 
 function handleForbiddenDelete(options: SystemRequestsOptions, id: string, envelope: Envelope): boolean {
-  const isRefused = rejectIfDeleteForbidden(id, envelope, options.refuseDelete);
-  if (isRefused) options.handled();
+  const isRefused = rejectIfDeleteForbidden(id, envelope, options.config.refuseDelete);
+  if (isRefused) options.localSystem.handled();
   return isRefused;
 }

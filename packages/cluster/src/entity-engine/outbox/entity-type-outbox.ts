@@ -3,7 +3,7 @@
 
 import type { ActorError, Logger, Runtime } from '@actor/core';
 import { LogThrottle, type NewMessage } from '@actor/core/plugin';
-import { KeyArchivePolicy, type KeyRetention } from '../deduplication/key-archive-policy.ts';
+import { KeyArchivePolicy } from '../deduplication/key-archive-policy.ts';
 import { isNonEntityKey } from '../persistence/entity-key.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
 import type { QueueStore, StoreAdapter } from '../persistence/store-adapter.ts';
@@ -16,6 +16,7 @@ import type { MessageVersions } from './message-versions.ts';
 import type { QueueSearch } from './queue-search.ts';
 import { parseSource, type SourceQueue } from './queue-source.ts';
 import type { RetentionClock } from '../deduplication/retention-clock.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
 /** The part of the outbox that all entity types of a node share. */
 export interface NodeOutbox {
@@ -36,15 +37,12 @@ export interface NodeOutbox {
   searchQueues(search: QueueSearch, asksPeers: boolean): Promise<readonly string[] | undefined>;
 }
 
-interface EntityTypeOutboxOptions {
+interface EntityTypeOutboxOptions extends TypeContext {
   readonly store: StoreAdapter;
   /** The name of the store's queue. */
   readonly source: string;
   readonly payloads: StateFormat;
-  readonly keys: KeyRetention;
   readonly clock: RetentionClock;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
   readonly requireEntityId: (id: string) => void;
 }
 
@@ -78,7 +76,7 @@ export class EntityTypeOutbox implements EntityChangesContext, InboxContext {
     this.codec = node.codec;
     this.versions = node.versions;
     this.payloads = options.payloads;
-    this.keyPolicy = new KeyArchivePolicy({ ...options.keys, clock: options.clock, store, runtime, logger });
+    this.keyPolicy = new KeyArchivePolicy(options);
     this.requireEntityId = options.requireEntityId;
   }
 

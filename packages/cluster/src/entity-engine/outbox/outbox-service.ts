@@ -14,7 +14,6 @@ import type { RpcContext } from '../../clustering/remoting/node-rpc.ts';
 import type { WorkGate } from '../../shared/work-gate.ts';
 import { BacklogGuard } from './backlog-guard.ts';
 import { EntityTypeOutbox, isSameStore, logIntervalMs, type NodeOutbox } from './entity-type-outbox.ts';
-import type { KeyRetention } from '../deduplication/key-archive-policy.ts';
 import { MessageCodec, createFailureMessage } from './message-codec.ts';
 import { MessageVersions, type MessageVersionsOptions } from './message-versions.ts';
 import { type Notification, OutboxChannel, type OutboxChannelOwner } from './outbox-channel.ts';
@@ -26,6 +25,7 @@ import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
 import { formatSource, parseSource, type SourceQueue } from './queue-source.ts';
 import type { ScanShare } from './scan-share.ts';
 import type { RetentionClock } from '../deduplication/retention-clock.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
 export interface OutboxServiceOptions extends RpcContext, Pick<MessageVersionsOptions, 'protocolOf'> {
   readonly nodeId: NodeId;
@@ -102,24 +102,11 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
   }
 
   /** Registers an entity type that has a store. */
-  registerEntityType(
-    kind: string,
-    store: StoreAdapter,
-    payloads: StateFormat,
-    keys: KeyRetention,
-  ): EntityTypeOutbox {
-    const { runtime, logger, requireEntityId } = this.#options;
-    this.#stores.set(kind, store);
-    return new EntityTypeOutbox(this, {
-      store,
-      source: this.#queueSourceOf(kind, store),
-      payloads,
-      keys,
-      clock: this.#options.clock,
-      runtime,
-      logger: logger.child({ entities: kind }),
-      requireEntityId,
-    });
+  registerEntityType(context: TypeContext, store: StoreAdapter, payloads: StateFormat): EntityTypeOutbox {
+    const { clock, requireEntityId } = this.#options;
+    this.#stores.set(context.kind, store);
+    const source = this.#queueSourceOf(context.kind, store);
+    return new EntityTypeOutbox(this, { ...context, store, source, payloads, clock, requireEntityId });
   }
 
   /**

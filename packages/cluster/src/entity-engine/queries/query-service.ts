@@ -57,7 +57,7 @@ export interface QueryServiceOptions {
   /** Tracks states whose entity ids the store doesn't know. Undefined if the store has no index. */
   readonly unnamed: UnnamedStatesCheck | undefined;
   /** Whether queries may run while the store has states whose entity ids it doesn't know. */
-  readonly ignoresUnnamedStates: boolean;
+  readonly ignoreUnnamedStates: boolean;
   readonly owners: ShardOwners;
   readonly shards: () => number;
   /** Returns the shard if this node owns it, holds its lease, and is not handing it over. */
@@ -124,7 +124,7 @@ export class QueryService {
     return {
       unindexed: (unindexedKeys?.size ?? 0) - newerVersionCount,
       newerStates: newerVersionCount,
-      unnamed: this.#options.ignoresUnnamedStates ? 0 : (this.#options.unnamed?.count ?? 0),
+      unnamed: this.#options.ignoreUnnamedStates ? 0 : (this.#options.unnamed?.count ?? 0),
     };
   }
 
@@ -271,7 +271,7 @@ export class QueryService {
   }
 
   async #requireAllIdsKnown({ allowIncomplete }: Pick<Query, 'allowIncomplete'>): Promise<void> {
-    if (allowIncomplete !== true && !this.#options.ignoresUnnamedStates)
+    if (allowIncomplete !== true && !this.#options.ignoreUnnamedStates)
       await this.#options.unnamed?.assertNoUnnamedStates();
   }
 

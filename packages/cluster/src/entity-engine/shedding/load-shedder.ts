@@ -17,14 +17,7 @@ import type { RunOverloads } from './run-overloads.ts';
 import { StoreCalls } from './store-calls.ts';
 import { hasTimedOut, Ticket, type TicketIssuer } from './ticket.ts';
 import { WaitEstimate } from './wait-estimate.ts';
-
-export interface LoadShedderOptions {
-  readonly runtime: Runtime;
-  readonly runOverloads: RunOverloads;
-  readonly hooks?: SheddingHooks | undefined;
-  /** Routes a held ask again, because its entity may have moved. */
-  readonly resend: (id: string, envelope: Envelope) => void;
-}
+import type { TypeContext } from '../context/type-context.ts';
 
 /** The entity that an ask is for. */
 interface Receiver {
@@ -54,9 +47,9 @@ export class LoadShedder implements TicketIssuer {
   readonly #handlerTimes = new Map<string, WaitEstimate>();
   readonly #heldAsks: HeldAsks;
 
-  constructor({ runtime, runOverloads, hooks, resend }: LoadShedderOptions) {
+  constructor({ runtime, config, resend }: TypeContext, runOverloads: RunOverloads) {
     this.runtime = runtime;
-    this.#hooks = hooks;
+    this.#hooks = config.hooks;
     this.#runOverloads = runOverloads;
     this.#heldAsks = new HeldAsks({ runtime, resend, mustWait: (ask) => this.#pollHeldAsk(ask) });
     runOverloads.addNodeQueue(this.#nodeQueue);

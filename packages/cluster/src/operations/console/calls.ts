@@ -13,13 +13,13 @@ import {
 } from '@actor/core';
 import { fromWire, jsonSchemaOf, type Method, ViewReader } from '@actor/core/internal';
 import { conform, messageOf, TaggedJson } from '@actor/core/plugin';
-import type { EntityTypeConfig } from '../../entity-engine/entities/entity-type-config.ts';
 import { entityHandle } from '../../entity-engine/entities/entity-handle.ts';
 import { completesWithin } from '../../shared/shutdown.ts';
 import { errorName } from './inspect-filter.ts';
 import type { HostedEntityType } from './hosted-entity-type.ts';
 import type { CallOutcome, ConsoleMessage, KindDescription, ConsoleRequest, Shown } from './questions.ts';
 import { toDisplayJson } from './display-json.ts';
+import type { EntityTypeConfig } from '../../entity-engine/context/entity-options.ts';
 
 export const callTimeoutMs = 10_000;
 const replyMaxChars = 200_000;

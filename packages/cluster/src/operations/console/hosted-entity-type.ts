@@ -3,13 +3,13 @@
 import type { ActorRef, NodeId, Protocol, Runtime } from '@actor/core';
 import type { Activation } from '../../entity-engine/entities/activation.ts';
 import type { StoreAdapter } from '../../entity-engine/persistence/store-adapter.ts';
-import type { EntityTypeConfig } from '../../entity-engine/entities/entity-type-config.ts';
 import type { FindableEntities } from '../../entity-engine/entities/entity-handle.ts';
 import type { QueryTargets } from '../../entity-engine/queries/finder.ts';
 import type { AnyFields } from '../../entity-engine/indexes/query.ts';
 import type { StateFormat } from '../../entity-engine/persistence/state-format.ts';
 import type { CursorTokens } from './cursors.ts';
 import type { InspectFilter } from './inspect-filter.ts';
+import type { EntityTypeConfig } from '../../entity-engine/context/entity-options.ts';
 
 export interface HostedEntityType {
   readonly kind: EntityTypeConfig;

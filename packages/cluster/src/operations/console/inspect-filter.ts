@@ -5,9 +5,9 @@
 
 import { ActorError, isActorError, type Message } from '@actor/core';
 import { errorHead, messageOf } from '@actor/core/plugin';
-import type { EntityTypeConfig } from '../../entity-engine/entities/entity-type-config.ts';
 import type { Shown, ShownMessage, ShownState } from './questions.ts';
 import { hiddenMarker, toDisplayJson } from './display-json.ts';
+import type { EntityTypeConfig } from '../../entity-engine/context/entity-options.ts';
 
 const stateMaxChars = 200_000;
 export const payloadMaxChars = 2_000;

@@ -12,7 +12,6 @@ import {
 } from '@actor/core';
 import { TaggedJson } from '@actor/core/plugin';
 import type { Entities } from '../../entity-engine/entities/entities.ts';
-import type { EntityTypeConfig } from '../../entity-engine/entities/entity-type-config.ts';
 import { entityAddress } from '../../entity-engine/entities/entity-address.ts';
 import type { FindableEntities } from '../../entity-engine/entities/entity-handle.ts';
 import { parseSource } from '../../entity-engine/outbox/queue-source.ts';
@@ -43,6 +42,7 @@ import { listReminders } from './list-reminders.ts';
 import { type OutboxRequestContext, type OutboxOperation, outboxRoutes } from './outbox-messages.ts';
 import { listPostponedMessages } from './postponed-messages.ts';
 import { readCollection } from './read-collection.ts';
+import type { EntityTypeConfig } from '../../entity-engine/context/entity-options.ts';
 
 /** The parts of the current node incarnation that the console uses. */
 interface ConsoleIncarnation {

@@ -5,7 +5,6 @@
 import { ActorError, isActorError, type Member, type NodeId, type Runtime } from '@actor/core';
 import { shardOf } from '@actor/core/internal';
 import type { Entities } from '../../entity-engine/entities/entities.ts';
-import type { EntityTypeConfig } from '../../entity-engine/entities/entity-type-config.ts';
 import { entityAddress } from '../../entity-engine/entities/entity-address.ts';
 import { createDequeuer } from './dequeuer.ts';
 import { ExportService, parseCursor } from './export-service.ts';
@@ -18,6 +17,7 @@ import type { ExportPage, ExportRequest, ImportRequest, ImportResult, TransferSc
 import { RestoreGuard } from './restore-guard.ts';
 import { type StoredType, transferRefused } from './stored-type.ts';
 import { UnmarkedImport } from './unmarked-import.ts';
+import type { EntityTypeConfig } from '../../entity-engine/context/entity-options.ts';
 
 /** The parts of the current node incarnation that a transfer uses. */
 interface TransferIncarnation {

@@ -2,7 +2,6 @@
 
 import { ActorError, type Runtime } from '@actor/core';
 import type { StateIndex, StoredState } from '@actor/core/plugin';
-import type { EntityTypeConfig } from '../../entity-engine/entities/entity-type-config.ts';
 import type { EntityKey } from '../../entity-engine/context/entity-parts.ts';
 import type { EntityTypeStore } from '../../entity-engine/entities/entity-type-store.ts';
 import type { Replacement } from '../../entity-engine/entities/state-loader.ts';
@@ -14,6 +13,7 @@ import {
 import { outboxMarkerPrefix } from '../../entity-engine/persistence/stored-entry.ts';
 import { retryStoreCall } from '../../shared/store-calls.ts';
 import type { LineCodec } from './line-codec.ts';
+import type { EntityTypeConfig } from '../../entity-engine/context/entity-options.ts';
 
 export interface StoredType {
   readonly name: string;
@@ -88,7 +88,7 @@ export async function requireCompleteIndex(type: StoredType): Promise<StateIndex
   const unnamedStates = typeStore.createUnnamedStatesCheck();
   await unnamedStates?.updateCount();
   const unnamed = unnamedStates?.count ?? (await index.countUnnamed?.()) ?? 0;
-  if (unnamed === 0 || config.ignoresUnnamedStates === true) return index;
+  if (unnamed === 0 || config.ignoreUnnamedStates) return index;
   throw transferRefused(
     `An export of "${name}" could miss entities: an earlier release stored ${unnamed} of the store's states without their ids. Run "actor-ops upgrade", and send each of those entities any message. If they belong to an entity type that you have removed, set ignoreUnnamedStates: true in the options of entities() or workflows().`,
   );

@@ -113,7 +113,7 @@ export class TypeImport {
       if (record.shards === type.shards) this.#lists.addDeletedKeys(record);
       else tally.omit('deduplication keys of deleted entities, because the number of shards differs');
     } else if (record.record === 'remembered') {
-      if (type.config.isRemembered && type.replaceRunning === undefined) this.#lists.remember(record.id);
+      if (type.config.remember && type.replaceRunning === undefined) this.#lists.remember(record.id);
       else tally.omit('marks of active entities, which start with their next message instead');
     } else if (record.record === 'item' || record.record === 'keys') {
       await requireQueue(type);

@@ -4,7 +4,6 @@
 import type { NodeId } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { StoreAdapter } from '../../entity-engine/persistence/store-adapter.ts';
-import type { EntityTypeConfig } from '../../entity-engine/entities/entity-type-config.ts';
 import {
   isListOf,
   isRecord,
@@ -26,6 +25,7 @@ import {
   type RpcContext,
   type RpcProtocol,
 } from '../../clustering/remoting/node-rpc.ts';
+import type { EntityTypeConfig } from '../../entity-engine/context/entity-options.ts';
 
 /**
  * For each step of `cluster.upgrade()` (an upgrade level), the feature flag by which a node tells its peers

@@ -1,0 +1,25 @@
+// What all parts of the entity engine share during one incarnation of the node. The options of a part that serves all
+// entity types extend this context, and declare only what is new.
+
+import type { Logger, Member, NodeId, Runtime } from '@actor/core';
+import type { BridgePort } from '@actor/core/internal';
+import type { PeerFeatures, Serializer } from '@actor/core/plugin';
+import type { OwnershipSelector } from '../../clustering/ownership/ownership-selector.ts';
+import type { WorkGate } from '../../shared/work-gate.ts';
+
+export interface EngineContext {
+  readonly nodeId: NodeId;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  /** The serializer of stored values. */
+  readonly serializer: Serializer;
+  readonly localSystem: BridgePort;
+  readonly ownerships: OwnershipSelector;
+  readonly features: PeerFeatures;
+  readonly members: () => readonly Member[];
+  /** Returns the ids of the other nodes in the cluster. */
+  readonly peers: () => readonly NodeId[];
+  readonly gate: WorkGate;
+  /** True if the node opens its stores, but runs no entity and changes no stored data. */
+  readonly isInMaintenance: boolean;
+}

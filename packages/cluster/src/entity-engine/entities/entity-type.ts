@@ -1,0 +1,71 @@
+// Makes an entity type of an actor and the options of `entities()`, and validates later changes of those options.
+
+import type { Actor, Messages, OptionIssue, StateStoreFactory } from '@actor/core';
+import { optionsError, unchangeable } from '@actor/core/plugin';
+import {
+  type AnyEntityOptions,
+  type EntityOptions,
+  entityOptions,
+  type EntityTypeConfig,
+} from '../context/entity-options.ts';
+import { IndexDefinition } from '../indexes/index-definition.ts';
+// oxlint-disable-next-line no-restricted-imports -- an earlier release of @actor/workflow passes no hooks
+import { hooksOfEarlierWorkflow } from '../legacy/workflow-hooks.ts';
+import type { StoreAdapter } from '../persistence/store-adapter.ts';
+
+/**
+ * Validates the options, and returns the configuration of the entity type.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the invalid options.
+ */
+export function createEntityType<M extends Messages, S, A>(
+  actor: Actor<M, S, A>,
+  options: Partial<EntityOptions<A>>,
+  open: (factory: StateStoreFactory, mayLose: boolean) => StoreAdapter,
+): EntityTypeConfig {
+  const checked = entityOptions.read(options as AnyEntityOptions);
+  const { args, store, index, stateLoss, balanceBy } = checked;
+  const { name } = actor.protocol;
+  if (checked.deduplicateForMs !== undefined && actor.definition.receiptsMax !== undefined) {
+    const message = "can't be combined with the actor's receiptsMax, which retains keys by count";
+    throw optionsError([{ path: 'deduplicateForMs', message, hint: 'remove receiptsMax' }]);
+  }
+  if (store === undefined && 'isDurable' in actor) {
+    const hint = 'use replicatedState() or postgres().state, or memoryStateStore() in a test';
+    throw optionsError([
+      { path: 'store', message: `is required, because "${name}" is defined with durable()`, hint },
+    ]);
+  }
+  const opened = store && open(store, stateLoss === 'accepted');
+  if (index !== undefined && opened?.indexed === undefined) {
+    const hint = 'use replicatedState(), postgres().state or another built-in store';
+    throw optionsError([{ path: 'index', message: 'needs a store that supports queries', hint }]);
+  }
+  return {
+    ...checked,
+    name,
+    actor: actor as unknown as Actor,
+    args: args ?? (() => undefined),
+    balanceBy: balanceBy ?? (store !== undefined && stateLoss === undefined ? 'load' : 'count'),
+    singletonId: undefined,
+    hooks: checked.hooks ?? hooksOfEarlierWorkflow(actor.protocol),
+    store: opened,
+    index: index && new IndexDefinition(index, actor.definition, 'isDurable' in actor),
+  };
+}
+
+/**
+ * Validates a change to the options of an entity type, and returns the errors. `kind` is undefined if this
+ * node doesn't host the type.
+ */
+export function validateEntityTypeChange(
+  path: string,
+  kind: EntityTypeConfig | undefined,
+  changes: unknown,
+): readonly OptionIssue[] {
+  if (kind === undefined) return [{ path, message: 'is not an entity type that this node hosts' }];
+  if (kind.singletonId !== undefined)
+    return [unchangeable(path, { never: 'a singleton is never passivated' })];
+  return entityOptions
+    .issuesOfChange({}, changes)
+    .map((issue) => ({ ...issue, path: issue.path === 'changes' ? path : `${path}.${issue.path}` }));
+}

@@ -1,0 +1,24 @@
+// Builds the context of an entity type, for tests of single parts.
+
+import { actor, type Protocol, silentLogger } from '@actor/core';
+import { expect } from 'vitest';
+import { createEntityType } from '../src/entity-engine/entities/entity-type.ts';
+import { openGate } from './open-gate.ts';
+import type { TypeContext } from '../src/entity-engine/context/type-context.ts';
+
+/** Returns the context of a type with one shard. It lacks the node's services, so pass those that the part uses. */
+export function typeContext<A = unknown>(protocol: Protocol, given: Partial<TypeContext<A>>): TypeContext<A> {
+  const on = Object.fromEntries(Object.keys(protocol.messages).map((name) => [name, () => {}]));
+  const options = { shards: 1, passivateAfterMs: Infinity };
+  const context: Partial<TypeContext<A>> = {
+    kind: protocol.name,
+    config: createEntityType(actor(protocol, { on }), options, () => expect.unreachable()),
+    logger: silentLogger,
+    gate: openGate,
+    isInMaintenance: false,
+    resend: () => {},
+    refuse: () => {},
+    ...given,
+  };
+  return context as TypeContext<A>;
+}
