@@ -4,7 +4,6 @@ import { ActorError, type ActorRef, isActorError, type StopReason, type Timer } 
 import type {
   Envelope,
   ReplySink,
-  StateKeeper,
   Tenant,
   Tenure,
   TransactionOwner,
@@ -32,6 +31,13 @@ export interface ActivationHost {
   createMail(activation: Activation, state: EntityState): EntityMail;
   /** Resolves with true if an outbox message that was sent before the deadline may still wait for the entity. */
   mayHaveEarlierMessage(activation: Activation, deadlineMs: number): Promise<boolean>;
+  /** Deletes the entity if `condition` still holds at the time of the write, and resolves with true if it did. */
+  deleteIf(
+    activation: Activation,
+    state: EntityState,
+    receipts: Iterable<string>,
+    condition: () => boolean,
+  ): Promise<boolean>;
   /**
    * Discards an activation whose actor has not started, because the activation was stopped or no message
    * waits for it any longer.
@@ -69,21 +75,13 @@ export class Activation implements Tenure, MailReceiver {
    * moves.
    */
   isDraining = false;
-  keeper: StateKeeper | undefined = undefined;
-  /** Called when the entity is passivated or has stopped itself. */
-  onPassivated: (() => void) | undefined = undefined;
-  /**
-   * Deletes the entity if `condition` still holds at the time of the write, and resolves with true if it was
-   * deleted. Undefined until the state has been loaded.
-   */
-  deleteIf: ((receipts: Iterable<string>, condition: () => boolean) => Promise<boolean>) | undefined =
-    undefined;
+  /** The entity's stored state, once the loader has decided that the actor starts with it. */
+  keeper: EntityState | undefined = undefined;
   readonly reminders: EntityReminders | undefined;
   readonly backlog: Backlog;
   readonly work: WorkMeter | undefined;
   /** The time of the entity's last message, on the monotonic clock. */
   lastUsedMs: number;
-  onEnd: (() => void) | undefined = undefined;
   /** The error that prevented the entity from starting. */
   startFailure: { readonly error: unknown } | undefined = undefined;
   /**
@@ -130,6 +128,7 @@ export class Activation implements Tenure, MailReceiver {
   /** The number of messages that were sent to the actor. */
   #sentMessageCount = 0;
   #stopReason: StopReason | undefined;
+  #stopWaiters: (() => void)[] | undefined;
   /** True if the entity will stop as soon as its background work has ended, so that its shard can move. */
   #isStoppingAfterWork = false;
 
@@ -225,17 +224,17 @@ export class Activation implements Tenure, MailReceiver {
   }
 
   send(envelope: Envelope): void {
-    const tenant = this.#actor;
-    if (tenant !== undefined && !this.isEnding && this.#readOnly?.isEndedBy(envelope) === true)
+    const actor = this.#actor;
+    if (actor !== undefined && !this.isEnding && this.#readOnly?.isEndedBy(envelope) === true)
       this.#leaveReadOnlyMode(envelope);
-    if (tenant === undefined || this.#stopReason !== undefined) {
+    if (actor === undefined || this.#stopReason !== undefined) {
       this.#queueMessage(envelope, this.#host.context.runtime.monotonicMs());
       return;
     }
     this.#sentMessageCount += 1;
     // While the shard is draining, the router delivers only messages that a running handler waits for.
     // Unpause the actor so that it handles this one.
-    if (this.isDraining) tenant.setPaused?.(false);
+    if (this.isDraining) actor.setPaused?.(false);
     const expiry = this.reminders?.expiry;
     if (
       expiry !== undefined &&
@@ -243,14 +242,14 @@ export class Activation implements Tenure, MailReceiver {
     ) {
       this.#expiryGate ??= new ExpiryGate(expiry, {
         runtime: this.#host.context.runtime,
-        isHandling: () => !tenant.isIdle,
+        isHandling: () => !actor.isIdle,
         isEnding: () => this.isEnding,
         mayHaveEarlierMessage: () => this.mayHaveEarlierMessage(),
-        send: (passed) => void tenant.send(passed),
+        send: (passed) => void actor.send(passed),
         refuse: (held, why) => this.#host.context.refuse(this.entityId, held, why),
       });
       this.#expiryGate.sendOrHold(envelope);
-    } else tenant.send(envelope);
+    } else actor.send(envelope);
   }
 
   stager(): EntityMail['changes'] {
@@ -337,17 +336,17 @@ export class Activation implements Tenure, MailReceiver {
   }
 
   async #deleteIfExpired(reply: Delivery, receipts: Iterable<string>, hasStash: boolean): Promise<void> {
-    const { deleteIf } = this;
-    if (deleteIf === undefined) return;
+    const state = this.keeper;
+    if (state === undefined) return;
     const isDeleted = await this.#expiryGate?.runExpiryCheck(reply, hasStash, (condition) =>
-      deleteIf(receipts, condition),
+      this.#host.deleteIf(this, state, receipts, condition),
     );
     if (isDeleted === true) this.#actor?.stop({ kind: 'deleted' });
   }
 
   /** Attaches the started actor, and sends it the waiting messages. */
-  attachActor(tenant: Tenant): void {
-    this.#actor = tenant;
+  attachActor(actor: Tenant): void {
+    this.#actor = actor;
     for (const envelope of this.takeWaitingMessages()) this.send(envelope);
   }
 
@@ -399,13 +398,14 @@ export class Activation implements Tenure, MailReceiver {
   stopAndWait(reason: StopReason): Promise<void> {
     if (this.#isRemoved) return Promise.resolve();
     return new Promise((resolve) => {
-      const { onEnd } = this;
-      this.onEnd = () => {
-        onEnd?.();
-        resolve();
-      };
+      (this.#stopWaiters ??= []).push(resolve);
       this.end(reason);
     });
+  }
+
+  /** Resolves the calls of `stopAndWait`. */
+  notifyStopped(): void {
+    for (const resolve of this.#stopWaiters ?? []) resolve();
   }
 
   /** Makes an entity that is stopping abandon its background work. */
@@ -467,13 +467,13 @@ export class Activation implements Tenure, MailReceiver {
 
   /** True if the entity has work to do, or a timer keeps it active. */
   get isBusy(): boolean {
-    const tenant = this.#actor;
+    const actor = this.#actor;
     if (this.mail?.inbox.isBusy === true || this.#expiryGate?.hasDelayedForStash === true) return true;
-    return tenant?.isIdle !== true || tenant.isWorking || tenant.isKeptAlive === true || this.waiting > 0;
+    return actor?.isIdle !== true || actor.isWorking || actor.isKeptAlive === true || this.waiting > 0;
   }
 
   /** The entity's actor, or undefined if it has not started. */
-  get present(): Tenant | undefined {
+  get actor(): Tenant | undefined {
     return this.#actor;
   }
 
@@ -503,7 +503,7 @@ export class Activation implements Tenure, MailReceiver {
     if (self !== undefined) this.rejectWaitingMessages(({ sender }) => sender === self, readOnlyError());
     const older = this.takeMatchingWaiting((envelope) => this.#leftInMailbox?.has(envelope) === true);
     this.#host.ended(this, [...older, ...this.takeWaitingMessages()]);
-    this.onEnd?.();
+    this.notifyStopped();
   }
 
   /** The oldest waiting message. */

@@ -42,8 +42,8 @@ const lockReleaseTimeFraction = 0.5;
 /** The number of active entities of one type that can stop together without a noticeable delay of their calls. */
 const entitiesStoppedTogetherMax = 1_000;
 
-const isRunningBackgroundWork = ({ present, isEnding }: Activation): boolean =>
-  !isEnding && present?.hasBackgroundWork === true;
+const isRunningBackgroundWork = ({ actor, isEnding }: Activation): boolean =>
+  !isEnding && actor?.hasBackgroundWork === true;
 
 export class Departure {
   readonly #options: DepartureOptions;

@@ -196,6 +196,11 @@ export class EntityHost implements LocalEntities, ActivationHost {
     return new EntityMail(this.#options, outbox, activation, state);
   }
 
+  deleteIf(...deletion: Parameters<ActivationHost['deleteIf']>): Promise<boolean> {
+    assert(this.#stateLoader !== undefined, 'an entity with a state has a loader');
+    return this.#stateLoader.deleter.deleteIf(...deletion);
+  }
+
   async mayHaveEarlierMessage({ entityId, mail }: Activation, deadlineMs: number): Promise<boolean> {
     const { kind, outbox } = this.#options;
     // A stashed message delays a deletion only for a limited time, like any other. See expiry-gate.ts.
@@ -301,7 +306,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
    */
   announceStop(): void {
     this.#isStopAnnounced = true;
-    for (const { present } of this.activations()) present?.announceStop?.();
+    for (const { actor } of this.activations()) actor?.announceStop?.();
   }
 
   /** Stops all entities, and resolves when they have stopped. */
@@ -328,7 +333,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
   killRemainingEntities(): void {
     for (const activation of this.activations()) {
       activation.end({ kind: 'lease-lost' });
-      activation.present?.kill({ kind: 'lease-lost' });
+      activation.actor?.kill({ kind: 'lease-lost' });
     }
   }
 
@@ -358,7 +363,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
       (activation.stoppedDuringStart(left) ? { error: stoppedDuringStartError() } : undefined);
     const { resend } = this.#options;
     this.#removeActivation(activation);
-    if (activation.isPassivated) activation.onPassivated?.();
+    if (activation.isPassivated) this.#stateLoader?.recordPassivation(activation);
     else this.#rememberedEntities?.restartLater(shard.number);
     if (activation.needsCleanup) this.#loadForCleanup(activation);
     this.releaseShardIfEmpty(shard.number);
@@ -411,7 +416,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
     const reminders = this.#options.reminders?.forEntity(
       { id, shard },
       {
-        isStarting: () => activation.present?.isStarting === true,
+        isStarting: () => activation.actor?.isStarting === true,
         onOwnershipLost: (error) => activation.onStateLost(error),
       },
     );
@@ -491,23 +496,23 @@ export class EntityHost implements LocalEntities, ActivationHost {
   }
 
   #startActor(activation: Activation): void {
-    const { actor, args } = this.#options.config;
-    let tenant: Tenant;
+    const { actor: definition, args } = this.#options.config;
+    let actor: Tenant;
     try {
-      tenant = this.#options.localSystem.settle(actor, args(activation.entityId), activation);
+      actor = this.#options.localSystem.settle(definition, args(activation.entityId), activation);
     } catch (error) {
       this.#discardActivation(activation, this.#createMessageRejecter(activation.entityId, error));
       return;
     }
-    if (this.#isStopAnnounced) tenant.announceStop?.();
-    activation.attachActor(tenant);
+    if (this.#isStopAnnounced) actor.announceStop?.();
+    activation.attachActor(actor);
   }
 
   /** Removes an activation that will not start, and passes its waiting messages to `each`. */
   #discardActivation(activation: Activation, each: (envelope: Envelope) => void): void {
     this.#removeActivation(activation);
     this.#rememberedEntities?.restartLater(activation.shard.number);
-    activation.onEnd?.();
+    activation.notifyStopped();
     if (activation.needsCleanup) this.#loadForCleanup(activation);
     this.releaseShardIfEmpty(activation.shard.number);
     for (const envelope of activation.takeWaitingMessages()) each(envelope);

@@ -46,8 +46,8 @@ export class EntityRecipient implements Recipient {
    */
   watch(watcher: Watcher): void {
     if (this.#unwatchByWatcher?.has(watcher) === true) return;
-    const present = this.#router.present(this.#name);
-    if (present === undefined) {
+    const actor = this.#router.findActor(this.#name);
+    if (actor === undefined) {
       watcher.terminated(this);
       return;
     }
@@ -57,8 +57,8 @@ export class EntityRecipient implements Recipient {
       },
     };
     this.#unwatchByWatcher ??= new Map();
-    this.#unwatchByWatcher.set(watcher, () => present.unwatch(proxy));
-    present.watch(proxy);
+    this.#unwatchByWatcher.set(watcher, () => actor.unwatch(proxy));
+    actor.watch(proxy);
   }
 
   unwatch(watcher: Watcher): void {

@@ -41,8 +41,8 @@ type Watchable = Pick<Recipient, 'watch' | 'unwatch'>;
 export interface LocalEntities {
   readonly protocol: Protocol;
   readonly localPayloads?: LocalPayloads | undefined;
-  /** Returns the entity's local activation, if any. `present` is its actor, once that has started. */
-  find(id: string, shard: number): { readonly present: Watchable | undefined } | undefined;
+  /** Returns the entity's local activation, if any. Its `actor` is undefined until it has started. */
+  find(id: string, shard: number): { readonly actor: Watchable | undefined } | undefined;
   /** Returns whether the shard still has activations of this epoch on this node. */
   hasActivations(shard: number, epoch: number | undefined): boolean;
   /** @param isResent - true if the message was delivered here before, and is thus older than the others for its entity */
@@ -205,9 +205,9 @@ export class EntityRouter {
    * Returns the entity's local actor or its remote recipient. Returns undefined if the entity is not known to
    * be active anywhere.
    */
-  present(name: Destination): Watchable | undefined {
+  findActor(name: Destination): Watchable | undefined {
     const route = this.#resolveRoute(name);
-    return route && (route.recipient ?? this.#options.local(name.kind)?.find(name.id, route.shard)?.present);
+    return route && (route.recipient ?? this.#options.local(name.kind)?.find(name.id, route.shard)?.actor);
   }
 
   /** Invalidates all cached routes. Call it after a change of ownership. */

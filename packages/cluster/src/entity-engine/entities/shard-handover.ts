@@ -45,7 +45,7 @@ export class ShardHandover {
     shard.lastCheckedOwnershipStatus = status;
     for (const activation of [...shard.activations.values()]) {
       if (!ownership.isHeld || activation.shard.isClosed) activation.end({ kind: 'lease-lost' });
-      else if (!isStaying && activation.isInLeavingShard && activation.present?.isIdle !== true) {
+      else if (!isStaying && activation.isInLeavingShard && activation.actor?.isIdle !== true) {
         shard.lastCheckedOwnershipStatus = undefined;
         this.scheduleCheck();
       } else if (!isStaying) {

@@ -95,6 +95,7 @@ class ActivationStateHolder implements StateHolder {
 }
 
 export class StateLoader {
+  readonly deleter: EntityDeleter;
   readonly #options: StateLoaderOptions;
   /**
    * The store's `forget` calls that are in flight, by entity id. Such a call tells the store to drop its
@@ -104,11 +105,10 @@ export class StateLoader {
   readonly #pendingKeyReleases = new Map<string, Promise<void>>();
   /** The writes that are replacing the stored data of stopped entities, by entity id. They never reject. */
   readonly #pendingReplacements = new Map<string, Promise<unknown>>();
-  readonly #deleter: EntityDeleter;
 
   constructor(options: StateLoaderOptions) {
     this.#options = options;
-    this.#deleter = new EntityDeleter(options);
+    this.deleter = new EntityDeleter(options);
   }
 
   /**
@@ -117,11 +117,11 @@ export class StateLoader {
    */
   async load(activation: Activation, isNeeded: () => boolean): Promise<LoadOutcome> {
     const { entityId, shard } = activation;
-    const { runtime, logger, config, loadState, remembered } = this.#options;
+    const { runtime, logger, config, loadState } = this.#options;
     for (let loads = 1; ; loads += 1) {
       try {
         while (this.#pendingCallFor(entityId) !== undefined) await this.#pendingCallFor(entityId);
-        const holder = new ActivationStateHolder(activation, isNeeded, this.#deleter, this.#options.outbox);
+        const holder = new ActivationStateHolder(activation, isNeeded, this.deleter, this.#options.outbox);
         const options: EntityLoadOptions = {
           holder,
           reminders: activation.reminders,
@@ -137,13 +137,13 @@ export class StateLoader {
         if (loaded.isDamaged && (await loaded.canHaveItems())) await activation.stager().adoptLostItems();
         if (!isNeeded()) return 'unneeded';
         const tombstone =
-          loaded.tombstone && (await this.#deleter.finishDeletion(activation, loaded, loaded.tombstone));
+          loaded.tombstone && (await this.deleter.finishDeletion(activation, loaded, loaded.tombstone));
         // If this load has just completed an interrupted deletion, don't start the entity. Route its waiting
         // messages again instead. Some may be retries of messages that the entity handled before it was
         // deleted, and routing checks for such duplicates.
         const isUnneeded = tombstone !== undefined || activation.isLoadedForCleanup || activation.isCancelled;
-        if (isUnneeded || (await this.#deleter.deleteIfRequested(activation, loaded))) return 'unneeded';
-        const expired = await this.#deleter.deleteIfExpired(activation, loaded, isNeeded);
+        if (isUnneeded || (await this.deleter.deleteIfRequested(activation, loaded))) return 'unneeded';
+        const expired = await this.deleter.deleteIfExpired(activation, loaded, isNeeded);
         if (expired !== undefined) return expired;
         const { unreadable } = this.#options;
         try {
@@ -161,12 +161,6 @@ export class StateLoader {
         if (!isNeeded()) return 'unneeded';
         holder.isStarted = true;
         activation.keeper = loaded;
-        activation.deleteIf = (receipts, condition) =>
-          this.#deleter.deleteIf(activation, loaded, receipts, condition);
-        activation.onPassivated = () => {
-          remembered?.recordPassivation(entityId, shard.number, loaded.isEmpty);
-          this.#releaseUnusedKey(entityId, loaded);
-        };
         activation.openInbox();
         return 'begins';
       } catch (error) {
@@ -189,6 +183,13 @@ export class StateLoader {
         return { fault: isError(error) ? notLoadedError(error) : error };
       }
     }
+  }
+
+  /** Records in the store that an entity was passivated or has stopped itself. */
+  recordPassivation({ entityId, shard, keeper: state }: Activation): void {
+    if (state === undefined) return;
+    this.#options.remembered?.recordPassivation(entityId, shard.number, state.isEmpty);
+    this.#releaseUnusedKey(entityId, state);
   }
 
   /** Makes the entity read-only if it was deleted and no message waits for it. Otherwise it may be remembered. */

@@ -20,7 +20,7 @@ export async function describeEntity(
   const saved = await describeSavedState(hosted, id, maxChars);
   const nodeId = hosted.ownerOf(ref);
   const activation = hosted.findActivation(id);
-  const view = activation?.present?.peek?.(queuedMessagesMax);
+  const view = activation?.actor?.peek?.(queuedMessagesMax);
   const common = { nodeId, ...saved, waiting: (activation?.waiting ?? 0) + (view?.waiting ?? 0), next: [] };
   if (activation === undefined)
     return { ...common, status: nodeId === hosted.nodeId ? 'unloaded' : 'unknown' };
