@@ -160,6 +160,13 @@ test('a leader whose links are all slow gives up its leadership and its vote, an
   expect(await failuresOfCalls(world, others, 2_000)).toEqual([]);
 });
 
+test('no follower gives up because the links of the store’s leader lose a few frames', async () => {
+  await startCounters(world, 'abcd');
+  const leader = groupsSeenBy('a').at(-1)?.leader ?? '';
+  for (const side of ['to', 'from']) world.network.set({ lossRate: 0.01 }, { [side]: leader });
+  expect(without(await unreadyUnderLoad('abcd', 40), leader)).toBe('');
+});
+
 test('a voter whose disk is slow leaves its vote to an observer, so that the cluster survives a crash', async () => {
   await startCounters(world, 'abcd');
   const { leader = '', voters = [] } = groupsSeenBy('a')[0] ?? {};

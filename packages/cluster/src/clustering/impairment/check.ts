@@ -65,23 +65,13 @@ export class WatchedCheck {
     return this.#recentMs.length === 0 ? Infinity : Math.max(...this.#recentMs);
   }
 
-  /**
-   * Starts the probes of a round, which wait for one that is still running. A probe can be lost, and then hangs beyond the fault. It
-   * is replaced after a few rounds, except while it shows why this node should give up: the real work is lost too.
-   */
+  /** Starts the probes of a round. A probe that is still running counts as the first of them, unless it is replaced. */
   startRound(check: Check, round: number, hasGivenUp: boolean): void {
     // Returning must be harder than staying, or a fault near the threshold would make the node flap.
     const isSeries = check.isProbedInSeries === true || (hasGivenUp && this.#behind.untilRound > -Infinity);
     this.#round = { number: round, probesLeft: isSeries ? probesPerSeries : 1, endedMs: [] };
-    const isRecent = round - (this.#probe?.round ?? -Infinity) < recentRounds - 1;
-    const isEvidence = this.#probe !== undefined && this.isBehind(round) && !hasGivenUp;
-    // A series also meets the rare slow statements that every node has, so one late probe counts for only one round.
-    const needsConfirmation =
-      check.isProbedInSeries === true &&
-      this.#probe?.isReplacement === false &&
-      this.#behind.untilRound === round;
-    if ((isRecent || isEvidence) && !needsConfirmation) this.#round.probesLeft -= 1;
-    else this.#startProbe(check);
+    if (this.#probe === undefined || this.#shouldReplace(this.#probe, hasGivenUp)) this.#startProbe(check);
+    else this.#round.probesLeft -= 1;
   }
 
   /** Ends a round. Returns how long its slowest probe took, or has taken so far, and undefined if there is none. */
@@ -110,6 +100,16 @@ export class WatchedCheck {
   /** Starts no further probe before the next round. */
   stop(): void {
     this.#round.probesLeft = 0;
+  }
+
+  /** Returns whether to stop waiting for a probe of an earlier round. */
+  #shouldReplace(probe: Probe, hasGivenUp: boolean): boolean {
+    const round = this.#round.number;
+    // A lost probe would hang beyond the end of the fault, so it is replaced after a few rounds.
+    if (hasGivenUp || !this.isBehind(round)) return round - probe.round >= recentRounds - 1;
+    // Healthy nodes also lose a probe now and then, so one late probe counts against the node for only one round. If its
+    // replacement is late too, the fault is confirmed, and the replacement counts for as long as it runs.
+    return !probe.isReplacement && this.#behind.untilRound === round;
   }
 
   #startProbe(check: Check): void {

@@ -7,7 +7,7 @@ import { isLate } from '../../shared/progress.ts';
 import { type Check, type Problem, recentRounds, rememberedRounds, WatchedCheck } from './check.ts';
 import { type Patience, Verdict } from './verdict.ts';
 import { chooseWitnesses, type PeerHost } from './witness-choice.ts';
-import { type Testimony, Witnesses, type WitnessesOptions } from './witnesses.ts';
+import { type ReceivedTestimony, type Testimony, Witnesses, type WitnessesOptions } from './witnesses.ts';
 
 export interface SelfCheckOptions extends Pick<WitnessesOptions, 'channel' | 'features'> {
   readonly runtime: Runtime;
@@ -179,10 +179,11 @@ export class SelfCheck {
     if (isProbeLate || isWorkLate) this.#watch(name, rememberedRounds).lateAtRound = this.#round;
     // A busy event loop makes every probe late. That is load, which would overwhelm the next owner too.
     if (!isTooSlow(ms - turnsPerProbeMax * this.#turnMs, roundMs)) return false;
-    const better = this.#usableTestimonies(check, roundMs).find(
-      ({ slowestMs }) => slowestMs * betterFactor < ms,
-    );
+    const testimonies = this.#usableTestimonies(check, roundMs);
+    const better = testimonies.find(({ slowestMs }) => slowestMs * betterFactor < ms);
     if (better === undefined) return false;
+    const isOnTime = (witness: NodeId): boolean => testimonies.some(({ nodeId }) => nodeId === witness);
+    if (!this.#requiredWitnesses(check, peers).every(isOnTime)) return false;
     const roundsBehind = this.#watch(name).markBehind(this.#round);
     if (peer === undefined) return true;
     // Both ends of a link fail its check. The end that fails more checks gives up, or else the newer host.
@@ -193,10 +194,22 @@ export class SelfCheck {
     );
   }
 
-  #usableTestimonies({ name, peer }: Check, roundMs: number): readonly Testimony[] {
+  /**
+   * Returns the witnesses that must all pass a check before it counts against this node. A consensus group's leader reads
+   * quickly even if its bad links make all followers late, so one good witness proves nothing about work that uses a group.
+   */
+  #requiredWitnesses({ usesLog, kind }: Check, peers: readonly PeerHost[]): readonly NodeId[] {
+    if (usesLog !== true) return [];
+    return peers
+      .filter(({ kinds }) => kind === undefined || kinds.includes(kind))
+      .map(({ nodeId }) => nodeId)
+      .filter((nodeId) => this.#askedWitnesses.includes(nodeId) && !this.#hasLateLinkTo(nodeId));
+  }
+
+  #usableTestimonies({ name, peer }: Check, roundMs: number): readonly ReceivedTestimony[] {
     return this.#witnesses.testimoniesOn(name).filter(({ nodeId, ageMs }) => {
-      // A group's leader reads quickly even if its bad link makes all followers late, so it is no witness for them.
-      if (peer === undefined && this.#wasLate(linkName(nodeId), rememberedRounds)) return false;
+      // The late link may be what delays the work. The check of that link decides which of its ends gives up.
+      if (peer === undefined && this.#hasLateLinkTo(nodeId)) return false;
       // Replies get lost on a bad link. But a former witness would not correct its reply, which therefore expires at once.
       return ageMs <= (this.#askedWitnesses.includes(nodeId) ? 2 * relayRounds : 1) * roundMs;
     });
@@ -225,6 +238,10 @@ export class SelfCheck {
       // A leader whose links are all slow makes every node late, and only the checks of its links show which one it is.
       this.#watch(linkName(nodeId));
     }
+  }
+
+  #hasLateLinkTo(nodeId: NodeId): boolean {
+    return this.#wasLate(linkName(nodeId), rememberedRounds);
   }
 
   #wasLate(name: string, withinRounds: number): boolean {

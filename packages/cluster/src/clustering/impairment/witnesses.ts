@@ -17,6 +17,11 @@ export interface Testimony {
   readonly peerBehindCount: number;
 }
 
+export interface ReceivedTestimony extends Testimony {
+  readonly nodeId: NodeId;
+  readonly ageMs: number;
+}
+
 export interface WitnessesOptions {
   readonly runtime: Runtime;
   readonly channel: Channel;
@@ -74,7 +79,7 @@ export class Witnesses {
   }
 
   /** Returns what each witness has said about a check in its latest reply, and how long ago that arrived. */
-  testimoniesOn(check: string): readonly (Testimony & { readonly nodeId: NodeId; readonly ageMs: number })[] {
+  testimoniesOn(check: string): readonly ReceivedTestimony[] {
     const nowMs = this.#options.runtime.monotonicMs();
     return [...this.#replies].flatMap(([nodeId, { atMs, checks }]) => {
       const testimony = checks.get(check);
