@@ -49,6 +49,8 @@ export interface Plan {
   readonly backend: Backend;
   readonly nodes: number;
   readonly hasGossip: boolean;
+  /** Whether the nodes hold locks. A node without a lock gives up sooner, and so is more easily misjudged. */
+  readonly hasLocks: boolean;
   readonly fault: FaultName;
   readonly faultMs: number;
   readonly part: (typeof partByFault)[FaultName];
@@ -86,6 +88,7 @@ export function drawPlan(random: RandomStream, size: Size = {}): Plan {
     // Of four nodes, three vote.
     nodes: size.nodes ?? (victim === 'observer' ? 4 : nodes),
     hasGossip,
+    hasLocks: random.chance(0.6),
     fault,
     faultMs: size.faultsMs ?? 300_000,
     part: partByFault[fault],

@@ -56,8 +56,10 @@ class LastingRun {
   constructor({ seed, size, isTold }: Job) {
     this.simulation = new Simulation({ seed });
     this.plan = drawPlan(this.simulation.random('plan'), size);
-    const { backend, nodes, hasGossip } = this.plan;
-    this.drawn = [`${backend}, ${nodes} nodes, ${hasGossip ? 'gossip' : 'heartbeats'}`];
+    const { backend, nodes, hasGossip, hasLocks } = this.plan;
+    this.drawn = [
+      `${backend}, ${nodes} nodes, ${hasGossip ? 'gossip' : 'heartbeats'}, ${hasLocks ? 'locks' : 'no locks'}`,
+    ];
     this.#deployment = new Deployment(this.simulation, this.plan, {
       onSingletonAct: (node, epoch) => this.#checkSingleton(node, epoch),
       onLog: isTold === true ? (line) => this.#note(line) : undefined,
@@ -69,6 +71,7 @@ class LastingRun {
     const { simulation, plan, workload, problems } = this;
     const deployment = this.#deployment;
     await deployment.start();
+    if (plan.hasLocks) workload.holdLocks();
     const loading = workload.run();
     this.#sample();
     await deployment.sleep(calmMs);

@@ -34,12 +34,17 @@ export class Workload {
     this.#deployment = deployment;
   }
 
+  /** Makes every node take locks until `stop`. */
+  holdLocks(): void {
+    for (const node of this.#deployment.nodes)
+      for (const name of ['shared', node.name]) void this.#holdLock(node, name);
+  }
+
   /** Resolves after `stop`, when all calls have ended. */
   async run(): Promise<void> {
     const { simulation, nodes } = this.#deployment;
     const random = simulation.random('load');
     const pending: Promise<void>[] = [];
-    for (const node of nodes) for (const name of ['shared', node.name]) void this.#holdLock(node, name);
     while (!this.#isStopped) {
       pending.push(this.#call(random.pick(nodes), random.pick(targets)));
       await this.#deployment.sleep(random.exponential(1_000 / callsPerSecond));
