@@ -2,7 +2,7 @@
 // node's incarnations, so handles and refs keep working after the node has rejoined the cluster.
 
 import { ActorError, type ActorSystem, type ClusterContext } from '@actor/core';
-import { entityAddress } from '../entity-engine/entities/entity-address.ts';
+import { entityAddress } from '../entity-engine/context/entity-address.ts';
 import type { Topics } from '../clustering/services/topics.ts';
 
 export function createClusterContext(system: ActorSystem, topics: Topics): ClusterContext {

@@ -11,7 +11,7 @@ import type { ChangedKinds } from '../../clustering/ownership/entity-type-spec.t
 import type { QueryTargets } from '../queries/finder.ts';
 import { Handovers, handoversFeature } from '../reminders/handovers.ts';
 import { PeerClocks } from '../reminders/peer-clocks.ts';
-import { entityAddress, readEntityAddress } from './entity-address.ts';
+import { entityAddress, readEntityAddress } from '../context/entity-address.ts';
 import { outsideAsyncContext } from '../../shared/async-context.ts';
 import type { WorkBudget } from '../../shared/shutdown.ts';
 import { closedGate } from './maintenance.ts';

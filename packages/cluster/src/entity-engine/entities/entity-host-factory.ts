@@ -13,7 +13,7 @@ import { Reminders } from '../reminders/reminders.ts';
 import { ShardSet } from '../shards/shard-set.ts';
 import { LoadShedder } from '../shedding/load-shedder.ts';
 import { RunOverloads } from '../shedding/run-overloads.ts';
-import { entityAddress, entityPath } from './entity-address.ts';
+import { entityAddress, entityPath } from '../context/entity-address.ts';
 import { createRecordLoadLimit } from '../shards/shard-records.ts';
 import type { Activation } from './activation.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';

@@ -37,7 +37,7 @@ import type { Shard } from '../shards/shard.ts';
 import type { ShardSet } from '../shards/shard-set.ts';
 import type { Backlog } from '../shedding/backlog.ts';
 import type { LoadShedder } from '../shedding/load-shedder.ts';
-import { entityAddress } from './entity-address.ts';
+import { entityAddress } from '../context/entity-address.ts';
 import { IdleScan } from './idle-scan.ts';
 import type { LocalPayloads } from './local-payloads.ts';
 import { ShardDrains, type ShardDrainsOptions } from './shard-drains.ts';

@@ -9,7 +9,7 @@ import { EntityChanges } from '../outbox/entity-changes.ts';
 import type { EntityTypeOutbox } from '../outbox/entity-type-outbox.ts';
 import { Inbox, type InboxOwner } from '../outbox/inbox.ts';
 import type { QueuedDelivery } from '../outbox/queued-delivery.ts';
-import { dequeueHandledMessages } from '../outbox/settle.ts';
+import { dequeueHandledMessages } from '../outbox/dequeue.ts';
 import { isNonEntityKey } from '../persistence/entity-key.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { TypeContext } from '../context/type-context.ts';

@@ -8,7 +8,7 @@ import { QueryService } from '../queries/query-service.ts';
 import { ShardOwners } from '../queries/shard-owners.ts';
 import { entityQueriesFeature, decodeJson, type Request, encodeJson } from '../queries/request.ts';
 import type { EntitiesInspection } from './entities-inspection.ts';
-import { entityAddress } from './entity-address.ts';
+import { entityAddress } from '../context/entity-address.ts';
 import { EntityState } from '../persistence/entity-state.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
 import type { Activation } from './activation.ts';

@@ -1,7 +1,7 @@
 // Resolves entity addresses, which refs use, and entity paths, which other nodes send to.
 
 import type { Recipient, Resolver } from '@actor/core/internal';
-import { entityAddress, isEntityId, readEntityAddress, readEntityPath } from './entity-address.ts';
+import { entityAddress, isEntityId, readEntityAddress, readEntityPath } from '../context/entity-address.ts';
 import { EntityRecipient } from './entity-recipient.ts';
 import type { EntityRouter } from './entity-router.ts';
 

@@ -32,7 +32,7 @@ import type { OwnershipSelector } from '../../clustering/ownership/ownership-sel
 import { Delivery } from '../reminders/delivery.ts';
 import { arrivalTimeOf, recordArrival, withAgeHeader, withoutAgeHeader } from '../reminders/arrivals.ts';
 import { BufferQuota } from './buffer-quota.ts';
-import { entityAddress, type EntityName, entityPath } from './entity-address.ts';
+import { entityAddress, type EntityName, entityPath } from '../context/entity-address.ts';
 import type { LocalPayloads } from './local-payloads.ts';
 
 type Watchable = Pick<Recipient, 'watch' | 'unwatch'>;

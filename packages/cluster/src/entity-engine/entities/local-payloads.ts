@@ -6,7 +6,7 @@ import { Envelope, withCopiedBytes } from '@actor/core/internal';
 import type { PayloadLimits } from '../../codec/msgpack-format.ts';
 import { NonPlainSearch } from '../../codec/non-plain-data.ts';
 import { notSerializable } from '../../codec/not-serializable.ts';
-import { entityAddress, type EntityName } from './entity-address.ts';
+import { entityAddress, type EntityName } from '../context/entity-address.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
 /** How this node's links treat payloads. */

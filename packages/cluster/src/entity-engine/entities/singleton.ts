@@ -3,7 +3,7 @@
 
 import type { Actor, Protocol } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import { entityAddress, type EntityName } from './entity-address.ts';
+import { entityAddress, type EntityName } from '../context/entity-address.ts';
 import { type EntityOptions, entityOptions, type EntityTypeConfig } from '../context/entity-options.ts';
 import { createEntityType } from './entity-type.ts';
 

@@ -30,7 +30,7 @@ import {
   outageDelayMs,
   retryDelayMs,
 } from './retry-policy.ts';
-import { type DequeueContext, dequeueHandledMessages } from './settle.ts';
+import { type DequeueContext, dequeueHandledMessages } from './dequeue.ts';
 
 /** What the inboxes of one entity type share. */
 export interface InboxContext extends DequeueContext {

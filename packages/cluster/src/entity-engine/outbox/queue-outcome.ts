@@ -9,7 +9,7 @@
 
 import { attemptsMax } from './retry-policy.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
-import { type DequeueContext, dequeueFromSource } from './settle.ts';
+import { type DequeueContext, dequeueFromSource } from './dequeue.ts';
 
 /** @param failure - the reason why the message was not applied, or undefined if it was handled without effect */
 export async function storeOutcomeInQueue(

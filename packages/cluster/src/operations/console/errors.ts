@@ -4,7 +4,7 @@
 
 import { type Failure, isActorError, type NodeId } from '@actor/core';
 import { isError, messageOf } from '@actor/core/plugin';
-import { readEntityAddress } from '../../entity-engine/entities/entity-address.ts';
+import { readEntityAddress } from '../../entity-engine/context/entity-address.ts';
 import { errorName, mayShowErrorText } from './inspect-filter.ts';
 import type { ConsoleRequest, ShownError } from './questions.ts';
 

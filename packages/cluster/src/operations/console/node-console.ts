@@ -12,7 +12,7 @@ import {
 } from '@actor/core';
 import { TaggedJson } from '@actor/core/plugin';
 import type { Entities } from '../../entity-engine/entities/entities.ts';
-import { entityAddress } from '../../entity-engine/entities/entity-address.ts';
+import { entityAddress } from '../../entity-engine/context/entity-address.ts';
 import type { FindableEntities } from '../../entity-engine/entities/entity-handle.ts';
 import { parseSource } from '../../entity-engine/outbox/queue-source.ts';
 import type { AnyFields } from '../../entity-engine/indexes/query.ts';

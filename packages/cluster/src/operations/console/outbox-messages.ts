@@ -4,7 +4,7 @@
 
 import { ActorError, type Runtime } from '@actor/core';
 import { type QueuedMessage, TaggedJson } from '@actor/core/plugin';
-import { entityAddress } from '../../entity-engine/entities/entity-address.ts';
+import { entityAddress } from '../../entity-engine/context/entity-address.ts';
 import { dueMsForExtraAttempt } from '../../entity-engine/outbox/local-failures.ts';
 import {
   type AnyDeliveryFailure,

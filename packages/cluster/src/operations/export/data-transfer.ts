@@ -5,7 +5,7 @@
 import { ActorError, isActorError, type Member, type NodeId, type Runtime } from '@actor/core';
 import { shardOf } from '@actor/core/internal';
 import type { Entities } from '../../entity-engine/entities/entities.ts';
-import { entityAddress } from '../../entity-engine/entities/entity-address.ts';
+import { entityAddress } from '../../entity-engine/context/entity-address.ts';
 import { createDequeuer } from './dequeuer.ts';
 import { ExportService, parseCursor } from './export-service.ts';
 import { importBatch } from './import-batch.ts';

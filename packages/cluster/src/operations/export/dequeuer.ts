@@ -5,7 +5,7 @@ import type { Runtime } from '@actor/core';
 import type { Entities } from '../../entity-engine/entities/entities.ts';
 import type { HandledMessage } from '../../entity-engine/persistence/outbox-marker.ts';
 import { parseSource, type SourceQueue } from '../../entity-engine/outbox/queue-source.ts';
-import { dequeueHandledMessages } from '../../entity-engine/outbox/settle.ts';
+import { dequeueHandledMessages } from '../../entity-engine/outbox/dequeue.ts';
 
 /** @param storedTypes - the entity types that any member stores. The queue of another type is out of reach. */
 export function createDequeuer(

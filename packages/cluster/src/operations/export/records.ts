@@ -1,7 +1,7 @@
 // The data records of an export file, and their validation. This is a stored format, which
 // docs/internals/storage-formats.md describes. The records that frame a file belong to `@actor/ops`.
 
-import { isEntityId } from '../../entity-engine/entities/entity-address.ts';
+import { isEntityId } from '../../entity-engine/context/entity-address.ts';
 
 /** An application value: as tagged JSON, or as the bytes of a serializer if JSON can't hold it. */
 export interface ExportedValue {

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { type DequeueContext, dequeueFromSource } from '../../src/entity-engine/outbox/settle.ts';
+import { type DequeueContext, dequeueFromSource } from '../../src/entity-engine/outbox/dequeue.ts';
 
 test('a failed message that seems to have left its queue is still removed with a write', async () => {
   const update = vi.fn(() => Promise.resolve());
