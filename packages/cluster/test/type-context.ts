@@ -3,7 +3,6 @@
 import { actor, type Protocol, silentLogger } from '@actor/core';
 import { expect } from 'vitest';
 import { createEntityType } from '../src/entity-engine/entities/entity-type.ts';
-import { openGate } from './open-gate.ts';
 import type { TypeContext } from '../src/entity-engine/context/type-context.ts';
 
 /** Returns the context of a type with one shard. It lacks the node's services, so pass those that the part uses. */
@@ -14,7 +13,8 @@ export function typeContext<A = unknown>(protocol: Protocol, given: Partial<Type
     kind: protocol.name,
     config: createEntityType(actor(protocol, { on }), options, () => expect.unreachable()),
     logger: silentLogger,
-    gate: openGate,
+    gate: { isOpen: true, isPaused: false, onOpen: () => () => {} },
+    ownership: { shardsOf: () => 1 } as never,
     isInMaintenance: false,
     resend: () => {},
     refuse: () => {},

@@ -1,11 +1,12 @@
 // Tests an owner with a node-local store, which reads several pages for one result.
 
-import { memoryStateStore, systemRuntime } from '@actor/core';
+import { memoryStateStore, systemRuntime, protocol } from '@actor/core';
 import { expect, test } from 'vitest';
 import { IndexDefinition } from '../../src/entity-engine/indexes/index-definition.ts';
 import { sortKeyRange } from '../../src/entity-engine/indexes/sort-keys.ts';
 import { StoreReader } from '../../src/entity-engine/queries/store-reader.ts';
 import { StoredRows } from '../../src/entity-engine/queries/stored-rows.ts';
+import { typeContext } from '../type-context.ts';
 
 test('an entity whose sort key changes between two page reads is counted once', async () => {
   await using store = memoryStateStore()();
@@ -24,21 +25,9 @@ test('an entity whose sort key changes between two page reads is counted once', 
     return page;
   };
   const read = store.read.bind(store);
-  const runtime = systemRuntime();
-  const rows = new StoredRows({
-    runtime,
-    kind: 'k',
-    index,
-    store: store.index,
-    read,
-    stateOf: () => undefined,
-  });
-  const reader = new StoreReader({
-    kind: 'k',
-    store: store.index,
-    indexed: { rows, builder: {} as never },
-    runtime,
-  });
+  const context = typeContext(protocol('k', {}), { runtime: systemRuntime() });
+  const rows = new StoredRows({ ...context, index, store: store.index, read, stateOf: () => undefined });
+  const reader = new StoreReader({ ...context, store: store.index, indexed: { rows, builder: {} as never } });
   expect(
     await reader.count({ list: 'at', ...sortKeyRange([]), descending: false }, { isWanted: () => true }),
   ).toBe(1_100);

@@ -18,7 +18,7 @@ import { ReminderMigration } from '../../src/entity-engine/legacy/reminder-migra
 import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import type { ShardSet } from '../../src/entity-engine/shards/shard-set.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
-import { openGate } from '../open-gate.ts';
+import { typeContext } from '../type-context.ts';
 
 let simulation: Simulation;
 let reminders: Reminders;
@@ -36,13 +36,8 @@ beforeEach(async () => {
   const migration = new ReminderMigration(silentLogger);
   shards = ownedShards();
   reminders = new Reminders({
-    gate: openGate,
-    runtime: simulation.runtime('a'),
-    logger: silentLogger,
-    protocol: protocol('bell', { ring: tell() }),
+    ...typeContext(protocol('bell', { ring: tell() }), { runtime: simulation.runtime('a'), shards }),
     soonMax: 40,
-    shards,
-    shardCount: () => 1,
     onOutcomeStored: () => {},
     mayActivate: () => true,
     copy: (value) => ({ copy: value, bytes: 1 }),

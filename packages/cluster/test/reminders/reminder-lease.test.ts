@@ -1,11 +1,11 @@
-import { message, protocol, silentLogger, tell } from '@actor/core';
+import { message, protocol, tell } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import type { Delivery } from '../../src/entity-engine/reminders/delivery.ts';
 import { ReminderList } from '../../src/entity-engine/reminders/reminder-list.ts';
 import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
-import { openGate } from '../open-gate.ts';
+import { typeContext } from '../type-context.ts';
 
 function setUp() {
   const simulation = new Simulation({ seed: 1 });
@@ -20,14 +20,9 @@ function setUp() {
   const shards = ownedShards(ownership);
   const sent: Delivery[] = [];
   const reminders = new Reminders({
-    gate: openGate,
-    runtime: simulation.runtime('a'),
-    logger: silentLogger,
+    ...typeContext(protocol('bell', { ring: tell() }), { runtime: simulation.runtime('a'), shards }),
     store: undefined,
-    shards,
-    shardCount: () => 1,
     onOutcomeStored: () => {},
-    protocol: protocol('bell', { ring: tell() }),
     mayActivate: () => ownership.isHeld,
     copy: (value) => ({ copy: value, bytes: 1 }),
     open: async () => new ReminderList(kept),

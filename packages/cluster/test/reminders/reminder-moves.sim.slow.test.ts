@@ -1,22 +1,11 @@
 // Tests reminders when their entities move and when their nodes crash.
-import {
-  actor,
-  ask,
-  Envelope,
-  message,
-  Method,
-  protocol,
-  type ReplySink,
-  silentLogger,
-  tell,
-} from '@actor/core';
+import { actor, ask, Envelope, message, Method, protocol, type ReplySink, tell } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type ClusterManager, type EntitiesOf, replicatedState } from '../../src/index.ts';
 import { createSystemRequestHandlers } from '../../src/entity-engine/entities/system-requests.ts';
 import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
 import { World } from '../world.ts';
-import { openGate } from '../open-gate.ts';
 import { typeContext } from '../type-context.ts';
 
 let world: World;
@@ -107,12 +96,7 @@ test('a remind request that arrives while the shard changes owner is routed agai
   // The shard has left and come back since the request arrived.
   ownership.epoch = 2;
   const reminders = new Reminders({
-    gate: openGate,
-    runtime,
-    logger: silentLogger,
-    protocol: Bell,
-    shards,
-    shardCount: () => 1,
+    ...typeContext(Bell, { runtime, shards }),
     onOutcomeStored: () => {},
     mayActivate: () => true,
     send: () => {},

@@ -12,17 +12,18 @@ export interface EntityName {
 const entityAddressScheme = 'entity://';
 const idMaxBytes = 1_024;
 
-/**
- * Returns the address of an entity.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the id is too long or is not a well-formed string.
- */
+/** @throws {@link ActorError} ACTOR_CONFIG_INVALID if the id is too long or is not a well-formed string. */
+export function requireEntityId(id: string): void {
+  if (isEntityId(id)) return;
+  const why = `id: an entity id must be a well-formed Unicode string of at most ${idMaxBytes} bytes in UTF-8.`;
+  throw new ActorError('ACTOR_CONFIG_INVALID', why, {
+    details: { path: 'id', value: String(id).slice(0, 64) },
+  });
+}
+
+/** Returns the address of an entity. @throws as {@link requireEntityId} does. */
 export function entityAddress({ kind, id }: EntityName): string {
-  if (!isEntityId(id)) {
-    const why = `id: an entity id must be a well-formed Unicode string of at most ${idMaxBytes} bytes in UTF-8.`;
-    throw new ActorError('ACTOR_CONFIG_INVALID', why, {
-      details: { path: 'id', value: String(id).slice(0, 64) },
-    });
-  }
+  requireEntityId(id);
   return `${entityAddressScheme}${kind}/${id}`;
 }
 

@@ -11,7 +11,7 @@ import type { ChangedKinds } from '../../clustering/ownership/entity-type-spec.t
 import type { QueryTargets } from '../queries/finder.ts';
 import { Handovers, handoversFeature } from '../reminders/handovers.ts';
 import { PeerClocks } from '../reminders/peer-clocks.ts';
-import { entityAddress, readEntityAddress } from '../context/entity-address.ts';
+import { readEntityAddress } from '../context/entity-address.ts';
 import { outsideAsyncContext } from '../../shared/async-context.ts';
 import type { WorkBudget } from '../../shared/shutdown.ts';
 import { closedGate } from './maintenance.ts';
@@ -110,8 +110,6 @@ export class Entities implements OutboxReceivers {
       ...options,
       gate: options.isInMaintenance ? closedGate : options.gate,
       channel: openChannel('outbox', 'user'),
-      ref: (...to) => localSystem.ref(...to),
-      requireEntityId: (id) => void entityAddress({ kind: '', id }),
       receivers: this,
       clock: new RetentionClock(runtime, this.#peerClocks),
     });

@@ -119,12 +119,10 @@ export class EntityHostFactory {
     deletions: Deletions | undefined,
   ): Reminders {
     const { peerClocks, handovers, departure, hosts } = this.#options;
-    const { kind, config, ownership, shards, localSystem, refOf } = context;
+    const { kind, shards, localSystem, refOf } = context;
     peerClocks.startPolling();
     return new Reminders({
       ...context,
-      protocol: config.actor.protocol,
-      shardCount: () => ownership.shardsOf(kind) ?? 1,
       // Don't fire reminders of an entity type that this leaving node keeps only to finish background work.
       // The next owner fires them.
       mayActivate: (number) => shards.acquireIfStaying(number) !== undefined && !departure.retains(kind),
@@ -133,7 +131,6 @@ export class EntityHostFactory {
       open: (shard, onLost, index) => typeStore.openReminders(shard, onLost, index),
       store: typeStore.reminderStorage,
       expiry: {
-        kind,
         clocks: peerClocks,
         handovers,
         hasUnqueuedMessages: () => deletions?.hasWaitingMessages === true,

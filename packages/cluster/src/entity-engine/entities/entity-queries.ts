@@ -1,14 +1,11 @@
 // Serves the entity queries of one node incarnation. Queries are answered from the stores, and travel between
 // nodes as entity messages.
 
-import type { ActorRef, NodeId } from '@actor/core';
-import { shardOf } from '@actor/core/internal';
 import type { QueryTargets } from '../queries/finder.ts';
 import { QueryService } from '../queries/query-service.ts';
 import { ShardOwners } from '../queries/shard-owners.ts';
 import { entityQueriesFeature, decodeJson, type Request, encodeJson } from '../queries/request.ts';
 import type { EntitiesInspection } from './entities-inspection.ts';
-import { entityAddress } from '../context/entity-address.ts';
 import { EntityState } from '../persistence/entity-state.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
 import type { Activation } from './activation.ts';
@@ -26,30 +23,16 @@ export class EntityQueries {
 
   /** Registers an entity type that this node hosts. */
   host(context: TypeContext<Activation>, typeStore: EntityTypeStore | undefined): void {
-    const { kind, nodeId, ownerships, runtime, logger, shards: shardSet } = context;
-    const { actor, args, index, ignoreUnnamedStates } = context.config;
-    const shards = (): number => ownerships.of(kind).shardsOf(kind) ?? 1;
     const queries = new QueryService({
-      kind,
-      nodeId,
-      index,
-      store: typeStore?.store,
-      gate: typeStore?.store.indexed && typeStore,
-      owners: this.#shardOwnersOf(kind),
-      shards,
-      runtime,
-      logger,
-      ignoreUnnamedStates,
+      ...context,
+      typeStore,
       unnamed: typeStore?.createUnnamedStatesCheck(),
-      holdsState: (stored) => typeStore?.isEntityState(stored) === true,
-      stateOf: (id, stored) => typeStore?.decodeState(stored, () => actor.definition.state?.(args(id))),
-      stayingShard: (number) => shardSet.acquireIfStaying(number),
-      markRowStale: (id) => {
-        const loaded = shardSet.latest(shardOf(id, shards()))?.activations.get(id)?.keeper;
+      markRowStale: (id, shard) => {
+        const loaded = context.shards.latest(shard)?.activations.get(id)?.keeper;
         return !(loaded instanceof EntityState) || loaded.markRowStale();
       },
     });
-    this.#queryServicesByType.set(kind, queries);
+    this.#queryServicesByType.set(context.kind, queries);
   }
 
   /**
@@ -86,7 +69,7 @@ export class EntityQueries {
   queryTargets(kind: string): QueryTargets {
     return {
       local: this.#queryServicesByType.get(kind),
-      owners: this.#shardOwnersOf(kind),
+      owners: new ShardOwners(this.#context, kind),
       runtime: this.#context.runtime,
     };
   }
@@ -94,17 +77,5 @@ export class EntityQueries {
   /** Answers an encoded query that was sent to this node as the owner of a shard. */
   async answer(kind: string, request: string): Promise<string> {
     return encodeJson(await this.#queryServicesByType.get(kind)?.answer(decodeJson(request) as Request));
-  }
-
-  #shardOwnersOf(kind: string): ShardOwners {
-    const { ownerships, localSystem, features } = this.#context;
-    return new ShardOwners({
-      kind,
-      shards: () => ownerships.of(kind).shardsOf(kind),
-      ownerOf: (shard) => ownerships.of(kind).ownerOf(kind, shard)?.nodeId,
-      lacksQuerySupport: (nodeId: NodeId) =>
-        features.isIntroduced(nodeId) && !features.isKnownBy(nodeId, entityQueriesFeature),
-      refOf: (id): ActorRef => localSystem.ref(entityAddress({ kind, id }), {}),
-    });
   }
 }

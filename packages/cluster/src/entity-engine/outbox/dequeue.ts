@@ -28,7 +28,7 @@ export async function dequeueHandledMessages(
 ): Promise<ReadonlyMap<string, unknown>> {
   const handled = changes.durablyHandledMessages;
   const errors = new Map<string, unknown>();
-  const settleSource = async (source: string): Promise<void> => {
+  const dequeue = async (source: string): Promise<void> => {
     const messages = handled.filter((message) => message.source === source);
     try {
       await dequeueFromSource(context, receiver, source, messages);
@@ -37,7 +37,7 @@ export async function dequeueHandledMessages(
       errors.set(source, error);
     }
   };
-  await Promise.all([...new Set(handled.map(({ source }) => source))].map(settleSource));
+  await Promise.all([...new Set(handled.map(({ source }) => source))].map(dequeue));
   return errors;
 }
 

@@ -35,6 +35,7 @@ import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
 import { changeOverheadBytes, changesMaxBytes, freeItemBytes, StagedChanges } from './staged-changes.ts';
 import { StoredReplies } from '../deduplication/stored-replies.ts';
+import { requireEntityId } from '../context/entity-address.ts';
 
 /** What all entities of one type share. */
 export interface EntityChangesContext {
@@ -48,8 +49,6 @@ export interface EntityChangesContext {
   readonly keyPolicy: KeyArchivePolicy;
   /** Resolves with true if any queue in the cluster may hold a matching message. */
   searchQueues(search: QueueSearch): Promise<boolean>;
-  /** Throws if the string can't be the id of an entity. */
-  readonly requireEntityId: (id: string) => void;
   isBacklogFull(receiver: string, sender: string): boolean;
   /** Called after a write has inserted these messages. */
   onSent(messages: readonly NewMessage[]): void;
@@ -203,7 +202,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   }
 
   sendBeyondLimit(type: string, id: string, message: MessageContent, protocol?: Protocol): void {
-    const { runtime, codec, requireEntityId } = this.#context;
+    const { runtime, codec } = this.#context;
     this.#requireQueueStore('ctx.outbox()');
     requireEntityId(id);
     const receiver = `${type}/${id}`;

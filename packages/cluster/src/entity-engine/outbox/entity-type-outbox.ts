@@ -43,7 +43,6 @@ interface EntityTypeOutboxOptions extends TypeContext {
   readonly source: string;
   readonly payloads: StateFormat;
   readonly clock: RetentionClock;
-  readonly requireEntityId: (id: string) => void;
 }
 
 /** The shortest time between two log lines about the same recurring failure. */
@@ -57,7 +56,6 @@ export class EntityTypeOutbox implements EntityChangesContext, InboxContext {
   readonly versions: MessageVersions;
   readonly payloads: StateFormat;
   readonly keyPolicy: KeyArchivePolicy;
-  readonly requireEntityId: (id: string) => void;
   readonly finalErrors: Map<string, ActorError> = new Map();
   readonly localFailures: LocalFailures;
   readonly #node: NodeOutbox;
@@ -77,7 +75,6 @@ export class EntityTypeOutbox implements EntityChangesContext, InboxContext {
     this.versions = node.versions;
     this.payloads = options.payloads;
     this.keyPolicy = new KeyArchivePolicy(options);
-    this.requireEntityId = options.requireEntityId;
   }
 
   queueStore(): QueueStore | undefined {

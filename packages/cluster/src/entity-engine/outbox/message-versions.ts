@@ -5,7 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 
-import { ActorError, type Logger, type Protocol, type StandardSchema, type Undelivered } from '@actor/core';
+import { ActorError, type Protocol, type StandardSchema, type Undelivered } from '@actor/core';
 import {
   messageVersionOf,
   parseStoredName,
@@ -16,9 +16,9 @@ import {
 import { conform, type MessageContent, type QueuedMessage } from '@actor/core/plugin';
 import { describeNewerVersion, migratePayload } from '../persistence/message-migration.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 
-export interface MessageVersionsOptions {
-  readonly logger: Logger;
+export interface MessageVersionsOptions extends EngineContext {
   /** Returns the protocol of an entity type that this node hosts, or has passed to `cluster.entities()`. */
   readonly protocolOf: (kind: string) => Protocol | undefined;
 }

@@ -2,16 +2,14 @@
 // This service finds the queue for a given name, and notifies the node that owns a receiver when messages are
 // waiting for it. It also runs a periodic scanner for each store that has a queue.
 
-import { ActorError, type Logger, type NodeId, type Runtime } from '@actor/core';
-import { aboutEntity, type BridgePort, shardOf } from '@actor/core/internal';
+import { ActorError, type NodeId } from '@actor/core';
+import { aboutEntity, shardOf } from '@actor/core/internal';
 import { LogThrottle } from '@actor/core/plugin';
 import { outsideAsyncContext } from '../../shared/async-context.ts';
 import type { Owner } from '../../clustering/ownership/ownership.ts';
-import type { OwnershipSelector } from '../../clustering/ownership/ownership-selector.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { RpcContext } from '../../clustering/remoting/node-rpc.ts';
-import type { WorkGate } from '../../shared/work-gate.ts';
 import { BacklogGuard } from './backlog-guard.ts';
 import { EntityTypeOutbox, isSameStore, logIntervalMs, type NodeOutbox } from './entity-type-outbox.ts';
 import { MessageCodec, createFailureMessage } from './message-codec.ts';
@@ -27,16 +25,8 @@ import type { ScanShare } from './scan-share.ts';
 import type { RetentionClock } from '../deduplication/retention-clock.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
-export interface OutboxServiceOptions extends RpcContext, Pick<MessageVersionsOptions, 'protocolOf'> {
-  readonly nodeId: NodeId;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-  readonly ownerships: Pick<OwnershipSelector, 'of' | 'entityTypes'>;
-  readonly gate: WorkGate;
+export interface OutboxServiceOptions extends MessageVersionsOptions, RpcContext {
   readonly clock: RetentionClock;
-  readonly peers: () => readonly NodeId[];
-  readonly ref: BridgePort['ref'];
-  readonly requireEntityId: (id: string) => void;
   readonly receivers: OutboxReceivers;
 }
 
@@ -73,7 +63,7 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
 
   constructor(options: OutboxServiceOptions) {
     this.#options = options;
-    this.codec = new MessageCodec(options.ref);
+    this.codec = new MessageCodec((...to) => options.localSystem.ref(...to));
     this.#searchLog = new LogThrottle(options.runtime, logIntervalMs);
     this.versions = new MessageVersions(options);
     this.#channel = new OutboxChannel(options, this);
@@ -103,10 +93,10 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
 
   /** Registers an entity type that has a store. */
   registerEntityType(context: TypeContext, store: StoreAdapter, payloads: StateFormat): EntityTypeOutbox {
-    const { clock, requireEntityId } = this.#options;
+    const { clock } = this.#options;
     this.#stores.set(context.kind, store);
     const source = this.#queueSourceOf(context.kind, store);
-    return new EntityTypeOutbox(this, { ...context, store, source, payloads, clock, requireEntityId });
+    return new EntityTypeOutbox(this, { ...context, store, source, payloads, clock });
   }
 
   /**
@@ -114,7 +104,7 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
    * already being scanned for another entity type. The store must have started.
    */
   startScanning(kind: string): void {
-    const { runtime, logger } = this.#options;
+    const { runtime } = this.#options;
     const { signal } = this.#stopping;
     const adapter = this.#stores.get(kind);
     const store = adapter?.queueStore;
@@ -124,12 +114,9 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
     const source = this.#queueSourceOf(kind, adapter);
     const notify = (receiver: string): boolean => this.notify(receiver, source);
     const scanner = new QueueScanner({
+      ...this.#options,
       store,
-      runtime,
-      logger,
       signal,
-      gate: this.#options.gate,
-      clock: this.#options.clock,
       notify,
       ownerOf: (receiver) => {
         const owner = this.#ownerOf(receiver);

@@ -2,10 +2,8 @@
 // notifications, and finds the messages that were inserted from outside the cluster. If several nodes share a
 // store, each scans a part of the queue, in proportion to the number of shards that it owns.
 
-import type { Logger, Runtime } from '@actor/core';
 import { pause, queueCountMax, type QueueHead } from '@actor/core/plugin';
 import type { QueueStore } from '../persistence/store-adapter.ts';
-import type { WorkGate } from '../../shared/work-gate.ts';
 import { CleanupRunner } from '../collections/cleanup-runner.ts';
 import { isCleanupDue } from '../collections/item-cleanup.ts';
 import { deadLetterReceiver } from './message-codec.ts';
@@ -20,13 +18,11 @@ import {
 } from './scan-share.ts';
 import { resendStrandedReplies } from './stranded-replies.ts';
 import type { RetentionClock } from '../deduplication/retention-clock.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 
-export interface QueueScannerOptions {
+export interface QueueScannerOptions extends EngineContext {
   readonly store: QueueStore;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
   readonly signal: AbortSignal;
-  readonly gate: WorkGate;
   readonly clock: RetentionClock;
   readonly share: () => ScanShare;
   /** Notifies a receiver. Returns false if no node owns it. */

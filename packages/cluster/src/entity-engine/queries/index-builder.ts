@@ -3,7 +3,7 @@
 // Entities that can't be indexed are skipped, and retried on a timer. While another node builds the same index, this
 // one only waits, to continue if that node stops.
 
-import { isActorError, type Logger, type Runtime } from '@actor/core';
+import { isActorError } from '@actor/core';
 import { type IndexRow, isRowStamp, pause, type StateIndex } from '@actor/core/plugin';
 import { outsideAsyncContext } from '../../shared/async-context.ts';
 import { BuildConflicts } from './build-conflicts.ts';
@@ -17,8 +17,9 @@ import {
   type StoredRows,
   unindexedEntitiesMax,
 } from './stored-rows.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-export interface IndexBuilderOptions {
+export interface IndexBuilderOptions extends TypeContext {
   readonly index: IndexDefinition;
   readonly rows: StoredRows;
   readonly store: StateIndex;
@@ -29,8 +30,6 @@ export interface IndexBuilderOptions {
   readonly announce: (id: string) => Promise<boolean>;
   /** Claims the build for this node. Resolves with false if another node is building the same index. */
   readonly claim: () => Promise<boolean>;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
 }
 
 const keysPerBatch = staleRowsMax + 1;

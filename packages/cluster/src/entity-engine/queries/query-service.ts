@@ -1,22 +1,14 @@
 // Answers the queries on one entity type, on a node that hosts its actor. A cluster-wide store answers for
 // all entities. With node-local stores, each owner answers for its shards, and the results are merged.
 
-import {
-  ActorError,
-  type AskOptions,
-  isActorError,
-  type Logger,
-  type NodeId,
-  type Runtime,
-} from '@actor/core';
+import { ActorError, type AskOptions, isActorError } from '@actor/core';
 import { shardOf } from '@actor/core/internal';
 import { type IndexHit, pause, storageError, type StoredState } from '@actor/core/plugin';
-import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { Shard } from '../shards/shard.ts';
 import { BuildClaims } from './build-claims.ts';
 import { idOf, type IndexDefinition } from '../indexes/index-definition.ts';
 import { IndexBuilder } from './index-builder.ts';
-import { type ShardOwners, shardsMovingError } from './shard-owners.ts';
+import { ShardOwners, shardsMovingError } from './shard-owners.ts';
 import { toPageItem, toPageItems } from './page-items.ts';
 import {
   cursorSortKey,
@@ -30,6 +22,7 @@ import type { AnyFields, FoundPage } from '../indexes/query.ts';
 import type { PartialResultRequest, Request } from './request.ts';
 import { mergeHits, StoreReader, type StoreReaderOptions } from './store-reader.ts';
 import { isUnindexable, StoredRows, type StoredRowsOptions } from './stored-rows.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
 /** Tracks the states that a store can't list, because an earlier release stored them without their ids. */
 export interface UnnamedStatesCheck {
@@ -44,31 +37,23 @@ export interface UnnamedStatesCheck {
   stop(): void;
 }
 
-export interface QueryServiceOptions {
-  readonly kind: string;
-  readonly nodeId: NodeId;
-  readonly index: IndexDefinition | undefined;
-  readonly store: Pick<StoreAdapter, 'scope' | 'read' | 'indexed'> | undefined;
-  /** Rejects queries on the wrong store, and while an import of the type is unfinished. */
-  readonly gate?: { ifOpen(body: () => Promise<unknown>): Promise<unknown> } | undefined;
-  readonly stateOf: StoredRowsOptions['stateOf'];
-  /** Returns whether a record holds a state, as opposed to nothing or a tombstone. */
-  readonly holdsState: (stored: Parameters<StoredRowsOptions['stateOf']>[1]) => boolean;
+/** What queries need of an `EntityTypeStore`. */
+interface QueriedStore {
+  ifOpen(body: () => Promise<unknown>): Promise<unknown>;
+  isEntityState(stored: StoredState): boolean;
+  decodeState(stored: StoredState, initial: () => unknown): { readonly state: unknown } | undefined;
+}
+
+export interface QueryServiceOptions extends TypeContext {
+  /** Undefined if the entity type has no store. */
+  readonly typeStore: QueriedStore | undefined;
   /** Tracks states whose entity ids the store doesn't know. Undefined if the store has no index. */
   readonly unnamed: UnnamedStatesCheck | undefined;
-  /** Whether queries may run while the store has states whose entity ids it doesn't know. */
-  readonly ignoreUnnamedStates: boolean;
-  readonly owners: ShardOwners;
-  readonly shards: () => number;
-  /** Returns the shard if this node owns it, holds its lease, and is not handing it over. */
-  readonly stayingShard: (number: number) => Shard | undefined;
   /**
    * Makes an active entity send its full index row with its next write. Returns false while a write is in
    * flight.
    */
-  readonly markRowStale: (id: string) => boolean;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
+  readonly markRowStale: (id: string, shard: number) => boolean;
 }
 
 /** The delay before a query is retried while shards are moving. */
@@ -77,6 +62,7 @@ const shardMoveWaitMaxMs = 3_000;
 
 export class QueryService {
   readonly #options: QueryServiceOptions;
+  readonly #owners: ShardOwners;
   readonly #planner: Planner;
   readonly #buildClaims = new BuildClaims();
   readonly #rowsAndBuilder: StoreReaderOptions['indexed'];
@@ -84,12 +70,17 @@ export class QueryService {
   readonly #reader: StoreReader | undefined;
 
   constructor(options: QueryServiceOptions) {
-    const { kind, index, stateOf, owners, runtime, logger } = options;
+    const { kind, config, typeStore } = options;
+    const { index, actor, args } = config;
+    const owners = new ShardOwners(options, kind);
+    this.#owners = owners;
     this.#options = options;
     this.#planner = new Planner(kind, index?.allCompositeIndexes, index?.sparseIndexNames);
-    if (options.store?.indexed === undefined) return;
-    const { index: store, read } = options.store.indexed;
-    const rows = index && new StoredRows({ kind, index, store, read, stateOf, runtime });
+    if (config.store?.indexed === undefined) return;
+    const { index: store, read } = config.store.indexed;
+    const stateOf: StoredRowsOptions['stateOf'] = (id, stored) =>
+      typeStore?.decodeState(stored, () => actor.definition.state?.(args(id)));
+    const rows = index && new StoredRows({ ...options, index, store, read, stateOf });
     // Tell the entity's owner before its index row is rewritten, so that the owner sends a complete row with
     // its next write. An owner whose library release has no queries needs no notice, because each of its
     // writes removes the row anyway.
@@ -99,16 +90,15 @@ export class QueryService {
       rows && {
         rows,
         builder: new IndexBuilder({
+          ...options,
           index,
           rows,
           store,
           announce,
           claim: () => this.#claimBuild(index),
-          runtime,
-          logger,
         }),
       };
-    this.#reader = new StoreReader({ kind, store, indexed: this.#rowsAndBuilder, runtime });
+    this.#reader = new StoreReader({ ...options, store, indexed: this.#rowsAndBuilder });
   }
 
   /**
@@ -124,13 +114,13 @@ export class QueryService {
     return {
       unindexed: (unindexedKeys?.size ?? 0) - newerVersionCount,
       newerStates: newerVersionCount,
-      unnamed: this.#options.ignoreUnnamedStates ? 0 : (this.#options.unnamed?.count ?? 0),
+      unnamed: this.#options.config.ignoreUnnamedStates ? 0 : (this.#options.unnamed?.count ?? 0),
     };
   }
 
   /** True if the store is node-local, so that only the owner of an entity has its state. */
   get #isNodeLocal(): boolean {
-    return this.#options.store?.scope === 'node';
+    return this.#options.config.store?.scope === 'node';
   }
 
   /**
@@ -161,9 +151,11 @@ export class QueryService {
    * @param options - apply to the requests that are sent to other nodes
    */
   async answer(request: Request, options?: AskOptions): Promise<unknown> {
+    // A store with an index must not be queried if it is the wrong one, or while an import is unfinished.
+    const typeStore = this.#reader && this.#options.typeStore;
     const answer = async (): Promise<unknown> => this.#answer(request, options);
     try {
-      return await (this.#options.gate?.ifOpen(answer) ?? answer());
+      return await (typeStore?.ifOpen(answer) ?? answer());
     } catch (error) {
       options?.signal?.throwIfAborted();
       throw storageError(error, `finding entities of "${this.#options.kind}"`);
@@ -178,7 +170,7 @@ export class QueryService {
         return this.#count(request.query, options);
       case 'exists':
         return this.#isNodeLocal
-          ? this.#options.owners.ask(request.id, { ...request, kind: 'stored' }, options)
+          ? this.#owners.ask(request.id, { ...request, kind: 'stored' }, options)
           : this.#isStored(request.id);
       case 'stored':
         return this.#isStored(request.id);
@@ -190,11 +182,11 @@ export class QueryService {
           row,
         }));
       case 'lists':
-        return this.#options.index?.lists ?? [];
+        return this.#options.config.index?.lists ?? [];
       case 'part':
         return this.#answerForOwnedShards(request);
       case 'announce':
-        return this.#options.markRowStale(request.id);
+        return this.#options.markRowStale(request.id, shardOf(request.id, this.#owners.shardCount ?? 1));
       case 'claim-build':
         return this.#buildClaims.claim(
           request.definition,
@@ -209,8 +201,10 @@ export class QueryService {
   /** Resolves with false if another node is building the index. Without a reply, as from an earlier release, this node builds. */
   async #claimBuild({ stampFieldName: definition }: IndexDefinition): Promise<boolean> {
     if (this.#isNodeLocal) return true;
-    const { owners, nodeId } = this.#options;
-    return (await owners.ask('0', { kind: 'claim-build', definition, nodeId }).catch(() => true)) !== false;
+    const { nodeId } = this.#options;
+    return (
+      (await this.#owners.ask('0', { kind: 'claim-build', definition, nodeId }).catch(() => true)) !== false
+    );
   }
 
   async #find(query: Query, options: AskOptions | undefined): Promise<FoundPage<AnyFields>> {
@@ -225,7 +219,7 @@ export class QueryService {
     query: Query,
     options: AskOptions | undefined,
   ): Promise<FoundPage<AnyFields>> {
-    const { index, owners } = this.#options;
+    const { index } = this.#options.config;
     const { after, allowIncomplete } = query;
     const plan = after === undefined ? whole : narrowPlanAfter(whole, cursorSortKey(after));
     const isRedefined = (): boolean =>
@@ -246,7 +240,7 @@ export class QueryService {
     if (index === undefined || this.#rowsAndBuilder === undefined)
       return { items: page.map((hit) => toPageItem({ ...hit, fields: {} })), next };
     const fromOwner = async (key: string): Promise<StoredState> =>
-      (await owners.ask(idOf(key), { kind: 'state', id: idOf(key) }, options)) as StoredState;
+      (await this.#owners.ask(idOf(key), { kind: 'state', id: idOf(key) }, options)) as StoredState;
     const source = { index, ...this.#rowsAndBuilder, readRemote: this.#isNodeLocal ? fromOwner : undefined };
     const items = await toPageItems(
       page,
@@ -271,16 +265,17 @@ export class QueryService {
   }
 
   async #requireAllIdsKnown({ allowIncomplete }: Pick<Query, 'allowIncomplete'>): Promise<void> {
-    if (allowIncomplete !== true && !this.#options.ignoreUnnamedStates)
+    if (allowIncomplete !== true && !this.#options.config.ignoreUnnamedStates)
       await this.#options.unnamed?.assertNoUnnamedStates();
   }
 
   async #isStored(id: string): Promise<boolean> {
-    return this.#options.holdsState(await this.#readStoredState(id));
+    const stored = await this.#readStoredState(id);
+    return this.#options.typeStore?.isEntityState(stored) === true;
   }
 
   async #readStoredState(id: string): Promise<StoredState> {
-    const { kind, store } = this.#options;
+    const { name: kind, store } = this.#options.config;
     if (store?.read === undefined) throw this.#notQueryableError();
     return store.read(`${kind}/${id}`);
   }
@@ -289,17 +284,17 @@ export class QueryService {
     part: Omit<PartialResultRequest, 'kind' | 'shards'>,
     options: AskOptions | undefined,
   ): Promise<T[]> {
-    const { index, owners, runtime } = this.#options;
+    const { config, runtime } = this.#options;
     const endMs = runtime.monotonicMs() + Math.min(shardMoveWaitMaxMs, (options?.timeoutMs ?? Infinity) / 2);
     const ask = (shards: readonly number[]): Promise<unknown> =>
-      owners.ask(
-        owners.findIdRoutedToShards(shards),
-        { kind: 'part', ...part, shards, stateVersion: index?.stateVersion },
+      this.#owners.ask(
+        this.#owners.findIdRoutedToShards(shards),
+        { kind: 'part', ...part, shards, stateVersion: config.index?.stateVersion },
         options,
       );
     for (;;) {
       try {
-        return (await Promise.all(owners.shardsByOwner().map(ask))) as T[];
+        return (await Promise.all(this.#owners.shardsByOwner().map(ask))) as T[];
       } catch (error) {
         const isMoving = isActorError(error) && error.details['isMoving'] === true;
         if (!isMoving || runtime.monotonicMs() + shardMoveRetryMs >= endMs) throw error;
@@ -316,7 +311,7 @@ export class QueryService {
     stateVersion,
     allowIncomplete,
   }: PartialResultRequest): Promise<unknown> {
-    const { kind, index, stayingShard } = this.#options;
+    const { name: kind, index } = this.#options.config;
     const reader = this.#requireReader();
     const isOtherVersion = stateVersion !== undefined && stateVersion !== index?.stateVersion;
     if (plan.list !== undefined && (isOtherVersion || index?.hasCompositeIndex(plan.list) !== true)) {
@@ -324,9 +319,10 @@ export class QueryService {
       throw new ActorError('ACTOR_SHARD_MOVING', why, { details: { kind, list: plan.list } });
     }
     await this.#requireAllIdsKnown({ allowIncomplete });
+    const stayingShard = (number: number): Shard | undefined => this.#options.shards.acquireIfStaying(number);
     const owned = shards.map(stayingShard);
     if (owned.includes(undefined)) throw shardsMovingError(kind);
-    const [wanted, total] = [new Set(shards), this.#options.shards()];
+    const [wanted, total] = [new Set(shards), this.#owners.shardCount ?? 1];
     const isWanted = wanted.size === total ? undefined : (id: string) => wanted.has(shardOf(id, total));
     const answer = await (limit === undefined
       ? reader.count(plan, { isWanted, allowIncomplete })
@@ -341,7 +337,7 @@ export class QueryService {
   }
 
   #notQueryableError(): ActorError {
-    const { kind, store } = this.#options;
+    const { name: kind, store } = this.#options.config;
     const what = store === undefined ? 'they have no store' : 'their store has no `index`';
     const why = `store: entities of "${kind}" can't be queried because ${what}. Use replicatedState(), postgres().state or another built-in store.`;
     return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });

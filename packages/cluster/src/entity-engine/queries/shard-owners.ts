@@ -1,25 +1,34 @@
 // Sends query requests to the owners of an entity type's shards. A node whose release doesn't support queries
 // is never asked, because it would treat the request as a message and activate an entity.
 
-import { ActorError, type ActorRef, type AskOptions, isActorError, type NodeId } from '@actor/core';
+import { ActorError, type AskOptions, isActorError, type NodeId } from '@actor/core';
 import { EntityProtocol, shardOf } from '@actor/core/internal';
-import { decodeJson, type Request, encodeJson } from './request.ts';
-
-export interface ShardOwnersOptions {
-  readonly kind: string;
-  /** Returns the shard count, or undefined while no node is known to host the entity type. */
-  readonly shards: () => number | undefined;
-  readonly ownerOf: (shard: number) => NodeId | undefined;
-  /** Returns whether the node is known to run a release without queries. */
-  readonly lacksQuerySupport: (nodeId: NodeId) => boolean;
-  readonly refOf: (id: string) => ActorRef;
-}
+import { decodeJson, type Request, encodeJson, entityQueriesFeature } from './request.ts';
+import { entityAddress } from '../context/entity-address.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 
 export class ShardOwners {
-  readonly #options: ShardOwnersOptions;
+  readonly #context: EngineContext;
+  readonly #kind: string;
 
-  constructor(options: ShardOwnersOptions) {
-    this.#options = options;
+  /** This node needn't host the entity type. */
+  constructor(context: EngineContext, kind: string) {
+    this.#context = context;
+    this.#kind = kind;
+  }
+
+  /** Undefined while no node is known to host the entity type. */
+  get shardCount(): number | undefined {
+    return this.#context.ownerships.of(this.#kind).shardsOf(this.#kind);
+  }
+
+  #ownerOf(shard: number): NodeId | undefined {
+    return this.#context.ownerships.of(this.#kind).ownerOf(this.#kind, shard)?.nodeId;
+  }
+
+  #isWithoutQueries(nodeId: NodeId): boolean {
+    const { features } = this.#context;
+    return features.isIntroduced(nodeId) && !features.isKnownBy(nodeId, entityQueriesFeature);
   }
 
   /**
@@ -27,35 +36,36 @@ export class ShardOwners {
    * @throws {@link ActorError} ACTOR_SHARD_MOVING while any shard has no owner.
    */
   shardsByOwner(): readonly (readonly number[])[] {
-    const { kind, shards, ownerOf } = this.#options;
     const byOwner = new Map<NodeId | undefined, number[]>();
-    for (let shard = 0, total = shards() ?? 0; shard < total; shard += 1) {
-      const owner = ownerOf(shard);
+    for (let shard = 0, total = this.shardCount ?? 0; shard < total; shard += 1) {
+      const owner = this.#ownerOf(shard);
       if (byOwner.get(owner)?.push(shard) === undefined) byOwner.set(owner, [shard]);
     }
-    if (byOwner.size === 0 || byOwner.has(undefined)) throw shardsMovingError(kind);
+    if (byOwner.size === 0 || byOwner.has(undefined)) throw shardsMovingError(this.#kind);
     return [...byOwner.values()];
   }
 
   /** Returns the nodes that currently own a shard and support queries. */
   queryableOwners(): readonly NodeId[] {
-    return this.#ownerNodes().filter((nodeId) => !this.#options.lacksQuerySupport(nodeId));
+    return this.#ownerNodes().filter((nodeId) => !this.#isWithoutQueries(nodeId));
   }
 
   get hasOwnerWithoutQueries(): boolean {
-    return this.#ownerNodes().some((nodeId) => this.#options.lacksQuerySupport(nodeId));
+    return this.#ownerNodes().some((nodeId) => this.#isWithoutQueries(nodeId));
   }
 
   #ownerNodes(): readonly NodeId[] {
-    const { shards, ownerOf } = this.#options;
-    return [...new Set(Array.from({ length: shards() ?? 0 }, (_, shard) => ownerOf(shard) ?? []).flat())];
+    return [
+      ...new Set(
+        Array.from({ length: this.shardCount ?? 0 }, (_, shard) => this.#ownerOf(shard) ?? []).flat(),
+      ),
+    ];
   }
 
   /** Returns whether the entity's owner runs a release without queries. */
   lacksQuerySupport(id: string): boolean {
-    const { shards, ownerOf, lacksQuerySupport } = this.#options;
-    const owner = ownerOf(shardOf(id, shards() ?? 1));
-    return owner !== undefined && lacksQuerySupport(owner);
+    const owner = this.#ownerOf(shardOf(id, this.shardCount ?? 1));
+    return owner !== undefined && this.#isWithoutQueries(owner);
   }
 
   /**
@@ -63,7 +73,7 @@ export class ShardOwners {
    * owner. The entity doesn't have to exist.
    */
   findIdRoutedToShards(shards: readonly number[]): string {
-    const [wanted, total] = [new Set(shards), this.#options.shards()];
+    const [wanted, total] = [new Set(shards), this.shardCount];
     if (total === undefined || !shards.some((shard) => shard < total)) return '0';
     let number = 0;
     while (!wanted.has(shardOf(`${number}`, total))) number += 1;
@@ -75,23 +85,22 @@ export class ShardOwners {
    * @param random - a number from 0 to 1, which spreads the queries over the owners
    */
   pickIdOfQueryableOwner(random: number): string {
-    const { shards, ownerOf, lacksQuerySupport } = this.#options;
-    for (let step = 0, total = shards() ?? 0; step < total; step += 1) {
+    for (let step = 0, total = this.shardCount ?? 0; step < total; step += 1) {
       const shard = (Math.floor(random * total) + step) % total;
-      const owner = ownerOf(shard);
-      if (owner !== undefined && !lacksQuerySupport(owner)) return this.findIdRoutedToShards([shard]);
+      const owner = this.#ownerOf(shard);
+      if (owner !== undefined && !this.#isWithoutQueries(owner)) return this.findIdRoutedToShards([shard]);
     }
     return '0';
   }
 
   /** Sends a request to the owner of the id. */
   async ask(id: string, request: Request, options?: AskOptions): Promise<unknown> {
-    const { kind, refOf } = this.#options;
-    if (this.lacksQuerySupport(id)) throw olderReleaseError(kind);
+    if (this.lacksQuerySupport(id)) throw olderReleaseError(this.#kind);
+    const ref = this.#context.localSystem.ref(entityAddress({ kind: this.#kind, id }), {});
     try {
-      return decodeJson(await refOf(id).as(EntityProtocol).ask.$query(encodeJson(request), options));
+      return decodeJson(await ref.as(EntityProtocol).ask.$query(encodeJson(request), options));
     } catch (error) {
-      throw isActorError(error, 'ACTOR_UNKNOWN_MESSAGE') ? olderReleaseError(kind, error) : error;
+      throw isActorError(error, 'ACTOR_UNKNOWN_MESSAGE') ? olderReleaseError(this.#kind, error) : error;
     }
   }
 }

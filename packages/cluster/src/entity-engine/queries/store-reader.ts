@@ -8,7 +8,7 @@
 // The reader rejects the query if those sort keys can't be trusted. That is the case if a recomputed sample
 // differs from them, or if the `fields` function was edited without adding or removing a field.
 
-import { ActorError, isActorError, type Runtime } from '@actor/core';
+import { ActorError, isActorError } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
 import {
   type IndexHit,
@@ -22,13 +22,12 @@ import type { IndexBuilder } from './index-builder.ts';
 import { isSortKeyInRange } from '../indexes/sort-keys.ts';
 import { type QueryPlan, narrowPlanAfter } from './plan.ts';
 import { staleRowsMax, type ComputedRow, type StoredRows } from './stored-rows.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-export interface StoreReaderOptions {
-  readonly kind: string;
+export interface StoreReaderOptions extends TypeContext {
   readonly store: StateIndex;
   /** The index rows of the entity type, and their background builder. Undefined if the type has no index. */
   readonly indexed: { readonly rows: StoredRows; readonly builder: IndexBuilder } | undefined;
-  readonly runtime: Runtime;
 }
 
 /** Which entities an answer has to cover. */

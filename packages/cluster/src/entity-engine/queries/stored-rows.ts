@@ -2,7 +2,7 @@
 // an index list if it has no sort key for that list, or was not computed by the current index definition. A
 // stale row is computed from the entity's state, so that a query is either complete or rejected.
 
-import { ActorError, isActorError, type Runtime } from '@actor/core';
+import { ActorError, isActorError } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
 import {
   type IndexRange,
@@ -17,12 +17,11 @@ import { queueFullError } from '../../shared/store-calls.ts';
 import { idOf, type IndexDefinition, compositeIndexName } from '../indexes/index-definition.ts';
 import type { AnyFields } from '../indexes/query.ts';
 import { isFromOtherFieldsFunction, stateVersionsInStamps, versionOfStamp } from '../indexes/row-stamp.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-export interface StoredRowsOptions {
-  readonly kind: string;
+export interface StoredRowsOptions extends TypeContext {
   readonly index: IndexDefinition;
   readonly store: StateIndex;
-  readonly runtime: Runtime;
   readonly read: (key: string) => Promise<StoredState>;
   /** Returns the state that a load would produce, or undefined if the entity has none. */
   readonly stateOf: (id: string, stored: StoredState) => { readonly state: unknown } | undefined;

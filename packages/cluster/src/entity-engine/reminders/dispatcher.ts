@@ -1,6 +1,6 @@
 // Sends due reminders to their entities with limited concurrency, and stores the outcome of each.
 
-import { ActorError, isActorError, type Logger, type Runtime } from '@actor/core';
+import { ActorError, isActorError } from '@actor/core';
 import { backoffMs, pause, storageError } from '@actor/core/plugin';
 import type { Alarm } from './alarm.ts';
 import type { Calendar } from './calendar.ts';
@@ -10,8 +10,9 @@ import { concurrentDeliveriesMax, DeliveryPermits } from './delivery-permits.ts'
 import { ExpiryGroups } from './expiry-groups.ts';
 import { expiryReminder, type StoredReminder, occurrenceKeyOf } from './reminder.ts';
 import type { ReminderStores } from './reminder-stores.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-export interface DispatcherOptions {
+export interface DispatcherOptions extends TypeContext {
   readonly stores: ReminderStores;
   readonly calendar: Calendar;
   /**
@@ -26,8 +27,6 @@ export interface DispatcherOptions {
   readonly send: (id: string, reminder: StoredReminder, delivery: Delivery) => void;
   /** Called when a delivery in the shard has ended: its outcome is stored, or it did not reach the entity. */
   readonly onOutcomeStored: (shard: number) => void;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
 }
 
 /** A delivery that takes longer than this releases its permit, so that slow handlers don't block other reminders. */

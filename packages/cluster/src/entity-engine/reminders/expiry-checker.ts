@@ -2,33 +2,27 @@
 // the rule in expiry-rule.ts: the clocks of the peers, and whether a shard's previous owner still holds
 // messages.
 
-import type { Runtime } from '@actor/core';
 import { ShardKey } from '../shards/shard.ts';
-import type { ShardSet } from '../shards/shard-set.ts';
-import type { WorkGate } from '../../shared/work-gate.ts';
 import { ownClockView } from './clock-vote.ts';
 import { type ExpiryVerdict, type HandoverStatus, handoverMaxMs, evaluateExpiry } from './expiry-rule.ts';
 import type { Handovers } from './handovers.ts';
 import type { PeerClocks } from './peer-clocks.ts';
 import type { RemindersByName } from './reminder.ts';
 import type { ReminderStores } from './reminder-stores.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
 /** The cluster state that expiry depends on. */
 export interface ExpiryContext {
-  readonly kind: string;
   readonly clocks: Pick<PeerClocks, 'view' | 'ownClockLagMs'>;
   readonly handovers: Pick<Handovers, 'nextRequestNumber' | 'hasOlderPeers' | 'isDrained'>;
   /** Returns true if any message on this node is still waiting to be put into its entity's queue. */
   readonly hasUnqueuedMessages: () => boolean;
 }
 
-export interface ExpiryCheckerOptions {
-  readonly shards: ShardSet;
+export interface ExpiryCheckerOptions extends TypeContext {
   readonly stores: ReminderStores;
   /** The peers' clocks and the state of shard handovers. Undefined if the reminders run without a cluster. */
-  readonly context: ExpiryContext | undefined;
-  readonly gate: WorkGate;
-  readonly runtime: Runtime;
+  readonly expiry?: ExpiryContext | undefined;
 }
 
 /**
@@ -62,15 +56,15 @@ export class ExpiryChecker {
    * undefined if this node does not own it.
    */
   handleOwnerChange(number: number): ShardTakeover | undefined {
-    const { shards, context, runtime } = this.#options;
+    const { shards, expiry, runtime } = this.#options;
     const shard = shards.getIfOwned(number);
-    if (shard === undefined || context === undefined) {
+    if (shard === undefined || expiry === undefined) {
       shards.latest(number)?.delete(takeoverShardKey);
       return undefined;
     }
     const known = shard.get(takeoverShardKey);
     if (known !== undefined) return known;
-    const { nextRequestNumber: firstRequest, hasOlderPeers: hadOlderPeers } = context.handovers;
+    const { nextRequestNumber: firstRequest, hasOlderPeers: hadOlderPeers } = expiry.handovers;
     const atMs = runtime.monotonicMs();
     return shard.set(takeoverShardKey, { atMs, firstRequest, hadOlderPeers, isDrained: false });
   }
@@ -80,8 +74,8 @@ export class ExpiryChecker {
    * message.
    */
   mayHavePassed(deadlineMs: number): boolean {
-    const { runtime, context } = this.#options;
-    return runtime.wallMs() + (context?.clocks.ownClockLagMs ?? 0) >= deadlineMs;
+    const { runtime, expiry } = this.#options;
+    return runtime.wallMs() + (expiry?.clocks.ownClockLagMs ?? 0) >= deadlineMs;
   }
 
   /**
@@ -89,8 +83,8 @@ export class ExpiryChecker {
    * deadline.
    */
   wasBeforeDeadline(monotonicMs: number, deadlineMs: number): boolean {
-    const { runtime, context } = this.#options;
-    const { status, earliestOffsetMs } = context?.clocks.view() ?? ownClockView;
+    const { runtime, expiry } = this.#options;
+    const { status, earliestOffsetMs } = expiry?.clocks.view() ?? ownClockView;
     const nowMs = runtime.wallMs() + (status === 'unknown' ? 0 : earliestOffsetMs);
     return nowMs - (runtime.monotonicMs() - monotonicMs) < deadlineMs;
   }
@@ -100,15 +94,15 @@ export class ExpiryChecker {
    * majority's, it is corrected with its peers' clocks.
    */
   nowMs(): number {
-    const { runtime, context } = this.#options;
-    return runtime.wallMs() + (context?.clocks.view().latestOffsetMs ?? 0);
+    const { runtime, expiry } = this.#options;
+    return runtime.wallMs() + (expiry?.clocks.view().latestOffsetMs ?? 0);
   }
 
   decideExpiry(shard: number, reminders: RemindersByName): ExpiryVerdict {
-    const { runtime, context, stores, gate } = this.#options;
+    const { runtime, expiry, stores, gate } = this.#options;
     // During a pause an operator must be able to read the entity and move its deadline.
     if (gate.isPaused) return 'alive';
-    const clock = context?.clocks.view() ?? ownClockView;
+    const clock = expiry?.clocks.view() ?? ownClockView;
     const handover = (): HandoverStatus => this.#handoverStatus(shard);
     const verdict = evaluateExpiry({ reminders, wallMs: runtime.wallMs(), clock, handover });
     if (verdict !== 'expired' && verdict !== 'reminder-first') return verdict;
@@ -122,11 +116,11 @@ export class ExpiryChecker {
   }
 
   #handoverStatus(shard: number): HandoverStatus {
-    const { context, runtime } = this.#options;
-    if (context === undefined) return 'done';
+    const { kind, expiry, runtime } = this.#options;
+    if (expiry === undefined) return 'done';
     const takeover = this.handleOwnerChange(shard);
-    if (takeover === undefined || context.hasUnqueuedMessages()) return 'running';
-    const { handovers, kind } = context;
+    if (takeover === undefined || expiry.hasUnqueuedMessages()) return 'running';
+    const { handovers } = expiry;
     const ageMs = runtime.monotonicMs() - takeover.atMs;
     takeover.isDrained ||= ageMs > handoverMaxMs || handovers.isDrained(kind, shard, takeover.firstRequest);
     if (!takeover.isDrained) return 'running';

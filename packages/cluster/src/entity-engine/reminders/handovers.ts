@@ -5,18 +5,15 @@
 // A request consists of the byte 0, a request number and the entity type. A reply consists of the byte 1, the
 // same two fields, and the list of shards that have messages.
 
-import type { NodeId, Runtime, Unsubscribe } from '@actor/core';
+import type { NodeId, Unsubscribe } from '@actor/core';
 import { ByteReader, ByteWriter } from '@actor/core/membership';
-import type { Channel, PeerFeatures } from '@actor/core/plugin';
+import type { Channel } from '@actor/core/plugin';
+import type { EngineContext } from '../context/engine-context.ts';
 
-export interface HandoversOptions {
+export interface HandoversOptions extends EngineContext {
   readonly channel: Pick<Channel, 'send' | 'receive'>;
-  readonly features: PeerFeatures;
-  /** Returns the ids of the other nodes in the cluster. */
-  readonly peers: () => readonly NodeId[];
   /** Returns the shards of the entity type for which this node holds messages. */
   readonly heldShards: (kind: string) => Iterable<number>;
-  readonly runtime: Runtime;
 }
 
 /** The time of the last request about one entity type, and the latest reply of each peer. */

@@ -5,20 +5,15 @@
 // time, and the peer's wall-clock time. Times are big-endian doubles.
 
 import { Buffer } from 'node:buffer';
-import type { Logger, NodeId, Runtime, Timer, Unsubscribe } from '@actor/core';
-import type { Channel, PeerFeatures } from '@actor/core/plugin';
+import type { NodeId, Timer, Unsubscribe } from '@actor/core';
+import type { Channel } from '@actor/core/plugin';
 import { type ClockView, ownClockView, clockPrecisionMs, clockSkewMaxMs, voteOnClock } from './clock-vote.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 
-export interface PeerClocksOptions {
-  readonly nodeId: NodeId;
+export interface PeerClocksOptions extends EngineContext {
   readonly channel: Pick<Channel, 'send' | 'receive'>;
-  readonly features: PeerFeatures;
-  /** Returns the ids of the other nodes in the cluster. */
-  readonly peers: () => readonly NodeId[];
   /** Returns true if the shard table lists other nodes. */
   readonly hasOtherHosts: () => boolean;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
 }
 
 interface ClockReading {

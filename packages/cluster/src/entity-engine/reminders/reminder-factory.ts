@@ -1,6 +1,6 @@
 // Validates the reminders that an application sets, and turns them into changes for a reminder store.
 
-import type { Headers, Protocol, Runtime, SavedReminder } from '@actor/core';
+import type { Headers, SavedReminder } from '@actor/core';
 import type { KeepOptions, ReminderRequest } from '@actor/core/internal';
 import { optionRules as rules, OptionTable, requireText } from '@actor/core/plugin';
 import type { Calendar } from './calendar.ts';
@@ -8,9 +8,9 @@ import { scheduleAfterSuccess, initialSchedule, type Recurrence } from './schedu
 import { readDeadline } from './deadline.ts';
 import { type ReminderChange, expiryReminder, type StoredReminder } from './reminder.ts';
 import { requireMessage, toStoredMessage } from './reminder-message.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-export interface ReminderFactoryOptions {
-  readonly protocol: Protocol;
+export interface ReminderFactoryOptions extends TypeContext {
   /**
    * Returns a round-trip copy of a value, and its stored size.
    * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE
@@ -19,7 +19,6 @@ export interface ReminderFactoryOptions {
   readonly calendar: Calendar;
   /** Returns the time from which `deleteAfterMs` counts. */
   readonly deadlineBase: () => number;
-  readonly runtime: Runtime;
 }
 
 /**
@@ -65,7 +64,7 @@ export class ReminderFactory {
     headers: Headers | undefined,
     isStarting: boolean,
   ): ReminderChange {
-    const message = toStoredMessage(this.#options.protocol, request.message);
+    const message = toStoredMessage(this.#options.config.actor.protocol, request.message);
     return this.createStoredSetChange(
       id,
       { ...request, message },
@@ -83,10 +82,10 @@ export class ReminderFactory {
     isStarting: boolean,
     attempt: SetReminderAttempt,
   ): ReminderChange {
-    const { protocol, calendar } = this.#options;
+    const { config, calendar } = this.#options;
     const { name, time, message } = request;
     requireText('name', name);
-    const method = requireMessage(protocol, message);
+    const method = requireMessage(config.actor.protocol, message);
     const course = initialSchedule(time, attempt.askedMs, calendar);
     const { cron, timezone }: Recurrence = time;
     const { payload } = message;

@@ -1,12 +1,11 @@
 // Queries the state store's index for the due reminders of one entity type, across all shards of this node, and loads those that are due
 // soon into memory. It also detects when the store has been upgraded.
 
-import type { Logger, Runtime, Timer } from '@actor/core';
+import type { Runtime, Timer } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
 import { backoffMs, type DueQuery, type ShardTally } from '@actor/core/plugin';
 import { outsideAsyncContext } from '../../shared/async-context.ts';
 import { type EntityLocation, type Shard, ShardKey } from '../shards/shard.ts';
-import type { ShardSet } from '../shards/shard-set.ts';
 import type { Alarm } from './alarm.ts';
 import { IndexedReminderStore, type SharedReminderIndex } from './indexed-reminder-store.ts';
 import {
@@ -15,11 +14,11 @@ import {
   ReminderRecord,
   type ReminderRecordHost,
 } from './reminder-record.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-export interface ReminderIndexOptions {
+export interface ReminderIndexOptions extends TypeContext {
   readonly store: ReminderStorage;
   readonly hasMessage: (message: string) => boolean;
-  readonly shards: ShardSet;
   /**
    * The maximum number of entities whose reminders are held in memory because they are due soon. After the
    * limit was reached, more are fetched when the number has dropped to half.
@@ -28,8 +27,6 @@ export interface ReminderIndexOptions {
   readonly soonMax?: number | undefined;
   /** Called when the store is first found to be upgraded, and then at each poll, about once a minute. */
   readonly onUpgraded: () => void;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
 }
 
 /**

@@ -4,23 +4,22 @@
 import { ActorError, isActorError } from '@actor/core';
 import { notUpgraded, storageFull } from '@actor/core/plugin';
 import type { Shard } from '../shards/shard.ts';
-import { ShardRecords, type ShardRecordsOptions } from '../shards/shard-records.ts';
+import { ShardRecords } from '../shards/shard-records.ts';
 import type { Alarm } from './alarm.ts';
 import type { ReminderChange, StoredReminder } from './reminder.ts';
 import { ReminderIndex, type ReminderIndexOptions } from './reminder-index.ts';
 import type { ReminderStore } from './reminder-store.ts';
 import type { ReminderStorage } from './reminder-record.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
 export interface ReminderStoresOptions
-  extends
-    Pick<ShardRecordsOptions<ReminderStore>, 'shards' | 'loadLimit' | 'runtime' | 'logger'>,
-    Pick<ReminderIndexOptions, 'soonMax' | 'hasMessage'> {
+  extends TypeContext, Pick<ReminderIndexOptions, 'soonMax' | 'hasMessage'> {
   /**
    * Reads and encodes the reminders that are stored with each entity's state. Undefined if the state store
    * has no index.
    */
   readonly store: ReminderStorage | undefined;
-  /** Opens the store of a shard, and migrates it to `index` if that is possible. See {@link ShardRecordsOptions.load}. */
+  /** Opens the store of a shard, and migrates it to `index` if that is possible. See `ShardRecordsOptions.load`. */
   readonly open: (
     shard: Shard,
     onLost: () => void,

@@ -6,7 +6,6 @@ import { yieldIfDue } from '@actor/core/internal';
 import type { ReminderPage, ReminderRequest } from '@actor/core/internal';
 import { requireText } from '@actor/core/plugin';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
-import type { WorkGate } from '../../shared/work-gate.ts';
 import { ReminderScheduler } from './scheduler.ts';
 import { Calendar } from './calendar.ts';
 import { Dispatcher, type DispatcherOptions } from './dispatcher.ts';
@@ -29,10 +28,7 @@ export interface RemindersOptions
   extends
     Omit<ReminderStoresOptions, 'hasMessage' | 'onOpened'>,
     Pick<DispatcherOptions, 'mayActivate' | 'send' | 'onOutcomeStored'>,
-    Pick<ReminderFactoryOptions, 'protocol' | 'copy'> {
-  /** Returns the number of shards of the entity type. */
-  readonly shardCount: () => number;
-  readonly gate: WorkGate;
+    Pick<ReminderFactoryOptions, 'copy'> {
   readonly expiry?: ExpiryContext | undefined;
 }
 
@@ -51,8 +47,8 @@ export class Reminders {
 
   constructor(options: RemindersOptions) {
     this.#options = options;
-    const { gate, protocol, runtime, logger } = options;
-    const mayActivate = (shard: number): boolean => gate.isOpen && options.mayActivate(shard);
+    const { protocol } = options.config.actor;
+    const mayActivate = (shard: number): boolean => options.gate.isOpen && options.mayActivate(shard);
     const whyUnknown = (message: string): string | undefined =>
       message === expiryReminder.message ? undefined : whyUndeliverable(protocol, message);
     const hasMessage = (message: string): boolean => whyUnknown(message) === undefined;
@@ -62,10 +58,10 @@ export class Reminders {
       hasMessage,
       onOpened: (shard, store) => this.#scheduler.watchShard(shard, store),
     });
-    const common = { stores, calendar, mayActivate, runtime, logger };
+    const common = { ...options, stores, calendar, mayActivate };
     this.#stores = stores;
-    const expiries = new ExpiryChecker({ ...options, stores, context: options.expiry });
-    this.#factory = new ReminderFactory({ ...options, calendar, deadlineBase: () => expiries.nowMs() });
+    const expiries = new ExpiryChecker(common);
+    this.#factory = new ReminderFactory({ ...common, deadlineBase: () => expiries.nowMs() });
     this.#context = {
       stores,
       expiries,
@@ -83,7 +79,6 @@ export class Reminders {
       whyUnknown,
       hasExpired: ({ shard, id }) =>
         expiries.decideExpiry(shard, stores.get(shard)?.of(id) ?? new Map()) === 'expired',
-      onOutcomeStored: options.onOutcomeStored,
       send: (id, reminder, delivery) => {
         // The handler gets a copy, because it may modify the payload and the reminder may be sent again.
         const stored = {
@@ -198,7 +193,8 @@ export class Reminders {
     const reminders = entities.flatMap(([id, stored]) =>
       this.#toPublicReminders(stored).map((one) => ({ id, ...one })),
     );
-    return { reminders, shards: this.#options.shardCount(), last };
+    const { kind, ownership } = this.#options;
+    return { reminders, shards: ownership.shardsOf(kind) ?? 1, last };
   }
 
   stop(): void {

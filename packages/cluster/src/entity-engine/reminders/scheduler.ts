@@ -2,10 +2,9 @@
 // jump. The scheduler therefore checks the clock periodically, even if the next reminder is far in the
 // future.
 
-import type { ActorError, Logger, Runtime, Timer } from '@actor/core';
+import type { ActorError, Timer } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
 import type { Alarm } from './alarm.ts';
-import type { Calendar } from './calendar.ts';
 import {
   correctScheduleForClockJump,
   type ScheduleState,
@@ -15,16 +14,13 @@ import {
 import type { Dispatcher, DispatcherOptions } from './dispatcher.ts';
 import type { ReminderEntry, StoredReminder } from './reminder.ts';
 import type { ReminderStore } from './reminder-store.ts';
-import type { ReminderStores } from './reminder-stores.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
-export interface ReminderSchedulerOptions extends Pick<DispatcherOptions, 'mayActivate'> {
+export interface ReminderSchedulerOptions
+  extends TypeContext, Pick<DispatcherOptions, 'stores' | 'calendar' | 'mayActivate'> {
   /** Returns whether the actor can handle a message with this stored name. */
   readonly hasMessage: (message: string) => boolean;
-  readonly stores: ReminderStores;
-  readonly calendar: Calendar;
   readonly dispatcher: Dispatcher;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
 }
 
 type DueAlarm = readonly [atMs: number, alarm: Alarm];
