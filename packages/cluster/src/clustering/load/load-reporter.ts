@@ -28,7 +28,6 @@ export class LoadReporter {
 
   constructor(options: LoadReporterOptions) {
     this.#options = options;
-    options.load.onSample = () => this.send();
   }
 
   /**

@@ -29,12 +29,11 @@ interface ClockReading {
 }
 
 export class NodeLoad {
-  /** Called after each sample, which is at least once a second. */
-  onSample: (() => void) | undefined = undefined;
   /** The number of samples taken so far. */
   sampleCount = 0;
   readonly #runtime: Runtime;
   readonly #rules: LoadRules;
+  readonly #onSample: () => void;
   readonly #readBusyClockMs: () => number;
   readonly #meters = new Map<string, Map<number, ShardWorkMeter>>();
   #activeShards: ShardWorkMeter[] = [];
@@ -49,15 +48,19 @@ export class NodeLoad {
   readonly #busyEntityTypes = new Set<string>();
   #timer: Timer | undefined;
 
-  /** Starts measuring. Returns undefined if the runtime has no busy clock. */
-  static start(runtime: Runtime, rules: LoadRules): NodeLoad | undefined {
+  /**
+   * Starts measuring. Returns undefined if the runtime has no busy clock.
+   * @param onSample - called after each sample, which is at least once a second
+   */
+  static start(runtime: Runtime, rules: LoadRules, onSample: () => void = () => {}): NodeLoad | undefined {
     const busyMs = runtime.busyMs?.bind(runtime);
-    return busyMs && new NodeLoad(runtime, rules, busyMs);
+    return busyMs && new NodeLoad(runtime, rules, busyMs, onSample);
   }
 
-  private constructor(runtime: Runtime, rules: LoadRules, busyMs: () => number) {
+  private constructor(runtime: Runtime, rules: LoadRules, busyMs: () => number, onSample: () => void) {
     this.#runtime = runtime;
     this.#rules = rules;
+    this.#onSample = onSample;
     this.#readBusyClockMs = busyMs;
     const now = this.#readClocks();
     this.#lastMeasurementStartMs = now.atMs;
@@ -125,7 +128,7 @@ export class NodeLoad {
         this.#scheduleSample(now, now, 1);
       }
       this.sampleCount += 1;
-      this.onSample?.();
+      this.#onSample();
     });
   }
 

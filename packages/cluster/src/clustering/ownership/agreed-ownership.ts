@@ -397,6 +397,11 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#leaseHolder?.updateMetadata(metadata);
   }
 
+  /** Sends the latest load measurement to the leader, unless it was already sent. */
+  reportLoad(): void {
+    this.#loadReporter?.send();
+  }
+
   /** Ends the current incarnation. @param isClean - True if all of its entities have stopped. */
   endIncarnation(isClean: boolean): void {
     const isFree = isClean && !this.locks.isAnyHeld;
@@ -572,7 +577,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#leaseHolder?.checkForDuplicates();
     this.#withdrawal?.review();
     this.#restartRecovery?.probeOtherIncarnations();
-    this.#loadReporter?.send();
+    this.reportLoad();
     this.#coordinator?.reconcile(kinds);
     for (const name of kinds ?? this.#table.kinds.keys()) {
       const group = this.#table.kinds.get(name)?.group;

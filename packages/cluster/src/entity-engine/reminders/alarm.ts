@@ -13,8 +13,6 @@ export interface Alarm {
   timer?: Timer | undefined;
   /** True from the time the reminder is due until its outcome is stored. */
   isFiring?: boolean;
-  /** Set while the reminder waits in the dispatch queue. Calling it sends the reminder immediately. */
-  skipQueue?: (() => void) | undefined;
   /** The most recent delivery attempt. */
   delivery?: Delivery | undefined;
   /** The number of delivery attempts that did not reach the entity. */

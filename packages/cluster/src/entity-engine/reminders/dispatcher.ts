@@ -47,6 +47,8 @@ const failureMessageMaxLength = 100;
 export class Dispatcher {
   readonly #options: DispatcherOptions;
   readonly #permits = new DeliveryPermits();
+  /** The alarms that wait for a permit, each with the function that ends its wait. */
+  readonly #permitWaiters = new Map<Alarm, (release: () => void) => void>();
   /**
    * The deliveries whose outcome has not been stored yet, by shard number. They are not kept on the `Shard`
    * object, which is replaced when the shard's epoch is raised.
@@ -105,6 +107,12 @@ export class Dispatcher {
     return alarm.name === expiryReminder.name
       ? this.#deliverExpiryChecks(alarm)
       : this.#deliverReminder(alarm);
+  }
+
+  /** Sends the alarm's reminder immediately if it is waiting for a permit. */
+  skipQueue(alarm: Alarm): void {
+    this.#permitWaiters.get(alarm)?.(() => {});
+    this.#permitWaiters.delete(alarm);
   }
 
   /** Sends the occurrence that is due until it reaches its entity. */
@@ -198,14 +206,10 @@ export class Dispatcher {
     const failures = this.#options.stores.findReminder(alarm)?.course.failures ?? 0;
     const isRetry = failures + alarm.failedDeliveries > 0;
     return new Promise((resolve, reject) => {
-      let hasSkipped = false;
-      alarm.skipQueue = () => {
-        [hasSkipped, alarm.skipQueue] = [true, undefined];
-        resolve(() => {});
-      };
+      this.#permitWaiters.set(alarm, resolve);
       this.#permits.acquire(alarm.id, isRetry, alarm.name === expiryReminder.name).then((done) => {
-        if (hasSkipped) return done();
-        alarm.skipQueue = undefined;
+        if (this.#permitWaiters.get(alarm) !== resolve) return done();
+        this.#permitWaiters.delete(alarm);
         resolve(done);
       }, reject);
     });

@@ -102,7 +102,8 @@ export class ReminderScheduler {
 
   /** Sends the reminder with this token immediately if it is due and waiting in the dispatch queue. */
   sendNowIfQueued(token: string): void {
-    this.#alarms.get(token)?.skipQueue?.();
+    const alarm = this.#alarms.get(token);
+    if (alarm !== undefined) this.#options.dispatcher.skipQueue(alarm);
   }
 
   /** Returns the last error that kept the reminder from reaching its entity, if any. */

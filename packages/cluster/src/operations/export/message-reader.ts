@@ -76,7 +76,7 @@ class MessageReader {
       if (sequence === undefined) return;
       yield page
         .filter(waiting.includes)
-        .flatMap((message) => this.#settle(message, handled))
+        .flatMap((message) => this.#applyOutcome(message, handled))
         .flatMap((message) => this.#format(message, waiting, handled === undefined));
     }
   }
@@ -90,7 +90,10 @@ class MessageReader {
     return outboxMetadataOf(type, await readKey(type, receiver)).handled ?? [];
   }
 
-  #settle(message: QueuedMessage, handled: readonly HandledMessage[] | undefined): readonly NewMessage[] {
+  #applyOutcome(
+    message: QueuedMessage,
+    handled: readonly HandledMessage[] | undefined,
+  ): readonly NewMessage[] {
     const outcome = handled?.find(({ id }) => id === message.id);
     if (outcome === undefined) return [message];
     return outcome.failure === undefined
