@@ -6,6 +6,7 @@ import type { WorkMeter } from '@actor/core/internal';
 import { type Measurement, roundLoad, computeShardLoads } from './load-report.ts';
 import { consecutiveMeasurementsMin, type LoadRules } from './load-rules.ts';
 import { ShardWorkMeter } from './shard-work.ts';
+import { type ClockReading, loadBetween, readClocks } from './utilization.ts';
 
 const sampleIntervalMaxMs = 1_000;
 /**
@@ -21,11 +22,6 @@ const busiestShardsMax = 3;
 export interface KindLoad {
   readonly load: number;
   readonly busiest: readonly { readonly shard: number; readonly load: number }[];
-}
-
-interface ClockReading {
-  readonly atMs: number;
-  readonly busyMs: number;
 }
 
 export class NodeLoad {
@@ -62,7 +58,7 @@ export class NodeLoad {
     this.#rules = rules;
     this.#onSample = onSample;
     this.#readBusyClockMs = busyMs;
-    const now = this.#readClocks();
+    const now = readClocks(this.#runtime);
     this.#lastMeasurementStartMs = now.atMs;
     this.#scheduleSample(now, now, 1);
   }
@@ -109,10 +105,6 @@ export class NodeLoad {
     this.#timer?.cancel();
   }
 
-  #readClocks(): ClockReading {
-    return { atMs: this.#runtime.monotonicMs(), busyMs: this.#readBusyClockMs() };
-  }
-
   /**
    * Schedules the next sample.
    * @param sampleNumber - the number of that sample within the interval that started with `first`
@@ -120,7 +112,7 @@ export class NodeLoad {
   #scheduleSample(first: ClockReading, last: ClockReading, sampleNumber: number): void {
     const count = Math.ceil(this.#rules.intervalMs / sampleIntervalMaxMs);
     this.#timer = this.#runtime.after(this.#rules.intervalMs / count, () => {
-      const now = this.#readClocks();
+      const now = readClocks(this.#runtime);
       this.#smoothedLoad += (loadBetween(last, now) - this.#smoothedLoad) * smoothingFactor;
       if (sampleNumber < count) this.#scheduleSample(first, now, sampleNumber + 1);
       else {
@@ -150,7 +142,3 @@ export class NodeLoad {
     else for (const { kind } of done) this.#busyEntityTypes.add(kind);
   }
 }
-
-/** Returns the utilization between two readings. Under fake timers the division may give NaN, which counts as 0. */
-const loadBetween = (from: ClockReading, to: ClockReading): number =>
-  Math.min(1, Math.max(0, (to.busyMs - from.busyMs) / (to.atMs - from.atMs) || 0));

@@ -5,7 +5,7 @@
 import type { Metadata } from '@actor/core';
 import { homeOf } from '@actor/core/internal';
 import type { Shard } from './shard-table.ts';
-import { ShardTotals } from './shard-totals.ts';
+import { ShardTotals, countShardsByHost } from './shard-totals.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
 import { hostsEntityType, type Host, noStateVersion, stateVersionOf } from './host.ts';
 import type { Move } from './table-command.ts';
@@ -66,11 +66,7 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
   const eligible = eligibleHosts(kind, hosts);
   const newest = newestHosts(eligible, kind.name);
   if (newest.length === 0) return [];
-  const counts = new Map(eligible.map(({ id }) => [id, 0]));
-  for (const { owner, next } of shards) {
-    const holder = next ?? owner;
-    if (holder !== undefined && counts.has(holder)) counts.set(holder, (counts.get(holder) ?? 0) + 1);
-  }
+  const counts = countShardsByHost(shards, eligible);
   const countOf = (id: number): number => counts.get(id) ?? 0;
   // Each entity type starts at a different host, so that singletons (types with one shard) don't all land on
   // the same one.

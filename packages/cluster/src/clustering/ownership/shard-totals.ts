@@ -5,6 +5,16 @@
 import type { Host } from './host.ts';
 import type { Shard } from './shard-table.ts';
 
+/** Returns the number of shards of each of the hosts, by host id. A moving shard counts for its next owner. */
+export function countShardsByHost(shards: readonly Shard[], hosts: readonly Host[]): Map<number, number> {
+  const counts = new Map(hosts.map(({ id }) => [id, 0]));
+  for (const { owner, next } of shards) {
+    const holder = next ?? owner;
+    if (holder !== undefined && counts.has(holder)) add(counts, holder, 1);
+  }
+  return counts;
+}
+
 export class ShardTotals {
   readonly #countsByKind = new Map<string, Map<number, number>>();
   readonly #totals = new Map<number, number>();
@@ -25,10 +35,9 @@ export class ShardTotals {
    */
   recount(kind: string, shards: readonly Shard[], hosts: readonly Host[]): void {
     for (const [host, count] of this.#countsByKind.get(kind) ?? []) add(this.#totals, host, -count);
-    const all = new Map<number | undefined, number>();
-    for (const { owner, next } of shards) all.set(next ?? owner, (all.get(next ?? owner) ?? 0) + 1);
-    const share = Math.min(...hosts.map(({ id }) => all.get(id) ?? 0));
-    const counts = new Map(hosts.map(({ id }) => [id, (all.get(id) ?? 0) - share]));
+    const all = countShardsByHost(shards, hosts);
+    const share = Math.min(...all.values());
+    const counts = new Map(Array.from(all, ([host, count]) => [host, count - share]));
     for (const [host, count] of counts) add(this.#totals, host, count);
     this.#countsByKind.set(kind, counts);
   }

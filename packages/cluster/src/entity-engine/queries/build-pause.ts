@@ -3,6 +3,7 @@
 
 import type { Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
+import { loadBetween, readClocks } from '../../clustering/load/utilization.ts';
 
 /** The event loop utilization from which a node has no time for a build. */
 const busyLoad = 0.8;
@@ -13,11 +14,10 @@ const pauseMaxMs = 5_000;
 
 /** Pauses for as long as the step took, and repeats that while other work keeps the event loop busy. */
 export async function pauseAfterStep(runtime: Runtime, stepMs: number, signal: AbortSignal): Promise<void> {
-  const busyMs = (): number => runtime.busyMs?.() ?? 0;
   const endMs = runtime.monotonicMs() + Math.min(pausesPerStepMax * stepMs, pauseMaxMs);
   while (runtime.monotonicMs() < endMs && !signal.aborted) {
-    const [startMs, busyAtStartMs] = [runtime.monotonicMs(), busyMs()];
-    await pause(runtime, Math.min(stepMs, endMs - startMs), signal);
-    if (busyMs() - busyAtStartMs <= busyLoad * (runtime.monotonicMs() - startMs)) return;
+    const start = readClocks(runtime);
+    await pause(runtime, Math.min(stepMs, endMs - start.atMs), signal);
+    if (loadBetween(start, readClocks(runtime)) <= busyLoad) return;
   }
 }
