@@ -4,7 +4,7 @@
 import type { CapacityUsage } from '@actor/core';
 
 const messagesPerTypeMax = 10_000;
-/** A sender can name any entity type, so the number of types doesn't bound the total. */
+/** The limit for all entity types together. It is needed because a sender can name any number of types. */
 const messagesMax = 50_000;
 
 export class BufferQuota {

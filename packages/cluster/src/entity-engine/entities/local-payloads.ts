@@ -1,5 +1,6 @@
-// Handles a payload whose sender is on the node that owns the entity. With `serializePayloads`, it passes through the
-// codec of a link, so that a handler can't tell where its caller is. Otherwise the node warns if the handler could.
+// Handles a payload whose sender is on the node that owns the entity. With `serializePayloads`, the payload is
+// encoded and decoded as if it came from another node. If that option is unset, the node warns about a payload that a
+// remote handler would receive as a different value.
 
 import { type ActorError, isActorError } from '@actor/core';
 import { Envelope, withCopiedBytes } from '@actor/core/internal';

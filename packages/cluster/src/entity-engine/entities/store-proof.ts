@@ -1,5 +1,6 @@
-// Proves that this node's store is the one to which an entity type is bound. Until then, the node must not read or write
-// the type's data, because another store would answer as if the entities were empty.
+// Checks that this node has the right store for an entity type. The shard table records the identity of each type's
+// store, which is called its binding. Until the check has passed, the node must not read or write the type's data,
+// because another store would answer as if the entities were empty.
 //
 // The first node that starts a type binds it. It can be bound to another store only after all its nodes have stopped.
 
@@ -75,8 +76,8 @@ export class StoreProof {
   }
 
   /**
-   * Compares the store with the binding, and offers to bind it if that is allowed. Before the type is registered, the
-   * offer goes with that registration.
+   * Compares the store with the binding, and proposes it as the type's store if that is allowed. If this node has not
+   * registered the type yet, the proposal is sent with the registration.
    * @throws as {@link StoreProof.prove} does.
    */
   async offer(): Promise<void> {
@@ -88,7 +89,8 @@ export class StoreProof {
     const binding = bindings.of(kind);
     const bound = binding.store;
     if (bound?.id === identity.id) return bindings.offer(kind, binding);
-    // A group is named in the application's code, so a new one is no wrong address.
+    // A change from one replicated store to another counts as deliberate. Their groups are named in the application's
+    // code, so the cause can't be a mistyped address.
     const isDeliberate = isInMaintenance || (isReplicated(bound) && isReplicated(identity));
     const mayReplace = isDeliberate && this.#haveAllStopped(bindings.servingHosts(kind));
     if (!mayReplace && !(await this.#mayBind(binding))) {
@@ -106,7 +108,7 @@ export class StoreProof {
     await this.offer();
     if (this.isProven) return;
     await this.#options.registration();
-    // Another node's offer may have come first.
+    // Compare again, because another node may have bound the type to its store first.
     await this.offer();
     if (this.isProven) return;
     const why = `The store of "${kind}" is not bound to that entity type yet. Retry.`;
@@ -114,8 +116,9 @@ export class StoreProof {
   }
 
   /**
-   * A host of an ended process only delays the change, until it is evicted. A running one rules it out for good, because
-   * a node with a wrong address would otherwise get the type as soon as the others stop.
+   * Returns true if no node serves the type from the bound store. A crashed node counts until it is evicted. Once a
+   * running node has been seen, the result stays false. Otherwise a node with a wrong store address would take over
+   * the type as soon as the others stop.
    */
   #haveAllStopped(hosts: ReturnType<StoreBindings['servingHosts']>): boolean {
     this.#hasSeenOtherStoreServed ||= this.#options
@@ -130,7 +133,8 @@ export class StoreProof {
     const { bindings, hasShardCount } = this.#options;
     if (store) return false;
     if (generation !== unknownBinding.generation) return true;
-    // The type has run without a binding. The store on which it ran has its shard count.
+    // The type has already run, but no store was recorded for it. The right store is then the one that holds the
+    // type's shard count.
     return bindings?.mayLackShardCounts() === true || hasShardCount();
   }
 }

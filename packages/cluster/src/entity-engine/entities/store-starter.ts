@@ -41,7 +41,10 @@ const startRetryMs = 1_000;
 const readTimeoutMs = 2_000;
 /** A replica that is still behind counts as readable only if it is this fast, so that shards don't move back and forth. */
 const laggingReadMaxMs = 500;
-/** A replica that has fallen behind must pass this many reads in a row, because a lossy link lets some through. */
+/**
+ * The number of consecutive reads that a replica must pass after it has fallen behind. One is not enough, because
+ * some reads succeed even on a link that loses packets.
+ */
 const readsAfterLag = 4;
 const replicaCheckIntervalMs = 250;
 
@@ -78,8 +81,9 @@ export class StoreStarter {
   }
 
   /**
-   * The checks of the started stores that other nodes use too. A witness must find a check under each type's name, but
-   * only the first type of a store shows that store's calls, so that late calls cause one probe.
+   * The health checks of the started stores that other nodes use too. There is one for each entity type, because
+   * peers request a check by the type's name. If types share a store, only the first check tracks the store's calls,
+   * so that late calls cause one probe instead of one for each type.
    */
   get checks(): readonly Check[] {
     const types = [...this.#types.values()].filter(
@@ -93,7 +97,8 @@ export class StoreStarter {
       code: 'ACTOR_STORAGE_UNAVAILABLE',
       description: `its calls to the store of "${name}" fail or are late`,
       progress: firstTypes.get(store) === name ? store.progress : noProgress,
-      // A connection that loses packets delays only some statements, but a few of those by seconds.
+      // Probe several times in a row. Packet loss delays only some calls, but those by seconds, so one probe could
+      // miss it.
       isProbedInSeries: true,
       probe: () => importMarker.read(),
     }));
@@ -125,7 +130,7 @@ export class StoreStarter {
     let storedCount: number | undefined;
     const check = async (): Promise<void> => {
       storedCount = await typeStore.storedShardCount();
-      // The count holds even if the offer is late, because it waits for a quorum.
+      // Read the shard count first, so that it is known even if `offer` times out while it waits for a quorum.
       if (typeStore.store.group === undefined) await typeStore.proof.offer();
     };
     if (!(await completesWithin(runtime, readTimeoutMs, check).catch(() => false)))
@@ -179,7 +184,8 @@ export class StoreStarter {
     const { runtime } = this.#options;
     const { name, typeStore, shards } = type;
     await typeStore.store.start();
-    // The wrong group may never get a quorum for the read below.
+    // Check a replicated store's identity before reading it. A misconfigured consensus group may never have a quorum,
+    // so the read would only time out.
     if (typeStore.store.group !== undefined && !typeStore.proof.isProven) await typeStore.proof.prove();
     for (let passed = 0; !type.isReadable && passed < reads; passed += 1) {
       if (passed > 0) await pause(runtime, startRetryMs);
@@ -233,7 +239,8 @@ export class StoreStarter {
   #setReadable(type: StoredType, isReadable: boolean): void {
     type.isReadable = isReadable;
     if (this.#isDraining(type.name)) return;
-    // The ownership may already belong to the next incarnation.
+    // The `Ownership` outlives this incarnation. After a stop, a late result must not override what the next
+    // incarnation has set.
     if (!this.#isStopped) type.ownership.setAcceptsShards(type.name, isReadable);
   }
 

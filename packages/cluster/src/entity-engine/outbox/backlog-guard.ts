@@ -2,7 +2,7 @@
 // to count them. Instead, the node counts a receiver's waiting messages in the background after every 100
 // messages that it has stored for that receiver.
 //
-// A full backlog is surveyed. If failing senders have filled it, only they are rejected.
+// A full backlog is read (surveyed) to find its senders. If those whose messages fail have filled it, only they are rejected.
 
 import type { Runtime } from '@actor/core';
 import { backoffMs, pause, type StateQueue } from '@actor/core/plugin';
@@ -11,7 +11,10 @@ import { backlogMax, type BacklogSurvey, surveyBacklog } from './backlog-survey.
 const sendsBetweenBacklogChecks = 100;
 const fullBacklogPollMs = 1_000;
 const trackedReceiversMax = 10_000;
-/** The first surveys follow each other quickly, because the receiver may not have tried the messages of a burst yet. */
+/**
+ * The delay between two surveys. It starts short, because a sender counts as failing only once the receiver has tried
+ * one of its messages.
+ */
 const surveyBackoff = { minMs: fullBacklogPollMs, maxMs: 8_000 };
 
 interface FullBacklog extends BacklogSurvey {
@@ -84,7 +87,10 @@ export class BacklogGuard {
     }
   }
 
-  /** A backlog that can be counted but not read, such as one with a corrupt message, is full for all senders. */
+  /**
+   * Finds the senders that have filled the backlog. If it can't be read, as with a corrupt message, it counts as full
+   * for all senders.
+   */
   #survey(receiver: string): Promise<BacklogSurvey> {
     return surveyBacklog(this.#queue, receiver).catch(() => ({ failingSenders: new Set(), freeCount: 0 }));
   }

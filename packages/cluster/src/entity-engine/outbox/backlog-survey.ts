@@ -13,13 +13,19 @@ export interface BacklogSurvey {
   readonly freeCount: number;
 }
 
-/** An inbox delivers in order, so failed messages are at the front, unless it has skipped this many. */
+/**
+ * The size of the first page. It can be small, because an inbox delivers in order, so failed messages are usually at
+ * the front.
+ */
 const firstPageMessagesMax = 100;
 const pageMessagesMax = 1_000;
 const pageMaxBytes = 2_000_000;
 const pagesMax = 200;
 
-/** Surveys a backlog that has reached `backlogMax`. A message that appears behind the cursor only goes uncounted. */
+/**
+ * Reads a backlog that has reached `backlogMax`, and finds its failing senders. It may miss a message that is written
+ * meanwhile, which only makes the count too low.
+ */
 export async function surveyBacklog(
   queue: Pick<StateQueue, 'read'>,
   receiver: string,
@@ -39,7 +45,7 @@ export async function surveyBacklog(
       if (!failingSenders.has(sender)) otherCount += 1;
       after = sequence;
     }
-    // A receiver that is only slow or unavailable costs one small read.
+    // Stop after the first page if no sender is failing. The receiver is then only slow or unavailable.
     if (failingSenders.size === 0 || failingSenders.size >= blockedSendersMax || otherCount >= backlogMax)
       break;
   }

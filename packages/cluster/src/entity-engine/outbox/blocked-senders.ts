@@ -1,21 +1,22 @@
-// Tracks the senders whose oldest message in one queue must wait, so that they cost the other senders little.
+// Tracks the blocked senders of one queue, so that they don't delay the others. A sender is blocked while its oldest
+// message must wait, because its messages are delivered in order.
 //
-// The inbox reads a queue in passes. Each pass retries a few of these senders, and skips the rest by name. Skipping all
-// messages of a sender never changes their order, so the names are only a cache. A cursor would be cheaper, but is
-// unsafe: in a store with concurrent writes, a message can appear behind it.
+// A pass is one read through the queue by the inbox. Each pass retries a few blocked senders, and tells the store to
+// skip the rest. It is safe to forget a sender, because the next pass finds its waiting message again. A cursor would
+// be cheaper than a list of senders, but a concurrent write can insert a message before the cursor.
 
 /** The number of blocked senders at which an inbox reads no further, because each read names them all. */
 export const blockedSendersMax = 20_000;
 /** The limits for the failed retries of one pass. The pass then continues with the other senders. */
 const failedRetriesMax = 100;
 const failedRetriesMaxMs = 1_000;
-/** One read finds this many blocked senders, so they needn't be remembered. */
+/** Up to this many blocked senders are forgotten before each pass, because one read finds them all again. */
 const fewSendersMax = 100;
-/** The interval at which the senders are found again, because an operator may have made their messages due. */
+/** How often a larger number of senders is forgotten, because an operator may have made their messages due. */
 const refreshIntervalMs = 30_000;
 /** The shortest pause between two passes over many senders, unless a retry is overdue. */
 const passPauseMs = 1_000;
-/** The due time of a retry for which the last pass had no room. */
+/** The due time that marks a retry as deferred: it was due, but its pass had reached the limit of failed retries. */
 const deferredMs = 0;
 
 export class BlockedSenders {
@@ -38,7 +39,8 @@ export class BlockedSenders {
       for (const [sender, dueMs] of all) if (dueMs > wallMs) all.delete(sender);
     }
     const due = [...all].filter(([, dueMs]) => dueMs <= wallMs).sort(([, a], [, b]) => a - b);
-    // A pass follows the order of the queue, so the senders at its front would take the turn of the deferred ones again.
+    // Release the deferred senders alone. Otherwise the senders at the front of the queue would use up the retries of
+    // each pass.
     const deferred = due.filter(([, dueMs]) => dueMs === deferredMs);
     for (const [sender] of (deferred.length > 0 ? deferred : due).slice(0, failedRetriesMax))
       all.delete(sender);
@@ -55,7 +57,7 @@ export class BlockedSenders {
     this.#failedRetriesMs += tookMs;
   }
 
-  /** Blocks a sender until a wall-clock time, or without one, until a later pass has room for its retry. */
+  /** Blocks a sender until the wall-clock time `dueMs`. Without a time, its retry is deferred to a later pass. */
   block(sender: string, dueMs: number = deferredMs): void {
     this.#dueMsBySender.set(sender, dueMs);
   }

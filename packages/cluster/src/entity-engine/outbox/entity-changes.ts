@@ -192,9 +192,9 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   send(type: string, id: string, message: MessageContent, protocol?: Protocol): void {
     const receiver = `${type}/${id}`;
-    // The handler of a queued message may exceed the backlog limit. Otherwise two entities with full backlogs
-    // that send to each other could never work off their messages.
-    // So may a cancellation, because its run may never work them off.
+    // The handler of a queued message may exceed the backlog limit. Otherwise two entities with full backlogs that
+    // send to each other could never work off their messages. The cancellation of a workflow run may exceed it too,
+    // because a run that is stuck never reduces its backlog.
     const mayExceed = (): boolean => this.#isHandlingQueuedMessage || message.name === queuedCancelName;
     if (this.#context.isBacklogFull(receiver, this.#entityKey) && !mayExceed())
       throw backlogFullError(receiver);

@@ -244,7 +244,7 @@ export class Inbox {
         const mayContinue = delivered !== false && (await delivered);
         if (!mayContinue) skippedSenders.add(sender);
         if (delivered === false) continue;
-        // A failed retry doesn't end the pass, which therefore always reaches the messages behind it.
+        // Don't count a failed retry as a delivery, so that the pass continues to the messages of other senders.
         if (mayContinue || retrySinceMs === undefined) deliveredCount += 1;
         else blocked.recordFailedRetry(runtime.monotonicMs() - retrySinceMs);
       }
@@ -460,7 +460,8 @@ export class Inbox {
     const isRefused = error.code === 'ACTOR_REFUSED';
     const nowMs = Math.floor(runtime.wallMs());
     if (!isRefused && !countsAsAttempt(error, stage === 'started' || write !== undefined)) {
-      // An outage of this entity or its write affects all senders. One that the handler has met may affect only this one.
+      // If this entity or its store is unavailable, no message can be delivered, so throw. If something that the
+      // handler has called is unavailable, postpone only this sender's message.
       if (stage !== 'started' || write !== undefined || error.details['remote'] === undefined) throw error;
       if (
         this.#owner.isWorkflowRun &&
@@ -468,11 +469,13 @@ export class Inbox {
         error.cause.details['awaitsStart'] === true
       )
         this.#getOvertaking().admitStartOf(message.sender);
-      // The time behind earlier messages doesn't lengthen the first delay, or a full run would take each refill slowly.
+      // The delay grows with the message's age, but the first one is always short. A message may be old only because
+      // it was behind others, and long delays would slow a workflow run whose buffer is often full.
       const waitedMs = message.dueMs === 0 ? 0 : nowMs - message.sentMs;
       return this.#postpone(delivery, message.attempts, nowMs + outageDelayMs(waitedMs));
     }
-    // An extra attempt changes neither the count nor the due time, so restarts don't shift the end of the retries.
+    // An attempt before the due time is an extra one (see local-failures.ts). It changes neither the count nor the
+    // due time, so restarts of the node don't use up the retries.
     const isExtra = !isDue(message, nowMs);
     const attempts = message.attempts + (isExtra ? 0 : 1);
     // The sender of an ask decides whether to send it again.
@@ -486,7 +489,8 @@ export class Inbox {
       );
       return this.#postpone(delivery, attempts, isExtra ? message.dueMs : nowMs + retryDelayMs(attempts));
     }
-    // The restart after a failure can interrupt the write of its outcome, and the handler must not run again then.
+    // Cache the error of the last attempt. The entity restarts after a failure, which can interrupt the write of the
+    // outcome, and the handler must not run again then.
     if (attempts >= attemptsMax) this.#cacheFinalError(message.id, error);
     if (write === undefined && this.#owner.acceptsMessages()) return this.#storeOutcome(delivery, error);
     this.#cacheFinalError(message.id, error);

@@ -48,7 +48,10 @@ type WithStringMessageContent<U> = U extends { readonly message: infer M }
   : U;
 
 const callTimeoutMs = 5_000;
-/** The limit is for each node, so that one which doesn't reply blocks only its own queues. */
+/**
+ * The maximum number of open requests to each node. A node that doesn't reply thus blocks only the queues that it
+ * holds.
+ */
 const pendingCallsMax = 1_000;
 const notificationsPerFrameMax = 100;
 

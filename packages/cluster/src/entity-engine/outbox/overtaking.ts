@@ -1,9 +1,9 @@
 // Lets replies and cancellations reach a workflow run although an earlier message of their sender is waiting. That
-// message usually waits for the run to make room, which the run can't do without the reply, or will never do. A start
-// passes only a message that waits for it: one for which an id without a run has no room.
+// message usually waits because the run's buffer is full, and the run may need the reply before it can empty the
+// buffer. A start overtakes only a message that waits because the run has not started.
 //
-// A cancellation never passes a start or another cancellation of its sender: it takes them along, in order. The stored
-// messages are ordinary ones, so a release that doesn't overtake delivers them in order.
+// The starts and cancellations of one sender stay in order: the earlier ones are delivered first. Nothing special is
+// stored, so an earlier release simply delivers all messages in order.
 
 import type { Runtime } from '@actor/core';
 import { parseStoredName, queuedCancelName, queuedReplyName } from '@actor/core/internal';
@@ -27,7 +27,10 @@ interface Index {
   after: number;
 }
 
-/** A concurrent write can add a message before the end of the index, so the index is rebuilt after this time. */
+/**
+ * The age at which an index is rebuilt, because a concurrent write can insert a message into the range that it
+ * covers.
+ */
 const indexTtlMs = 10_000;
 const page = { limit: 1_000, maxBytes: 2_000_000 };
 
@@ -92,8 +95,8 @@ export class Overtaking {
   }
 
   /**
-   * Delivers a sender's starts and cancellations up to `last`. Reads the queue again, because only now is each earlier
-   * write of the sender certain to be visible.
+   * Delivers a sender's starts and cancellations up to `last`. It reads the queue again, because the index may lack
+   * some. Once `last` is visible, all earlier messages of its sender are too.
    */
   async #deliverInOrder(queue: SourceQueue, last: QueuedMessage, deliver: Deliver): Promise<boolean> {
     let firstPassed: QueuedMessage | undefined;
@@ -104,7 +107,8 @@ export class Overtaking {
       if (name !== queuedCancelName && !isStart(name)) firstPassed ??= message;
       else if (!(await deliver(message))) return false;
     }
-    // The run may now accept or reject the passed messages. Until it has, they would delay the sender's next start.
+    // Make the overtaken messages due, because the run can now accept or reject them. While they wait, they block the
+    // sender's next start.
     if (firstPassed !== undefined) {
       const { sequence, id, attempts } = firstPassed;
       await queue.update(this.#receiver, [{ kind: 'postpone', sequence, id, attempts, dueMs: 0 }]);

@@ -112,7 +112,8 @@ export class QueueScanner {
     const { runtime, logger, signal } = this.#options;
     while (!signal.aborted) {
       try {
-        // A single slow scan, as during a failover, doesn't delay the next one.
+        // Use the faster of the last two scans, so that a single slow one, as during a failover, doesn't delay the
+        // next.
         const pauseMs = scanPauseFactor * Math.min(...this.#storeWaitsMs);
         await pause(runtime, Math.min(scanPauseMaxMs, Math.max(scanPauseMinMs, pauseMs)), signal);
         await this.#scan();
@@ -189,7 +190,8 @@ export class QueueScanner {
     const fingerprint = `${fingerprintOf(head)} ${dueMs} ${isDue} ${this.#options.ownerOf(receiver)}`;
     const before = this.#scanStatesByReceiver.get(receiver);
     const sinceMs = before?.due?.id === id ? before.due.sinceMs : runtime.monotonicMs();
-    // A message that waits for an outage is postponed briefly again and again. The backoff of a failure soon gets longer.
+    // Count a message that is due soon as due. During an outage it is postponed briefly again and again, and must
+    // still be reported as stalled. The backoff of a failing handler soon exceeds this margin.
     const due = dueMs <= runtime.wallMs() + outageDelayMaxMs ? { id, sinceMs } : undefined;
     const unchangedScans = before?.fingerprint === fingerprint ? before.unchangedScans + 1 : 0;
     const isPowerOfTwo = (unchangedScans & (unchangedScans - 1)) === 0;

@@ -10,7 +10,10 @@ export interface ScanShare {
 }
 
 const positionPrefixRange = 2 ** 32;
-/** Each range costs a store one lookup in each scan. Only a type with over 2,000 shards can have more. */
+/**
+ * The maximum number of ranges in a scan, each of which costs the store a lookup. Only a type with over 2,000 shards
+ * can exceed it.
+ */
 const rangesMax = 1_000;
 
 export const scanPartOfPosition = (position: string, { count }: ScanShare): number =>

@@ -1,9 +1,10 @@
-// Lets one node at a time build an index in a store that all nodes share. The nodes ask the owner of one fixed
-// entity id, which keeps the claims in memory. A lost claim only costs duplicate work, because each row is fenced.
+// Lets one node at a time build an index in a store that all nodes share. A node claims the build from the owner of
+// one fixed entity id, which keeps the claims in memory. If a claim is lost, two nodes may build at once. That is
+// safe, because the store rejects a row whose state has changed since it was read.
 
 import type { NodeId } from '@actor/core';
 
-/** A builder renews its claim with each step. Another node continues the build after this long without one. */
+/** How long a claim lasts. The builder renews it with each step, so another node takes over only if the builder stops. */
 const claimMs = 10_000;
 
 export class BuildClaims {

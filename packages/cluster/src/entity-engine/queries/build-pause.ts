@@ -1,5 +1,5 @@
-// The pause between two steps of an index build. A build starts on the first node of a deploy, just when that node
-// takes over the shards of the next one, so it must use only the time that calls leave.
+// The pause between two steps of an index build. A build starts on the first upgraded node of a deploy, which is busy
+// because it also takes over the shards of the next node. So the build must yield to the application's calls.
 
 import type { Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';

@@ -5,11 +5,14 @@ import { Semaphore } from '@actor/core/plugin';
 
 /** The limit for first attempts. Retries have as many permits of their own. */
 export const concurrentDeliveriesMax = 50;
-/** An entity handles one reminder at a time. A few more let their outcomes share a write. */
+/**
+ * The limit for one entity. It handles one reminder at a time, but with several in flight, their outcomes can share a
+ * write.
+ */
 const deliveriesPerEntityMax = 10;
 /**
- * The limit for first attempts to delete expired entities. A store's 100 concurrent loads limit how fast entities are
- * created, and a deletion takes three round trips: a load, a read of the queue and a write.
+ * The limit for first attempts to delete expired entities. Deletions must keep up with creations, which take one
+ * round trip and run 100 at a time. A deletion takes three: a load, a read of the queue and a write.
  */
 const concurrentExpiriesMax = 300;
 

@@ -33,7 +33,7 @@ export interface DispatcherOptions extends TypeContext {
 const permitHoldMaxMs = 5_000;
 /** The delay before a reminder that did not reach its entity is sent again. */
 const deliveryRetryMs = 5_000;
-/** The same for a reminder whose handler ran, and met an outage. */
+/** The delay before a reminder is sent again after its handler has called a store or an actor that was unavailable. */
 const outageBackoff = { minMs: deliveryRetryMs, maxMs: 30_000 };
 const warnAfterFailedDeliveries = 10;
 /**

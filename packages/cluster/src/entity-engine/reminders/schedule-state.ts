@@ -164,7 +164,8 @@ export function scheduleAfterFailure(
 ): ScheduleState {
   const { plannedMs = nowMs, ...planned } = course;
   if (plannedMs > nowMs) {
-    // A wrong clock may have planned the retry.
+    // An extra attempt has failed, so return to the planned retry. Limit its delay, in case a node with a wrong clock
+    // has planned it.
     const latestMs = Math.ceil(nowMs + backoffMs(retryBackoff, course.failures ?? 1));
     return { ...planned, failure, againMs: Math.min(plannedMs, latestMs) };
   }

@@ -37,7 +37,10 @@ export class ReminderScheduler {
   #checkTimer: Timer | undefined;
   /** The shards whose reminders may still need a correction for a clock that was ahead. */
   readonly #uncorrectedShards = new Set<number>();
-  /** The stores that this node has not scanned yet. It may run a fix, so their failed reminders get an extra attempt. */
+  /**
+   * The stores that this node has not scanned yet. Their failed reminders get an extra attempt, because this node may
+   * run newer code that fixes the failure.
+   */
   readonly #newStores = new WeakSet<ReminderStore>();
   /** The stores that are being scanned for reminders to correct. */
   readonly #storesBeingScanned = new Set<ReminderStore>();
