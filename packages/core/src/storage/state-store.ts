@@ -241,7 +241,8 @@ export interface SaveWriteOptions extends RowOptions, ChangeOptions, HistoryOpti
   readonly validJson?: Uint8Array | undefined;
   /**
    * The key's last saved `value`, if the caller has it. It is only a hint, which lets a store transfer less. As with
-   * `validJson`, it holds only if `by` is the very array that is being written.
+   * `validJson`, it holds only if `by` is the very array that is being written. The caller must not modify `value`
+   * until the write has settled.
    */
   readonly replaces?: { readonly value: Uint8Array; readonly by: Uint8Array } | undefined;
 }

@@ -72,7 +72,8 @@ import { openReplicaView } from './replicated-snapshot.ts';
 import { addsData, EntityStateMachine, storedOnDiskError } from './state-machine.ts';
 import { propose, proposalRetryMs, unsupportedCommandError } from './state-proposal.ts';
 import { UpgradeGate } from './upgrade-gate.ts';
-import { createPatch, patchedValueMinBytes } from './value-patch.ts';
+import { encodePatch } from './patch-entry.ts';
+import { patchedValueMinBytes } from './value-patch.ts';
 
 /** The options of {@link replicatedState}. */
 export interface ReplicatedStateOptions extends StateStoreOptions {
@@ -350,27 +351,23 @@ export class ReplicatedState implements StateStore {
       const write = { changes: { receiver: name, ...changes }, command: encodeIndexedCommand(named, header) };
       return encodeQueueCommand({ kind: 'write', ...write }, content);
     };
-    // Encode before the first await, because the caller may reuse its buffer after that.
-    const entry = encode(command);
-    const contentOffset = entry.length - contentOf(command).length;
-    const patch = base && this.#mayPatch(group, entry) ? createPatch(base, contentOf(command)) : undefined;
-    const { key, fence, limits } = command;
-    const patchEntry = patch && encode({ kind: 'patch', key, patch, fence, limits });
+    const contentBytes = contentOf(command).length;
+    const { proposalMaxBytes = 0 } = group;
+    const mayPatch = base !== undefined && proposalMaxBytes > 0 && this.#context.mayWritePatches?.() === true;
+    const patch = mayPatch ? encodePatch(command, base, encode, proposalMaxBytes) : undefined;
+    // The caller may reuse its buffer after the first await, so the value is copied now unless a patch can restore it.
+    const whole = patch?.encodeWhole ?? encode(command);
     if (changes !== undefined && !gate.isQueueOpen && !(await gate.isQueueEnabled())) throw queueNotEnabled();
     if (needsUpgradeTo !== undefined && !gate.isOpen) await this.#assertStoreIsUpgraded(needsUpgradeTo);
-    let [result, outcome] = await propose(this.#context, group, patchEntry ?? entry);
-    if (patchEntry !== undefined && result !== 'taken')
-      [result, outcome] = await propose(this.#context, group, entry, undefined, outcome);
+    const [patchResult, patchOutcome] = patch ? await propose(this.#context, group, patch.entry) : [];
+    if (patchResult === 'taken') return;
+    const entry = typeof whole === 'function' ? whole() : whole;
+    const [result, outcome] = await propose(this.#context, group, entry, undefined, patchOutcome);
     if (result !== 'unnamed' || changes !== undefined) return this.#assertAccepted(result, outcome);
     gate.markOpen();
     const header = encodeCommand(command, noContent);
-    const withName = encodeIndexedCommand(named, header, entry.subarray(contentOffset));
+    const withName = encodeIndexedCommand(named, header, entry.subarray(entry.length - contentBytes));
     return this.#assertAccepted(...(await propose(this.#context, group, withName, undefined, outcome)));
-  }
-
-  /** An entry that is too large gets no patch, because its state could then never be written whole again. */
-  #mayPatch({ proposalMaxBytes = 0 }: ConsensusGroup, entry: Uint8Array): boolean {
-    return entry.length <= proposalMaxBytes && this.#context.mayWritePatches?.() === true;
   }
 
   async #assertStoreIsUpgraded(operation: string): Promise<void> {

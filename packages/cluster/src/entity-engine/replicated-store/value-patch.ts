@@ -15,7 +15,8 @@ const editHeaderBytes = 12;
 const editsMax = 256;
 /** The length of the blocks that are looked up in the base. In a list of similar items, shorter ones are ambiguous. */
 const probeBytes = 96;
-const compareChunkBytes = 512;
+/** A native comparison costs mostly its call, so a match is extended in large chunks first, and then in smaller ones. */
+const compareChunksBytes = [16_384, 2_048, 256];
 
 /** The bytes from `start` to `end` of the value, which the base has at `start + shift`. */
 interface Match {
@@ -100,11 +101,12 @@ function findNextMatch(base: Buffer, value: Buffer, last: Match): Match | undefi
 /** Extends a match in both directions, but not to before `startMin`. */
 function extendMatch(base: Buffer, value: Buffer, { start, end, shift }: Match, startMin: number): Match {
   const endMax = Math.min(value.length, base.length - shift);
-  const isChunkEqual = (at: number): boolean =>
-    value.compare(base, at + shift, at + shift + compareChunkBytes, at, at + compareChunkBytes) === 0;
+  const isChunkEqual = (at: number, bytes: number): boolean =>
+    value.compare(base, at + shift, at + shift + bytes, at, at + bytes) === 0;
   let [first, after] = [start, end];
   while (first > startMin && first + shift > 0 && value[first - 1] === base[first - 1 + shift]) first -= 1;
-  while (after + compareChunkBytes <= endMax && isChunkEqual(after)) after += compareChunkBytes;
+  for (const bytes of compareChunksBytes)
+    while (after + bytes <= endMax && isChunkEqual(after, bytes)) after += bytes;
   while (after < endMax && value[after] === base[after + shift]) after += 1;
   return { start: first, end: after, shift };
 }
