@@ -10,7 +10,7 @@ export function typeContext<A = unknown>(protocol: Protocol, given: Partial<Type
   const on = Object.fromEntries(Object.keys(protocol.messages).map((name) => [name, () => {}]));
   const options = { shards: 1, passivateAfterMs: Infinity };
   const context: Partial<TypeContext<A>> = {
-    kind: protocol.name,
+    type: protocol.name,
     config: createEntityType(actor(protocol, { on }), options, () => expect.unreachable()),
     logger: silentLogger,
     gate: { isOpen: true, isPaused: false, onOpen: () => () => {} },

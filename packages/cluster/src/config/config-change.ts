@@ -17,12 +17,12 @@ import { findConflicts } from './option-conflicts.ts';
  */
 export function withoutEntityTypeList(
   changes: Reconfiguration,
-  kinds: ReadonlyMap<string, { readonly shards: number }>,
+  types: ReadonlyMap<string, { readonly shards: number }>,
 ): Reconfiguration {
   const { entities, ...metadata } = changes.metadata ?? {};
   const isHosted = (entry: string): boolean => {
     const [name = '', shards] = entry.split('/');
-    return entry === impliedTypesMarker || kinds.get(name)?.shards === Number(shards);
+    return entry === impliedTypesMarker || types.get(name)?.shards === Number(shards);
   };
   return typeof entities === 'string' && entities.split(' ').every(isHosted)
     ? { ...changes, metadata }

@@ -14,7 +14,7 @@ export function createClusterContext(system: ActorSystem, topics: Topics): Clust
           'ctx.entities() takes a protocol. To host an entity type, pass its actor to cluster.entities().';
         throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'protocol' } });
       }
-      return { get: (id) => system.ref(protocol, entityAddress({ kind: protocol.name, id })) };
+      return { get: (id) => system.ref(protocol, entityAddress({ type: protocol.name, id })) };
     },
     publish: (topic, value) => topics.publish(topic, value),
   };

@@ -224,8 +224,8 @@ function mergeSharedStores(stores: readonly UpgradedStore[]): readonly UpgradedS
   for (const store of stores) {
     const key = JSON.stringify(store.group ?? [store.nodeId, store.kinds.toSorted()]);
     const first = found.get(key) ?? store;
-    const kinds = [...new Set([...first.kinds, ...store.kinds])].sort();
-    found.set(key, { ...first, kinds, unnamed: Math.min(first.unnamed, store.unnamed) });
+    const types = [...new Set([...first.kinds, ...store.kinds])].sort();
+    found.set(key, { ...first, kinds: types, unnamed: Math.min(first.unnamed, store.unnamed) });
   }
   return [...found.values()];
 }

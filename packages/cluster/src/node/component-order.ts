@@ -18,7 +18,7 @@ export interface ComponentOwner {
   readonly url: string;
   setMetadata(metadata: Metadata): void;
   register(): Promise<void>;
-  hostEntityType(kind: EntityTypeConfig): void;
+  hostEntityType(entityType: EntityTypeConfig): void;
   declareDead(notice: DeathNotice): void;
 }
 
@@ -74,7 +74,7 @@ function listComponents(owner: ComponentOwner): readonly Component[] {
     {
       name: 'entities',
       start() {
-        for (const kind of options.kinds()) owner.hostEntityType(kind);
+        for (const entityType of options.types()) owner.hostEntityType(entityType);
       },
       async stop(_, state) {
         await all.entities?.close({ kind: 'moved' });
@@ -119,7 +119,7 @@ async function startDiscovery(owner: ComponentOwner): Promise<void> {
 
 /** Registers this incarnation as a host of shards, with the metadata of the current config. */
 function startOwnership(owner: ComponentOwner): void {
-  const { config, currentConfig, incarnation, listen, kinds } = owner.options;
+  const { config, currentConfig, incarnation, listen, types } = owner.options;
   const { nodeId, appVersion, runtime } = config;
   const { host, coordination, load } = owner.components;
   const { metadata } = currentConfig();
@@ -142,8 +142,8 @@ function startOwnership(owner: ComponentOwner): void {
       isFree: async (at) => (await transport.isFree?.(at)) === true,
       // Leave out entity types with `exclusive: false`, because their shards are assigned without the
       // consensus, and those that can't have an owner until more nodes have their store.
-      kinds: () =>
-        [...kinds()].flatMap(({ name, exclusive }) =>
+      types: () =>
+        [...types()].flatMap(({ name, exclusive }) =>
           exclusive === false || owner.components.entities?.storeWaits.has(name) === true ? [] : name,
         ),
     },

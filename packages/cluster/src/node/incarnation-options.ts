@@ -27,7 +27,7 @@ export interface IncarnationOptions {
   /** Attaches the node's consensus, which outlives incarnations, to this incarnation. Returns undefined if no consensus is configured. */
   readonly attachCoordination: (context: PluginContext) => Coordination | undefined;
   /** Returns the entity types that this node hosts. */
-  readonly kinds: () => Iterable<EntityTypeConfig>;
+  readonly types: () => Iterable<EntityTypeConfig>;
   readonly protocolOf: EntitiesOptions['protocolOf'];
   readonly services: Services;
   readonly pause: Pause;

@@ -152,23 +152,23 @@ export class Incarnation {
 
   /** Applies the current config and entity options to the built-in components. The caller has already reconfigured the plugins. */
   reconfigure(): void {
-    const { currentConfig, timing, kinds } = this.options;
+    const { currentConfig, timing, types } = this.options;
     const { gossip, suspectTimeoutMs, stallTimeoutMs, phiThreshold, remoting: limits } = currentConfig();
     const { membership, remoting, entities } = this.components;
     const options = { suspectTimeoutMs, stallTimeoutMs, phiThreshold };
     if (gossip === undefined) membership?.prepareChange?.({ options, timing, agreed: {} })();
     remoting?.setFlowLimits(limits);
-    for (const kind of kinds()) entities?.applyOptions(kind);
+    for (const entityType of types()) entities?.applyOptions(entityType);
   }
 
   /** Starts hosting an entity type in the background. A failure is logged, and makes the node report that it is not ready. */
-  hostEntityType(kind: EntityTypeConfig): void {
-    this.components.entities?.host(kind).catch((error: unknown) => {
+  hostEntityType(entityType: EntityTypeConfig): void {
+    this.components.entities?.host(entityType).catch((error: unknown) => {
       const { logger } = this.options.config;
       // Hosting an entity type waits for a quorum. If the node stops during that wait, the rejection is
       // expected and is not logged.
       if (this.#hasEnded || isActorError(error, 'ACTOR_NODE_STOPPED')) return;
-      logger.error({ err: error, entities: kind.name }, 'failed to host an entity type on this node');
+      logger.error({ err: error, entities: entityType.name }, 'failed to host an entity type on this node');
       this.#hostingErrors.push(messageOf(error));
     });
   }
@@ -228,7 +228,7 @@ export class Incarnation {
   /** Publishes the application's metadata for this node, together with the entity types that the node hosts. */
   #publishMetadata(): void {
     const { membership, observedOwnership, discovery } = this.components;
-    membership?.setMetadata({ ...this.#metadata, ...observedOwnership?.kinds });
+    membership?.setMetadata({ ...this.#metadata, ...observedOwnership?.types });
     discovery?.markRegistrationStale();
   }
 }

@@ -46,7 +46,7 @@ function routerWithoutOwner() {
     const deadlineMs = runtime.monotonicMs() + 5_000;
     const reject = (): void => void (seen.refused += 1);
     const reply = { kind: 'ask', deadlineMs, closed: false, reject } as unknown as ReplySink;
-    router.send({ kind: 'cart', id }, new Envelope(total, undefined, undefined, reply));
+    router.send({ type: 'cart', id }, new Envelope(total, undefined, undefined, reply));
     return reply;
   };
   const assignOwner = (): void => {
@@ -70,7 +70,7 @@ test('messages that a stopped entity has left in its mailbox are delivered befor
   const { seen, ask, router, found: assignOwner } = routerWithoutOwner();
   ask('third');
   for (const id of ['first', 'second'])
-    router.resend({ kind: 'cart', id }, new Envelope(new Method('add', 'tell'), 1, undefined));
+    router.resend({ type: 'cart', id }, new Envelope(new Method('add', 'tell'), 1, undefined));
   assignOwner();
   expect(seen.taken).toEqual(['first', 'second', 'third']);
 });
@@ -94,7 +94,7 @@ test('an entity type without an owner leaves space in the buffer for the other t
   const { seen, ask, router, found: assignOwner } = routerWithoutOwner();
   const fill = (kind: string) =>
     Array.from({ length: 10_001 }, () =>
-      router.send({ kind, id: 'one' }, new Envelope(new Method('add', 'tell'), 1, undefined)),
+      router.send({ type: kind, id: 'one' }, new Envelope(new Method('add', 'tell'), 1, undefined)),
     ).filter((result) => result === 'accepted').length;
   expect(fill('unhosted')).toBe(10_000);
   expect(router.capacity()).toMatchObject([{ used: 10_000, max: 10_000 }]);
@@ -121,7 +121,7 @@ test('a stopped router delivers no message, even if the node owns the entity aga
     discard: (_, address, reason) => void discarded.push(`${address} ${reason}`),
   });
   const add = new Method('add', 'tell');
-  const send = () => router.send({ kind: 'cart', id: 'one' }, new Envelope(add, 1, undefined));
+  const send = () => router.send({ type: 'cart', id: 'one' }, new Envelope(add, 1, undefined));
   expect(send()).toBe('accepted');
   router.stop();
   expect(send()).toBe('no-route');

@@ -7,7 +7,7 @@ import { ShardWorkMeter } from '../../src/clustering/load/shard-work.ts';
 function measureTurns(count: number, msOf: (turn: number) => number): { timedMs: number; readings: number } {
   let [busyMs, readings] = [0, 0];
   const read = (): number => ((readings += 1), busyMs);
-  const work = new ShardWorkMeter({ kind: 'cart', shard: 0, busyMs: read, onFirstMessage: () => {} });
+  const work = new ShardWorkMeter({ type: 'cart', shard: 0, busyMs: read, onFirstMessage: () => {} });
   for (let turn = 0; turn < count; turn += 1) {
     work.begin();
     busyMs += msOf(turn);
@@ -24,7 +24,7 @@ test('the work meter times every long run of a mailbox, but only a sample of the
 });
 
 test('a node’s unmeasured busy time is divided among its shards, up to a limit for each shard', () => {
-  const done = { kind: 'cart', messages: 10, timedMs: 10 };
+  const done = { type: 'cart', messages: 10, timedMs: 10 };
   const loads = (...untimed: number[]): number[] =>
     computeShardLoads(
       untimed.map((untimedMaxMs, shard) => ({ ...done, shard, untimedMaxMs })),

@@ -20,7 +20,7 @@ function loadsAfterPlan(
   const slow = (id: number): number => slowness[id] ?? 1;
   const targets = new Set([...hosts.keys()].filter((id) => id !== closed));
   const measuredHosts = hosts.map((loads, id): MeasuredHost => {
-    const shards = loads.map((load, number) => ({ kind: `${id}`, number, load: load * slow(id), targets }));
+    const shards = loads.map((load, number) => ({ type: `${id}`, number, load: load * slow(id), targets }));
     const load = sum(loads) * slow(id);
     return { id, low: load, high: load, shards: shards.toSorted((one, other) => other.load - one.load) };
   });

@@ -27,7 +27,7 @@ function shardsPerSurvivor(
   const scales = new Balancer({
     table: {
       hosts: new Map(hosts.map((host) => [host.id, host])),
-      kinds: new Map([['cart', kind]]),
+      types: new Map([['cart', kind]]),
       shards: () => shards,
     },
     rules: { minLoad: 0.25, intervalMs: 5_000 },
@@ -41,7 +41,7 @@ function shardsPerSurvivor(
     scales.recordReport({ nodeId: `${host}`, incarnation: 1 }, report);
   }
   scales.planIfDue(hosts);
-  const moves = planPlacement({ kind, shards, hosts, loadAdvisor: scales });
+  const moves = planPlacement({ spec: kind, shards, hosts, loadAdvisor: scales });
   return hosts.map(({ id }) => moves.filter(([, , , to]) => to === id).length);
 }
 

@@ -23,9 +23,9 @@ async function setUp(metadataMaxLength = Infinity, isHost = true) {
     metadata: () => metadata,
     membership: { members: () => [member('a', own), member('b', { entities: 'cart/64/2' })] },
     announce() {
-      if (JSON.stringify(ownership.kinds).length > metadataMaxLength)
+      if (JSON.stringify(ownership.types).length > metadataMaxLength)
         throw new ActorError('ACTOR_CONFIG_INVALID', 'metadata takes too many bytes.');
-      own = ownership.kinds;
+      own = ownership.types;
     },
   });
   if (isHost) await ownership.host({ name: 'cart', shards: 64, where: {} });
@@ -33,7 +33,7 @@ async function setUp(metadataMaxLength = Infinity, isHost = true) {
   const mine = Array.from({ length: 64 }, (_, shard) => shard).filter(isHere);
   const change = (changed: Metadata): void => {
     metadata = changed;
-    own = ownership.kinds;
+    own = ownership.types;
     ownership.handleMembershipChange();
   };
   return { ownership, mine, isHere, announced: () => own['entities'], change };

@@ -11,7 +11,7 @@ const times = (count: number, shards: number) => Array.from({ length: count }, (
 
 /** A leader and its shard table. Owners release one shard of each type in a round, so moves overlap. */
 class Leader {
-  readonly kinds = new Map<string, EntityTypeSpec>();
+  readonly types = new Map<string, EntityTypeSpec>();
   readonly byKind = new Map<string, Shard[]>();
   readonly queue: PlacementQueue;
   hosts: Host[] = [];
@@ -19,7 +19,7 @@ class Leader {
 
   constructor(shardCounts: readonly number[], advisor: Partial<LoadAdvisor> = {}) {
     for (const [at, shards] of shardCounts.entries()) {
-      this.kinds.set(`t${at}`, { name: `t${at}`, shards, where: {} });
+      this.types.set(`t${at}`, { name: `t${at}`, shards, where: {} });
       this.byKind.set(
         `t${at}`,
         Array.from({ length: shards }, () => ({ epoch: 0, owner: undefined, next: undefined })),
@@ -40,7 +40,7 @@ class Leader {
     return this.byKind.get(kind)!;
   }
 
-  counts(kinds = [...this.kinds.keys()]): number[] {
+  counts(kinds = [...this.types.keys()]): number[] {
     const shards = kinds.flatMap((kind) => this.shards(kind));
     return this.hosts.map(({ id }) => shards.filter(({ owner }) => owner === id).length);
   }
@@ -49,7 +49,7 @@ class Leader {
   join(count = 1): number {
     for (let added = 0; added < count; added += 1) {
       const id = (this.hosts.at(-1)?.id ?? 0) + 1;
-      const kinds = [...this.kinds.keys()];
+      const kinds = [...this.types.keys()];
       this.hosts.push({
         id,
         nodeId: `n${id}`,
@@ -81,7 +81,7 @@ class Leader {
         this.shards(kind)[at] =
           owner === undefined ? { epoch, owner: to, next: undefined } : { epoch, owner, next: to };
       }
-      const released = [...this.kinds.keys()].filter(
+      const released = [...this.types.keys()].filter(
         (kind) => kind !== this.stuckKind && this.#releaseOne(kind),
       );
       this.queue.add(new Set(released));
@@ -107,7 +107,7 @@ describe('balancing over all entity types', () => {
     const leader = new Leader(shardCounts);
     const expectBalanced = () => {
       expect(spread(leader.counts())).toBeLessThanOrEqual(1);
-      for (const kind of leader.kinds.keys()) expect(spread(leader.counts([kind]))).toBeLessThanOrEqual(1);
+      for (const kind of leader.types.keys()) expect(spread(leader.counts([kind]))).toBeLessThanOrEqual(1);
     };
     while (leader.hosts.length < 12) {
       const moves = leader.join();

@@ -37,25 +37,28 @@ const loads = (shards: readonly Shard[]): number[] => {
 describe('placement', () => {
   test('placement assigns all unowned shards in one round, evenly across the hosts', () => {
     const shards = free(12);
-    const moves = planPlacement({ kind, shards, hosts: [host(1), host(2), host(3)] });
+    const moves = planPlacement({ spec: kind, shards, hosts: [host(1), host(2), host(3)] });
     expect(moves).toHaveLength(12);
     expect(loads(applyMoves(shards, moves))).toEqual([4, 4, 4]);
   });
 
   test('placement moves a shard only if one host has at least two more than another', () => {
     const hosts = [host(1), host(2)];
-    expect(planPlacement({ kind, shards: owned(1, 1, 1, 2, 2), hosts })).toEqual([]);
-    expect(planPlacement({ kind, shards: owned(1, 1, 1, 2), hosts })).toHaveLength(1);
+    expect(planPlacement({ spec: kind, shards: owned(1, 1, 1, 2, 2), hosts })).toEqual([]);
+    expect(planPlacement({ spec: kind, shards: owned(1, 1, 1, 2), hosts })).toHaveLength(1);
   });
 
   test('placement moves shards to a new host a few at a time, until the counts are even', () => {
-    let shards = applyMoves(free(60), planPlacement({ kind, shards: free(60), hosts: [host(1), host(2)] }));
+    let shards = applyMoves(
+      free(60),
+      planPlacement({ spec: kind, shards: free(60), hosts: [host(1), host(2)] }),
+    );
     const hosts = [host(1), host(2), host(3)];
     let rounds = 0;
     for (
-      let moves = planPlacement({ kind, shards, hosts });
+      let moves = planPlacement({ spec: kind, shards, hosts });
       moves.length > 0;
-      moves = planPlacement({ kind, shards, hosts })
+      moves = planPlacement({ spec: kind, shards, hosts })
     ) {
       expect(moves.length).toBeLessThanOrEqual(concurrentMovesMax);
       shards = applyMoves(shards, moves);
@@ -71,26 +74,26 @@ describe('placement', () => {
       owner: 1,
       next: number < concurrentMovesMax ? 2 : undefined,
     }));
-    expect(planPlacement({ kind, shards, hosts: [host(1), host(2)] })).toEqual([]);
+    expect(planPlacement({ spec: kind, shards, hosts: [host(1), host(2)] })).toEqual([]);
   });
 
   test('placement assigns shards only to hosts that register the entity type and match its where filter', () => {
     const where = { zone: 'a' };
     const hosts = [host(1), host(2, { metadata: where }), host(3, { metadata: where, kinds: [] })];
-    const moves = planPlacement({ kind: { ...kind, where }, shards: free(4), hosts });
+    const moves = planPlacement({ spec: { ...kind, where }, shards: free(4), hosts });
     expect(new Set(moves.map(([, , , to]) => to))).toEqual(new Set([2]));
   });
 
   test('placement moves a shard off a host that no longer matches the where filter', () => {
     const where = { zone: 'a' };
     const hosts = [host(1), host(2, { metadata: where })];
-    expect(planPlacement({ kind: { ...kind, where }, shards: owned(1), hosts })).toEqual([['cart', 0, 1, 2]]);
+    expect(planPlacement({ spec: { ...kind, where }, shards: owned(1), hosts })).toEqual([['cart', 0, 1, 2]]);
   });
 
   test('placement spreads singletons across the hosts deterministically', () => {
     const hosts = [1, 2, 3, 4].map((id) => host(id, { kinds: singletons }));
     const homeOf = (name: string): number | undefined =>
-      planPlacement({ kind: { name, shards: 1, where: {} }, shards: free(1), hosts })[0]?.[3];
+      planPlacement({ spec: { name, shards: 1, where: {} }, shards: free(1), hosts })[0]?.[3];
     const homes = singletons.map(homeOf);
     expect(new Set(homes).size).toBe(4);
     expect(singletons.map(homeOf)).toEqual(homes);
@@ -98,7 +101,7 @@ describe('placement', () => {
 
   test('placement assigns no shard to an older application version while a newer one is running', () => {
     const hosts = [host(1, { appVersion: '1.9.0' }), host(2, { appVersion: '1.10.0' })];
-    const moves = planPlacement({ kind, shards: free(4), hosts });
+    const moves = planPlacement({ spec: kind, shards: free(4), hosts });
     expect(new Set(moves.map(([, , , to]) => to))).toEqual(new Set([2]));
   });
 
@@ -111,7 +114,7 @@ describe('placement', () => {
     const targetsOf = (name: string): Set<number> =>
       new Set(
         planPlacement({
-          kind: { ...kind, name },
+          spec: { ...kind, name },
           shards: free(4),
           hosts: hosts.map((one) => ({ ...one, kinds: [name] })),
         }).map(([, , , to]) => to),
@@ -124,6 +127,6 @@ describe('placement', () => {
   });
 
   test('placement returns no moves when there are no hosts', () => {
-    expect(planPlacement({ kind, shards: free(2), hosts: [] })).toEqual([]);
+    expect(planPlacement({ spec: kind, shards: free(2), hosts: [] })).toEqual([]);
   });
 });

@@ -19,10 +19,10 @@ const entry = (id: number, changes: Partial<Host>): Host => ({
 async function removedHosts(hosts: readonly Host[], taken?: number): Promise<readonly number[]> {
   const removed: number[] = [];
   const recovery = new RestartRecovery({
-    table: { hosts: new Map(hosts.map((host) => [host.id, host])), kinds: new Map(), shards: () => [] },
+    table: { hosts: new Map(hosts.map((host) => [host.id, host])), types: new Map(), shards: () => [] },
     host: entry(9, { incarnation: 5, seat }),
     isFree: async ({ port }) => port !== taken,
-    kinds: () => [],
+    types: () => [],
     removeHost: async (id) => removed.push(id),
   });
   recovery.probeOtherIncarnations();
@@ -43,10 +43,10 @@ test('a failed removal of a dead process is retried after the next table change'
   const tried: number[] = [];
   const old = entry(1, { seat: { ...seat, process: 'old' } });
   const recovery = new RestartRecovery({
-    table: { hosts: new Map([[1, old]]), kinds: new Map(), shards: () => [] },
+    table: { hosts: new Map([[1, old]]), types: new Map(), shards: () => [] },
     host: entry(9, { incarnation: 5, seat }),
     isFree: () => Promise.resolve(true),
-    kinds: () => [],
+    types: () => [],
     removeHost: (id) => {
       tried.push(id);
       return Promise.reject(new Error('there is no leader'));

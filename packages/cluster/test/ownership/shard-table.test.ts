@@ -57,13 +57,13 @@ describe('the shard table', () => {
     const log = new Log();
     const register = (binding: EntityTypeSpec['binding']): string | undefined => {
       log.do({ do: 'enter', host: host('a'), kinds: [{ ...cart, binding }] });
-      return log.table.kinds.get('cart')?.binding?.store?.id;
+      return log.table.types.get('cart')?.binding?.store?.id;
     };
     const bind = (generation: number, id: string) => register({ generation, store: { id, description: id } });
     expect([bind(2, 'x'), bind(2, 'y'), register({ generation: 0 }), bind(3, 'z')]).toEqual([...'xxxz']);
     const copy = new ShardTable(() => {});
     await copy.restore(log.table.snapshot());
-    expect(copy.kinds.get('cart')?.binding?.store?.id).toBe('z');
+    expect(copy.types.get('cart')?.binding?.store?.id).toBe('z');
     expect(register(undefined)).toBeUndefined();
   });
 
@@ -237,7 +237,7 @@ describe('the shard table', () => {
     await copy.restore(log.table.snapshot());
     expect(copy.shards('cart')).toEqual(log.table.shards('cart'));
     expect([...copy.hosts]).toEqual([...log.table.hosts]);
-    expect(copy.kinds.get('cart')?.shards).toBe(2);
+    expect(copy.types.get('cart')?.shards).toBe(2);
     expect(copy.locks.holderOf('nightly')).toEqual({ host: b, ticket: 1, token: 5 });
   });
 });

@@ -17,11 +17,11 @@ const hostOf = (id: number, changes: Partial<Host> = {}): Host => ({
   ...changes,
 });
 const cart: EntityTypeSpec = { name: 'cart', shards: 8, where: { zone: 'a' } };
-const shard = { kind: 'cart', number: 3, epoch: 5, stateVersion: 2 };
+const shard = { type: 'cart', number: 3, epoch: 5, stateVersion: 2 };
 
 function setUp(...hosts: Host[]) {
   const simulation = new Simulation();
-  const table = { hosts: new Map(hosts.map((one) => [one.id, one])), kinds: new Map([['cart', cart]]) };
+  const table = { hosts: new Map(hosts.map((one) => [one.id, one])), types: new Map([['cart', cart]]) };
   const dueTimes: number[] = [];
   const runtime = simulation.runtime('a');
   const shards = new UnreadableShards(table, runtime, () => void dueTimes.push(runtime.monotonicMs()));

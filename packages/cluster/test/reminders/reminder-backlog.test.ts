@@ -44,7 +44,7 @@ beforeEach(async () => {
     open: (shard, _, reminderIndex) =>
       migration.run(shard, new ReminderList(noList), reminderIndex ?? expect.unreachable()),
     store: {
-      kind: 'bell',
+      type: 'bell',
       valueMaxBytes,
       encode: serialize,
       decode: deserialize,

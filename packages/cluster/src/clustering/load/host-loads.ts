@@ -21,7 +21,7 @@ interface HostRecord extends HostLoad {
 }
 
 export interface ShardRecord {
-  readonly kind: string;
+  readonly type: string;
   readonly number: number;
   /** The host on which the load was measured. */
   readonly host: number;
@@ -38,7 +38,7 @@ const newHostSlowdownFactor = 2;
 /** The host id that is recorded for a shard whose load was estimated instead of measured on a host. */
 const noHost = -1;
 
-export const shardKey = (kind: string, number: number): string => `${number}/${kind}`;
+export const shardKey = (type: string, number: number): string => `${number}/${type}`;
 
 export class HostLoads {
   readonly speeds: HostSpeeds = new HostSpeeds();
@@ -57,36 +57,36 @@ export class HostLoads {
     return this.#shards.values();
   }
 
-  hasShardLoad(kind: string, number: number): boolean {
-    return this.#shards.has(shardKey(kind, number));
+  hasShardLoad(type: string, number: number): boolean {
+    return this.#shards.has(shardKey(type, number));
   }
 
   /** Estimates the load of an unmeasured shard as the average over the `count` shards of its entity type. */
-  estimateShardLoad(kind: string, number: number, count: number, nowMs: number): void {
-    if (this.hasShardLoad(kind, number)) return;
+  estimateShardLoad(type: string, number: number, count: number, nowMs: number): void {
+    if (this.hasShardLoad(type, number)) return;
     if (this.#totalLoadByEntityType === undefined) {
       this.#totalLoadByEntityType = new Map();
       for (const one of this.shards)
         this.#totalLoadByEntityType.set(
-          one.kind,
-          (this.#totalLoadByEntityType.get(one.kind) ?? 0) + one.load,
+          one.type,
+          (this.#totalLoadByEntityType.get(one.type) ?? 0) + one.load,
         );
     }
-    const load = (this.#totalLoadByEntityType.get(kind) ?? 0) / count;
-    if (load > 0) this.#shards.set(shardKey(kind, number), { kind, number, host: noHost, load, atMs: nowMs });
+    const load = (this.#totalLoadByEntityType.get(type) ?? 0) / count;
+    if (load > 0) this.#shards.set(shardKey(type, number), { type, number, host: noHost, load, atMs: nowMs });
   }
 
   /** Returns the load that the shard would add to the host. */
-  shardLoadOnHost(kind: string, number: number, host: number): number {
-    const shard = this.#shards.get(shardKey(kind, number));
+  shardLoadOnHost(type: string, number: number, host: number): number {
+    const shard = this.#shards.get(shardKey(type, number));
     return shard === undefined ? 0 : shard.load * this.speeds.slowdownFactor(shard.host, host);
   }
 
   /** Returns a conservative estimate of the host's load if it also owned the shard. */
-  hostLoadWithShard(kind: string, number: number, id: number): number {
+  hostLoadWithShard(type: string, number: number, id: number): number {
     const host = this.#hosts.get(id);
     const isNew = !this.speeds.has(id) && (host?.recent.length ?? 0) < consecutiveMeasurementsMin;
-    return (host?.load ?? 0) + this.shardLoadOnHost(kind, number, id) * (isNew ? newHostSlowdownFactor : 1);
+    return (host?.load ?? 0) + this.shardLoadOnHost(type, number, id) * (isNew ? newHostSlowdownFactor : 1);
   }
 
   recordReport(id: number, { number, sinceMs, load, busyKinds, shards }: LoadReport, nowMs: number): void {
@@ -107,23 +107,23 @@ export class HostLoads {
     );
     Object.assign(host, { number, load, shards, recent, reportedAtMs: nowMs });
     this.#totalLoadByEntityType = undefined;
-    for (const [kind, shard, reported] of shards) {
-      const key = shardKey(kind, shard);
+    for (const [type, shard, reported] of shards) {
+      const key = shardKey(type, shard);
       const known = this.#shards.get(key);
       const mean = known?.host === id ? (known.load + reported) / 2 : reported;
-      this.#shards.set(key, { kind, number: shard, host: id, load: mean, atMs: nowMs });
+      this.#shards.set(key, { type, number: shard, host: id, load: mean, atMs: nowMs });
     }
   }
 
-  recordMove(kind: string, number: number, from: number | undefined, to: number, nowMs: number): void {
+  recordMove(type: string, number: number, from: number | undefined, to: number, nowMs: number): void {
     const change = (id: number, load: number): void => {
       const host = this.#hosts.get(id);
       if (host !== undefined) Object.assign(host, { load: Math.max(0, load), recent: [], changedMs: nowMs });
     };
-    if (!this.hasShardLoad(kind, number)) return;
-    change(to, this.hostLoadWithShard(kind, number, to));
+    if (!this.hasShardLoad(type, number)) return;
+    change(to, this.hostLoadWithShard(type, number, to));
     if (from !== undefined)
-      change(from, (this.loadOf(from)?.load ?? 0) - this.shardLoadOnHost(kind, number, from));
+      change(from, (this.loadOf(from)?.load ?? 0) - this.shardLoadOnHost(type, number, from));
   }
 
   /** Drops stale measurements and updates the hosts' relative speeds. Call it once per interval. */

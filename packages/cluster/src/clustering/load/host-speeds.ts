@@ -78,18 +78,18 @@ function collectSpeedSamples(
 ): Iterable<readonly SpeedSample[]> {
   const samples = new Map<string, SpeedSample[]>();
   for (const [host, shards] of reports) {
-    const kinds = new Map<string, { readonly times: number[]; load: number }>();
-    for (const [kind, , load, msEach] of shards) {
+    const types = new Map<string, { readonly times: number[]; load: number }>();
+    for (const [type, , load, msEach] of shards) {
       if (msEach === 0 || load === 0) continue;
-      const all = kinds.get(kind) ?? { times: [], load: 0 };
-      kinds.set(kind, all);
+      const all = types.get(type) ?? { times: [], load: 0 };
+      types.set(type, all);
       all.times.push(msEach);
       all.load += load;
     }
-    for (const [kind, { times, load }] of kinds) {
+    for (const [type, { times, load }] of types) {
       if (times.length < measuredShardsMin) continue;
       const time = Math.log(times.sort((one, other) => one - other)[times.length >> 1] ?? 1);
-      samples.set(kind, [...(samples.get(kind) ?? []), { host, time, load }]);
+      samples.set(type, [...(samples.get(type) ?? []), { host, time, load }]);
     }
   }
   return samples.values();

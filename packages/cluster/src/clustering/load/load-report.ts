@@ -5,7 +5,7 @@ import { Buffer } from 'node:buffer';
 import type { WorkDone } from './shard-work.ts';
 
 /** The load of one shard. `msEach` is the mean duration of a handler, or 0 if too few handlers have run to estimate it. */
-export type ShardLoad = readonly [kind: string, shard: number, load: number, msEach: number];
+export type ShardLoad = readonly [type: string, shard: number, load: number, msEach: number];
 
 export interface Measurement {
   /** The sequence number of the measurement within the node's incarnation. 0 before the first measurement. */
@@ -51,7 +51,7 @@ export function computeShardLoads(
     .map((work): ShardLoad => {
       const ms = work.timedMs * timedShare + work.untimedMaxMs * untimedShare;
       const msEach = work.messages < messagesNeededForMean ? 0 : work.timedMs / work.messages;
-      return [work.kind, work.shard, roundLoad(ms / elapsedMs), roundLoad(msEach)];
+      return [work.type, work.shard, roundLoad(ms / elapsedMs), roundLoad(msEach)];
     })
     .filter(([, , load]) => load > 0)
     .sort((a, b) => b[2] - a[2])
@@ -89,5 +89,5 @@ export function decodeReport(bytes: Uint8Array): LoadReport | undefined {
 
 const isNonNegative = (value: number): boolean => Number.isFinite(value) && value >= 0;
 const isLoad = (value: number): boolean => isNonNegative(value) && value <= 1;
-const isShardLoad = ([kind, shard, load, msEach]: ShardLoad): boolean =>
-  typeof kind === 'string' && Number.isSafeInteger(shard) && isLoad(load) && isNonNegative(msEach);
+const isShardLoad = ([type, shard, load, msEach]: ShardLoad): boolean =>
+  typeof type === 'string' && Number.isSafeInteger(shard) && isLoad(load) && isNonNegative(msEach);

@@ -19,7 +19,7 @@ const recentlyBusyIntervalCount = 120;
 
 const busiestShardsMax = 3;
 
-export interface KindLoad {
+export interface TypeLoad {
   readonly load: number;
   readonly busiest: readonly { readonly shard: number; readonly load: number }[];
 }
@@ -83,21 +83,21 @@ export class NodeLoad {
   }
 
   /** Returns the load that an entity type caused in the last interval, or undefined if it had no work. */
-  loadOfType(name: string): KindLoad | undefined {
+  loadOfType(name: string): TypeLoad | undefined {
     const shards = this.#lastMeasurement.shards
-      .filter(([kind]) => kind === name)
+      .filter(([type]) => type === name)
       .map(([, shard, load]) => ({ shard, load }));
     const sum = shards.reduce((all, { load }) => all + load, 0);
     return sum === 0 ? undefined : { load: roundLoad(sum), busiest: shards.slice(0, busiestShardsMax) };
   }
 
   /** Returns the meter that records the processing time of a shard. All entities of the shard share it. */
-  meter(kind: string, shard: number): WorkMeter {
-    const meters = this.#meters.get(kind) ?? new Map<number, ShardWorkMeter>();
+  meter(type: string, shard: number): WorkMeter {
+    const meters = this.#meters.get(type) ?? new Map<number, ShardWorkMeter>();
     const meter =
       meters.get(shard) ??
-      new ShardWorkMeter({ kind, shard, busyMs: this.#readBusyClockMs, onFirstMessage: this.#onShardActive });
-    this.#meters.set(kind, meters.set(shard, meter));
+      new ShardWorkMeter({ type, shard, busyMs: this.#readBusyClockMs, onFirstMessage: this.#onShardActive });
+    this.#meters.set(type, meters.set(shard, meter));
     return meter;
   }
 
@@ -139,6 +139,6 @@ export class NodeLoad {
         ? recentlyBusyIntervalCount
         : Math.max(0, this.#recentlyBusyIntervalsLeft - 1);
     if (this.#highLoadStreak === 0 && this.#recentlyBusyIntervalsLeft === 0) this.#busyEntityTypes.clear();
-    else for (const { kind } of done) this.#busyEntityTypes.add(kind);
+    else for (const { type } of done) this.#busyEntityTypes.add(type);
   }
 }

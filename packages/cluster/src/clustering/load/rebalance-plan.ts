@@ -4,7 +4,7 @@
 // its host move instead.
 
 export interface MovableShard {
-  readonly kind: string;
+  readonly type: string;
   readonly number: number;
   /** The shard's load, as measured on its current owner. */
   readonly load: number;

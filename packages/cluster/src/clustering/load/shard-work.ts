@@ -25,7 +25,7 @@ const messageOverheadMs = 0.1;
 const workAfterAwaitMaxMs = 20;
 
 export interface WorkDone {
-  readonly kind: string;
+  readonly type: string;
   readonly shard: number;
   readonly messages: number;
   /**
@@ -41,7 +41,7 @@ export interface WorkDone {
 }
 
 export interface ShardWorkMeterOptions {
-  readonly kind: string;
+  readonly type: string;
   readonly shard: number;
   readonly busyMs: () => number;
   /** Called when the shard handles its first message after a `takeWorkDone()`. */
@@ -88,14 +88,14 @@ export class ShardWorkMeter implements WorkMeter {
 
   /** Returns the work done since the last call, and resets the counters. */
   takeWorkDone(): WorkDone {
-    const { kind, shard } = this.#options;
+    const { type, shard } = this.#options;
     const messages = this.#messageCount;
     const timedMs =
       this.#sampledMessageCount === 0 ? 0 : (this.#sampledWorkMs * messages) / this.#sampledMessageCount;
     const untimedMaxMs = messages * messageOverheadMs + this.#asyncTurnCount * workAfterAwaitMaxMs;
     this.#messageCount = this.#asyncTurnCount = this.#sampledWorkMs = this.#sampledMessageCount = 0;
     this.#turnsUntilNextSample = this.#samplingStride = 1;
-    return { kind, shard, messages, timedMs, untimedMaxMs };
+    return { type, shard, messages, timedMs, untimedMaxMs };
   }
 
   #recordTiming(messages: number): void {

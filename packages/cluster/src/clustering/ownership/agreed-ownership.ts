@@ -39,7 +39,7 @@ import { ShardMoves } from './shard-moves.ts';
 import type { Owner, Ownership } from './ownership.ts';
 import type { PeerReleases } from './peer-releases.ts';
 import { type ClusterChangeResult, type CompatibilityState, ShardTable } from './shard-table.ts';
-import type { ChangedKinds, EntityTypeSpec } from './entity-type-spec.ts';
+import type { ChangedTypes, EntityTypeSpec } from './entity-type-spec.ts';
 import { type Host, hostsEntityType, noStateVersion, type ProcessEndpoint, stateVersionOf } from './host.ts';
 import { bindingOf, type StoreBindings } from './store-binding.ts';
 import { decode, encode, type TableCommand, tableVersion } from './table-command.ts';
@@ -83,7 +83,7 @@ export interface AgreedOwnershipOptions {
 
 interface IncarnationServices
   extends
-    Pick<RestartRecoveryOptions, 'isFree' | 'kinds'>,
+    Pick<RestartRecoveryOptions, 'isFree' | 'types'>,
     Pick<LeaseHolderOptions, 'onReplaced' | 'onIncarnationTaken'> {
   readonly load: NodeLoad | undefined;
 }
@@ -94,15 +94,15 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   readonly locks: Locks;
   readonly leaseLengths: LeaseLengths;
   readonly storeBindings: StoreBindings = {
-    of: (kind) => bindingOf(this.#table.kinds.get(kind)),
+    of: (type) => bindingOf(this.#table.types.get(type)),
     catchUp: () => this.catchUp(),
-    offer: async (kind, binding) => this.#leaseHolder?.offerBinding(kind, binding),
-    servingHosts: (kind) =>
+    offer: async (type, binding) => this.#leaseHolder?.offerBinding(type, binding),
+    servingHosts: (type) =>
       [...this.#table.hosts.values()].filter(
         (host) =>
           host.nodeId !== this.#nodeId &&
-          hostsEntityType(host, kind) &&
-          stateVersionOf(host, kind) !== noStateVersion,
+          hostsEntityType(host, type) &&
+          stateVersionOf(host, type) !== noStateVersion,
       ),
     mayLackShardCounts: () => this.compatibilityWith(indexUpgradeLevel) === 'mixed',
   };
@@ -117,11 +117,11 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   readonly #configuredLeaseMs: number;
   /** The version of the cluster-wide settings that was last reported through `onSettingsChanged`. */
   #settingsVersion = 0;
-  readonly #table = new ShardTable((kinds) => this.#onTableChanged(kinds), {
+  readonly #table = new ShardTable((types) => this.#onTableChanged(types), {
     onHolderChanged: (name) => this.locks.onHolderChanged(name),
     onClaimQueued: (name, claim) => this.locks.onClaimQueued(name, claim),
   });
-  readonly #listeners = new Set<(kinds: ChangedKinds) => void>();
+  readonly #listeners = new Set<(types: ChangedTypes) => void>();
   readonly #evictionListeners = new Set<() => void>();
   readonly #staleEpochs: StaleEpochs;
   readonly #shardMoves: ShardMoves;
@@ -198,7 +198,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       leaseHolder: () => this.#leaseHolder,
       leaseMs: () => this.#leaseMs,
       propose: (command) => this.#consensus?.propose(encode(command), { timeoutMs: this.#leaseMs }),
-      onChanged: (kind) => this.#onTableChanged(new Set([kind])),
+      onChanged: (type) => this.#onTableChanged(new Set([type])),
     });
   }
 
@@ -377,7 +377,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
         return leaseMs();
       },
       agreement: () => this.#table.agreement,
-      getAgreedSpec: (kind) => this.#table.kinds.get(kind),
+      getAgreedSpec: (type) => this.#table.types.get(type),
       hosts: () => this.#table.hosts.values(),
       longestLeaseMs: () => this.leaseLengths.longestMs,
       onReplaced,
@@ -414,15 +414,15 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#leaseHolder = undefined;
   }
 
-  async host(kind: EntityTypeSpec, stateVersion?: number): Promise<void> {
-    const registering = this.#leaseHolder?.addEntityType(kind, stateVersion);
+  async host(spec: EntityTypeSpec, stateVersion?: number): Promise<void> {
+    const registering = this.#leaseHolder?.addEntityType(spec, stateVersion);
     // A withdrawn node must return if no other node can host the new type.
     this.#withdrawal?.review();
     await registering;
   }
 
-  setAcceptsShards(kind: string, isAccepting: boolean): void {
-    this.#leaseHolder?.setAcceptsShards(kind, isAccepting);
+  setAcceptsShards(type: string, isAccepting: boolean): void {
+    this.#leaseHolder?.setAcceptsShards(type, isAccepting);
   }
 
   onEvicted(listener: () => void): Unsubscribe {
@@ -456,40 +456,40 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   }
 
   entityTypes(): readonly string[] {
-    return [...this.#table.kinds.keys()];
+    return [...this.#table.types.keys()];
   }
 
-  shardsOf(kind: string): number | undefined {
-    return this.#table.kinds.get(kind)?.shards;
+  shardsOf(type: string): number | undefined {
+    return this.#table.types.get(type)?.shards;
   }
 
-  ownerOf(kind: string, shard: number): Owner | undefined {
-    return this.#shardMoves.ownerOf(kind, shard);
+  ownerOf(type: string, shard: number): Owner | undefined {
+    return this.#shardMoves.ownerOf(type, shard);
   }
 
-  delayMove(kind: string, shard: number): void {
-    this.#shardMoves.delayMove(kind, shard);
+  delayMove(type: string, shard: number): void {
+    this.#shardMoves.delayMove(type, shard);
   }
 
-  postponeMove(kind: string, shard: number, isPostponed: boolean): void {
-    this.#shardMoves.postponeMove(kind, shard, isPostponed);
+  postponeMove(type: string, shard: number, isPostponed: boolean): void {
+    this.#shardMoves.postponeMove(type, shard, isPostponed);
   }
 
-  release(kind: string, shard: number, epoch = 0): boolean {
-    return this.#shardMoves.release(kind, shard, epoch);
+  release(type: string, shard: number, epoch = 0): boolean {
+    return this.#shardMoves.release(type, shard, epoch);
   }
 
   reportUnreadableState(
-    kind: string,
+    type: string,
     shard: number,
     epoch: number | undefined,
     stateVersion: number,
   ): boolean {
-    return this.#shardMoves.reportUnreadableState(kind, shard, epoch, stateVersion);
+    return this.#shardMoves.reportUnreadableState(type, shard, epoch, stateVersion);
   }
 
-  surpass(kind: string, shard: number, epoch: number, seen: number): Promise<void> {
-    this.#shardMoves.reportHigherEpoch(kind, shard, epoch, seen);
+  surpass(type: string, shard: number, epoch: number, seen: number): Promise<void> {
+    this.#shardMoves.reportHigherEpoch(type, shard, epoch, seen);
     return Promise.resolve();
   }
 
@@ -513,7 +513,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     return [...this.#table.hosts.values()].some((host) => host.nodeId !== nodeId);
   }
 
-  onChange(listener: (kinds: ChangedKinds) => void): Unsubscribe {
+  onChange(listener: (types: ChangedTypes) => void): Unsubscribe {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -566,8 +566,8 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#leaseHolder?.stop();
   }
 
-  #onTableChanged(touched?: ChangedKinds): void {
-    const kinds = this.#staleEpochs.updateEpochMin() ? undefined : touched;
+  #onTableChanged(touched?: ChangedTypes): void {
+    const types = this.#staleEpochs.updateEpochMin() ? undefined : touched;
     const { agreement } = this.#table;
     if (agreement.version !== this.#settingsVersion) {
       this.#settingsVersion = agreement.version;
@@ -578,12 +578,12 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#withdrawal?.review();
     this.#restartRecovery?.probeOtherIncarnations();
     this.reportLoad();
-    this.#coordinator?.reconcile(kinds);
-    for (const name of kinds ?? this.#table.kinds.keys()) {
-      const group = this.#table.kinds.get(name)?.group;
+    this.#coordinator?.reconcile(types);
+    for (const name of types ?? this.#table.types.keys()) {
+      const group = this.#table.types.get(name)?.group;
       if (group !== undefined) this.#options.joinGroup(group);
     }
-    for (const listener of this.#listeners) listener(kinds);
+    for (const listener of this.#listeners) listener(types);
   }
 
   #receive(from: PeerIdentity, bytes: Uint8Array): void {
@@ -595,8 +595,8 @@ export class AgreedOwnership implements Ownership, LockOwnership {
 
   #onLoadReport(from: Pick<PeerIdentity, 'nodeId' | 'incarnation'>, report: LoadReport | undefined): void {
     if (report === undefined) this.#logger.debug({ peer: from.nodeId }, 'rejected an invalid load report');
-    const kinds = report && this.#balancer.recordReport(from, report);
-    if (kinds !== undefined && kinds.size > 0) this.#coordinator?.reconcile(kinds);
+    const types = report && this.#balancer.recordReport(from, report);
+    if (types !== undefined && types.size > 0) this.#coordinator?.reconcile(types);
   }
 
   #decodeLeaseMessage(bytes: Uint8Array): LeaseMessage | undefined {

@@ -24,7 +24,7 @@ import type { ShardTable } from './shard-table.ts';
 import type { Move } from './table-command.ts';
 
 export interface BalancerOptions {
-  readonly table: Pick<ShardTable, 'hosts' | 'kinds' | 'shards'>;
+  readonly table: Pick<ShardTable, 'hosts' | 'types' | 'shards'>;
   readonly rules: LoadRules;
   readonly runtime: Pick<Runtime, 'monotonicMs'>;
   readonly logger: Logger;
@@ -95,37 +95,37 @@ export class Balancer implements LoadAdvisor {
       ? planRebalance(this.#measuredHosts(hosts), { minLoad: rules.minLoad, factor })
       : [];
     this.#plannedMovesByShard = new Map(
-      plannedMoves.map(({ shard: { kind, number }, to }) => [
-        shardKey(kind, number),
-        [kind, number, table.shards(kind)[number]?.epoch ?? 0, to],
+      plannedMoves.map(({ shard: { type, number }, to }) => [
+        shardKey(type, number),
+        [type, number, table.shards(type)[number]?.epoch ?? 0, to],
       ]),
     );
     this.#logMoves(plannedMoves);
     return new Set([
       ...this.#takeDeferredEntityTypes(),
       ...this.#pendingMoves.detectPostponedMoves(),
-      ...plannedMoves.map(({ shard }) => shard.kind),
+      ...plannedMoves.map(({ shard }) => shard.type),
     ]);
   }
 
-  plannedMoves(kind: string): readonly Move[] {
-    return this.#isEnabled ? [...this.#plannedMovesByShard.values()].filter(([name]) => name === kind) : [];
+  plannedMoves(type: string): readonly Move[] {
+    return this.#isEnabled ? [...this.#plannedMovesByShard.values()].filter(([name]) => name === type) : [];
   }
 
-  postponed(kind: string): number {
-    return this.#pendingMoves.countPostponedMoves(kind);
+  postponed(type: string): number {
+    return this.#pendingMoves.countPostponedMoves(type);
   }
 
-  allowsCountBalancingMove(kind: string, number: number, from: number, to: number): boolean {
+  allowsCountBalancingMove(type: string, number: number, from: number, to: number): boolean {
     if (!this.#isEnabled) return true;
     const loads = this.#loads;
     const [source, target] = [loads.loadOf(from), loads.loadOf(to)];
-    if (source !== undefined && target?.busyKinds.has(kind) === false && !this.#isInCooldown(kind, number)) {
-      const cost = loads.shardLoadOnHost(kind, number, from);
+    if (source !== undefined && target?.busyKinds.has(type) === false && !this.#isInCooldown(type, number)) {
+      const cost = loads.shardLoadOnHost(type, number, from);
       const loadMax = Math.max(lightLoadThreshold(this.#options.rules), source.load - cost);
-      if (cost === 0 || loads.hostLoadWithShard(kind, number, to) <= loadMax) return true;
+      if (cost === 0 || loads.hostLoadWithShard(type, number, to) <= loadMax) return true;
     }
-    this.#deferredEntityTypes.add(kind);
+    this.#deferredEntityTypes.add(type);
     return false;
   }
 
@@ -133,23 +133,23 @@ export class Balancer implements LoadAdvisor {
    * Returns all hosts that could take the shard without becoming overloaded, or the least loaded ones if none
    * could. Returning only the single least loaded host would put all light shards on that host.
    */
-  hostsWithCapacity(kind: string, number: number, hosts: readonly Host[]): readonly Host[] {
+  hostsWithCapacity(type: string, number: number, hosts: readonly Host[]): readonly Host[] {
     if (!this.#isEnabled) return hosts;
     const { table, rules, runtime } = this.#options;
-    const [loads, shards] = [this.#loads, table.shards(kind)];
+    const [loads, shards] = [this.#loads, table.shards(type)];
     // An unowned shard may have no measured load: if its owner was the previous leader, the reports were lost
     // in the crash. Estimate its load instead.
     if (shards[number]?.owner === undefined)
-      loads.estimateShardLoad(kind, number, shards.length, runtime.monotonicMs());
-    if (!loads.hasShardLoad(kind, number)) return hosts;
-    const loadWith = ({ id }: Host): number => loads.hostLoadWithShard(kind, number, id);
+      loads.estimateShardLoad(type, number, shards.length, runtime.monotonicMs());
+    if (!loads.hasShardLoad(type, number)) return hosts;
+    const loadWith = ({ id }: Host): number => loads.hostLoadWithShard(type, number, id);
     const loadMax = Math.max(rules.minLoad, Math.min(...hosts.map(loadWith)) * imbalanceRatio);
     return hosts.filter((host) => loadWith(host) <= loadMax);
   }
 
   recordMove(move: Move, from: number | undefined, reason: MoveReason): void {
-    const [kind, number, epoch, to] = move;
-    this.#loads.recordMove(kind, number, from, to, this.#options.runtime.monotonicMs());
+    const [type, number, epoch, to] = move;
+    this.#loads.recordMove(type, number, from, to, this.#options.runtime.monotonicMs());
     // Assigning a shard to its first owner doesn't count as a move.
     if (epoch > 0) this.#moveReasons.set(move, reason);
   }
@@ -158,13 +158,13 @@ export class Balancer implements LoadAdvisor {
   recordCommitted(moves: readonly Move[]): void {
     const { rules, runtime } = this.#options;
     for (const move of moves) {
-      const [kind, number] = move;
+      const [type, number] = move;
       const reason = this.#moveReasons.get(move);
       if (reason === undefined) continue;
       this.moveCounts[reason] += 1;
-      this.#options.moves.add(1, { entities: kind, reason });
+      this.#options.moves.add(1, { entities: type, reason });
       if (reason !== 'load') continue;
-      const key = shardKey(kind, number);
+      const key = shardKey(type, number);
       const doubledMs = 2 * (this.#cooldowns.get(key)?.forMs ?? 0);
       const forMs = Math.min(
         cooldownMaxIntervals * rules.intervalMs,
@@ -180,10 +180,10 @@ export class Balancer implements LoadAdvisor {
     return deferred;
   }
 
-  #isInCooldown(kind: string, number: number): boolean {
+  #isInCooldown(type: string, number: number): boolean {
     return (
       this.#options.runtime.monotonicMs() <
-      (this.#cooldowns.get(shardKey(kind, number))?.untilMs ?? -Infinity)
+      (this.#cooldowns.get(shardKey(type, number))?.untilMs ?? -Infinity)
     );
   }
 
@@ -200,16 +200,16 @@ export class Balancer implements LoadAdvisor {
         measured.set(id, { id, low: Math.min(...recent), high: Math.max(...recent), shards: [] });
     }
     if ([...measured.values()].every(({ low }) => low < rules.minLoad)) return [];
-    const targetsByKind = new Map<string, ReadonlySet<number>>();
-    for (const { kind: name, number, host, load } of this.#loads.shards) {
-      const [kind, shard] = [table.kinds.get(name), table.shards(name)[number]];
+    const targetsByType = new Map<string, ReadonlySet<number>>();
+    for (const { type: name, number, host, load } of this.#loads.shards) {
+      const [spec, shard] = [table.types.get(name), table.shards(name)[number]];
       // Never move a singleton (an entity type with one shard) for load: applications rely on it staying on
       // its node.
-      if (kind === undefined || kind.shards === 1 || shard?.owner !== host) continue;
+      if (spec === undefined || spec.shards === 1 || shard?.owner !== host) continue;
       if (shard.next !== undefined || this.#isInCooldown(name, number)) continue;
-      const targets = targetsByKind.get(name) ?? new Set(targetHosts(kind, hosts).map(({ id }) => id));
-      targetsByKind.set(name, targets);
-      measured.get(host)?.shards.push({ kind: name, number, load, targets });
+      const targets = targetsByType.get(name) ?? new Set(targetHosts(spec, hosts).map(({ id }) => id));
+      targetsByType.set(name, targets);
+      measured.get(host)?.shards.push({ type: name, number, load, targets });
     }
     for (const { shards } of measured.values()) shards.sort((one, other) => other.load - one.load);
     return [...measured.values()];
@@ -229,7 +229,7 @@ export class Balancer implements LoadAdvisor {
           fromLoad: this.#loads.loadOf(from)?.load,
           to: table.hosts.get(to)?.nodeId,
           toLoad: this.#loads.loadOf(to)?.load,
-          shards: shards.map(({ kind, number }) => `${kind}/${number}`),
+          shards: shards.map(({ type, number }) => `${type}/${number}`),
         },
         'moving shards to balance the load',
       );

@@ -11,7 +11,7 @@ import {
 } from '@actor/core/plugin';
 import type { Balancer } from './balancer.ts';
 import { PlacementQueue } from './placement-queue.ts';
-import { type ChangedKinds, noKinds } from './entity-type-spec.ts';
+import { type ChangedTypes, noTypes } from './entity-type-spec.ts';
 import { encodeLease, type LeaseMessage } from './lease-message.ts';
 import type { ShardTable } from './shard-table.ts';
 import type { StaleEpochs } from './stale-epochs.ts';
@@ -63,7 +63,7 @@ interface LeaderTerm {
    * because a host can register through another node without being able to reach the leader.
    */
   readonly awaitingLease: Set<number>;
-  readonly kinds: PlacementQueue;
+  readonly types: PlacementQueue;
   checkedAtMs: number;
   /** True while a proposal of this term is in flight. A later term doesn't wait for that proposal. */
   isReconciling: boolean;
@@ -86,7 +86,7 @@ export class Coordinator {
   }
 
   start(): void {
-    this.#options.leaseTable?.onEndedEarly?.(() => this.reconcile(noKinds));
+    this.#options.leaseTable?.onEndedEarly?.(() => this.reconcile(noTypes));
     void this.#watchLeadership();
   }
 
@@ -133,7 +133,7 @@ export class Coordinator {
     if (!isRegistered()) this.#reply(from.nodeId, { kind: 'evicted', host: id, number });
     else if (!leadership.evicted.has(id)) {
       this.#reply(from.nodeId, { kind: 'granted', host: id, number });
-      if (leadership.awaitingLease.delete(id)) this.reconcile(noKinds);
+      if (leadership.awaitingLease.delete(id)) this.reconcile(noTypes);
     }
   }
 
@@ -141,17 +141,17 @@ export class Coordinator {
    * Evicts hosts whose lease has expired, and assigns unowned shards. @param changed - The entity types that
    * changed since the last call.
    */
-  reconcile(changed?: ChangedKinds): void {
+  reconcile(changed?: ChangedTypes): void {
     const leadership = this.#leadership;
     if (leadership === undefined) return;
-    leadership.kinds.add(changed);
+    leadership.types.add(changed);
     this.#syncHosts(leadership);
     leadership.needsAnotherPass = leadership.isReconciling;
     if (leadership.isReconciling) return;
     leadership.isReconciling = true;
     void this.#evictOrAssign(leadership).finally(() => {
       leadership.isReconciling = false;
-      if (leadership.needsAnotherPass) this.reconcile(noKinds);
+      if (leadership.needsAnotherPass) this.reconcile(noTypes);
     });
   }
 
@@ -192,7 +192,7 @@ export class Coordinator {
       lastRenewalMs,
       evicted: new Set(),
       awaitingLease: new Set(),
-      kinds: new PlacementQueue(table, balancer),
+      types: new PlacementQueue(table, balancer),
       checkedAtMs: nowMs,
       isReconciling: false,
       needsAnotherPass: false,
@@ -217,7 +217,7 @@ export class Coordinator {
       if (expiresInMs > 0) delayMs = Math.min(delayMs, Math.ceil(expiresInMs));
     }
     leaseTable?.retainOnly(table.hosts);
-    this.reconcile(noKinds);
+    this.reconcile(noTypes);
     this.#timer = runtime.after(delayMs, () => this.#tick());
   }
 
@@ -270,13 +270,13 @@ export class Coordinator {
     const liveHosts = hosts.filter(
       (host) => !leadership.awaitingLease.has(host.id) && silenceMs(host) < leaseMs,
     );
-    if (balancer !== undefined) leadership.kinds.add(balancer.planIfDue(liveHosts));
-    const moves = leadership.kinds.takeMoves(liveHosts);
+    if (balancer !== undefined) leadership.types.add(balancer.planIfDue(liveHosts));
+    const moves = leadership.types.takeMoves(liveHosts);
     // After the consensus log was recreated, every shard needs a higher epoch than it had in the old log.
     // Raising the epoch of one shard also sets a minimum for all shards that are assigned later. So if the
     // table has no such minimum yet, assign only one shard now and raise its epoch. Assigning all shards
     // first would take one extra command for each of them.
-    const isUnowned = ([kind, number]: Move): boolean => table.shards(kind)[number]?.owner === undefined;
+    const isUnowned = ([type, number]: Move): boolean => table.shards(type)[number]?.owner === undefined;
     const first = epochs?.needsHigherEpochMin === true ? moves.find(isUnowned) : undefined;
     const next = first === undefined ? moves : [first];
     if (next.length === 0 || !(await this.#propose({ do: 'assign', term: leadership.term, moves: next })))

@@ -25,16 +25,16 @@ export class DelayedMoves {
    * Returns the shard's delayed move. Returns undefined if there is none, or if it dates from an earlier
    * registration of this node, which had a different host id.
    */
-  get(kind: string, shard: number, host: number): DelayedMove | undefined {
-    const move = this.#moves.size === 0 ? undefined : this.#moves.get(`${kind}/${shard}`);
+  get(type: string, shard: number, host: number): DelayedMove | undefined {
+    const move = this.#moves.size === 0 ? undefined : this.#moves.get(`${type}/${shard}`);
     return move?.host === host ? move : undefined;
   }
 
-  set(kind: string, shard: number, move: DelayedMove): void {
-    this.#moves.set(`${kind}/${shard}`, move);
+  set(type: string, shard: number, move: DelayedMove): void {
+    this.#moves.set(`${type}/${shard}`, move);
   }
 
-  delete(kind: string, shard: number): void {
-    this.#moves.delete(`${kind}/${shard}`);
+  delete(type: string, shard: number): void {
+    this.#moves.delete(`${type}/${shard}`);
   }
 }

@@ -20,6 +20,6 @@ export interface EntityTypeSpec {
 }
 
 /** The names of the entity types that a change affects, or undefined if it may affect all of them. */
-export type ChangedKinds = ReadonlySet<string> | undefined;
+export type ChangedTypes = ReadonlySet<string> | undefined;
 
-export const noKinds: ReadonlySet<string> = new Set();
+export const noTypes: ReadonlySet<string> = new Set();

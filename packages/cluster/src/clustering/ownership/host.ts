@@ -54,8 +54,8 @@ export interface Host {
  */
 export const noStateVersion = 0;
 
-export function stateVersionOf({ stateVersions }: Pick<Host, 'stateVersions'>, kind: string): number {
-  return stateVersions?.[kind] ?? 1;
+export function stateVersionOf({ stateVersions }: Pick<Host, 'stateVersions'>, type: string): number {
+  return stateVersions?.[type] ?? 1;
 }
 
 const entityTypeSetCache = new WeakMap<readonly string[], ReadonlySet<string>>();
@@ -64,8 +64,8 @@ const entityTypeSetCache = new WeakMap<readonly string[], ReadonlySet<string>>()
  * Returns true if the host has registered the entity type. The host's list of types is cached as a set,
  * because a cluster can have hundreds of types.
  */
-export function hostsEntityType({ kinds }: Pick<Host, 'kinds'>, kind: string): boolean {
+export function hostsEntityType({ kinds }: Pick<Host, 'kinds'>, type: string): boolean {
   let names = entityTypeSetCache.get(kinds);
   if (names === undefined) entityTypeSetCache.set(kinds, (names = new Set(kinds)));
-  return names.has(kind);
+  return names.has(type);
 }

@@ -66,7 +66,7 @@ export function encodeHostedTypes(
   hostings: readonly (readonly [string, HostedEntityType])[],
   before: Metadata = {},
 ): Metadata {
-  const kinds = hostings.map(([name, { shards, stateVersion, neededVersion, outgrown }]) => {
+  const types = hostings.map(([name, { shards, stateVersion, neededVersion, outgrown }]) => {
     if (stateVersion === 1 && outgrown === 0n && isImpliedType(name, shards)) return impliedTypesMarker;
     const version = stateVersion !== 1 || outgrown > 0n ? `/${stateVersion}` : '';
     const needed = outgrown > 0n ? `/${neededVersion}/${outgrown.toString(16)}` : '';
@@ -74,7 +74,7 @@ export function encodeHostedTypes(
   });
   const text = before[metadataKey];
   const isMarked = typeof text === 'string' && hasImpliedMarker(text);
-  const added = [...new Set(kinds)].filter((word) => word !== impliedTypesMarker || !isMarked);
+  const added = [...new Set(types)].filter((word) => word !== impliedTypesMarker || !isMarked);
   const words = text === undefined ? added : [text, ...added];
   return words.length === 0 ? {} : { [metadataKey]: words.join(' ') };
 }
@@ -84,37 +84,37 @@ export function encodeHostedTypes(
  * the new part is parsed.
  */
 export class HostingParser {
-  readonly #onKindChanged: (kind: string) => void;
+  readonly #onTypeChanged: (type: string) => void;
   #lastParsedMetadata = '';
-  #kinds = new Map<string, HostedEntityType>();
+  #types = new Map<string, HostedEntityType>();
 
   /** @param changed - Called during `read` for each entity type whose entry was added, changed or removed. */
-  constructor(changed: (kind: string) => void) {
-    this.#onKindChanged = changed;
+  constructor(changed: (type: string) => void) {
+    this.#onTypeChanged = changed;
   }
 
   read({ [metadataKey]: value }: Metadata): ReadonlyMap<string, HostedEntityType> {
     const [before, text] = [this.#lastParsedMetadata, typeof value === 'string' ? value : ''];
     this.#lastParsedMetadata = text;
-    if (text === before) return this.#kinds;
-    const known = this.#kinds;
+    if (text === before) return this.#types;
+    const known = this.#types;
     const isMarked = hasImpliedMarker(text);
     // If entries were only appended to the string, parse just those. The exception is a newly added `+`
     // entry, which says that the member also hosts the helper entity types of all listed workflows. It
     // changes the meaning of the earlier entries, so they are parsed again.
     const hasGrown = text.startsWith(`${before} `) && isMarked === hasImpliedMarker(before);
-    if (!hasGrown) this.#kinds = new Map();
+    if (!hasGrown) this.#types = new Map();
     const words = text === '' ? [] : text.slice(hasGrown ? before.length + 1 : 0).split(' ');
     const listed = words.filter((word) => word !== impliedTypesMarker).map(parseHostedType);
     const implied = isMarked ? listed.map(([name]) => impliedHostedType(name)) : [];
     // Listing a workflow can imply that the member also hosts that workflow's helper entity type. If the
     // metadata lists the helper type explicitly too, the explicit entry wins.
-    for (const [name, hosting] of [...implied.filter(([name]) => !this.#kinds.has(name)), ...listed]) {
-      if (!isSameHosting(hosting, known.get(name))) this.#onKindChanged(name);
-      this.#kinds.set(name, hosting);
+    for (const [name, hosting] of [...implied.filter(([name]) => !this.#types.has(name)), ...listed]) {
+      if (!isSameHosting(hosting, known.get(name))) this.#onTypeChanged(name);
+      this.#types.set(name, hosting);
     }
-    if (!hasGrown) for (const name of known.keys()) if (!this.#kinds.has(name)) this.#onKindChanged(name);
-    return this.#kinds;
+    if (!hasGrown) for (const name of known.keys()) if (!this.#types.has(name)) this.#onTypeChanged(name);
+    return this.#types;
   }
 }
 

@@ -23,7 +23,7 @@ export interface LeaseHolderOptions extends DuplicateDetectorOptions, LeaseRenew
    */
   readonly replaces: number | undefined;
   /** Returns the cluster's settings for an entity type, from this node's copy of the shard table. */
-  readonly getAgreedSpec: (kind: string) => EntityTypeSpec | undefined;
+  readonly getAgreedSpec: (type: string) => EntityTypeSpec | undefined;
   /** The entity types that this process has already registered. All its incarnations share the set. */
   readonly registered: Set<string>;
   /** Called when this node must rejoin with a new incarnation number. The lease holder has stopped by then. */
@@ -100,34 +100,34 @@ export class LeaseHolder {
    * Registers an entity type. @throws {@link ActorError} ACTOR_CONFIG_INVALID if the cluster uses a different
    * shard count for it.
    */
-  async addEntityType(kind: EntityTypeSpec, stateVersion = 1): Promise<void> {
+  async addEntityType(spec: EntityTypeSpec, stateVersion = 1): Promise<void> {
     // Omit version 1, so that an application without migrations writes the same command as earlier releases.
-    if (stateVersion > 1) this.#stateVersions.set(kind.name, stateVersion);
-    this.#rejectionsByEntityType.delete(kind.name);
-    this.#entityTypes.set(kind.name, kind);
+    if (stateVersion > 1) this.#stateVersions.set(spec.name, stateVersion);
+    this.#rejectionsByEntityType.delete(spec.name);
+    this.#entityTypes.set(spec.name, spec);
     try {
       await this.#register();
     } catch (error) {
-      this.#entityTypes.delete(kind.name);
+      this.#entityTypes.delete(spec.name);
       throw error;
     }
-    const refusal = this.#rejectionsByEntityType.get(kind.name);
+    const refusal = this.#rejectionsByEntityType.get(spec.name);
     if (refusal !== undefined) throw refusal;
   }
 
-  setAcceptsShards(kind: string, isAccepting: boolean): void {
-    const others = this.#declinedTypes.filter((name) => name !== kind);
-    this.#declinedTypes = isAccepting ? others : [...others, kind];
+  setAcceptsShards(type: string, isAccepting: boolean): void {
+    const others = this.#declinedTypes.filter((name) => name !== type);
+    this.#declinedTypes = isAccepting ? others : [...others, type];
     // Without an id, the next registration is still to come or in flight, and will include the change.
-    if (this.id !== undefined && this.#entityTypes.has(kind))
+    if (this.id !== undefined && this.#entityTypes.has(type))
       this.#register().catch((error: unknown) => this.#logFailure(error));
   }
 
   /** See {@link StoreBindings.offer}. */
-  async offerBinding(kind: string, binding: StoreBinding): Promise<void> {
-    this.#offeredBindings.set(kind, binding);
-    const agreed = bindingOf(this.#options.getAgreedSpec(kind));
-    if (!this.#entityTypes.has(kind) || binding.generation <= agreed.generation) return;
+  async offerBinding(type: string, binding: StoreBinding): Promise<void> {
+    this.#offeredBindings.set(type, binding);
+    const agreed = bindingOf(this.#options.getAgreedSpec(type));
+    if (!this.#entityTypes.has(type) || binding.generation <= agreed.generation) return;
     this.#bindingChanges += 1;
     await this.#register();
   }
@@ -186,9 +186,9 @@ export class LeaseHolder {
 
   /** Returns true if the hosts can run each of this node's entity types, and read the states that it stores. */
   canBeReplacedBy(hosts: readonly Host[]): boolean {
-    return [...this.#entityTypes.values()].every((kind) =>
-      targetHosts(this.#options.getAgreedSpec(kind.name) ?? kind, hosts).some(
-        (other) => stateVersionOf(other, kind.name) >= (this.#stateVersions.get(kind.name) ?? 1),
+    return [...this.#entityTypes.values()].every((spec) =>
+      targetHosts(this.#options.getAgreedSpec(spec.name) ?? spec, hosts).some(
+        (other) => stateVersionOf(other, spec.name) >= (this.#stateVersions.get(spec.name) ?? 1),
       ),
     );
   }
@@ -275,8 +275,8 @@ export class LeaseHolder {
     if (bindingChanges !== this.#bindingChanges) return false;
     if (supersedes !== this.#duplicates.supersedes || declinedTypes !== this.#declinedTypes) return false;
     const names = new Set(kinds.map(({ name }) => name));
-    const hasKinds = isLeaving || [...this.#entityTypes.keys()].every((name) => names.has(name));
-    return hasKinds && metadata === this.#metadata && isLeaving === this.#isLeaving;
+    const hasTypes = isLeaving || [...this.#entityTypes.keys()].every((name) => names.has(name));
+    return hasTypes && metadata === this.#metadata && isLeaving === this.#isLeaving;
   }
 
   /**
@@ -287,11 +287,11 @@ export class LeaseHolder {
   #entityTypesToRegister(): readonly EntityTypeSpec[] {
     const { getAgreedSpec, registered } = this.#options;
     if (this.#isLeaving) return [];
-    return [...this.#entityTypes.values()].map((kind) => {
-      const agreed = getAgreedSpec(kind.name);
-      const spec = (registered.has(kind.name) ? agreed : undefined) ?? kind;
-      if (kind.binding === undefined) return spec;
-      const offered = this.#offeredBindings.get(kind.name) ?? kind.binding;
+    return [...this.#entityTypes.values()].map((typeSpec) => {
+      const agreed = getAgreedSpec(typeSpec.name);
+      const spec = (registered.has(typeSpec.name) ? agreed : undefined) ?? typeSpec;
+      if (typeSpec.binding === undefined) return spec;
+      const offered = this.#offeredBindings.get(typeSpec.name) ?? typeSpec.binding;
       // Send the agreed binding unless the offered one is newer, because an earlier release stores it without
       // comparing.
       return { ...spec, binding: newerBinding(agreed ? bindingOf(agreed) : unknownBinding, offered) };
@@ -309,7 +309,7 @@ export class LeaseHolder {
       signal.throwIfAborted();
       if (this.#options.isWithdrawn?.() === true) continue;
       const isLeaving = this.#isLeaving;
-      const kinds = this.#entityTypesToRegister();
+      const types = this.#entityTypesToRegister();
       const metadata = this.#metadata;
       const declinedTypes = this.#declinedTypes;
       const versions = new Map(this.#stateVersions);
@@ -317,7 +317,7 @@ export class LeaseHolder {
       const stateVersions = versions.size === 0 ? undefined : Object.fromEntries(versions);
       const { supersedes } = this.#duplicates;
       const registration = {
-        kinds,
+        kinds: types,
         metadata,
         isLeaving,
         supersedes,
@@ -325,7 +325,7 @@ export class LeaseHolder {
         bindingChanges: this.#bindingChanges,
       };
       const host = { ...this.#options.host, metadata, stateVersions, supersedes };
-      const command = { do: 'enter', host, kinds, replaces } satisfies TableCommand;
+      const command = { do: 'enter', host, kinds: types, replaces } satisfies TableCommand;
       try {
         const receipt = await consensus.propose(encode(command), { signal, timeoutMs: leaseMs });
         // If this incarnation stopped in the meantime, it must not start renewing the lease.
@@ -334,7 +334,7 @@ export class LeaseHolder {
         if ('outlivedBy' in result) this.#assertMayRetry(result.outlivedBy, receipt.term);
         else if ('conflict' in result || this.#mayUse(result.host)) {
           if (!this.#applyRegistrationResult(result)) return undefined;
-          for (const { name } of kinds) registered.add(name);
+          for (const { name } of types) registered.add(name);
           return registration;
         }
       } catch (error) {

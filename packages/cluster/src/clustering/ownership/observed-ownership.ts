@@ -26,7 +26,7 @@ import { noStateVersion } from './host.ts';
 import { KeepMajority } from './keep-majority.ts';
 import type { Owner, Ownership } from './ownership.ts';
 import { hasMetadata } from './placement.ts';
-import type { ChangedKinds, EntityTypeSpec } from './entity-type-spec.ts';
+import type { ChangedTypes, EntityTypeSpec } from './entity-type-spec.ts';
 
 export interface ObservedOwnershipOptions {
   readonly nodeId: NodeId;
@@ -36,7 +36,7 @@ export interface ObservedOwnershipOptions {
   /** Returns this node's metadata. */
   readonly metadata: () => Metadata;
   /**
-   * Publishes the {@link ObservedOwnership.kinds | entity types} that this node hosts to the other members.
+   * Publishes the {@link ObservedOwnership.types | entity types} that this node hosts to the other members.
    */
   readonly announce: () => void;
 }
@@ -61,7 +61,7 @@ interface LocalHosting extends HostedEntityType {
 
 interface EncodedEntityTypes {
   readonly metadata: Metadata;
-  readonly kinds: Metadata;
+  readonly types: Metadata;
 }
 
 export class ObservedOwnership implements Ownership {
@@ -70,7 +70,7 @@ export class ObservedOwnership implements Ownership {
   readonly #localEntityTypes = new Map<string, LocalHosting>();
   /** The entity types whose shards this node doesn't accept. */
   readonly #declinedTypes = new Set<string>();
-  readonly #listeners = new Set<(kinds: ChangedKinds) => void>();
+  readonly #listeners = new Set<(types: ChangedTypes) => void>();
   /**
    * The owners of each entity type's shards. They are computed on first use and cached until the type's hosts
    * change.
@@ -86,7 +86,7 @@ export class ObservedOwnership implements Ownership {
    */
   #changedEntityTypes = new Set<string>();
   /**
-   * The cached value of `kinds` and the node metadata it was computed for. New entity types are appended to
+   * The cached value of `types` and the node metadata it was computed for. New entity types are appended to
    * it.
    */
   #encodedEntityTypes: EncodedEntityTypes | undefined;
@@ -115,31 +115,31 @@ export class ObservedOwnership implements Ownership {
     this.#notifyListeners(affectsAll ? undefined : this.#changedEntityTypes);
   }
 
-  host(kind: EntityTypeSpec, stateVersion = 1): Promise<void> {
-    const known = this.#conflictingShardCount(kind);
-    if (known !== undefined) return Promise.reject(shardCountError(kind.name, known));
+  host(spec: EntityTypeSpec, stateVersion = 1): Promise<void> {
+    const known = this.#conflictingShardCount(spec);
+    if (known !== undefined) return Promise.reject(shardCountError(spec.name, known));
     try {
-      this.admit(kind, stateVersion);
+      this.admit(spec, stateVersion);
     } catch (error) {
       return Promise.reject(error);
     }
-    if (this.#declinedTypes.has(kind.name)) this.setAcceptsShards(kind.name, false);
+    if (this.#declinedTypes.has(spec.name)) this.setAcceptsShards(spec.name, false);
     // An earlier `admit` call may have added the entity type before the listener for that type was
     // subscribed, so notify the listeners again.
-    this.#notifyListeners(this.#changedEntityTypes.add(kind.name));
+    this.#notifyListeners(this.#changedEntityTypes.add(spec.name));
     return Promise.resolve();
   }
 
-  setAcceptsShards(kind: string, isAccepting: boolean): void {
-    if (isAccepting) this.#declinedTypes.delete(kind);
-    else this.#declinedTypes.add(kind);
-    if (!this.#localEntityTypes.has(kind)) return;
+  setAcceptsShards(type: string, isAccepting: boolean): void {
+    if (isAccepting) this.#declinedTypes.delete(type);
+    else this.#declinedTypes.add(type);
+    if (!this.#localEntityTypes.has(type)) return;
     try {
       this.#publishEntityTypes();
     } catch (error) {
       // The announcement doesn't fit in the metadata, so the shards stay on this node.
       if (!isActorError(error, 'ACTOR_CONFIG_INVALID')) throw error;
-      this.#declinedTypes.delete(kind);
+      this.#declinedTypes.delete(type);
       this.#publishEntityTypes();
     }
   }
@@ -149,24 +149,24 @@ export class ObservedOwnership implements Ownership {
    * entity type.
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the entity type doesn't fit in the node's metadata.
    */
-  admit(kind: EntityTypeSpec, stateVersion = 1): void {
-    const { name, shards, where } = kind;
+  admit(spec: EntityTypeSpec, stateVersion = 1): void {
+    const { name, shards, where } = spec;
     // Skip an entity type whose shard count differs from the cluster's, because the nodes would disagree on
     // its owners. The `host` method reports that error.
-    if (this.#localEntityTypes.has(name) || this.#conflictingShardCount(kind) !== undefined) return;
+    if (this.#localEntityTypes.has(name) || this.#conflictingShardCount(spec) !== undefined) return;
     const localHosting = { shards, where, stateVersion, neededVersion: 1, outgrown: 0n };
     const metadata = this.#options.metadata();
-    const kinds = encodeHostedTypes(hasMetadata(metadata, where) ? [[name, localHosting]] : [], this.kinds);
+    const types = encodeHostedTypes(hasMetadata(metadata, where) ? [[name, localHosting]] : [], this.types);
     this.#localEntityTypes.set(name, localHosting);
     try {
-      this.#publishEntityTypes({ metadata, kinds });
+      this.#publishEntityTypes({ metadata, types });
     } catch (error) {
       this.#localEntityTypes.delete(name);
       this.#encodedEntityTypes = undefined;
       if (this.#declinedTypes.size === 0) throw error;
       // The announcements of declined types must not take the space of an entity type.
       this.#declinedTypes.clear();
-      this.admit(kind, stateVersion);
+      this.admit(spec, stateVersion);
     }
   }
 
@@ -174,10 +174,10 @@ export class ObservedOwnership implements Ownership {
    * The metadata that lists the entity types this node hosts. It omits types whose `where` filter excludes
    * this node.
    */
-  get kinds(): Metadata {
+  get types(): Metadata {
     const metadata = this.#options.metadata();
-    if (this.#encodedEntityTypes?.metadata === metadata) return this.#encodedEntityTypes.kinds;
-    const kinds = encodeHostedTypes(
+    if (this.#encodedEntityTypes?.metadata === metadata) return this.#encodedEntityTypes.types;
+    const types = encodeHostedTypes(
       [...this.#localEntityTypes]
         .filter(([, { where }]) => hasMetadata(metadata, where))
         .map(([name, hosting]) => [
@@ -185,8 +185,8 @@ export class ObservedOwnership implements Ownership {
           this.#declinedTypes.has(name) ? { ...hosting, stateVersion: noStateVersion } : hosting,
         ]),
     );
-    this.#encodedEntityTypes = { metadata, kinds };
-    return kinds;
+    this.#encodedEntityTypes = { metadata, types };
+    return types;
   }
 
   entityTypes(): readonly string[] {
@@ -195,21 +195,21 @@ export class ObservedOwnership implements Ownership {
       .flatMap((member) => [...this.#entityTypesHostedBy(member).keys()]);
   }
 
-  shardsOf(kind: string): number | undefined {
+  shardsOf(type: string): number | undefined {
     for (const member of this.#options.membership.members()) {
-      const hosting = this.#entityTypesHostedBy(member).get(kind);
+      const hosting = this.#entityTypesHostedBy(member).get(type);
       if (hosting !== undefined) return hosting.shards;
     }
     return undefined;
   }
 
-  ownerOf(kind: string, shard: number): Owner | undefined {
-    const owner = this.#ownersOf(kind)[shard];
+  ownerOf(type: string, shard: number): Owner | undefined {
+    const owner = this.#ownersOf(type)[shard];
     if (owner === undefined) return undefined;
     const { nodeId, address } = owner;
     const isHere = nodeId === this.#options.nodeId;
     const origin = `${this.#options.scheme}://${formatAddress(address)}`;
-    const isMoveVoluntary = !isHere && this.#localEntityTypes.has(kind);
+    const isMoveVoluntary = !isHere && this.#localEntityTypes.has(type);
     return { nodeId, origin, epoch: undefined, isHere, isLeaving: false, isMoveVoluntary };
   }
 
@@ -229,26 +229,26 @@ export class ObservedOwnership implements Ownership {
    * that can read it.
    */
   reportUnreadableState(
-    kind: string,
+    type: string,
     shard: number,
     _epoch: number | undefined,
     stateVersion: number,
   ): boolean {
-    const known = this.#localEntityTypes.get(kind);
+    const known = this.#localEntityTypes.get(type);
     if (known === undefined) return false;
     const hosting = withRequiredStateVersion(known, shard, stateVersion);
     if (hosting !== known && !this.#isMetadataFull)
       try {
-        this.#localEntityTypes.set(kind, hosting);
+        this.#localEntityTypes.set(type, hosting);
         this.#publishEntityTypes();
       } catch (error) {
         // The announcement doesn't fit in the metadata, so the shard stays on this node.
         if (!isActorError(error, 'ACTOR_CONFIG_INVALID')) throw error;
         this.#isMetadataFull = true;
-        this.#localEntityTypes.set(kind, known);
+        this.#localEntityTypes.set(type, known);
         this.#publishEntityTypes();
       }
-    return this.ownerOf(kind, shard)?.isHere === false;
+    return this.ownerOf(type, shard)?.isHere === false;
   }
 
   /**
@@ -264,14 +264,14 @@ export class ObservedOwnership implements Ownership {
     return Promise.resolve();
   }
 
-  onChange(listener: (kinds: ChangedKinds) => void): Unsubscribe {
+  onChange(listener: (types: ChangedTypes) => void): Unsubscribe {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
   handOver(retained?: ReadonlySet<string>): void {
-    for (const kind of this.#localEntityTypes.keys())
-      if (retained?.has(kind) !== true) this.#localEntityTypes.delete(kind);
+    for (const type of this.#localEntityTypes.keys())
+      if (retained?.has(type) !== true) this.#localEntityTypes.delete(type);
     this.#publishEntityTypes();
   }
 
@@ -296,7 +296,7 @@ export class ObservedOwnership implements Ownership {
   }
 
   /**
-   * Publishes this node's entity types. @param encoded - The new value of `kinds`, if the caller has already
+   * Publishes this node's entity types. @param encoded - The new value of `types`, if the caller has already
    * computed it.
    */
   #publishEntityTypes(encoded?: EncodedEntityTypes): void {
@@ -326,22 +326,22 @@ export class ObservedOwnership implements Ownership {
     if (this.#majorityRule.hasMajority !== hasMajority) this.#notifyListeners();
   }
 
-  #notifyListeners(kinds?: ChangedKinds): void {
+  #notifyListeners(types?: ChangedTypes): void {
     this.#changedEntityTypes = new Set();
     this.#changeCount += 1;
-    for (const listener of this.#listeners) listener(kinds);
+    for (const listener of this.#listeners) listener(types);
   }
 
-  #ownersOf(kind: string): readonly (Member | undefined)[] {
-    const known = this.#owners.get(kind);
+  #ownersOf(type: string): readonly (Member | undefined)[] {
+    const known = this.#owners.get(type);
     if (known?.change === this.#changeCount) return known.shards;
     const hosts = this.#options.membership.members().flatMap((member) => {
-      const hosting = this.#entityTypesHostedBy(member).get(kind);
+      const hosting = this.#entityTypesHostedBy(member).get(type);
       return hosting === undefined ? [] : [{ member, hosting }];
     });
     const change = this.#changeCount;
     if (known !== undefined && isSameHosts(hosts, known.hosts)) {
-      this.#owners.set(kind, { ...known, change });
+      this.#owners.set(type, { ...known, change });
       return known.shards;
     }
     const withNewerStates = hosts.flatMap(({ hosting }) => (hosting.outgrown > 0n ? [hosting] : []));
@@ -351,20 +351,20 @@ export class ObservedOwnership implements Ownership {
       return { members, names: members.map(({ nodeId }) => nodeId) };
     };
     const choices = new Map<number, ReturnType<typeof eligibleFor>>();
-    const shards = Array.from({ length: this.shardsOf(kind) ?? 0 }, (_, shard) => {
+    const shards = Array.from({ length: this.shardsOf(type) ?? 0 }, (_, shard) => {
       const version = requiredStateVersion(shard, withNewerStates);
       const choice = choices.get(version) ?? eligibleFor(version);
       choices.set(version, choice);
-      return choice.members[homeOf(`${kind}/${shard}`, choice.names)];
+      return choice.members[homeOf(`${type}/${shard}`, choice.names)];
     });
-    this.#owners.set(kind, { change, hosts, shards });
+    this.#owners.set(type, { change, hosts, shards });
     return shards;
   }
 
   #entityTypesHostedBy({ nodeId, metadata }: Member): ReadonlyMap<string, HostedEntityType> {
     const known =
       this.#hostingParsersByNode.get(nodeId) ??
-      new HostingParser((kind) => this.#changedEntityTypes.add(kind));
+      new HostingParser((type) => this.#changedEntityTypes.add(type));
     this.#hostingParsersByNode.set(nodeId, known);
     return known.read(metadata);
   }

@@ -2,7 +2,7 @@
 // use ownership computed from the membership.
 
 import type { Unsubscribe } from '@actor/core';
-import type { ChangedKinds } from './entity-type-spec.ts';
+import type { ChangedTypes } from './entity-type-spec.ts';
 import type { Ownership } from './ownership.ts';
 
 export class OwnershipSelector {
@@ -24,10 +24,10 @@ export class OwnershipSelector {
    * Returns the ownership implementation (by consensus or from the membership) in which the entity type is
    * registered.
    */
-  of(kind: string): Ownership {
+  of(type: string): Ownership {
     const isObserved =
-      this.#observedOwnership.shardsOf(kind) !== undefined &&
-      this.#agreedOwnership?.shardsOf(kind) === undefined;
+      this.#observedOwnership.shardsOf(type) !== undefined &&
+      this.#agreedOwnership?.shardsOf(type) === undefined;
     return (isObserved ? undefined : this.#agreedOwnership) ?? this.#observedOwnership;
   }
 
@@ -44,7 +44,7 @@ export class OwnershipSelector {
     return this.#allOwnerships.flatMap((ownership) => ownership.entityTypes?.() ?? []);
   }
 
-  onChange(listener: (kinds: ChangedKinds) => void): Unsubscribe {
+  onChange(listener: (types: ChangedTypes) => void): Unsubscribe {
     const subscriptions = this.#allOwnerships.map((ownership) => ownership.onChange(listener));
     return () => {
       for (const unsubscribe of subscriptions) unsubscribe();
@@ -52,8 +52,8 @@ export class OwnershipSelector {
   }
 
   /** Returns true if the owners of the entity type's shards are decided by consensus. */
-  usesConsensusFor(kind: string): boolean {
-    return this.of(kind) === this.#agreedOwnership;
+  usesConsensusFor(type: string): boolean {
+    return this.of(type) === this.#agreedOwnership;
   }
 
   /** Prepares both ownership implementations for this node to leave. See {@link Ownership.handOver}. */

@@ -2,7 +2,7 @@
 // owners. Without one, each node computes them from its own view of the membership.
 
 import type { ActorError, NodeId, Unsubscribe } from '@actor/core';
-import type { ChangedKinds, EntityTypeSpec } from './entity-type-spec.ts';
+import type { ChangedTypes, EntityTypeSpec } from './entity-type-spec.ts';
 import type { StoreBindings } from './store-binding.ts';
 
 export interface Owner {
@@ -37,18 +37,18 @@ export interface Ownership {
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the cluster uses a different shard count for the
    * entity type.
    */
-  host(kind: EntityTypeSpec, stateVersion?: number): Promise<void>;
+  host(spec: EntityTypeSpec, stateVersion?: number): Promise<void>;
   /**
    * Checks an entity type before it is registered, and throws synchronously for problems that would make
    * `host` reject later. Implementations that need a reply from other nodes omit this method.
    * @defaultValue problems are reported only by `host`
    */
-  admit?(kind: EntityTypeSpec, stateVersion: number): void;
+  admit?(spec: EntityTypeSpec, stateVersion: number): void;
   /**
    * Announces whether this node accepts shards of an entity type. While it doesn't, they go to nodes that
    * do. It may be called before `host`.
    */
-  setAcceptsShards(kind: string, isAccepting: boolean): void;
+  setAcceptsShards(type: string, isAccepting: boolean): void;
   /** The store of each entity type. Undefined without a consensus. */
   readonly storeBindings?: StoreBindings;
   /** Subscribes to the evictions of this node. The listener is called before the node registers again. */
@@ -56,9 +56,9 @@ export interface Ownership {
   /** Returns the names of the entity types that any node is known to host. A name may occur more than once. */
   entityTypes?(): readonly string[];
   /** Returns the entity type's shard count, or undefined if this node knows no host of that type. */
-  shardsOf(kind: string): number | undefined;
+  shardsOf(type: string): number | undefined;
   /** Returns the shard's owner, or undefined if this node knows of none. */
-  ownerOf(kind: string, shard: number): Owner | undefined;
+  ownerOf(type: string, shard: number): Owner | undefined;
   /**
    * True if this node may act as an owner right now. It is checked before every entity message, so it must be
    * cheap.
@@ -75,24 +75,24 @@ export interface Ownership {
    * cluster. The shard keeps its current epoch until it is released.
    * @defaultValue moves can't be delayed
    */
-  delayMove?(kind: string, shard: number): void;
+  delayMove?(type: string, shard: number): void;
   /**
    * Suspends or resumes a delayed move. While the move is suspended, the shard handles new messages normally.
    * Listeners are called before this method returns. It has no effect once the shard is released.
    */
-  postponeMove?(kind: string, shard: number, isPostponed: boolean): void;
+  postponeMove?(type: string, shard: number, isPostponed: boolean): void;
   /**
    * Gives up a shard that is moving, after all its entities have stopped. Returns false if the shard stays on
    * this node. That happens if this incarnation is not its owner in the given epoch, or if the shard only
    * needs a higher epoch.
    */
-  release(kind: string, shard: number, epoch: number | undefined): boolean;
+  release(type: string, shard: number, epoch: number | undefined): boolean;
   /**
    * Reports that the shard holds a state that needs a newer application version. Returns true if the shard
    * now moves to a node that can read it. If there is no such node yet, the shard moves when one joins.
    */
   reportUnreadableState(
-    kind: string,
+    type: string,
     shard: number,
     epoch: number | undefined,
     stateVersion: number,
@@ -104,12 +104,12 @@ export interface Ownership {
    * The shard is first marked as leaving, so that its handlers finish. The later call of
    * `release` then raises the epoch above `seen`. The returned promise doesn't wait for that.
    */
-  surpass(kind: string, shard: number, epoch: number, seen: number): Promise<void>;
+  surpass(type: string, shard: number, epoch: number, seen: number): Promise<void>;
   /**
    * Subscribes to ownership changes. The listener receives the affected entity types; a change of `isHeld`
    * affects all of them.
    */
-  onChange(listener: (kinds?: ChangedKinds) => void): Unsubscribe;
+  onChange(listener: (types?: ChangedTypes) => void): Unsubscribe;
   /**
    * Prepares this node to leave: it gets no new shards, and its current shards move to other nodes.
    * @param retained - Entity types that this node keeps hosting until `handOver` is called again. It has no

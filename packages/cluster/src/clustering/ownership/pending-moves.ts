@@ -7,7 +7,7 @@ import type { Shard, ShardTable } from './shard-table.ts';
 export class PendingMoves {
   readonly #table: Pick<ShardTable, 'shards'>;
   /** The entity types that had unfinished shard moves when their placement was last computed. */
-  readonly #kindsWithMoves = new Set<string>();
+  readonly #typesWithMoves = new Set<string>();
   /**
    * The shards that were moving at a periodic check. The shard table replaces a shard's object on each
    * change. So if a later check finds the same object, that move is still unfinished.
@@ -24,26 +24,26 @@ export class PendingMoves {
    * per measurement interval.
    */
   detectPostponedMoves(): ReadonlySet<string> {
-    const kinds = new Set<string>();
-    for (const kind of this.#kindsWithMoves)
-      for (const shard of this.#table.shards(kind)) {
+    const types = new Set<string>();
+    for (const type of this.#typesWithMoves)
+      for (const shard of this.#table.shards(type)) {
         if (shard.next === undefined || this.#postponedShards.has(shard)) continue;
         if (this.#shardsSeenMoving.has(shard)) {
           this.#postponedShards.add(shard);
-          kinds.add(kind);
+          types.add(type);
         } else this.#shardsSeenMoving.add(shard);
       }
-    return kinds;
+    return types;
   }
 
   /**
    * Returns how many of the entity type's shard moves are postponed, and starts or stops monitoring the type.
    * Call it whenever the type's placement is computed.
    */
-  countPostponedMoves(kind: string): number {
-    const moving = this.#table.shards(kind).filter(({ next }) => next !== undefined);
-    if (moving.length > 0) this.#kindsWithMoves.add(kind);
-    else this.#kindsWithMoves.delete(kind);
+  countPostponedMoves(type: string): number {
+    const moving = this.#table.shards(type).filter(({ next }) => next !== undefined);
+    if (moving.length > 0) this.#typesWithMoves.add(type);
+    else this.#typesWithMoves.delete(type);
     return moving.filter((shard) => this.#postponedShards.has(shard)).length;
   }
 }

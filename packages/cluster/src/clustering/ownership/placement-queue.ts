@@ -4,7 +4,7 @@
 // because earlier moves for the totals would have to be undone.
 
 import type { Host } from './host.ts';
-import type { ChangedKinds } from './entity-type-spec.ts';
+import type { ChangedTypes } from './entity-type-spec.ts';
 import { countActiveMoves, eligibleHosts, type LoadAdvisor, planPlacement } from './placement.ts';
 import type { ShardTable } from './shard-table.ts';
 import { ShardTotals } from './shard-totals.ts';
@@ -17,26 +17,26 @@ import type { Move } from './table-command.ts';
 const movesPerCommand = 4_096;
 
 export class PlacementQueue {
-  readonly #table: Pick<ShardTable, 'kinds' | 'shards'>;
+  readonly #table: Pick<ShardTable, 'types' | 'shards'>;
   readonly #loadAdvisor: LoadAdvisor | undefined;
   /** The names of the pending entity types, in the order in which they will be placed. */
-  readonly #pendingKinds = new Set<string>();
+  readonly #pendingTypes = new Set<string>();
   readonly #totals = new ShardTotals();
-  readonly #movingKinds = new Set<string>();
+  readonly #movingTypes = new Set<string>();
   /**
    * The ids of the hosts used in the last placement. It is undefined when every entity type must be placed
    * again.
    */
   #lastHostIds: string | undefined;
 
-  constructor(table: Pick<ShardTable, 'kinds' | 'shards'>, loadAdvisor?: LoadAdvisor) {
+  constructor(table: Pick<ShardTable, 'types' | 'shards'>, loadAdvisor?: LoadAdvisor) {
     this.#table = table;
     this.#loadAdvisor = loadAdvisor;
   }
 
-  add(kinds: ChangedKinds): void {
-    if (kinds === undefined) this.#lastHostIds = undefined;
-    else for (const name of kinds) this.#pendingKinds.add(name);
+  add(types: ChangedTypes): void {
+    if (types === undefined) this.#lastHostIds = undefined;
+    else for (const name of types) this.#pendingTypes.add(name);
   }
 
   /**
@@ -44,29 +44,29 @@ export class PlacementQueue {
    * again, so that its placement is rechecked if the command is lost.
    */
   takeMoves(hosts: readonly Host[]): readonly Move[] {
-    const { kinds } = this.#table;
+    const { types } = this.#table;
     const hostIds = hosts.map(({ id }) => id).join();
-    if (hostIds !== this.#lastHostIds) for (const name of kinds.keys()) this.#pendingKinds.add(name);
+    if (hostIds !== this.#lastHostIds) for (const name of types.keys()) this.#pendingTypes.add(name);
     this.#lastHostIds = hostIds;
-    if (this.#pendingKinds.size === 0) return [];
-    const changed = [...this.#pendingKinds];
+    if (this.#pendingTypes.size === 0) return [];
+    const changed = [...this.#pendingTypes];
     for (const name of changed) this.#recount(name, hosts);
-    const moves = this.#planPendingKinds(hosts);
-    return moves.length > 0 || this.#movingKinds.size > 0 ? moves : this.#planTotals(hosts, changed);
+    const moves = this.#planPendingTypes(hosts);
+    return moves.length > 0 || this.#movingTypes.size > 0 ? moves : this.#planTotals(hosts, changed);
   }
 
   #recount(name: string, hosts: readonly Host[]): void {
-    const [kind, shards] = [this.#table.kinds.get(name), this.#table.shards(name)];
-    this.#totals.recount(name, shards, kind === undefined ? [] : eligibleHosts(kind, hosts));
-    if (countActiveMoves(name, shards, this.#loadAdvisor) > 0) this.#movingKinds.add(name);
-    else this.#movingKinds.delete(name);
+    const [spec, shards] = [this.#table.types.get(name), this.#table.shards(name)];
+    this.#totals.recount(name, shards, spec === undefined ? [] : eligibleHosts(spec, hosts));
+    if (countActiveMoves(name, shards, this.#loadAdvisor) > 0) this.#movingTypes.add(name);
+    else this.#movingTypes.delete(name);
   }
 
-  #planPendingKinds(hosts: readonly Host[]): readonly Move[] {
+  #planPendingTypes(hosts: readonly Host[]): readonly Move[] {
     const moves: Move[] = [];
-    for (const name of [...this.#pendingKinds]) {
+    for (const name of [...this.#pendingTypes]) {
       if (moves.length >= movesPerCommand) break;
-      this.#pendingKinds.delete(name);
+      this.#pendingTypes.delete(name);
       for (const move of this.#plan(name, hosts, false)) moves.push(move);
     }
     return moves;
@@ -79,28 +79,28 @@ export class PlacementQueue {
   #planTotals(hosts: readonly Host[], changed: readonly string[]): readonly Move[] {
     const hostsWithTypes = hosts.filter(({ kinds }) => kinds.length > 0);
     const moves: Move[] = [];
-    for (const names of [changed, this.#table.kinds.keys()])
+    for (const names of [changed, this.#table.types.keys()])
       for (const name of names) {
         if (moves.length >= movesPerCommand || this.#totals.isEven(hostsWithTypes)) return moves;
         // A singleton (a type with one shard) is left out, because applications rely on it staying on its node.
-        if (this.#table.kinds.get(name)?.shards !== 1 && !this.#pendingKinds.has(name))
+        if (this.#table.types.get(name)?.shards !== 1 && !this.#pendingTypes.has(name))
           moves.push(...this.#plan(name, hosts, true));
       }
     return moves;
   }
 
   #plan(name: string, hosts: readonly Host[], evensTotals: boolean): readonly Move[] {
-    const [kind, shards] = [this.#table.kinds.get(name), this.#table.shards(name)];
-    if (kind === undefined) return [];
+    const [spec, shards] = [this.#table.types.get(name), this.#table.shards(name)];
+    if (spec === undefined) return [];
     const moves = planPlacement({
-      kind,
+      spec,
       shards,
       hosts,
       loadAdvisor: this.#loadAdvisor,
       totals: this.#totals,
       evensTotals,
     });
-    if (moves.length > 0) this.#pendingKinds.add(name);
+    if (moves.length > 0) this.#pendingTypes.add(name);
     return moves;
   }
 }

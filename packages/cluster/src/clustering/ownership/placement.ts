@@ -24,25 +24,25 @@ export interface LoadAdvisor {
    * Returns the moves that would balance the load. Each applies only if the shard is still in the move's
    * epoch.
    */
-  plannedMoves(kind: string): readonly Move[];
+  plannedMoves(type: string): readonly Move[];
   /** Returns true if the shard may move just to balance the shard counts. */
-  allowsCountBalancingMove(kind: string, shard: number, from: number, to: number): boolean;
+  allowsCountBalancingMove(type: string, shard: number, from: number, to: number): boolean;
   /**
    * Returns the hosts that have capacity for a shard that must be assigned. The result has at least one host
    * and keeps the given order.
    */
-  hostsWithCapacity(kind: string, shard: number, hosts: readonly Host[]): readonly Host[];
+  hostsWithCapacity(type: string, shard: number, hosts: readonly Host[]): readonly Host[];
   /**
    * Returns how many of the entity type's shard moves their owners have postponed. These don't count against
    * `concurrentMovesMax`.
    */
-  postponed?(kind: string): number;
+  postponed?(type: string): number;
   /** Records a planned move. It is called before the next move is considered. */
   recordMove(move: Move, from: number | undefined, reason: MoveReason): void;
 }
 
 export interface PlacementInput {
-  readonly kind: EntityTypeSpec;
+  readonly spec: EntityTypeSpec;
   readonly shards: readonly Shard[];
   /** The hosts that hold a valid lease. */
   readonly hosts: readonly Host[];
@@ -62,16 +62,16 @@ export interface PlacementInput {
  * balance.
  */
 export function planPlacement(input: PlacementInput): readonly Move[] {
-  const { kind, shards, hosts, loadAdvisor, totals = new ShardTotals(), evensTotals = false } = input;
-  const eligible = eligibleHosts(kind, hosts);
-  const newest = newestHosts(eligible, kind.name);
+  const { spec, shards, hosts, loadAdvisor, totals = new ShardTotals(), evensTotals = false } = input;
+  const eligible = eligibleHosts(spec, hosts);
+  const newest = newestHosts(eligible, spec.name);
   if (newest.length === 0) return [];
   const counts = countShardsByHost(shards, eligible);
   const countOf = (id: number): number => counts.get(id) ?? 0;
   // Each entity type starts at a different host, so that singletons (types with one shard) don't all land on
   // the same one.
   const firstIndex = homeOf(
-    kind.name,
+    spec.name,
     newest.map(({ nodeId }) => nodeId),
   );
   const candidates = [...newest.slice(firstIndex, firstIndex + 1), ...newest.toSpliced(firstIndex, 1)];
@@ -88,10 +88,10 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
   };
   const moves = new Map<number, Move>();
   const move = (number: number, { epoch, owner }: Shard, to: number, reason: MoveReason): void => {
-    const one: Move = [kind.name, number, epoch, to];
+    const one: Move = [spec.name, number, epoch, to];
     moves.set(number, one);
     loadAdvisor?.recordMove(one, owner, reason);
-    totals.recordMove(kind.name, owner, to);
+    totals.recordMove(spec.name, owner, to);
     counts.set(to, countOf(to) + 1);
     if (owner !== undefined && counts.has(owner)) counts.set(owner, countOf(owner) - 1);
   };
@@ -99,12 +99,12 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     move(
       number,
       shard,
-      withFewestShards(loadAdvisor?.hostsWithCapacity(kind.name, number, candidates) ?? candidates),
+      withFewestShards(loadAdvisor?.hostsWithCapacity(spec.name, number, candidates) ?? candidates),
       'forced',
     );
   for (const [number, shard] of shards.entries()) if (shard.owner === undefined) force(number, shard);
-  const limit = moves.size + concurrentMovesMax - countActiveMoves(kind.name, shards, loadAdvisor);
-  for (const [, number, epoch, to] of loadAdvisor?.plannedMoves(kind.name) ?? []) {
+  const limit = moves.size + concurrentMovesMax - countActiveMoves(spec.name, shards, loadAdvisor);
+  for (const [, number, epoch, to] of loadAdvisor?.plannedMoves(spec.name) ?? []) {
     const shard = shards[number];
     const isAsPlanned = shard?.epoch === epoch && shard.next === undefined && !moves.has(number);
     if (isAsPlanned && moves.size < limit && candidates.some(({ id }) => id === to))
@@ -119,7 +119,7 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
       const targets = candidates.filter(
         ({ id }) =>
           improvesBalance(owner, id) &&
-          loadAdvisor?.allowsCountBalancingMove(kind.name, number, owner, id) !== false,
+          loadAdvisor?.allowsCountBalancingMove(spec.name, number, owner, id) !== false,
       );
       if (targets.length > 0) move(number, shard, withFewestShards(targets), 'count');
     }
@@ -128,25 +128,25 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
 }
 
 /** Returns the number of the entity type's moves that are in progress and not postponed. */
-export function countActiveMoves(kind: string, shards: readonly Shard[], loadAdvisor?: LoadAdvisor): number {
+export function countActiveMoves(type: string, shards: readonly Shard[], loadAdvisor?: LoadAdvisor): number {
   const moving = shards.filter(({ next }) => next !== undefined).length;
-  return Math.max(0, moving - (loadAdvisor?.postponed?.(kind) ?? 0));
+  return Math.max(0, moving - (loadAdvisor?.postponed?.(type) ?? 0));
 }
 
 /** Returns the hosts that may receive shards of the entity type. */
-export function targetHosts(kind: EntityTypeSpec, hosts: readonly Host[]): readonly Host[] {
-  return newestHosts(eligibleHosts(kind, hosts), kind.name);
+export function targetHosts(spec: EntityTypeSpec, hosts: readonly Host[]): readonly Host[] {
+  return newestHosts(eligibleHosts(spec, hosts), spec.name);
 }
 
 /** Returns the hosts that may own shards of the entity type. */
-export function eligibleHosts(kind: EntityTypeSpec, hosts: readonly Host[]): readonly Host[] {
+export function eligibleHosts(spec: EntityTypeSpec, hosts: readonly Host[]): readonly Host[] {
   const willing = hosts.filter(
-    (host) => hostsEntityType(host, kind.name) && hasMetadata(host.metadata, kind.where),
+    (host) => hostsEntityType(host, spec.name) && hasMetadata(host.metadata, spec.where),
   );
-  const able = willing.filter((host) => stateVersionOf(host, kind.name) !== noStateVersion);
+  const able = willing.filter((host) => stateVersionOf(host, spec.name) !== noStateVersion);
   // If a database fails for every host, an owner can at least give its error to the callers. Replicas are different:
   // each host registers before its first read, and one of them may need minutes longer than the others.
-  return able.length === 0 && kind.group === undefined ? willing : able;
+  return able.length === 0 && spec.group === undefined ? willing : able;
 }
 
 /**
@@ -154,9 +154,9 @@ export function eligibleHosts(kind: EntityTypeSpec, hosts: readonly Host[]): rea
  * that is about to be replaced. The readable state version takes priority, because an older application can't
  * load what a newer one has stored.
  */
-function newestHosts(hosts: readonly Host[], kind: string): readonly Host[] {
-  const readable = hosts.reduce((limit, host) => Math.max(limit, stateVersionOf(host, kind)), noStateVersion);
-  const eligible = hosts.filter((host) => stateVersionOf(host, kind) === readable);
+function newestHosts(hosts: readonly Host[], type: string): readonly Host[] {
+  const readable = hosts.reduce((limit, host) => Math.max(limit, stateVersionOf(host, type)), noStateVersion);
+  const eligible = hosts.filter((host) => stateVersionOf(host, type) === readable);
   const version = eligible
     .map(({ appVersion }) => appVersion)
     .toSorted(compareVersions)

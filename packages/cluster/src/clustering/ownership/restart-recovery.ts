@@ -10,10 +10,10 @@ import type { ShardTable } from './shard-table.ts';
 import type { Host, ProcessEndpoint } from './host.ts';
 
 export interface RestartRecoveryOptions {
-  readonly table: Pick<ShardTable, 'hosts' | 'kinds' | 'shards'>;
+  readonly table: Pick<ShardTable, 'hosts' | 'types' | 'shards'>;
   readonly host: Pick<Host, 'nodeId' | 'incarnation' | 'origin' | 'metadata' | 'seat'>;
   /** Returns the entity types that the application hosts on this node. */
-  readonly kinds: () => readonly string[];
+  readonly types: () => readonly string[];
   /** Resolves to true if no process listens on that port of this machine. */
   readonly isFree: (seat: ProcessEndpoint) => Promise<boolean>;
   /** Removes a dead process from the shard table. */
@@ -45,10 +45,10 @@ export class RestartRecovery {
     if (!this.#isRecovering) return undefined;
     if (this.#otherIncarnations().length > 0)
       return 'The previous process of this node may still own its entities. They are unavailable until its lease expires.';
-    const { table, host, kinds } = this.#options;
-    for (const name of kinds())
+    const { table, host, types } = this.#options;
+    for (const name of types())
       if (
-        hasMetadata(host.metadata, table.kinds.get(name)?.where ?? {}) &&
+        hasMetadata(host.metadata, table.types.get(name)?.where ?? {}) &&
         table.shards(name).some(({ owner }) => owner === undefined)
       )
         return `Entities of "${name}" have no owner yet after the restart of this node.`;

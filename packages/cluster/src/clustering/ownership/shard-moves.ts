@@ -22,10 +22,10 @@ export interface ShardMovesOptions {
   /** Proposes a command. Returns undefined if the consensus has not started. */
   readonly propose: (command: TableCommand) => Promise<unknown> | undefined;
   /** Called when `ownerOf` may return something else for a shard of the type, although the table is unchanged. */
-  readonly onChanged: (kind: string) => void;
+  readonly onChanged: (type: string) => void;
 }
 
-type ReleasedShard = readonly [kind: string, shard: number, epoch: number];
+type ReleasedShard = readonly [type: string, shard: number, epoch: number];
 
 export class ShardMoves {
   readonly #options: ShardMovesOptions;
@@ -47,8 +47,8 @@ export class ShardMoves {
     return this.#options.leaseHolder()?.id;
   }
 
-  ownerOf(kind: string, number: number): Owner | undefined {
-    const shard = this.#table.shards(kind)[number];
+  ownerOf(type: string, number: number): Owner | undefined {
+    const shard = this.#table.shards(type)[number];
     const host = shard?.owner === undefined ? undefined : this.#table.hosts.get(shard.owner);
     if (shard === undefined || host === undefined) return undefined;
     const { nodeId, origin } = host;
@@ -56,22 +56,22 @@ export class ShardMoves {
     // counts as local, and its messages wait here until the leader reassigns it.
     if (nodeId !== this.#options.nodeId())
       return { nodeId, origin, epoch: shard.epoch, isHere: false, isLeaving: shard.next !== undefined };
-    const { epoch = shard.epoch, isPostponed = false } = this.#delayedMoves.get(kind, number, host.id) ?? {};
+    const { epoch = shard.epoch, isPostponed = false } = this.#delayedMoves.get(type, number, host.id) ?? {};
     const isToMove =
       epoch !== shard.epoch ||
-      this.#mustMoveShard(kind, number, shard) ||
-      this.#staleEpochs.isStale(kind, number, epoch);
+      this.#mustMoveShard(type, number, shard) ||
+      this.#staleEpochs.isStale(type, number, epoch);
     const isMoveVoluntary = isToMove && this.#isOwnedAndNotLeaving(shard);
     const isLeaving = isToMove && !(isMoveVoluntary && isPostponed);
     return { nodeId, origin, epoch, announcedEpoch: shard.epoch, isHere: true, isLeaving, isMoveVoluntary };
   }
 
   /** Returns true if a shard that the table assigns to this node has to move to another host. */
-  #mustMoveShard(kind: string, number: number, shard: Shard): boolean {
+  #mustMoveShard(type: string, number: number, shard: Shard): boolean {
     return (
       shard.next !== undefined ||
       !this.#isOwnedAndNotLeaving(shard) ||
-      this.#unreadableShards.isMoveDue(kind, number, shard.epoch)
+      this.#unreadableShards.isMoveDue(type, number, shard.epoch)
     );
   }
 
@@ -81,65 +81,65 @@ export class ShardMoves {
     return owner === holder?.id && holder?.isLeaving === false;
   }
 
-  delayMove(kind: string, number: number): void {
-    const [host, shard] = [this.#hostId, this.#table.shards(kind)[number]];
+  delayMove(type: string, number: number): void {
+    const [host, shard] = [this.#hostId, this.#table.shards(type)[number]];
     if (host === undefined || shard?.owner !== host) return;
-    const epoch = this.#delayedMoves.get(kind, number, host)?.epoch ?? shard.epoch;
-    this.#delayedMoves.set(kind, number, { host, epoch, isPostponed: false });
+    const epoch = this.#delayedMoves.get(type, number, host)?.epoch ?? shard.epoch;
+    this.#delayedMoves.set(type, number, { host, epoch, isPostponed: false });
   }
 
-  postponeMove(kind: string, number: number, isPostponed: boolean): void {
-    const move = this.#hostId === undefined ? undefined : this.#delayedMoves.get(kind, number, this.#hostId);
+  postponeMove(type: string, number: number, isPostponed: boolean): void {
+    const move = this.#hostId === undefined ? undefined : this.#delayedMoves.get(type, number, this.#hostId);
     if (move === undefined) return;
-    this.#delayedMoves.set(kind, number, { ...move, isPostponed });
-    this.#options.onChanged(kind);
+    this.#delayedMoves.set(type, number, { ...move, isPostponed });
+    this.#options.onChanged(type);
   }
 
-  release(kind: string, number: number, epoch: number): boolean {
+  release(type: string, number: number, epoch: number): boolean {
     const host = this.#hostId;
-    const shard = this.#table.shards(kind)[number];
+    const shard = this.#table.shards(type)[number];
     // This incarnation can't release a shard that an earlier incarnation owns.
     if (host === undefined || shard?.owner !== host) return false;
-    const wasDelayed = this.#delayedMoves.get(kind, number, host)?.epoch === epoch;
-    if (wasDelayed) this.#delayedMoves.delete(kind, number);
+    const wasDelayed = this.#delayedMoves.get(type, number, host)?.epoch === epoch;
+    if (wasDelayed) this.#delayedMoves.delete(type, number);
     if (shard.epoch !== epoch) {
       // The shard has a newer epoch than the one that the caller wants to give up, so the shard stays on this
       // node. Notify the listeners in a microtask: the caller is looping over its shards, and a synchronous
       // notification would re-enter that loop.
-      if (wasDelayed) this.#options.runtime.microtask(() => this.#options.onChanged(kind));
+      if (wasDelayed) this.#options.runtime.microtask(() => this.#options.onChanged(type));
       return false;
     }
-    if (this.#staleEpochs.isStale(kind, number, epoch) && !this.#mustMoveShard(kind, number, shard)) {
+    if (this.#staleEpochs.isStale(type, number, epoch) && !this.#mustMoveShard(type, number, shard)) {
       const isOwned = (): boolean =>
-        this.#hostId === host && this.#table.shards(kind)[number]?.epoch === epoch;
-      this.#staleEpochs.raiseEpochInBackground(kind, number, epoch, isOwned);
+        this.#hostId === host && this.#table.shards(type)[number]?.epoch === epoch;
+      this.#staleEpochs.raiseEpochInBackground(type, number, epoch, isOwned);
       // The shard needs a higher epoch but no new owner, so it is not released. If it has to move to another
       // node later, the caller calls `release` again.
       return false;
     }
     // A leaving node releases hundreds of shards in one tick, so batch them into one command.
     if (this.#pendingReleases.length === 0) this.#options.runtime.microtask(() => this.#flushReleases(host));
-    this.#pendingReleases.push([kind, number, epoch]);
+    this.#pendingReleases.push([type, number, epoch]);
     return true;
   }
 
   reportUnreadableState(
-    kind: string,
+    type: string,
     number: number,
     epoch: number | undefined,
     stateVersion: number,
   ): boolean {
-    if (!this.#unreadableShards.add({ kind, number, epoch: epoch ?? 0, stateVersion })) return false;
-    this.#options.onChanged(kind);
+    if (!this.#unreadableShards.add({ type, number, epoch: epoch ?? 0, stateVersion })) return false;
+    this.#options.onChanged(type);
     return true;
   }
 
   /** Marks the shard as leaving, because a store holds the epoch `seen`, which is higher than the shard's `epoch`. */
-  reportHigherEpoch(kind: string, shard: number, epoch: number, seen: number): void {
+  reportHigherEpoch(type: string, shard: number, epoch: number, seen: number): void {
     const isCurrent =
-      this.#options.leaseHolder()?.isHeld === true && this.#table.shards(kind)[shard]?.epoch === epoch;
-    if (isCurrent && this.#staleEpochs.recordHigherEpoch(kind, shard, epoch, seen))
-      this.#options.onChanged(kind);
+      this.#options.leaseHolder()?.isHeld === true && this.#table.shards(type)[shard]?.epoch === epoch;
+    if (isCurrent && this.#staleEpochs.recordHigherEpoch(type, shard, epoch, seen))
+      this.#options.onChanged(type);
   }
 
   #flushReleases(host: number): void {

@@ -10,7 +10,7 @@ import {
   initialSettingsState,
 } from './agreement.ts';
 import { type Host, stateVersionOf } from './host.ts';
-import type { ChangedKinds, EntityTypeSpec } from './entity-type-spec.ts';
+import type { ChangedTypes, EntityTypeSpec } from './entity-type-spec.ts';
 import { type LockEvents, LockQueues } from './lock-queues.ts';
 import { withAgreedBinding } from './store-binding.ts';
 import {
@@ -73,7 +73,7 @@ const unownedShard: Shard = { epoch: 0, owner: undefined, next: undefined };
 
 export class ShardTable implements StateMachine {
   readonly locks: LockQueues;
-  readonly #onChange: (kinds: ChangedKinds) => void;
+  readonly #onChange: (types: ChangedTypes) => void;
   /**
    * The entity types that changed since the listener was last called, or undefined if all may have changed.
    */
@@ -106,7 +106,7 @@ export class ShardTable implements StateMachine {
    * restored.
    */
   constructor(
-    changed: (kinds: ChangedKinds) => void,
+    changed: (types: ChangedTypes) => void,
     lockEvents: LockEvents = { onHolderChanged() {}, onClaimQueued() {} },
   ) {
     this.#onChange = changed;
@@ -117,7 +117,7 @@ export class ShardTable implements StateMachine {
     return this.#hosts;
   }
 
-  get kinds(): ReadonlyMap<string, EntityTypeSpec> {
+  get types(): ReadonlyMap<string, EntityTypeSpec> {
     return this.#entityTypes;
   }
 
@@ -151,8 +151,8 @@ export class ShardTable implements StateMachine {
     return this.#oldestHostTableVersion >= level ? 'new' : 'mixed';
   }
 
-  shards(kind: string): readonly Shard[] {
-    return this.#shards.get(kind) ?? [];
+  shards(type: string): readonly Shard[] {
+    return this.#shards.get(type) ?? [];
   }
 
   /**
@@ -217,7 +217,7 @@ export class ShardTable implements StateMachine {
     } = readSnapshot(Buffer.concat(parts));
     assertSupportedVersion(since);
     this.#hosts = new Map(hosts.map((host) => [host.id, host]));
-    this.#entityTypes = new Map(kinds.map(([kind]) => [kind.name, kind]));
+    this.#entityTypes = new Map(kinds.map(([spec]) => [spec.name, spec]));
     this.#shards = new Map(
       kinds.map(([{ name }, shards]) => [
         name,
@@ -239,9 +239,9 @@ export class ShardTable implements StateMachine {
   }
 
   #notifyChanged(): void {
-    const kinds = this.#changedEntityTypes;
+    const types = this.#changedEntityTypes;
     this.#changedEntityTypes = new Set();
-    this.#onChange(kinds);
+    this.#onChange(types);
   }
 
   /**
@@ -281,8 +281,8 @@ export class ShardTable implements StateMachine {
         if (command.term === term) this.#removeHost(command.host, index);
         return undefined;
       case 'release':
-        for (const [kind, shard, epoch] of command.shards)
-          this.#releaseShard(kind, shard, epoch, command.host);
+        for (const [type, shard, epoch] of command.shards)
+          this.#releaseShard(type, shard, epoch, command.host);
         return undefined;
       case 'assign':
         if (command.term === term) for (const move of command.moves) this.#assignShard(move);
@@ -340,21 +340,21 @@ export class ShardTable implements StateMachine {
     if (replaces !== undefined && replaces !== id) this.#removeHost(replaces, index);
     for (const offered of kinds) {
       const before = this.#entityTypes.get(offered.name);
-      const kind = withAgreedBinding(before, offered);
-      if (before?.binding?.generation !== kind.binding?.generation) this.#changedEntityTypes?.add(kind.name);
-      if (before === undefined || before.group !== kind.group || !isSameMetadata(before.where, kind.where))
-        this.#changedEntityTypes?.add(kind.name);
+      const spec = withAgreedBinding(before, offered);
+      if (before?.binding?.generation !== spec.binding?.generation) this.#changedEntityTypes?.add(spec.name);
+      if (before === undefined || before.group !== spec.group || !isSameMetadata(before.where, spec.where))
+        this.#changedEntityTypes?.add(spec.name);
       if (before === undefined)
         this.#shards.set(
-          kind.name,
-          Array.from({ length: kind.shards }, () => unownedShard),
+          spec.name,
+          Array.from({ length: spec.shards }, () => unownedShard),
         );
-      this.#entityTypes.set(kind.name, kind);
+      this.#entityTypes.set(spec.name, spec);
     }
     this.#oldestHostTableVersion = Math.min(this.#oldestHostTableVersion, host.knows);
     const entered = { ...host, id, kinds: kinds.map(({ name }) => name) };
     this.#hosts.set(id, entered);
-    this.#markHostKindsChanged(known, entered);
+    this.#markHostTypesChanged(known, entered);
     const { version } = this.#agreement;
     return version === 0 ? { host: id } : { host: id, version };
   }
@@ -364,32 +364,32 @@ export class ShardTable implements StateMachine {
    * registers again whenever it adds an entity type, and that doesn't affect the types which it already
    * hosted.
    */
-  #markHostKindsChanged(before: Host | undefined, host: Host): void {
+  #markHostTypesChanged(before: Host | undefined, host: Host): void {
     if (before?.appVersion !== host.appVersion || !isSameMetadata(before.metadata, host.metadata)) {
       this.#changedEntityTypes = undefined;
       return;
     }
-    for (const [at, kind] of before.kinds.entries())
-      if (host.kinds[at] !== kind) this.#changedEntityTypes?.add(kind);
-    for (const [at, kind] of host.kinds.entries())
-      if (before.kinds[at] !== kind || stateVersionOf(before, kind) !== stateVersionOf(host, kind))
-        this.#changedEntityTypes?.add(kind);
+    for (const [at, type] of before.kinds.entries())
+      if (host.kinds[at] !== type) this.#changedEntityTypes?.add(type);
+    for (const [at, type] of host.kinds.entries())
+      if (before.kinds[at] !== type || stateVersionOf(before, type) !== stateVersionOf(host, type))
+        this.#changedEntityTypes?.add(type);
   }
 
-  #assignShard([kind, number, epoch, to]: Move): void {
-    const shard = this.#shards.get(kind)?.[number];
+  #assignShard([type, number, epoch, to]: Move): void {
+    const shard = this.#shards.get(type)?.[number];
     if (shard?.epoch !== epoch || !this.#hosts.has(to)) return;
     this.#setShard(
-      kind,
+      type,
       number,
       shard.owner === undefined ? this.#withOwner(shard, to) : { ...shard, next: to },
     );
   }
 
-  #releaseShard(kind: string, number: number, epoch: number, host: number): void {
-    const shard = this.#shards.get(kind)?.[number];
+  #releaseShard(type: string, number: number, epoch: number, host: number): void {
+    const shard = this.#shards.get(type)?.[number];
     if (shard?.epoch !== epoch || shard.owner !== host) return;
-    this.#setShard(kind, number, this.#shardStateAfterRelease(shard));
+    this.#setShard(type, number, this.#shardStateAfterRelease(shard));
   }
 
   #removeHost(host: number, index: number): void {
@@ -397,14 +397,14 @@ export class ShardTable implements StateMachine {
     this.#changedEntityTypes = undefined;
     this.#agreement = markCaughtUp(this.#agreement, host);
     this.locks.removeHost(host, index);
-    for (const [kind, shards] of this.#shards)
+    for (const [type, shards] of this.#shards)
       for (const [number, shard] of shards.entries()) {
         // If a shard was moving to the removed host, cancel the move and raise the shard's epoch. The current
         // owner may already have sent the command that gives up the shard. That command names the old epoch,
         // so it now has no effect.
         if (shard.next === host && shard.owner !== undefined)
-          this.#setShard(kind, number, this.#withOwner(shard, shard.owner));
-        else if (shard.owner === host) this.#setShard(kind, number, this.#shardStateAfterRelease(shard));
+          this.#setShard(type, number, this.#withOwner(shard, shard.owner));
+        else if (shard.owner === host) this.#setShard(type, number, this.#shardStateAfterRelease(shard));
       }
   }
 
@@ -423,25 +423,25 @@ export class ShardTable implements StateMachine {
     };
   }
 
-  #setShard(kind: string, number: number, shard: Shard): void {
-    const shards = this.#shards.get(kind);
+  #setShard(type: string, number: number, shard: Shard): void {
+    const shards = this.#shards.get(type);
     if (shards !== undefined) shards[number] = shard;
-    this.#changedEntityTypes?.add(kind);
+    this.#changedEntityTypes?.add(type);
   }
 
   #encodeSnapshot(): Uint8Array {
-    const kinds = [...this.#entityTypes.values()].map(
-      (kind) =>
+    const types = [...this.#entityTypes.values()].map(
+      (spec) =>
         [
-          kind,
-          this.shards(kind.name).map(({ epoch, owner, next }) => [epoch, owner ?? null, next ?? null]),
+          spec,
+          this.shards(spec.name).map(({ epoch, owner, next }) => [epoch, owner ?? null, next ?? null]),
         ] as const,
     );
     const [hosts, locks] = [[...this.#hosts.values()], this.locks.serialize()];
     const snapshot: TableSnapshot = {
       since: 1,
       hosts,
-      kinds,
+      kinds: types,
       locks,
       oldestVersion: this.#oldestHostTableVersion,
       ...(this.indexCompatibility === 'new' && { isNew: true }),

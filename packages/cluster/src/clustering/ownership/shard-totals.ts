@@ -16,7 +16,7 @@ export function countShardsByHost(shards: readonly Shard[], hosts: readonly Host
 }
 
 export class ShardTotals {
-  readonly #countsByKind = new Map<string, Map<number, number>>();
+  readonly #countsByType = new Map<string, Map<number, number>>();
   readonly #totals = new Map<number, number>();
 
   of(host: number): number {
@@ -33,17 +33,17 @@ export class ShardTotals {
    * Replaces the counts of one entity type, including its planned moves, with those of the shard table.
    * @param hosts - The hosts that may own the type's shards.
    */
-  recount(kind: string, shards: readonly Shard[], hosts: readonly Host[]): void {
-    for (const [host, count] of this.#countsByKind.get(kind) ?? []) add(this.#totals, host, -count);
+  recount(type: string, shards: readonly Shard[], hosts: readonly Host[]): void {
+    for (const [host, count] of this.#countsByType.get(type) ?? []) add(this.#totals, host, -count);
     const all = countShardsByHost(shards, hosts);
     const share = Math.min(...all.values());
     const counts = new Map(Array.from(all, ([host, count]) => [host, count - share]));
     for (const [host, count] of counts) add(this.#totals, host, count);
-    this.#countsByKind.set(kind, counts);
+    this.#countsByType.set(type, counts);
   }
 
-  recordMove(kind: string, from: number | undefined, to: number): void {
-    for (const counts of [this.#countsByKind.get(kind) ?? new Map<number, number>(), this.#totals]) {
+  recordMove(type: string, from: number | undefined, to: number): void {
+    for (const counts of [this.#countsByType.get(type) ?? new Map<number, number>(), this.#totals]) {
       if (from !== undefined) add(counts, from, -1);
       add(counts, to, 1);
     }

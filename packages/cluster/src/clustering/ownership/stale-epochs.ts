@@ -71,15 +71,15 @@ export class StaleEpochs {
     return this.#epochMin !== before;
   }
 
-  isStale(kind: string, shard: number, epoch: number): boolean {
-    return this.#epochToExceed(kind, shard, epoch) !== undefined;
+  isStale(type: string, shard: number, epoch: number): boolean {
+    return this.#epochToExceed(type, shard, epoch) !== undefined;
   }
 
   /** Records that a store has refused the epoch because it has seen a higher one. Returns false if the epoch can't be raised. */
-  recordHigherEpoch(kind: string, shard: number, epoch: number, seen: number): boolean {
+  recordHigherEpoch(type: string, shard: number, epoch: number, seen: number): boolean {
     if (seen < epoch || seen > storeReportedEpochMax || this.#isEpochRaiseSupported() !== true) return false;
-    const highest = Math.max(seen, this.#epochToExceed(kind, shard, epoch) ?? 0);
-    this.#reportedEpochs.set(`${kind}/${shard}`, { epoch, seen: highest });
+    const highest = Math.max(seen, this.#epochToExceed(type, shard, epoch) ?? 0);
+    this.#reportedEpochs.set(`${type}/${shard}`, { epoch, seen: highest });
     return true;
   }
 
@@ -95,24 +95,24 @@ export class StaleEpochs {
    * Raises the minimum epoch in the shard table, by raising the epoch of one newly assigned shard. All shards
    * that are assigned later start above that minimum. Never rejects.
    */
-  async raiseEpochMin(kind: string, shard: number): Promise<void> {
-    const epoch = this.#options.table.shards(kind)[shard]?.epoch ?? 0;
+  async raiseEpochMin(type: string, shard: number): Promise<void> {
+    const epoch = this.#options.table.shards(type)[shard]?.epoch ?? 0;
     if (this.needsHigherEpochMin)
-      await this.#proposeEpochRaise(kind, shard, epoch, Math.max(epoch, this.#epochMin));
+      await this.#proposeEpochRaise(type, shard, epoch, Math.max(epoch, this.#epochMin));
   }
 
   /**
    * Raises the epoch of a shard in the background. Call it after the shard's entities have stopped. It
    * retries as long as the epoch is stale and `isOwned` returns true.
    */
-  raiseEpochInBackground(kind: string, shard: number, epoch: number, isOwned: () => boolean): void {
-    const key = `${kind}/${shard}/${epoch}`;
+  raiseEpochInBackground(type: string, shard: number, epoch: number, isOwned: () => boolean): void {
+    const key = `${type}/${shard}/${epoch}`;
     if (this.#raisesInFlight.has(key)) return;
     this.#raisesInFlight.add(key);
     // Defer the work to a microtask. The caller is looping over its shards, and a synchronous
     // `onRaiseAbandoned` callback would re-enter that loop.
     this.#options.runtime.microtask(() => {
-      void this.#raiseEpochWithRetries(kind, shard, epoch, isOwned).finally(() =>
+      void this.#raiseEpochWithRetries(type, shard, epoch, isOwned).finally(() =>
         this.#raisesInFlight.delete(key),
       );
     });
@@ -123,7 +123,7 @@ export class StaleEpochs {
   }
 
   async #raiseEpochWithRetries(
-    kind: string,
+    type: string,
     shard: number,
     epoch: number,
     isOwned: () => boolean,
@@ -131,20 +131,20 @@ export class StaleEpochs {
     const { runtime } = this.#options;
     let unknownMs = 0;
     while (!this.#stopController.signal.aborted) {
-      const seen = this.#epochToExceed(kind, shard, epoch);
+      const seen = this.#epochToExceed(type, shard, epoch);
       if (seen === undefined || !isOwned()) return;
       const isSupported = this.#isEpochRaiseSupported();
-      if (isSupported === false || unknownMs >= handshakeMaxMs) return this.#abandonEpochRaise(kind, shard);
-      if (isSupported) await this.#proposeEpochRaise(kind, shard, epoch, seen);
+      if (isSupported === false || unknownMs >= handshakeMaxMs) return this.#abandonEpochRaise(type, shard);
+      if (isSupported) await this.#proposeEpochRaise(type, shard, epoch, seen);
       else unknownMs += epochRaiseRetryMs;
       if (isOwned()) await pause(runtime, epochRaiseRetryMs, this.#stopController.signal);
     }
   }
 
   /** Returns the epoch that the shard has to exceed, or undefined if its epoch is not stale. */
-  #epochToExceed(kind: string, shard: number, epoch: number): number | undefined {
+  #epochToExceed(type: string, shard: number, epoch: number): number | undefined {
     const reported =
-      this.#reportedEpochs.size === 0 ? undefined : this.#reportedEpochs.get(`${kind}/${shard}`);
+      this.#reportedEpochs.size === 0 ? undefined : this.#reportedEpochs.get(`${type}/${shard}`);
     if (reported?.epoch === epoch) return reported.seen;
     return epoch < this.#epochMin ? this.#epochMin : undefined;
   }
@@ -164,21 +164,21 @@ export class StaleEpochs {
     return answers.includes(undefined) ? undefined : true;
   }
 
-  async #proposeEpochRaise(kind: string, shard: number, epoch: number, seen: number): Promise<void> {
+  async #proposeEpochRaise(type: string, shard: number, epoch: number, seen: number): Promise<void> {
     const { submit, logger } = this.#options;
     try {
-      await submit({ do: 'surpass', since: raiseEpochTableVersion, kind, shard, epoch, seen });
+      await submit({ do: 'surpass', since: raiseEpochTableVersion, kind: type, shard, epoch, seen });
     } catch (error) {
-      logger.debug({ err: error, entities: kind, shard }, 'failed to raise the epoch of a shard');
+      logger.debug({ err: error, entities: type, shard }, 'failed to raise the epoch of a shard');
     }
   }
 
-  #abandonEpochRaise(kind: string, shard: number): void {
+  #abandonEpochRaise(type: string, shard: number): void {
     this.#options.logger.warn(
-      { entities: kind, shard },
+      { entities: type, shard },
       'not raising shard epochs above those of an earlier log, because a node may run a release that does not support it',
     );
-    this.#reportedEpochs.delete(`${kind}/${shard}`);
+    this.#reportedEpochs.delete(`${type}/${shard}`);
     this.#hasSeenOlderRelease = true;
     this.#options.onRaiseAbandoned();
   }

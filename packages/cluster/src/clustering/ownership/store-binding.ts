@@ -49,15 +49,15 @@ export function withAgreedBinding<T extends BindableType>(before: T | undefined,
 
 /** The bindings in this node's copy of the shard table. */
 export interface StoreBindings {
-  of(kind: string): StoreBinding;
+  of(type: string): StoreBinding;
   /** Waits until the copy has every committed change. */
   catchUp(): Promise<void>;
   /**
    * Proposes the binding whenever this node registers. If it is newer, and the node has the type, registers again now.
    */
-  offer(kind: string, binding: StoreBinding): Promise<void>;
+  offer(type: string, binding: StoreBinding): Promise<void>;
   /** Returns the hosts of other nodes that accept shards of the type. Their processes may have ended. */
-  servingHosts(kind: string): readonly Pick<Member, 'nodeId' | 'incarnation'>[];
+  servingHosts(type: string): readonly Pick<Member, 'nodeId' | 'incarnation'>[];
   /** Returns true if the cluster may have run a release that stored no shard counts. */
   mayLackShardCounts(): boolean;
 }

@@ -22,7 +22,7 @@ const commandVersionMax = 255;
  */
 const valueEntryMarker = 0xff;
 
-export type Move = readonly [kind: string, shard: number, epoch: number, to: number];
+export type Move = readonly [type: string, shard: number, epoch: number, to: number];
 
 export type TableCommand =
   /**
@@ -206,13 +206,13 @@ export const isHost = (host: unknown): boolean =>
   [host['incarnation'], host['knows']].every(isNonNegativeInteger) &&
   isRecord(host['metadata']);
 
-export const isEntityTypeSpec = (kind: unknown): boolean =>
-  isRecord(kind) &&
-  isString(kind['name']) &&
-  isNonNegativeInteger(kind['shards']) &&
-  kind['shards'] <= shardsMax &&
-  isRecord(kind['where']) &&
-  (kind['group'] === undefined || isString(kind['group']));
+export const isEntityTypeSpec = (spec: unknown): boolean =>
+  isRecord(spec) &&
+  isString(spec['name']) &&
+  isNonNegativeInteger(spec['shards']) &&
+  spec['shards'] <= shardsMax &&
+  isRecord(spec['where']) &&
+  (spec['group'] === undefined || isString(spec['group']));
 
 const isDuration = (value: unknown): boolean => typeof value === 'number' && value > 0;
 

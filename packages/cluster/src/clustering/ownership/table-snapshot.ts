@@ -22,7 +22,7 @@ export interface TableSnapshot {
   readonly since: number;
   readonly hosts: readonly Host[];
   readonly kinds: readonly (readonly [
-    kind: EntityTypeSpec,
+    spec: EntityTypeSpec,
     shards: readonly (readonly (number | null)[])[],
   ])[];
   readonly locks: SerializedLockQueues;
@@ -81,7 +81,7 @@ function isSnapshot(value: unknown): value is TableSnapshot {
   if (value['since'] > tableVersion) return true;
   return (
     isListOf(value['hosts'], isRegisteredHost) &&
-    isListOf(value['kinds'], isKindWithShards) &&
+    isListOf(value['kinds'], isTypeWithShards) &&
     isListOf(value['locks'], isLockQueue) &&
     [value['epochMin'], value['oldestVersion'], value['level']].every(
       (number) => number === undefined || isNonNegativeInteger(number),
@@ -109,7 +109,7 @@ const isShard = (shard: unknown): boolean =>
   isHostIdOrNull(shard[1]) &&
   isHostIdOrNull(shard[2]);
 
-const isKindWithShards = (entry: unknown): boolean =>
+const isTypeWithShards = (entry: unknown): boolean =>
   Array.isArray(entry) && isEntityTypeSpec(entry[0]) && isListOf(entry[1], isShard);
 
 const isClaim = (claim: unknown): boolean =>

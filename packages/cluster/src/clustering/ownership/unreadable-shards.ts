@@ -11,7 +11,7 @@ import type { ShardTable } from './shard-table.ts';
 import { hostsEntityType, stateVersionOf } from './host.ts';
 
 export interface UnreadableShard {
-  readonly kind: string;
+  readonly type: string;
   readonly number: number;
   readonly epoch: number;
   /** The version of the state that this node can't read. */
@@ -28,17 +28,17 @@ interface TrackedShard extends UnreadableShard {
 }
 
 export class UnreadableShards {
-  readonly #table: Pick<ShardTable, 'hosts' | 'kinds'>;
+  readonly #table: Pick<ShardTable, 'hosts' | 'types'>;
   readonly #runtime: Pick<Runtime, 'monotonicMs' | 'after'>;
-  readonly #onDue: (kind: string) => void;
+  readonly #onDue: (type: string) => void;
   /** The affected shards. The map is bounded by the number of shards in the cluster. */
   readonly #shards = new Map<string, TrackedShard>();
 
   /** @param onDue - Called when a shard's backoff has ended and the shard may move. */
   constructor(
-    table: Pick<ShardTable, 'hosts' | 'kinds'>,
+    table: Pick<ShardTable, 'hosts' | 'types'>,
     runtime: Pick<Runtime, 'monotonicMs' | 'after'>,
-    onDue: (kind: string) => void,
+    onDue: (type: string) => void,
   ) {
     this.#table = table;
     this.#runtime = runtime;
@@ -47,8 +47,8 @@ export class UnreadableShards {
 
   /** Records a shard with an unreadable state. Returns true if the shard may move now. */
   add(shard: UnreadableShard): boolean {
-    const { kind, number, epoch, stateVersion } = shard;
-    const key = `${kind}/${number}`;
+    const { type, number, epoch, stateVersion } = shard;
+    const key = `${type}/${number}`;
     const known = this.#shards.get(key);
     const hasReturned = known !== undefined && known.epoch !== epoch;
     const nowMs = this.#runtime.monotonicMs();
@@ -62,24 +62,24 @@ export class UnreadableShards {
         sinceMs: nowMs + delayMs,
         stayMs: Math.min(2 * delayMs, backoffMaxMs),
       });
-      this.#runtime.after(delayMs, () => this.#onDue(kind));
+      this.#runtime.after(delayMs, () => this.#onDue(type));
     } else if (known === undefined || known.stateVersion < stateVersion)
       this.#shards.set(key, { ...shard, sinceMs, stayMs });
-    return this.isMoveDue(kind, number, epoch);
+    return this.isMoveDue(type, number, epoch);
   }
 
   /**
    * Returns true if the shard, in that epoch, should move now to a registered host that can read its states.
    */
-  isMoveDue(kind: string, number: number, epoch: number): boolean {
-    const known = this.#shards.get(`${kind}/${number}`);
+  isMoveDue(type: string, number: number, epoch: number): boolean {
+    const known = this.#shards.get(`${type}/${number}`);
     if (known?.epoch !== epoch || this.#runtime.monotonicMs() < known.sinceMs) return false;
-    const where = this.#table.kinds.get(kind)?.where ?? {};
+    const where = this.#table.types.get(type)?.where ?? {};
     return [...this.#table.hosts.values()].some(
       (host) =>
-        hostsEntityType(host, kind) &&
+        hostsEntityType(host, type) &&
         hasMetadata(host.metadata, where) &&
-        stateVersionOf(host, kind) >= known.stateVersion,
+        stateVersionOf(host, type) >= known.stateVersion,
     );
   }
 }

@@ -5,7 +5,7 @@
 import { ActorError } from '@actor/core';
 
 export interface EntityName {
-  readonly kind: string;
+  readonly type: string;
   readonly id: string;
 }
 
@@ -22,9 +22,9 @@ export function requireEntityId(id: string): void {
 }
 
 /** Returns the address of an entity. @throws as {@link requireEntityId} does. */
-export function entityAddress({ kind, id }: EntityName): string {
+export function entityAddress({ type, id }: EntityName): string {
   requireEntityId(id);
-  return `${entityAddressScheme}${kind}/${id}`;
+  return `${entityAddressScheme}${type}/${id}`;
 }
 
 /** Parses an entity address. Returns undefined for any other address. */
@@ -34,8 +34,8 @@ export function readEntityAddress(address: string): EntityName | undefined {
     : undefined;
 }
 
-export function entityPath({ kind, id }: EntityName, epoch: number | undefined): string {
-  return `entity:${kind}:${epoch ?? ''}/${id}`;
+export function entityPath({ type, id }: EntityName, epoch: number | undefined): string {
+  return `entity:${type}:${epoch ?? ''}/${id}`;
 }
 
 /** Parses an entity path. Returns undefined for the path of any other actor. */
@@ -44,14 +44,14 @@ export function readEntityPath(
 ): (EntityName & { readonly epoch: number | undefined }) | undefined {
   // An ordinary actor's name may also start with "entity:".
   if (!path.startsWith('entity:') || !/^entity:[^:/]*:\d*\//.test(path)) return undefined;
-  const { kind: typeAndEpoch, id } = splitTypeAndId(path.slice('entity:'.length));
-  const [kind = '', epoch = ''] = typeAndEpoch.split(':');
-  return { kind, id, epoch: epoch === '' ? undefined : Number(epoch) };
+  const { type: typeAndEpoch, id } = splitTypeAndId(path.slice('entity:'.length));
+  const [type = '', epoch = ''] = typeAndEpoch.split(':');
+  return { type, id, epoch: epoch === '' ? undefined : Number(epoch) };
 }
 
 function splitTypeAndId(text: string): EntityName {
   const slash = text.indexOf('/');
-  return slash < 0 ? { kind: text, id: '' } : { kind: text.slice(0, slash), id: text.slice(slash + 1) };
+  return slash < 0 ? { type: text, id: '' } : { type: text.slice(0, slash), id: text.slice(slash + 1) };
 }
 
 /**

@@ -12,7 +12,7 @@ import type { EntityTypeConfig } from './entity-options.ts';
 /** @typeParam A - the type of an activation */
 export interface TypeContext<A = unknown> extends EngineContext {
   /** The name of the entity type. */
-  readonly kind: string;
+  readonly type: string;
   /** The options at the time when hosting started. `Entities.applyOptions` passes on later changes. */
   readonly config: EntityTypeConfig;
   /** A logger that adds the entity type to each line. */

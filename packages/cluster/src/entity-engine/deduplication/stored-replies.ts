@@ -110,7 +110,7 @@ export class StoredReplies {
       refusal: error.refusal,
       outcome: error.outcome,
     };
-    const { kind: type } = this.#entity;
+    const { type } = this.#entity;
     const record: ReplyItem = refusal === undefined ? { type, request, value } : { type, request, refusal };
     const bytes = this.#options.payloads.encodePayload(record);
     const limitBytes = Math.min(replyMaxBytes, freeBytes);

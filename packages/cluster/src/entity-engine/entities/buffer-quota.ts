@@ -12,19 +12,19 @@ export class BufferQuota {
   #total = 0;
 
   /** Counts one more message, or returns false if a limit has been reached. */
-  tryAcquire(kind: string): boolean {
-    if (this.#usedFraction(kind) >= 1) return false;
-    this.#add(kind, 1);
+  tryAcquire(type: string): boolean {
+    if (this.#usedFraction(type) >= 1) return false;
+    this.#add(type, 1);
     return true;
   }
 
-  release(kind: string): void {
-    this.#add(kind, -1);
+  release(type: string): void {
+    this.#add(type, -1);
   }
 
   /** Returns true if the type has reached half of a limit. */
-  isCongested(kind: string): boolean {
-    return this.#usedFraction(kind) >= 0.5;
+  isCongested(type: string): boolean {
+    return this.#usedFraction(type) >= 0.5;
   }
 
   /** Reports the limit that is closest to being reached. */
@@ -36,14 +36,14 @@ export class BufferQuota {
       : { limit, used: this.#total, max: messagesMax };
   }
 
-  #usedFraction(kind: string): number {
-    return Math.max((this.#countByType.get(kind) ?? 0) / messagesPerTypeMax, this.#total / messagesMax);
+  #usedFraction(type: string): number {
+    return Math.max((this.#countByType.get(type) ?? 0) / messagesPerTypeMax, this.#total / messagesMax);
   }
 
-  #add(kind: string, change: number): void {
-    const count = (this.#countByType.get(kind) ?? 0) + change;
-    if (count === 0) this.#countByType.delete(kind);
-    else this.#countByType.set(kind, count);
+  #add(type: string, change: number): void {
+    const count = (this.#countByType.get(type) ?? 0) + change;
+    if (count === 0) this.#countByType.delete(type);
+    else this.#countByType.set(type, count);
     this.#total += change;
   }
 }

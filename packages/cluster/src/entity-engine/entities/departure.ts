@@ -63,12 +63,12 @@ export class Departure {
     return this.#retainedTypes.size > 0;
   }
 
-  retains(kind: string): boolean {
-    return this.#retainedTypes.has(kind);
+  retains(type: string): boolean {
+    return this.#retainedTypes.has(type);
   }
 
-  drains(kind: string): boolean {
-    return this.#drainingTypes.has(kind);
+  drains(type: string): boolean {
+    return this.#drainingTypes.has(type);
   }
 
   /**
@@ -77,10 +77,10 @@ export class Departure {
    */
   drain(): void {
     const { hosts, ownerships } = this.#options;
-    for (const [kind, { size }] of hosts)
-      if (size > entitiesStoppedTogetherMax && ownerships.usesConsensusFor(kind)) {
-        this.#drainingTypes.add(kind);
-        ownerships.of(kind).setAcceptsShards(kind, false);
+    for (const [type, { size }] of hosts)
+      if (size > entitiesStoppedTogetherMax && ownerships.usesConsensusFor(type)) {
+        this.#drainingTypes.add(type);
+        ownerships.of(type).setAcceptsShards(type, false);
       }
   }
 
@@ -155,17 +155,17 @@ export class Departure {
    */
   async #start(isOnlyMember: boolean): Promise<void> {
     const { ownerships, runtime, hosts, stopTimeouts } = this.#options;
-    for (const [kind, host] of hosts) {
-      const timeoutMs = stopTimeouts.get(kind);
-      if (isOnlyMember || timeoutMs === undefined || ownerships.usesConsensusFor(kind)) continue;
+    for (const [type, host] of hosts) {
+      const timeoutMs = stopTimeouts.get(type);
+      if (isOnlyMember || timeoutMs === undefined || ownerships.usesConsensusFor(type)) continue;
       const working = host.activations().filter(isRunningBackgroundWork);
       if (working.length === 0) continue;
-      this.#retainedTypes.set(kind, { host, working, untilMs: runtime.monotonicMs() + timeoutMs });
+      this.#retainedTypes.set(type, { host, working, untilMs: runtime.monotonicMs() + timeoutMs });
       host.announceStop();
     }
     ownerships.handOver(new Set(this.#retainedTypes.keys()));
     this.#schedulePoll();
-    const others = [...hosts].filter(([kind]) => !this.retains(kind));
+    const others = [...hosts].filter(([type]) => !this.retains(type));
     await Promise.all(others.map(([, host]) => host.close({ kind: 'moved' })));
   }
 
@@ -193,10 +193,10 @@ export class Departure {
    * `stopTimeoutMs` has expired at `nowMs`.
    */
   #handOverFinishedTypes(nowMs: number): void {
-    for (const [kind, retained] of this.#retainedTypes) {
+    for (const [type, retained] of this.#retainedTypes) {
       retained.working = retained.working.filter(isRunningBackgroundWork);
       if (retained.working.length > 0 && nowMs < retained.untilMs) continue;
-      this.#retainedTypes.delete(kind);
+      this.#retainedTypes.delete(type);
       this.#options.ownerships.for(false).handOver(new Set(this.#retainedTypes.keys()));
       void retained.host.close({ kind: 'moved' });
       for (const activation of retained.working) activation.forceStop();

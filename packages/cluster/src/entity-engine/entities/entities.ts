@@ -7,7 +7,7 @@ import type { Check } from '../../clustering/impairment/check.ts';
 import type { NodeLoad } from '../../clustering/load/node-load.ts';
 import { type OutboxReceivers, OutboxService, type OutboxServiceOptions } from '../outbox/outbox-service.ts';
 import type { Ownership } from '../../clustering/ownership/ownership.ts';
-import type { ChangedKinds } from '../../clustering/ownership/entity-type-spec.ts';
+import type { ChangedTypes } from '../../clustering/ownership/entity-type-spec.ts';
 import type { QueryTargets } from '../queries/finder.ts';
 import { Handovers, handoversFeature } from '../reminders/handovers.ts';
 import { PeerClocks } from '../reminders/peer-clocks.ts';
@@ -76,14 +76,14 @@ export class Entities implements OutboxReceivers {
   constructor(options: EntitiesOptions) {
     const { nodeId, ownerships, runtime, localSystem, openChannel } = options;
     this.#options = options;
-    this.#storeStarter = new StoreStarter(options, (kind) => this.#departure.drains(kind));
+    this.#storeStarter = new StoreStarter(options, (type) => this.#departure.drains(type));
     this.#queries = new EntityQueries(options);
     this.#router = new EntityRouter({
       ...options,
       discard: localSystem.discard,
       resolve: (address) => localSystem.resolve(address),
-      local: (kind) => this.#hosts.get(kind),
-      storeOutageOf: (kind) => this.#storeStarter.outageOf(kind),
+      local: (type) => this.#hosts.get(type),
+      storeOutageOf: (type) => this.#storeStarter.outageOf(type),
       isAwaited: (cause) => this.#isAwaitedByStoppingEntity(cause),
       readsAge: (nodeId) => options.features.isKnownBy(nodeId, handoversFeature),
     });
@@ -101,9 +101,9 @@ export class Entities implements OutboxReceivers {
     this.#handovers = new Handovers({
       ...options,
       channel: openChannel('handovers', 'user'),
-      heldShards: (kind) => [
-        ...this.#router.shardsWithPendingMessages(kind),
-        ...(this.#hosts.get(kind)?.activeShards ?? []),
+      heldShards: (type) => [
+        ...this.#router.shardsWithPendingMessages(type),
+        ...(this.#hosts.get(type)?.activeShards ?? []),
       ],
     });
     this.outbox = new OutboxService({
@@ -125,22 +125,22 @@ export class Entities implements OutboxReceivers {
     });
     localSystem.register(new EntityResolver(this.#router));
     this.#subscriptions = [
-      ownerships.onChange((kinds) => this.#handleOwnerChange(kinds)),
+      ownerships.onChange((types) => this.#handleOwnerChange(types)),
       ownerships.for(true).onEvicted?.(() => this.#storeStarter.rereadReplicas()),
     ];
   }
 
-  hostsType(kind: string): boolean {
-    return this.#hosts.has(kind);
+  hostsType(type: string): boolean {
+    return this.#hosts.has(type);
   }
 
-  hasUnprovenStore(kind: string): boolean {
-    return this.#typeStores.get(kind)?.proof.isProven === false;
+  hasUnprovenStore(type: string): boolean {
+    return this.#typeStores.get(type)?.proof.isProven === false;
   }
 
-  notifyOfQueuedMessages(kind: string, id: string, shard: number, source: string): void {
-    if (this.#typeStores.has(kind)) this.#hosts.get(kind)?.notifyOfQueuedMessages(id, shard, source);
-    else if (this.#hosts.has(kind)) void this.outbox.failMessages(`${kind}/${id}`, source);
+  notifyOfQueuedMessages(type: string, id: string, shard: number, source: string): void {
+    if (this.#typeStores.has(type)) this.#hosts.get(type)?.notifyOfQueuedMessages(id, shard, source);
+    else if (this.#hosts.has(type)) void this.outbox.failMessages(`${type}/${id}`, source);
   }
 
   /**
@@ -148,51 +148,51 @@ export class Entities implements OutboxReceivers {
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the type conflicts with those that the node already
    * hosts.
    */
-  admit(kind: EntityTypeConfig): void {
+  admit(config: EntityTypeConfig): void {
     const { ownerships } = this.#options;
-    const { store, exclusive = ownerships.hasConsensus } = kind;
+    const { store, exclusive = ownerships.hasConsensus } = config;
     // The shard count can't be checked yet for a store other than `replicatedState()`. Such a store has its
     // own saved shard count, which overrides the configured one, and `host()` reads it only later.
     if (store !== undefined && store.group === undefined) return;
-    ownerships.for(exclusive).admit?.(kind, stateVersionOf(kind));
+    ownerships.for(exclusive).admit?.(config, stateVersionOf(config));
   }
 
   /** Starts hosting an entity type on this node. */
-  async host(kind: EntityTypeConfig): Promise<void> {
+  async host(config: EntityTypeConfig): Promise<void> {
     const { ownerships } = this.#options;
-    const { name, store, exclusive = ownerships.hasConsensus } = kind;
+    const { name, store, exclusive = ownerships.hasConsensus } = config;
     if (this.#hosts.has(name)) return;
     const ownership = ownerships.for(exclusive);
     this.#ownerships.add(ownership);
-    const context = this.#hostFactory.createContext(kind, ownership);
+    const context = this.#hostFactory.createContext(config, ownership);
     const typeStore =
       store && this.#hostFactory.createTypeStore(context, store, () => registering.catch(() => {}));
     if (typeStore !== undefined) this.#typeStores.set(name, typeStore);
     this.#hosts.set(name, this.#hostFactory.createHost(context, typeStore));
-    const { stopTimeoutMs } = kind.actor.definition;
+    const { stopTimeoutMs } = config.actor.definition;
     if (stopTimeoutMs !== undefined) this.#stopTimeoutMsByType.set(name, stopTimeoutMs);
     this.#queries.host(context, typeStore);
-    const registering: Promise<void> = this.#register(kind, ownership, typeStore);
+    const registering: Promise<void> = this.#register(config, ownership, typeStore);
     await registering;
   }
 
   /** Registers an entity type with its ownership, and then starts its store in the background. */
   async #register(
-    kind: EntityTypeConfig,
+    config: EntityTypeConfig,
     ownership: Ownership,
     typeStore: EntityTypeStore | undefined,
   ): Promise<void> {
     const { runtime } = this.#options;
-    const { name, where, store } = kind;
+    const { name, where, store } = config;
     const shards =
       typeStore === undefined
-        ? kind.shards
+        ? config.shards
         : await outsideAsyncContext(runtime, () =>
-            this.#storeStarter.add({ name, shards: kind.shards, typeStore, ownership }),
+            this.#storeStarter.add({ name, shards: config.shards, typeStore, ownership }),
           );
     if (this.#isStopped) return;
     const spec = { name, shards, where, group: store?.group, binding: initialBinding(store) };
-    await ownership.host(spec, stateVersionOf(kind));
+    await ownership.host(spec, stateVersionOf(config));
     if (typeStore === undefined) return;
     void outsideAsyncContext(runtime, () => this.#storeStarter.start(name)).then(() => {
       this.outbox.startScanning(name);
@@ -209,7 +209,7 @@ export class Entities implements OutboxReceivers {
   get outages(): readonly ActorError[] {
     return [
       ...[...this.#ownerships].flatMap(({ outage }) => outage ?? []),
-      ...this.startingTypes.flatMap((kind) => this.#storeStarter.outageOf(kind) ?? []),
+      ...this.startingTypes.flatMap((type) => this.#storeStarter.outageOf(type) ?? []),
     ];
   }
 
@@ -247,33 +247,33 @@ export class Entities implements OutboxReceivers {
 
   /** The entity counts of each hosted type. */
   get entityCounts(): readonly EntitiesInspection[] {
-    return Array.from(this.#hosts, ([kind, { size: count, reminders, unreadableCount }]) => ({
-      kind,
+    return Array.from(this.#hosts, ([type, { size: count, reminders, unreadableCount }]) => ({
+      kind: type,
       count,
       ...reminders?.counts,
       ...(unreadableCount !== undefined && { unreadable: unreadableCount }),
-      ...this.#queries.unqueryableCountsOf(kind),
-      ...(this.#typeStores.get(kind)?.store.needsUpgrade === true && { needsUpgrade: true }),
+      ...this.#queries.unqueryableCountsOf(type),
+      ...(this.#typeStores.get(type)?.store.needsUpgrade === true && { needsUpgrade: true }),
     }));
   }
 
   /** The shards that this node owns, for each hosted entity type. */
   get shards(): readonly ShardsInspection[] {
-    return Array.from(this.#hosts.keys(), (kind) => {
-      const ownership = this.#options.ownerships.of(kind);
-      const total = ownership.shardsOf(kind);
+    return Array.from(this.#hosts.keys(), (type) => {
+      const ownership = this.#options.ownerships.of(type);
+      const total = ownership.shardsOf(type);
       let [owned, leaving, postponed] = [0, 0, 0];
       // Without a lease the node owns nothing, although its copy of the shard table may be too old to say so.
       const shardCount = ownership.isHeld ? (total ?? 0) : 0;
       for (let shard = 0; shard < shardCount; shard += 1) {
-        const owner = ownership.ownerOf(kind, shard);
+        const owner = ownership.ownerOf(type, shard);
         if (owner?.isHere !== true) continue;
         owned += 1;
         if (owner.isLeaving) leaving += 1;
         else if (owner.isMoveVoluntary === true) postponed += 1;
       }
-      const load = this.#options.load?.loadOfType(kind);
-      return { kind, owned, leaving, ...(postponed > 0 && { postponed }), total, ...load };
+      const load = this.#options.load?.loadOfType(type);
+      return { kind: type, owned, leaving, ...(postponed > 0 && { postponed }), total, ...load };
     });
   }
 
@@ -312,9 +312,9 @@ export class Entities implements OutboxReceivers {
   }
 
   /** Streams the recorded events of an entity type, if its store retains them. */
-  events(kind: string, options?: EntityEventsOptions): AsyncGenerator<EntityEvent, never> {
+  events(type: string, options?: EntityEventsOptions): AsyncGenerator<EntityEvent, never> {
     const { runtime, logger } = this.#options;
-    return entityEvents({ kind, runtime, logger, typeStore: this.#typeStores.get(kind) }, options);
+    return entityEvents({ type, runtime, logger, typeStore: this.#typeStores.get(type) }, options);
   }
 
   /**
@@ -322,52 +322,52 @@ export class Entities implements OutboxReceivers {
    * hash of each key. The store learns the key on the next load or write, but an entity that is already
    * active may never do either.
    */
-  async registerActiveKeys(kind: string): Promise<void> {
-    const left = (this.#hosts.get(kind)?.activations() ?? []).values();
+  async registerActiveKeys(type: string): Promise<void> {
+    const left = (this.#hosts.get(type)?.activations() ?? []).values();
     const registerNext = async (): Promise<void> => {
       for (const { keeper } of left)
         if (!this.#isStopped && keeper instanceof EntityState) await keeper.registerKey();
     };
     await Promise.all(Array.from({ length: concurrentKeyRegistrationsMax }, registerNext));
-    await this.#queries.handleStoreUpgraded(kind);
+    await this.#queries.handleStoreUpgraded(type);
   }
 
   /**
    * Returns the objects that can answer queries on an entity type: the local query service, if any, and the
    * owners of the type's shards.
    */
-  queryTargets(kind: string): QueryTargets {
-    const targets = this.#queries.queryTargets(kind);
-    return this.#typeStores.get(kind)?.proof.isRefused === true ? { ...targets, local: undefined } : targets;
+  queryTargets(type: string): QueryTargets {
+    const targets = this.#queries.queryTargets(type);
+    return this.#typeStores.get(type)?.proof.isRefused === true ? { ...targets, local: undefined } : targets;
   }
 
-  storeOf(kind: string): EntityTypeStore | undefined {
-    return this.#typeStores.get(kind);
+  storeOf(type: string): EntityTypeStore | undefined {
+    return this.#typeStores.get(type);
   }
 
   /** Returns the entity's activation on this node, if it has one. */
-  find(kind: string, id: string): Activation | undefined {
-    const shards = this.shardCountOf(kind);
-    return shards === undefined ? undefined : this.#hosts.get(kind)?.find(id, shardOf(id, shards));
+  find(type: string, id: string): Activation | undefined {
+    const shards = this.shardCountOf(type);
+    return shards === undefined ? undefined : this.#hosts.get(type)?.find(id, shardOf(id, shards));
   }
 
-  shardCountOf(kind: string): number | undefined {
-    return this.#options.ownerships.of(kind).shardsOf(kind);
+  shardCountOf(type: string): number | undefined {
+    return this.#options.ownerships.of(type).shardsOf(type);
   }
 
-  ownerOf(kind: string, shard: number): NodeId | undefined {
-    return this.#options.ownerships.of(kind).ownerOf(kind, shard)?.nodeId;
+  ownerOf(type: string, shard: number): NodeId | undefined {
+    return this.#options.ownerships.of(type).ownerOf(type, shard)?.nodeId;
   }
 
-  hostOf(kind: string): EntityHost | undefined {
-    return this.#hosts.get(kind);
+  hostOf(type: string): EntityHost | undefined {
+    return this.#hosts.get(type);
   }
 
-  #handleOwnerChange(kinds: ChangedKinds): void {
-    this.#storeStarter.reviewBindings(kinds);
+  #handleOwnerChange(types: ChangedTypes): void {
+    this.#storeStarter.reviewBindings(types);
     this.#router.invalidateRoutes();
-    for (const name of kinds ?? this.#hosts.keys()) this.#hosts.get(name)?.handleOwnerChange();
-    this.#router.retryBuffered(kinds);
+    for (const name of types ?? this.#hosts.keys()) this.#hosts.get(name)?.handleOwnerChange();
+    this.#router.retryBuffered(types);
   }
 
   /**
@@ -377,7 +377,7 @@ export class Entities implements OutboxReceivers {
   #isAwaitedByStoppingEntity(cause: Cause | undefined): boolean {
     for (let link = cause; link !== undefined; link = link.parent) {
       const name = readEntityAddress(link.address);
-      const entity = name && this.find(name.kind, name.id);
+      const entity = name && this.find(name.type, name.id);
       if (entity?.isEnding === true || entity?.isDraining === true) return true;
     }
     return false;

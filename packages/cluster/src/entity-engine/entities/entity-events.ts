@@ -41,7 +41,7 @@ export interface EntityEventsOptions {
 }
 
 export interface EntityEventsSource {
-  readonly kind: string;
+  readonly type: string;
   /** The store of the entity type. Undefined if the type has no store on this node. */
   readonly typeStore: EntityTypeStore | undefined;
   readonly runtime: Runtime;
@@ -66,16 +66,16 @@ const pollIntervalMs = 500;
  * and any error of the store.
  */
 export async function* entityEvents(
-  { kind, typeStore, runtime, logger }: EntityEventsSource,
+  { type, typeStore, runtime, logger }: EntityEventsSource,
   options?: EntityEventsOptions,
 ): AsyncGenerator<EntityEvent, never> {
   const { after, deletions, signal } = eventsOptions.read(options);
   const read = typeStore?.store.eventsAfter;
   if (read === undefined) {
-    const why = `store: the events of "${kind}" are not retained on this node. Call entities() with the actor and a store that retains events, such as postgres({ keepEvents: true }).state.`;
+    const why = `store: the events of "${type}" are not retained on this node. Call entities() with the actor and a store that retains events, such as postgres({ keepEvents: true }).state.`;
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
   }
-  const prefix = `${kind}/`;
+  const prefix = `${type}/`;
   // The position up to which the store had deleted old events at the last read. If it advances past events
   // that this consumer hasn't read, a warning is logged. For a consumer that starts at the beginning it is
   // undefined at first, so that events deleted before the start cause no warning.
@@ -85,10 +85,10 @@ export async function* entityEvents(
     await typeStore?.proof.prove();
     const page = await read(from, { prefix, deletions });
     const { position, prunedThrough = 0 } = page;
-    if (deletions && page.deletions === undefined) throw noDeletionsError(kind);
+    if (deletions && page.deletions === undefined) throw noDeletionsError(type);
     if (prunedThrough > Math.max(from, knownPruned ?? Infinity))
       logger.warn(
-        { kind, entities: kind, after: from, prunedThrough },
+        { kind: type, entities: type, after: from, prunedThrough },
         'a follower of events() has missed events of deleted entities: their retention time has passed',
       );
     knownPruned = prunedThrough;
@@ -107,7 +107,7 @@ export async function* entityEvents(
   }
 }
 
-function noDeletionsError(kind: string): ActorError {
-  const why = `deletions: the store of "${kind}" does not record deletions. With PostgreSQL, keepDeletedEventsMs must be above 0, and the tables must be up to date.`;
+function noDeletionsError(type: string): ActorError {
+  const why = `deletions: the store of "${type}" does not record deletions. With PostgreSQL, keepDeletedEventsMs must be above 0, and the tables must be up to date.`;
   return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'deletions' } });
 }

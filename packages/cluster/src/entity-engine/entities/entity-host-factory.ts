@@ -57,53 +57,53 @@ export class EntityHostFactory {
 
   createContext(config: EntityTypeConfig, ownership: Ownership): TypeContext<Activation> {
     const { logger, localSystem, router } = this.#options;
-    const { name: kind, actor, store } = config;
+    const { name: type, actor, store } = config;
     return {
       ...this.#options,
-      kind,
+      type,
       config,
       ownership,
-      logger: logger.child({ entities: kind }),
-      shards: new ShardSet(kind, ownership),
+      logger: logger.child({ entities: type }),
+      shards: new ShardSet(type, ownership),
       loadLimit: store && this.#loadSemaphoreOf(store),
-      refOf: (id) => localSystem.ref(entityAddress({ kind, id }), { protocol: actor.protocol }),
+      refOf: (id) => localSystem.ref(entityAddress({ type, id }), { protocol: actor.protocol }),
       resend: (id, envelope) => {
-        if (!(envelope.reply instanceof QueuedDelivery)) return router.resend({ kind, id }, envelope);
+        if (!(envelope.reply instanceof QueuedDelivery)) return router.resend({ type, id }, envelope);
         // An outbox message is not routed again. It is still in the sender's stored queue, and the entity's
         // next activation reads it from there.
         envelope.reply.withdraw();
         localSystem.handled();
       },
-      refuse: (id, envelope, why) => router.refuse({ kind, id }, envelope, why),
+      refuse: (id, envelope, why) => router.refuse({ type, id }, envelope, why),
     };
   }
 
   createTypeStore(
-    { kind, config, ownership }: TypeContext,
+    { type, config, ownership }: TypeContext,
     store: StoreAdapter,
     registration: () => Promise<void>,
   ): EntityTypeStore {
-    return new EntityTypeStore({ ...this.#options, kind, config, ownership, store, registration });
+    return new EntityTypeStore({ ...this.#options, type, config, ownership, store, registration });
   }
 
   /** @param typeStore - undefined if the entity type has no store */
   createHost(context: TypeContext<Activation>, typeStore: EntityTypeStore | undefined): EntityHost {
     const { link, load, router, queries, outbox } = this.#options;
-    const { kind, config, isInMaintenance } = context;
+    const { type, config, isInMaintenance } = context;
     const deletions =
       typeStore && new Deletions({ ...context, load: (shard) => typeStore.loadDeletedKeys(shard) });
     const reminders =
       typeStore && !isInMaintenance ? this.#createReminders(context, typeStore, deletions) : undefined;
-    const answerQuery = (request: string): Promise<string> => queries.answer(kind, request);
+    const answerQuery = (request: string): Promise<string> => queries.answer(type, request);
     return new EntityHost({
       ...context,
       reminders,
       deletions,
       localPayloads: createLocalPayloads({ ...context, link }),
-      meter: config.balanceBy === 'count' ? undefined : load && ((shard) => load.meter(kind, shard)),
+      meter: config.balanceBy === 'count' ? undefined : load && ((shard) => load.meter(type, shard)),
       shedder: new LoadShedder(context, this.#runOverloads),
       outbox: typeStore && outbox.registerEntityType(context, typeStore.store, typeStore.payloadFormat),
-      isCongested: () => router.isCongested(kind),
+      isCongested: () => router.isCongested(type),
       requests: createSystemRequestHandlers({ ...context, reminders, answerQuery }),
       loadState: typeStore && ((entity, options) => typeStore.loadState(entity, options)),
       loadRememberedIds:
@@ -119,14 +119,14 @@ export class EntityHostFactory {
     deletions: Deletions | undefined,
   ): Reminders {
     const { peerClocks, handovers, departure, hosts } = this.#options;
-    const { kind, shards, localSystem, refOf } = context;
+    const { type, shards, localSystem, refOf } = context;
     peerClocks.startPolling();
     return new Reminders({
       ...context,
       // Don't fire reminders of an entity type that this leaving node keeps only to finish background work.
       // The next owner fires them.
-      mayActivate: (number) => shards.acquireIfStaying(number) !== undefined && !departure.retains(kind),
-      onOutcomeStored: (number) => hosts.get(kind)?.releaseShardIfEmpty(number),
+      mayActivate: (number) => shards.acquireIfStaying(number) !== undefined && !departure.retains(type),
+      onOutcomeStored: (number) => hosts.get(type)?.releaseShardIfEmpty(number),
       copy: (value) => typeStore.payloadFormat.copy(value),
       open: (shard, onLost, index) => typeStore.openReminders(shard, onLost, index),
       store: typeStore.reminderStorage,
@@ -139,7 +139,7 @@ export class EntityHostFactory {
         const sender = refOf(id);
         localSystem.sent();
         localSystem.deliver({
-          path: entityPath({ kind, id }, undefined),
+          path: entityPath({ type, id }, undefined),
           kind: message === expiryReminder.message ? 'ask' : 'tell',
           uid: undefined,
           method: message,

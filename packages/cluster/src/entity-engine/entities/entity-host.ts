@@ -173,7 +173,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
    */
   capacity(): readonly CapacityUsage[] {
     const used = this.#mostBackloggedActivation?.waiting ?? 0;
-    return [{ limit: 'entities.waitingForStart', scope: this.#options.kind, used, max: waitingMessagesMax }];
+    return [{ limit: 'entities.waitingForStart', scope: this.#options.type, used, max: waitingMessagesMax }];
   }
 
   /** The numbers of the shards that have at least one active entity on this node. */
@@ -202,12 +202,12 @@ export class EntityHost implements LocalEntities, ActivationHost {
   }
 
   async mayHaveEarlierMessage({ entityId, mail }: Activation, deadlineMs: number): Promise<boolean> {
-    const { kind, outbox } = this.#options;
+    const { type, outbox } = this.#options;
     // A stashed message delays a deletion only for a limited time, like any other. See expiry-gate.ts.
     const stashedIds = mail?.inbox.stashedIds ?? [];
     if (outbox === undefined || stashedIds === 'full') return false;
     const exceptIds = [...stashedIds, ...(mail?.changes.handled.map(({ id }) => id) ?? [])];
-    return outbox.mayHaveEarlierMessage(`${kind}/${entityId}`, deadlineMs, exceptIds);
+    return outbox.mayHaveEarlierMessage(`${type}/${entityId}`, deadlineMs, exceptIds);
   }
 
   /**
@@ -276,25 +276,25 @@ export class EntityHost implements LocalEntities, ActivationHost {
   }
 
   #shed(id: string, envelope: Envelope): void {
-    const { kind, localSystem } = this.#options;
-    const address = entityAddress({ kind, id });
+    const { type, localSystem } = this.#options;
+    const address = entityAddress({ type, id });
     localSystem.discard(envelope, address, 'overloaded');
     envelope.reply?.reject(overloadedError(address));
   }
 
   /** Stops the entities whose shard is lost or leaving, and releases the shards that are empty. Call it after each change of ownership. */
   handleOwnerChange(): void {
-    const { ownership, kind, deletions, reminders } = this.#options;
+    const { ownership, type, deletions, reminders } = this.#options;
     this.#shards.refresh();
     if (!this.#isClosed) this.#shardDrains.handleOwnerChange();
     this.#handover.stopDisplacedEntities();
-    const total = ownership.shardsOf(kind) ?? 0;
+    const total = ownership.shardsOf(type) ?? 0;
     for (let number = 0; number < total; number += 1) {
       this.releaseShardIfEmpty(number);
       this.#rememberedEntities?.handleOwnerChange(number);
       const shard = this.#shards.latest(number);
       if (shard !== undefined)
-        deletions?.handleOwnerChange(shard, ownership.ownerOf(kind, number)?.isHere === true);
+        deletions?.handleOwnerChange(shard, ownership.ownerOf(type, number)?.isHere === true);
       reminders?.handleOwnerChange(number);
     }
     this.#ensureSingleton();
@@ -520,9 +520,9 @@ export class EntityHost implements LocalEntities, ActivationHost {
 
   #removeActivation(activation: Activation): void {
     const { entityId, shard } = activation;
-    const { kind, outbox } = this.#options;
+    const { type, outbox } = this.#options;
     activation.reminders?.release();
-    for (const source of activation.closeInbox()) outbox?.notify(`${kind}/${entityId}`, source);
+    for (const source of activation.closeInbox()) outbox?.notify(`${type}/${entityId}`, source);
     if (this.#mostBackloggedActivation === activation) this.#mostBackloggedActivation = undefined;
     // Don't remove a newer activation that has already replaced this one.
     if (shard.activations.get(entityId) === activation) shard.activations.delete(entityId);

@@ -35,7 +35,7 @@ export class EntityMail implements InboxOwner {
     this.#context = context;
     this.#outbox = outbox;
     this.#activation = activation;
-    this.key = `${context.kind}/${activation.entityId}`;
+    this.key = `${context.type}/${activation.entityId}`;
     this.state = state;
     this.changes = new EntityChanges(outbox, this.key, state);
     this.inbox = new Inbox(outbox, this);

@@ -32,29 +32,29 @@ export class EntityQueries {
         return !(loaded instanceof EntityState) || loaded.markRowStale();
       },
     });
-    this.#queryServicesByType.set(context.kind, queries);
+    this.#queryServicesByType.set(context.type, queries);
   }
 
   /**
    * Starts building missing index rows for an entity type in the background. Call it after the type's store
    * has started.
    */
-  start(kind: string): void {
-    this.#queryServicesByType.get(kind)?.start();
+  start(type: string): void {
+    this.#queryServicesByType.get(type)?.start();
   }
 
   /** Notifies the query service of an entity type that its store has been upgraded. */
-  async handleStoreUpgraded(kind: string): Promise<void> {
-    await this.#queryServicesByType.get(kind)?.handleStoreUpgraded();
+  async handleStoreUpgraded(type: string): Promise<void> {
+    await this.#queryServicesByType.get(type)?.handleStoreUpgraded();
   }
 
   /** Returns the counts of entities that queries may miss, for `inspect()`. Counts of zero are omitted. */
-  unqueryableCountsOf(kind: string): Pick<EntitiesInspection, 'unindexed' | 'newerStates' | 'unnamed'> {
+  unqueryableCountsOf(type: string): Pick<EntitiesInspection, 'unindexed' | 'newerStates' | 'unnamed'> {
     const {
       unindexed = 0,
       newerStates = 0,
       unnamed = 0,
-    } = this.#queryServicesByType.get(kind)?.unqueryableCounts ?? {};
+    } = this.#queryServicesByType.get(type)?.unqueryableCounts ?? {};
     return {
       ...(unindexed > 0 && { unindexed }),
       ...(newerStates > 0 && { newerStates }),
@@ -66,16 +66,16 @@ export class EntityQueries {
     for (const queries of this.#queryServicesByType.values()) queries.stop();
   }
 
-  queryTargets(kind: string): QueryTargets {
+  queryTargets(type: string): QueryTargets {
     return {
-      local: this.#queryServicesByType.get(kind),
-      owners: new ShardOwners(this.#context, kind),
+      local: this.#queryServicesByType.get(type),
+      owners: new ShardOwners(this.#context, type),
       runtime: this.#context.runtime,
     };
   }
 
   /** Answers an encoded query that was sent to this node as the owner of a shard. */
-  async answer(kind: string, request: string): Promise<string> {
-    return encodeJson(await this.#queryServicesByType.get(kind)?.answer(decodeJson(request) as Request));
+  async answer(type: string, request: string): Promise<string> {
+    return encodeJson(await this.#queryServicesByType.get(type)?.answer(decodeJson(request) as Request));
   }
 }

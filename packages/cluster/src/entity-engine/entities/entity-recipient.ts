@@ -29,7 +29,7 @@ export class EntityRecipient implements Recipient {
    * node doesn't host the type.
    */
   get protocol(): Protocol | undefined {
-    return this.#router.protocolOf(this.#name.kind);
+    return this.#router.protocolOf(this.#name.type);
   }
 
   send(envelope: Envelope): SendResult {

@@ -19,7 +19,7 @@ export class EntityResolver implements Resolver {
   atAddress(address: string): Recipient | undefined {
     const name = readEntityAddress(address);
     return name !== undefined && isEntityId(name.id)
-      ? new EntityRecipient(this.#router, address, { kind: name.kind, id: name.id, isLocalRef: true })
+      ? new EntityRecipient(this.#router, address, { type: name.type, id: name.id, isLocalRef: true })
       : undefined;
   }
 

@@ -26,7 +26,7 @@ import {
   withCopiedBytes,
 } from '@actor/core/internal';
 import { messageOf, pause } from '@actor/core/plugin';
-import type { ChangedKinds } from '../../clustering/ownership/entity-type-spec.ts';
+import type { ChangedTypes } from '../../clustering/ownership/entity-type-spec.ts';
 import type { Owner, Ownership } from '../../clustering/ownership/ownership.ts';
 import type { OwnershipSelector } from '../../clustering/ownership/ownership-selector.ts';
 import { Delivery } from '../reminders/delivery.ts';
@@ -58,9 +58,9 @@ export interface LocalEntities {
 export interface EntityRouterOptions {
   readonly ownerships: Pick<OwnershipSelector, 'of'>;
   readonly runtime: Runtime;
-  readonly local: (kind: string) => LocalEntities | undefined;
+  readonly local: (type: string) => LocalEntities | undefined;
   /** Returns why this node can't read the store of an entity type, which may be why a shard has no owner. */
-  readonly storeOutageOf?: (kind: string) => ActorError | undefined;
+  readonly storeOutageOf?: (type: string) => ActorError | undefined;
   readonly resolve: (address: string) => Recipient;
   /** Returns whether the node at this origin, such as `tcp://host:port`, is reachable. */
   readonly isReached: (origin: string) => boolean;
@@ -182,18 +182,18 @@ export class EntityRouter {
    * Yields the shards of the entity type that have a message in this router's buffer, or whose buffered
    * message was forwarded so recently that it may still be in flight.
    */
-  *shardsWithPendingMessages(kind: string): Iterable<number> {
+  *shardsWithPendingMessages(type: string): Iterable<number> {
     const { ownerships, runtime } = this.#options;
-    const shards = ownerships.of(kind).shardsOf(kind);
+    const shards = ownerships.of(type).shardsOf(type);
     for (const { name } of this.#bufferedMessages)
-      if (name.kind === kind && shards !== undefined) yield shardOf(name.id, shards);
-    for (const [shard, atMs] of this.#lastForwardedAtMs.get(kind) ?? [])
+      if (name.type === type && shards !== undefined) yield shardOf(name.id, shards);
+    for (const [shard, atMs] of this.#lastForwardedAtMs.get(type) ?? [])
       if (runtime.monotonicMs() - atMs < forwardedInFlightMaxMs) yield shard;
   }
 
   /** Returns the protocol of an entity type, if this node hosts it. */
-  protocolOf(kind: string): Protocol | undefined {
-    return this.#options.local(kind)?.protocol;
+  protocolOf(type: string): Protocol | undefined {
+    return this.#options.local(type)?.protocol;
   }
 
   /** Returns the node that owns the entity, whether or not the entity is active. */
@@ -207,7 +207,7 @@ export class EntityRouter {
    */
   findActor(name: Destination): Watchable | undefined {
     const route = this.#resolveRoute(name);
-    return route && (route.recipient ?? this.#options.local(name.kind)?.find(name.id, route.shard)?.actor);
+    return route && (route.recipient ?? this.#options.local(name.type)?.find(name.id, route.shard)?.actor);
   }
 
   /** Invalidates all cached routes. Call it after a change of ownership. */
@@ -216,7 +216,7 @@ export class EntityRouter {
   }
 
   /** Retries the buffered messages, after an owner has changed or this node has regained its lease. */
-  retryBuffered(kinds?: ChangedKinds): void {
+  retryBuffered(types?: ChangedTypes): void {
     // Iterate over a copy, so that messages that are buffered during the loop are not tried a second time.
     const resentFirst = [...this.#bufferedMessages].sort((a, b) => Number(b.isResent) - Number(a.isResent));
     for (const buffered of resentFirst) {
@@ -224,7 +224,7 @@ export class EntityRouter {
       // Skip the message if the owners of its entity type have not changed. The exception is an ask that
       // another handler sent. That handler's entity may have begun to stop since then, and it can't finish
       // stopping until it has the reply.
-      if (kinds?.has(name.kind) === false && envelope.reply?.cause === undefined) continue;
+      if (types?.has(name.type) === false && envelope.reply?.cause === undefined) continue;
       const isDelivered = this.#tryDeliver(name, envelope, epoch, buffered.isResent);
       const outage = isDelivered ? undefined : this.#reasonNotToBuffer(name, envelope);
       if (isDelivered || outage !== undefined) this.#removeFromBuffer(buffered);
@@ -280,10 +280,10 @@ export class EntityRouter {
     if (recipient !== undefined) {
       if (reply instanceof Delivery) return false;
       if (this.#forwardedRequests !== undefined && reply !== undefined) this.#forwardedRequests.add(reply);
-      recipient.send(this.#prepareForForwarding(name.kind, route, envelope));
+      recipient.send(this.#prepareForForwarding(name.type, route, envelope));
       return true;
     }
-    const host = this.#options.local(name.kind);
+    const host = this.#options.local(name.type);
     if (host === undefined || !ownership.isHeld) return false;
     // A leaving shard still handles the requests that its stopping entities wait for. Buffering those would
     // deadlock the move.
@@ -311,13 +311,13 @@ export class EntityRouter {
    * Returns the message to forward to the shard's owner. If the message has waited here, a header with its
    * age is added.
    */
-  #prepareForForwarding(kind: string, { owner, shard }: CachedRoute, envelope: Envelope): Envelope {
+  #prepareForForwarding(type: string, { owner, shard }: CachedRoute, envelope: Envelope): Envelope {
     const arrivalMs = arrivalTimeOf(envelope);
     if (arrivalMs === undefined || this.#options.readsAge?.(owner.nodeId) !== true) return envelope;
     const nowMs = this.#options.runtime.monotonicMs();
     this.#lastForwardedAtMs.set(
-      kind,
-      (this.#lastForwardedAtMs.get(kind) ?? new Map<number, number>()).set(shard, nowMs),
+      type,
+      (this.#lastForwardedAtMs.get(type) ?? new Map<number, number>()).set(shard, nowMs),
     );
     return withAgeHeader(envelope, nowMs - arrivalMs);
   }
@@ -333,12 +333,12 @@ export class EntityRouter {
     return (name.route = { ownerVersion: this.#ownerVersion, ownership, owner, shard, recipient });
   }
 
-  #ownerOf({ kind, id }: EntityName): Pick<CachedRoute, 'ownership' | 'owner' | 'shard'> | undefined {
-    const ownership = this.#options.ownerships.of(kind);
-    const shards = ownership.shardsOf(kind);
+  #ownerOf({ type, id }: EntityName): Pick<CachedRoute, 'ownership' | 'owner' | 'shard'> | undefined {
+    const ownership = this.#options.ownerships.of(type);
+    const shards = ownership.shardsOf(type);
     if (shards === undefined) return undefined;
     const shard = shardOf(id, shards);
-    const owner = ownership.ownerOf(kind, shard);
+    const owner = ownership.ownerOf(type, shard);
     return owner && { ownership, owner, shard };
   }
 
@@ -353,7 +353,7 @@ export class EntityRouter {
     }
     const outage = this.#reasonNotToBuffer(name, envelope);
     if (outage !== undefined) return this.#rejectMessage(name, envelope, 'no-route', outage);
-    if (!this.#bufferQuota.tryAcquire(name.kind)) return this.#rejectMessage(name, envelope, 'queue-full');
+    if (!this.#bufferQuota.tryAcquire(name.type)) return this.#rejectMessage(name, envelope, 'queue-full');
     const nowMs = runtime.monotonicMs();
     recordArrival(envelope, nowMs);
     const leftMs = (reply?.deadlineMs ?? Infinity) - nowMs;
@@ -367,9 +367,9 @@ export class EntityRouter {
       deadlineMs: nowMs + Math.min(bufferTimeoutMs, leftMs * callerTimeoutFractionMax),
       expire: () => {
         this.#forget(buffered);
-        const ownership = ownerships.of(name.kind);
+        const ownership = ownerships.of(name.type);
         const why = ownership.outage ?? ownership.withdrawal;
-        const storeOutage = this.#options.storeOutageOf?.(name.kind);
+        const storeOutage = this.#options.storeOutageOf?.(name.type);
         if (why === undefined && storeOutage !== undefined && this.locate(name) === undefined)
           this.refuse(name, envelope, storeOutage);
         else this.#rejectMessage(name, envelope, 'no-route', why);
@@ -387,8 +387,8 @@ export class EntityRouter {
     return 'accepted';
   }
 
-  #reasonNotToBuffer({ kind }: EntityName, { reply }: Envelope): ActorError | undefined {
-    const { outage, withdrawal } = this.#options.ownerships.of(kind);
+  #reasonNotToBuffer({ type }: EntityName, { reply }: Envelope): ActorError | undefined {
+    const { outage, withdrawal } = this.#options.ownerships.of(type);
     // The sender of a keyed message retries, and finds the new owner sooner than a node that has withdrawn.
     return outage ?? (reply?.kind === 'ask' && reply.key !== undefined ? withdrawal : undefined);
   }
@@ -399,12 +399,12 @@ export class EntityRouter {
   }
 
   #forget(buffered: BufferedMessage): void {
-    if (this.#bufferedMessages.delete(buffered)) this.#bufferQuota.release(buffered.name.kind);
+    if (this.#bufferedMessages.delete(buffered)) this.#bufferQuota.release(buffered.name.type);
   }
 
   /** Returns true if the entity type's share of the buffer is at least half full. */
-  isCongested(kind: string): boolean {
-    return this.#bufferQuota.isCongested(kind);
+  isCongested(type: string): boolean {
+    return this.#bufferQuota.isCongested(type);
   }
 
   capacity(): readonly CapacityUsage[] {
@@ -412,8 +412,8 @@ export class EntityRouter {
   }
 
   /** Rejects a message because the owner could not activate its entity. */
-  refuse({ kind, id }: EntityName, envelope: Envelope, cause: unknown): void {
-    const address = entityAddress({ kind, id });
+  refuse({ type, id }: EntityName, envelope: Envelope, cause: unknown): void {
+    const address = entityAddress({ type, id });
     const text = messageOf(cause);
     // Keep the code of a transient error, because a retry may succeed on another node, after a deployment, or
     // once the database is available again.
@@ -430,7 +430,7 @@ export class EntityRouter {
         ...storeDetails(cause),
       },
     });
-    this.#rejectMessage({ kind, id }, envelope, 'terminated', why);
+    this.#rejectMessage({ type, id }, envelope, 'terminated', why);
   }
 
   #rejectMessage(
@@ -441,12 +441,12 @@ export class EntityRouter {
   ): SendResult {
     const address = entityAddress(name);
     this.#options.discard(envelope, address, envelope.reply?.withdrawn ?? reason);
-    envelope.reply?.reject(why ?? noOwnerError(address, name.kind));
+    envelope.reply?.reject(why ?? noOwnerError(address, name.type));
     return reason === 'queue-full' ? 'rejected' : 'no-route';
   }
 }
 
-function noOwnerError(actor: string, kind: string): ActorError {
-  const why = `No node hosts ${actor} yet. If this persists, check that a node whose metadata matches "where" calls entities() with the actor of "${kind}". That node must be ready.`;
+function noOwnerError(actor: string, type: string): ActorError {
+  const why = `No node hosts ${actor} yet. If this persists, check that a node whose metadata matches "where" calls entities() with the actor of "${type}". That node must be ready.`;
   return new ActorError('ACTOR_SHARD_MOVING', why, { details: { actor } });
 }

@@ -32,7 +32,7 @@ import type { EngineContext } from '../context/engine-context.ts';
 export interface EntityTypeStoreOptions
   extends
     EngineContext,
-    Pick<TypeContext, 'kind' | 'config' | 'ownership'>,
+    Pick<TypeContext, 'type' | 'config' | 'ownership'>,
     Pick<StoreProofOptions, 'registration'> {
   readonly store: StoreAdapter;
 }
@@ -72,9 +72,9 @@ export class EntityTypeStore {
   readonly #missingFields: MissingFieldCheck | undefined;
 
   constructor(options: EntityTypeStoreOptions) {
-    const { kind, config, ownership, store, serializer, logger } = options;
+    const { type, config, ownership, store, serializer, logger } = options;
     this.store = store;
-    this.importMarker = new ImportMarker(kind, store, options.isInMaintenance);
+    this.importMarker = new ImportMarker(type, store, options.isInMaintenance);
     this.proof = new StoreProof({
       ...options,
       bindings: ownership.storeBindings,
@@ -82,7 +82,7 @@ export class EntityTypeStore {
     });
     this.#options = options;
     this.#serializer = store.format === 'json' ? new TaggedJson(this.#ref) : serializer;
-    this.#logger = logger.child({ entities: kind });
+    this.#logger = logger.child({ entities: type });
     this.eventFormat = this.#createFormat({ migrate: config.actor.definition.migrate });
     this.payloadFormat = this.#createFormat({});
     this.#stateFormat = this.createStateFormat();
@@ -102,8 +102,8 @@ export class EntityTypeStore {
   }
 
   /** Returns the same formats and keys for another store, such as a snapshot, and optionally for another entity type. */
-  withStore(store: StoreAdapter, kind: string = this.#options.kind): EntityTypeStore {
-    return new EntityTypeStore({ ...this.#options, store, kind });
+  withStore(store: StoreAdapter, type: string = this.#options.type): EntityTypeStore {
+    return new EntityTypeStore({ ...this.#options, store, type });
   }
 
   /** Runs `body` unless the store is the wrong one, or an import of the type is unfinished. */
@@ -112,13 +112,13 @@ export class EntityTypeStore {
   }
 
   get shardCountKey(): string {
-    return `${this.#options.kind}:shards`;
+    return `${this.#options.type}:shards`;
   }
 
   /** Returns the key and the format of one of a shard's lists. */
   shardList(name: ShardListName, shard: number): { readonly key: string; readonly format: StateFormat } {
     return {
-      key: `${this.#options.kind}:${shard}${shardListKeySuffixes[name]}`,
+      key: `${this.#options.type}:${shard}${shardListKeySuffixes[name]}`,
       format: this.#listFormats[name],
     };
   }
@@ -160,14 +160,14 @@ export class EntityTypeStore {
 
   /** Loads an entity's state. See {@link EntityState.load}. */
   loadState({ id, shard }: EntityLocation, options: EntityLoadOptions = {}): Promise<EntityState> {
-    const { kind, store, runtime } = this.#options;
+    const { type, store, runtime } = this.#options;
     const { index } = this.#options.config;
     const { holder, reminders, isNeeded, isBeingDeleted } = options;
     return this.#loadRecord(shard, {
       store,
       format: this.#stateFormat,
       runtime,
-      key: `${kind}/${id}`,
+      key: `${type}/${id}`,
       row: index && ((decoder) => new StateRow({ index, id, ...decoder })),
       missingFields: this.#missingFields,
       holder,
@@ -213,7 +213,7 @@ export class EntityTypeStore {
     // Load the per-shard reminder list even if the store is upgraded. Loading it makes the store reject
     // further writes to it from a previous owner.
     const record = await this.#loadShardList('reminders', shard, onLost);
-    const key = `${this.#options.kind}:${shard.number}`;
+    const key = `${this.#options.type}:${shard.number}`;
     const list = new ReminderList(record, (bytes) => this.store.monitor.recordReminderBytes(key, bytes));
     return index === undefined ? list : this.#reminderMigration.run(shard, list, index);
   }
@@ -223,15 +223,15 @@ export class EntityTypeStore {
    * has no index.
    */
   get reminderStorage(): ReminderStorage | undefined {
-    const { kind } = this.#options;
+    const { type } = this.#options;
     const { indexed, valueMaxBytes } = this.store;
     if (indexed === undefined) return undefined;
     return {
-      kind,
+      type,
       index: indexed.index,
       valueMaxBytes,
       claim: (entity) => this.loadState(entity),
-      read: async (id) => (await indexed.read(`${kind}/${id}`)).times,
+      read: async (id) => (await indexed.read(`${type}/${id}`)).times,
       encode: (event) => this.payloadFormat.encodeEvent({ event }),
       decode: (notes) => this.payloadFormat.decodeEvent(notes),
     };
@@ -242,19 +242,19 @@ export class EntityTypeStore {
    * undefined if the store has no index.
    */
   createUnnamedStatesCheck(): UnnamedStatesCheck | undefined {
-    const { kind, runtime } = this.#options;
+    const { type, runtime } = this.#options;
     if (this.store.indexed === undefined) return undefined;
     const { index: store, read } = this.store.indexed;
     const internalKeys = (): readonly string[] => this.#listInternalRecordKeys();
-    return new UnnamedStates({ kind, store, read, internalKeys, runtime, logger: this.#logger });
+    return new UnnamedStates({ type, store, read, internalKeys, runtime, logger: this.#logger });
   }
 
   /** Returns the keys of all records that the entity type may have besides the states of its entities. */
   #listInternalRecordKeys(): readonly string[] {
-    const { kind, config, ownership } = this.#options;
+    const { type, config, ownership } = this.#options;
     const length = ownership.shardsOf(config.name) ?? config.shards;
     const keysOf = (shard: number): string[] =>
-      Object.values(shardListKeySuffixes).map((suffix) => `${kind}:${shard}${suffix}`);
+      Object.values(shardListKeySuffixes).map((suffix) => `${type}:${shard}${suffix}`);
     return [this.shardCountKey, ...Array.from({ length }, (_, shard) => keysOf(shard)).flat()];
   }
 

@@ -54,16 +54,16 @@ export function createEntityType<M extends Messages, S, A>(
 }
 
 /**
- * Validates a change to the options of an entity type, and returns the errors. `kind` is undefined if this
+ * Validates a change to the options of an entity type, and returns the errors. `config` is undefined if this
  * node doesn't host the type.
  */
 export function validateEntityTypeChange(
   path: string,
-  kind: EntityTypeConfig | undefined,
+  config: EntityTypeConfig | undefined,
   changes: unknown,
 ): readonly OptionIssue[] {
-  if (kind === undefined) return [{ path, message: 'is not an entity type that this node hosts' }];
-  if (kind.singletonId !== undefined)
+  if (config === undefined) return [{ path, message: 'is not an entity type that this node hosts' }];
+  if (config.singletonId !== undefined)
     return [unchangeable(path, { never: 'a singleton is never passivated' })];
   return entityOptions
     .issuesOfChange({}, changes)

@@ -96,7 +96,7 @@ export class ShardDrains {
   }
 
   #startDrain(shard: Shard<DrainedEntity>): void {
-    const { kind, ownership } = this.#options;
+    const { type, ownership } = this.#options;
     const drain: ShardDrain = {
       shard,
       phase: 'done',
@@ -107,19 +107,19 @@ export class ShardDrains {
     };
     this.#drains.add(shard.set(drainKey, drain));
     if (!this.#hasRunningHandler(drain)) return;
-    ownership.delayMove?.(kind, shard.number);
+    ownership.delayMove?.(type, shard.number);
     this.#enterPhase(drain, 'draining', drainMaxMs);
   }
 
   #cancelDrain(drain: ShardDrain): void {
-    const { kind, ownership } = this.#options;
+    const { type, ownership } = this.#options;
     this.#removeDrain(drain);
     for (const entity of drain.shard.activations.values()) entity.resume();
-    if (drain.phase === 'postponed') ownership.postponeMove?.(kind, drain.shard.number, false);
+    if (drain.phase === 'postponed') ownership.postponeMove?.(type, drain.shard.number, false);
   }
 
   #enterPhase(drain: ShardDrain, phase: 'draining' | 'postponed', forMs: number): void {
-    const { kind, ownership, runtime } = this.#options;
+    const { type, ownership, runtime } = this.#options;
     const isFirst = drain.phase === 'done';
     drain.phase = phase;
     drain.untilMs = runtime.monotonicMs() + forMs;
@@ -127,7 +127,7 @@ export class ShardDrains {
       if (phase === 'draining') entity.pause();
       else entity.resume();
     this.#schedulePoll(drain);
-    if (!isFirst) ownership.postponeMove?.(kind, drain.shard.number, phase === 'postponed');
+    if (!isFirst) ownership.postponeMove?.(type, drain.shard.number, phase === 'postponed');
   }
 
   #schedulePoll(drain: ShardDrain): void {
@@ -136,13 +136,13 @@ export class ShardDrains {
   }
 
   #poll(drain: ShardDrain): void {
-    const { kind, ownership, runtime, logger, isCongested } = this.#options;
+    const { type, ownership, runtime, logger, isCongested } = this.#options;
     const isCutShort = drain.phase === 'draining' && isCongested();
     if (!this.#hasRunningHandler(drain)) {
       // No handler is running, so let the move proceed. The ownership notifies the host synchronously, so the
       // entities stop before another handler can start.
       drain.phase = 'done';
-      ownership.postponeMove?.(kind, drain.shard.number, false);
+      ownership.postponeMove?.(type, drain.shard.number, false);
     } else if (runtime.monotonicMs() < drain.untilMs && !isCutShort) {
       // Tell background work to stop again, because a handler that was running when the drain began may have
       // started new work since.

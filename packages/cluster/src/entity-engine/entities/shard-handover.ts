@@ -69,8 +69,8 @@ export class ShardHandover {
 
   /** Releases a leaving shard to its next owner, once it has no activations and the outcomes of its reminders are stored. */
   releaseIfEmpty(number: number): void {
-    const { ownership, kind, shards, reminders } = this.#options;
-    const owner = ownership.ownerOf(kind, number);
+    const { ownership, type, shards, reminders } = this.#options;
+    const owner = ownership.ownerOf(type, number);
     if (owner?.isHere !== true || !owner.isLeaving) {
       const latest = shards.latest(number);
       if (latest !== undefined) latest.isReleased = false;
@@ -79,7 +79,7 @@ export class ShardHandover {
     const shard = shards.acquire(number, owner.epoch);
     if (shard.isReleased || shard.activations.size > 0 || reminders?.hasUnstoredOutcome(number) === true)
       return;
-    if (ownership.release(kind, number, shard.epoch)) shard.isReleased = true;
+    if (ownership.release(type, number, shard.epoch)) shard.isReleased = true;
   }
 
   stop(): void {

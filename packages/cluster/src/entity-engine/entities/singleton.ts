@@ -54,7 +54,7 @@ const singletonOptions = new OptionTable<
  * ordinary entity type because contract names can't contain ".".
  */
 const singletonEntityName = ({ name: contract }: Protocol, name: string): EntityName => ({
-  kind: `${contract}.${name}`,
+  type: `${contract}.${name}`,
   id: name,
 });
 
@@ -76,7 +76,7 @@ export function createSingletonType(
   open: Parameters<typeof createEntityType>[2],
 ): EntityTypeConfig {
   const { name, args, ...options } = singletonOptions.read(given);
-  const { kind, id } = singletonEntityName(actor.protocol, name);
+  const { type, id } = singletonEntityName(actor.protocol, name);
   const shared = { ...options, shards: 1, passivateAfterMs: Infinity, args: () => args };
-  return { ...createEntityType(actor, shared, open), name: kind, singletonId: id };
+  return { ...createEntityType(actor, shared, open), name: type, singletonId: id };
 }

@@ -296,12 +296,12 @@ export class StateLoader {
     isNeeded: () => boolean,
   ): Promise<LoadOutcome> {
     const { entityId, shard, isInLeavingShard } = activation;
-    const { kind, ownership, runtime, logger } = this.#options;
+    const { type, ownership, runtime, logger } = this.#options;
     // An entity in a shard that is already moving is activated only because a running handler has sent it an
     // ask. Such an entity must not wait for the move, because the move waits for that handler, which would be
     // a deadlock.
     const goes =
-      ownership.reportUnreadableState(kind, shard.number, shard.epoch, version) && !isInLeavingShard;
+      ownership.reportUnreadableState(type, shard.number, shard.epoch, version) && !isInLeavingShard;
     logger.debug(
       { entity: entityId, version, goes },
       'the state of an entity was stored by a newer application version',
@@ -314,7 +314,7 @@ export class StateLoader {
     // Keep the entity's waiting messages here until then. If they were routed again now, tells could time out
     // in the router's buffer.
     activation.loadError = why;
-    const isMoving = (): boolean => ownership.ownerOf(kind, shard.number)?.isMoveVoluntary === true;
+    const isMoving = (): boolean => ownership.ownerOf(type, shard.number)?.isMoveVoluntary === true;
     while (isNeeded() && isMoving()) await pause(runtime, loadRetryMs);
     return 'unneeded';
   }

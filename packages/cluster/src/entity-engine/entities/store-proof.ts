@@ -18,7 +18,7 @@ import { isReplicated, replicatedIdentity } from '../../shared/replicated-identi
 import type { EngineContext } from '../context/engine-context.ts';
 
 export interface StoreProofOptions extends EngineContext {
-  readonly kind: string;
+  readonly type: string;
   readonly store: Pick<StoreAdapter, 'identify' | 'group'>;
   /** Undefined if no consensus decides the owners of the type. */
   readonly bindings: StoreBindings | undefined;
@@ -53,8 +53,8 @@ export class StoreProof {
 
   /** True if the store is the bound one, or if this node has no means to check that. */
   get isProven(): boolean {
-    const { kind, bindings } = this.#options;
-    const bound = this.#identity && bindings?.of(kind).store;
+    const { type, bindings } = this.#options;
+    const bound = this.#identity && bindings?.of(type).store;
     if (bound) this.#isProven = bound.id === this.#identity?.id;
     return this.#isProven;
   }
@@ -81,37 +81,37 @@ export class StoreProof {
    * @throws as {@link StoreProof.prove} does.
    */
   async offer(): Promise<void> {
-    const { kind, store, bindings, isInMaintenance, logger } = this.#options;
+    const { type, store, bindings, isInMaintenance, logger } = this.#options;
     if (bindings === undefined || this.isProven) return;
     const identity = (this.#identity = (await store.identify?.()) ?? this.#identity);
     if (identity === undefined) return;
     await bindings.catchUp();
-    const binding = bindings.of(kind);
+    const binding = bindings.of(type);
     const bound = binding.store;
-    if (bound?.id === identity.id) return bindings.offer(kind, binding);
+    if (bound?.id === identity.id) return bindings.offer(type, binding);
     // A change from one replicated store to another counts as deliberate. Their groups are named in the application's
     // code, so the cause can't be a mistyped address.
     const isDeliberate = isInMaintenance || (isReplicated(bound) && isReplicated(identity));
-    const mayReplace = isDeliberate && this.#haveAllStopped(bindings.servingHosts(kind));
+    const mayReplace = isDeliberate && this.#haveAllStopped(bindings.servingHosts(type));
     if (!mayReplace && !(await this.#mayBind(binding))) {
       this.#isRefused = true;
-      await bindings.offer(kind, unknownBinding);
-      throw wrongStoreError(kind, identity, bound);
+      await bindings.offer(type, unknownBinding);
+      throw wrongStoreError(type, identity, bound);
     }
     if (bound !== undefined)
-      logger.warn({ entities: kind, from: bound, to: identity }, 'binding an entity type to another store');
-    await bindings.offer(kind, nextBinding(binding, identity));
+      logger.warn({ entities: type, from: bound, to: identity }, 'binding an entity type to another store');
+    await bindings.offer(type, nextBinding(binding, identity));
   }
 
   async #prove(): Promise<void> {
-    const { kind } = this.#options;
+    const { type } = this.#options;
     await this.offer();
     if (this.isProven) return;
     await this.#options.registration();
     // Compare again, because another node may have bound the type to its store first.
     await this.offer();
     if (this.isProven) return;
-    const why = `The store of "${kind}" is not bound to that entity type yet. Retry.`;
+    const why = `The store of "${type}" is not bound to that entity type yet. Retry.`;
     throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { outcome: 'none' });
   }
 
@@ -140,12 +140,12 @@ export class StoreProof {
 }
 
 /** The error is retryable, so that outbox messages and reliable calls wait for a node with the right store. */
-function wrongStoreError(kind: string, own: StoreIdentity, bound: StoreIdentity | undefined): ActorError {
+function wrongStoreError(type: string, own: StoreIdentity, bound: StoreIdentity | undefined): ActorError {
   const describe = ({ description, id }: StoreIdentity): string => `${description} (id ${id})`;
   const expected = bound ? `is bound to ${describe(bound)}` : 'has run on another store before';
-  const why = `The entity type "${kind}" ${expected}, but this node has ${describe(own)}. Correct the store's address on this node. To change the store on purpose, stop all nodes, and start them once with ACTOR_MAINTENANCE=1.`;
+  const why = `The entity type "${type}" ${expected}, but this node has ${describe(own)}. Correct the store's address on this node. To change the store on purpose, stop all nodes, and start them once with ACTOR_MAINTENANCE=1.`;
   return new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, {
     outcome: 'none',
-    details: { kind, store: own, boundStore: bound },
+    details: { kind: type, store: own, boundStore: bound },
   });
 }

@@ -9,7 +9,7 @@ import { pause, storageError } from '@actor/core/plugin';
 import type { Check } from '../../clustering/impairment/check.ts';
 import { noProgress } from '../../shared/progress.ts';
 import { shardCountError } from '../../clustering/ownership/observed-ownership.ts';
-import type { ChangedKinds } from '../../clustering/ownership/entity-type-spec.ts';
+import type { ChangedTypes } from '../../clustering/ownership/entity-type-spec.ts';
 import type { Ownership } from '../../clustering/ownership/ownership.ts';
 import { findReplicaProblem, findWaitForPeers } from '../persistence/replica-problem.ts';
 import { completesWithin } from '../../shared/shutdown.ts';
@@ -173,8 +173,8 @@ export class StoreStarter {
   }
 
   /** Stops serving the types that were bound to another store while this node was cut off. */
-  reviewBindings(kinds: ChangedKinds): void {
-    for (const name of kinds ?? this.#types.keys()) {
+  reviewBindings(types: ChangedTypes): void {
+    for (const name of types ?? this.#types.keys()) {
       const type = this.#types.get(name);
       if (type?.typeStore.proof.isProven === false) this.#restart(type);
     }

@@ -9,7 +9,7 @@ import { outsideAsyncContext } from '../../shared/async-context.ts';
 import { formatCount } from '../../shared/format-count.ts';
 
 export interface UnnamedStatesOptions {
-  readonly kind: string;
+  readonly type: string;
   readonly store: StateIndex;
   readonly read: (key: string) => Promise<StoredState>;
   /**
@@ -71,9 +71,9 @@ export class UnnamedStates {
   async assertNoUnnamedStates(): Promise<void> {
     const unnamed = await this.updateCount();
     if (unnamed === 0) return;
-    const { kind } = this.#options;
-    const why = `A query of "${kind}" could miss entities: its store doesn't know the ids of ${formatCount(unnamed, 'state', 'states')} from an earlier release. Send each of those entities any message, or pass allowIncomplete: true to query the others. If those states belong to an entity type that you have removed, set ignoreUnnamedStates: true in the options of entities() or workflows().`;
-    const details = { path: 'store', kind, unnamed };
+    const { type } = this.#options;
+    const why = `A query of "${type}" could miss entities: its store doesn't know the ids of ${formatCount(unnamed, 'state', 'states')} from an earlier release. Send each of those entities any message, or pass allowIncomplete: true to query the others. If those states belong to an entity type that you have removed, set ignoreUnnamedStates: true in the options of entities() or workflows().`;
+    const details = { path: 'store', kind: type, unnamed };
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details, outcome: 'none' });
   }
 

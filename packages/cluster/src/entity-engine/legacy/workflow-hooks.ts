@@ -45,28 +45,28 @@ async function hideQuotedErrors(
   if (message === 'workflow-send') return answer;
   const mentionedTypes = new Set<string>();
   mapErrorTexts(answer, (text) => {
-    for (const kind of [...entityTypesQuotedIn(text), ...workflowsQuotedIn(text)]) mentionedTypes.add(kind);
+    for (const type of [...entityTypesQuotedIn(text), ...workflowsQuotedIn(text)]) mentionedTypes.add(type);
     return undefined;
   });
   if (mentionedTypes.size === 0) return answer;
-  const lookups = [...mentionedTypes].map(async (kind) => [kind, await showsAll(kind)] as const);
+  const lookups = [...mentionedTypes].map(async (type) => [type, await showsAll(type)] as const);
   const shows = new Map(await Promise.all(lookups));
   return mapErrorTexts(answer, (text) => {
     // A message of the form `order "7" is stuck` usually names a workflow, but an unrelated error may have
     // the same words. So hide such a message only if the name belongs to a known workflow that hides its data
     // from the console.
-    const kind =
+    const type =
       entityTypesQuotedIn(text).find((name) => shows.get(name) !== true) ??
       workflowsQuotedIn(text).find((name) => shows.get(name) === false);
-    if (kind === undefined) return undefined;
-    return shows.get(kind) === false
-      ? `(hidden by the inspect option of ${kind})`
+    if (type === undefined) return undefined;
+    return shows.get(type) === false
+      ? `(hidden by the inspect option of ${type})`
       : '(hidden: it quotes an entity type whose inspect option is unknown)';
   });
 }
 
 const workflowsQuotedIn = (text: string): readonly string[] =>
-  text.includes('" is stuck') ? Array.from(text.matchAll(stuckRunPattern), ([, kind = '']) => kind) : [];
+  text.includes('" is stuck') ? Array.from(text.matchAll(stuckRunPattern), ([, type = '']) => type) : [];
 
 /**
  * Returns a copy of the value in which strings that may hold error text are replaced.

@@ -263,9 +263,10 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     const delivery = this.#deliveries.get(receipt);
     if (delivery === undefined) throw deliveryEndedError();
     if (delivery.startOptions?.onEnd !== undefined) this.#requireQueueStore('A run with onEnd');
+    const sender = delivery.startOptions && parseEntityKey(delivery.message.sender);
     return {
       sentMs: delivery.message.sentMs,
-      sender: delivery.startOptions && parseEntityKey(delivery.message.sender),
+      sender: sender && { kind: sender.type, id: sender.id },
       startOptions: delivery.startOptions,
       consumeWithNextWrite: () => {
         if (delivery.closed) throw deliveryEndedError();

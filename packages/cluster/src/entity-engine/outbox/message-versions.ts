@@ -20,7 +20,7 @@ import type { EngineContext } from '../context/engine-context.ts';
 
 export interface MessageVersionsOptions extends EngineContext {
   /** Returns the protocol of an entity type that this node hosts, or has passed to `cluster.entities()`. */
-  readonly protocolOf: (kind: string) => Protocol | undefined;
+  readonly protocolOf: (type: string) => Protocol | undefined;
 }
 
 const reportedWaitsMax = 1_000;
@@ -35,21 +35,23 @@ export class MessageVersions {
   }
 
   /**
-   * Returns what to store for a message that an entity is staging for the entity type `kind`.
+   * Returns what to store for a message that an entity is staging for an entity of this `type`.
    * @param given - the protocol that the handler has passed to `ctx.outbox`
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID if this node could not read the `onFailure` message. `given` doesn't
    * count for that: after a restart, an `onFailure` message can arrive before any handler has passed it again.
    */
-  toStored(kind: string, message: MessageContent, given: Protocol | undefined): MessageContent {
+  toStored(type: string, message: MessageContent, given: Protocol | undefined): MessageContent {
     if (message.onFailure === undefined) return message;
     const { failedName, version } = parseStoredName(message.onFailure);
-    const known = this.#options.protocolOf(kind);
+    const known = this.#options.protocolOf(type);
     if (
       failedName !== undefined &&
       (known === undefined || messageVersionOf(known, failedName) !== version)
     ) {
-      const why = `onFailure: this node needs the protocol with version ${version} of ${kind}.${failedName} to migrate returned payloads. Pass that protocol to cluster.entities() before you host the sender.`;
-      throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'onFailure', kind, version } });
+      const why = `onFailure: this node needs the protocol with version ${version} of ${type}.${failedName} to migrate returned payloads. Pass that protocol to cluster.entities() before you host the sender.`;
+      throw new ActorError('ACTOR_CONFIG_INVALID', why, {
+        details: { path: 'onFailure', kind: type, version },
+      });
     }
     const protocol = known ?? given;
     const schema = protocol && schemaOf(protocol, parseStoredName(message.name).name);
@@ -65,7 +67,7 @@ export class MessageVersions {
   toCurrent(queued: QueuedMessage, content: MessageContent): MessageContent | undefined {
     const { protocolOf } = this.#options;
     const { name, version, failedName = content.failedName } = parseStoredName(content.name);
-    const own = protocolOf(parseEntityKey(queued.receiver).kind);
+    const own = protocolOf(parseEntityKey(queued.receiver).type);
     if (content.name === queuedCancelName || (content.name === queuedStartName && content.startOptions)) {
       if (own?.methods.has('workflow-cancel') === true) return { ...content, name };
       const why = `entity://${queued.receiver} is not a workflow run, so it accepts neither cancel() nor the options of start().`;
@@ -79,10 +81,10 @@ export class MessageVersions {
       return { ...content, name, payload: migratePayload(own, name, version, content.payload) };
     }
     // The sender of an `onFailure` message is the receiver of the message that failed.
-    const { kind } = parseEntityKey(queued.sender);
-    const protocol = protocolOf(kind);
+    const { type } = parseEntityKey(queued.sender);
+    const protocol = protocolOf(type);
     if (protocol?.methods.has(failedName) !== true) {
-      const why = `this node has no protocol that declares ${kind}.${failedName}; pass it to cluster.entities()`;
+      const why = `this node has no protocol that declares ${type}.${failedName}; pass it to cluster.entities()`;
       return version === 1 ? content : this.#reportWait(queued, why);
     }
     if (version > messageVersionOf(protocol, failedName))
@@ -104,11 +106,11 @@ export class MessageVersions {
   #rejectUnnamedFailure({ sender }: QueuedMessage, { name, payload }: MessageContent): void {
     const { to, failure } = (payload ?? {}) as { to?: unknown; failure?: { reason?: unknown } };
     if (failure?.reason !== 'refused' && failure?.reason !== 'failed') return;
-    const { kind, id } = parseEntityKey(sender);
-    const protocol = to === id ? this.#options.protocolOf(kind) : undefined;
+    const { type, id } = parseEntityKey(sender);
+    const protocol = to === id ? this.#options.protocolOf(type) : undefined;
     if (protocol === undefined) return;
     if ([...protocol.methods.keys()].every((one) => messageVersionOf(protocol, one) === 1)) return;
-    const why = `An earlier release stored "${name}" without the name of the "${kind}" message that failed, so its payload can't be migrated. Give "${name}" a version and a migrate that converts it.`;
+    const why = `An earlier release stored "${name}" without the name of the "${type}" message that failed, so its payload can't be migrated. Give "${name}" a version and a migrate that converts it.`;
     throw new ActorError('ACTOR_PAYLOAD_INVALID', why, { details: { path: 'migrate', method: name } });
   }
 
@@ -116,7 +118,7 @@ export class MessageVersions {
     if (this.#reportedWaits.has(id)) return;
     if (this.#reportedWaits.size >= reportedWaitsMax) this.#reportedWaits.clear();
     this.#reportedWaits.add(id);
-    const { kind: entities, id: entity } = parseEntityKey(receiver);
+    const { type: entities, id: entity } = parseEntityKey(receiver);
     this.#options.logger.warn(
       { entities, entity, sender, why },
       'an outbox message waits for an application version that can read it',

@@ -32,8 +32,8 @@ const backlogWarningsMax = 20;
 
 export function inspectQueue(store: string, summary: ScanSummary): OutboxInspection {
   const { deadLetters, oldestDeadLetterId } = summary;
-  const backlogs = Array.from(summary.backlogs, ([kind, { count, oldestSentMs }]) => ({
-    kind,
+  const backlogs = Array.from(summary.backlogs, ([type, { count, oldestSentMs }]) => ({
+    kind: type,
     count,
     oldestSentMs,
   }))
@@ -50,9 +50,9 @@ export function outboxWarnings(
 ): readonly string[] {
   const ofBacklogs = summaries
     .flatMap(({ backlogs }) => [...backlogs])
-    .flatMap(([kind, { unroutable, oldestSentMs, stalledReceiver }]) => {
+    .flatMap(([type, { unroutable, oldestSentMs, stalledReceiver }]) => {
       if (unroutable > 0 && wallMs - oldestSentMs > stalledAfterMs)
-        return `Outbox messages are waiting for "${kind}", but no node hosts that entity type.`;
+        return `Outbox messages are waiting for "${type}", but no node hosts that entity type.`;
       return stalledReceiver === undefined
         ? []
         : `An outbox message for ${stalledReceiver} has been due for over a minute. That entity may be failing to start, be stuck in a handler, be full, send to an unavailable actor, have stashed the message, or run an application version that is too old for it. Check its errors in the console or the log.`;
@@ -60,8 +60,8 @@ export function outboxWarnings(
   return [
     ...[...new Set(ofBacklogs)].slice(0, backlogWarningsMax),
     ...typesToUpgrade.map(
-      (kind) =>
-        `The store of "${kind}" has rejected outbox messages or collection items because it is not upgraded. When all nodes run this release and you won't roll back, run "actor-ops upgrade".`,
+      (type) =>
+        `The store of "${type}" has rejected outbox messages or collection items because it is not upgraded. When all nodes run this release and you won't roll back, run "actor-ops upgrade".`,
     ),
   ];
 }

@@ -33,11 +33,11 @@ export interface OutboxServiceOptions extends MessageVersionsOptions, RpcContext
 /** The entities of this node. */
 export interface OutboxReceivers {
   /** Returns true if this node hosts the entity type, with or without a store. */
-  hostsType(kind: string): boolean;
+  hostsType(type: string): boolean;
   /** Returns true if this node's store of the entity type may not be the one that holds its queue. */
-  hasUnprovenStore(kind: string): boolean;
+  hasUnprovenStore(type: string): boolean;
   /** Makes an entity that this node owns read its outbox messages from the queue named `source`. */
-  notifyOfQueuedMessages(kind: string, id: string, shard: number, source: string): void;
+  notifyOfQueuedMessages(type: string, id: string, shard: number, source: string): void;
 }
 
 interface QueueWorkers {
@@ -79,14 +79,14 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
     // Stores that share a scanner are described once.
     const stores = new Map(Array.from(this.#workers, ([store, { scanner }]) => [scanner, store]));
     return Array.from(stores, ([{ summary }, store]) =>
-      inspectQueue(this.#queueSourceOf(this.#findTypeWithMostShards(store)?.kind ?? '', store), summary),
+      inspectQueue(this.#queueSourceOf(this.#findTypeWithMostShards(store)?.type ?? '', store), summary),
     );
   }
 
   /** The health warnings about messages that are not delivered, and about stores that can't hold any yet. */
   get warnings(): readonly string[] {
-    const typesToUpgrade = [...this.#stores].flatMap(([kind, store]) =>
-      store.needsQueueUpgrade ? kind : [],
+    const typesToUpgrade = [...this.#stores].flatMap(([type, store]) =>
+      store.needsQueueUpgrade ? type : [],
     );
     return outboxWarnings(this.scanSummaries, typesToUpgrade, this.#options.runtime.wallMs());
   }
@@ -94,8 +94,8 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
   /** Registers an entity type that has a store. */
   registerEntityType(context: TypeContext, store: StoreAdapter, payloads: StateFormat): EntityTypeOutbox {
     const { clock } = this.#options;
-    this.#stores.set(context.kind, store);
-    const source = this.#queueSourceOf(context.kind, store);
+    this.#stores.set(context.type, store);
+    const source = this.#queueSourceOf(context.type, store);
     return new EntityTypeOutbox(this, { ...context, store, source, payloads, clock });
   }
 
@@ -103,15 +103,15 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
    * Starts the periodic scan of the outbox queue in an entity type's store. It does nothing if the store is
    * already being scanned for another entity type. The store must have started.
    */
-  startScanning(kind: string): void {
+  startScanning(type: string): void {
     const { runtime } = this.#options;
     const { signal } = this.#stopping;
-    const adapter = this.#stores.get(kind);
+    const adapter = this.#stores.get(type);
     const store = adapter?.queueStore;
     if (adapter === undefined || store === undefined || this.#workers.has(adapter)) return;
     const [, shared] = [...this.#workers].find(([other]) => isSameStore(other, adapter)) ?? [];
     if (shared !== undefined) return void this.#workers.set(adapter, shared);
-    const source = this.#queueSourceOf(kind, adapter);
+    const source = this.#queueSourceOf(type, adapter);
     const notify = (receiver: string): boolean => this.notify(receiver, source);
     const scanner = new QueueScanner({
       ...this.#options,
@@ -139,12 +139,12 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
     this.#channel.stop();
   }
 
-  get #provenStores(): readonly (readonly [kind: string, store: StoreAdapter])[] {
-    return [...this.#stores].filter(([kind]) => !this.#options.receivers.hasUnprovenStore(kind));
+  get #provenStores(): readonly (readonly [type: string, store: StoreAdapter])[] {
+    return [...this.#stores].filter(([type]) => !this.#options.receivers.hasUnprovenStore(type));
   }
 
-  #queueSourceOf(kind: string, { scope }: StoreAdapter): string {
-    return formatSource(kind, scope === 'node' ? this.#options.nodeId : undefined);
+  #queueSourceOf(type: string, { scope }: StoreAdapter): string {
+    return formatSource(type, scope === 'node' ? this.#options.nodeId : undefined);
   }
 
   backlogOf(store: StoreAdapter): BacklogGuard | undefined {
@@ -152,9 +152,9 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
   }
 
   localStoreOf(source: string): StoreAdapter | undefined {
-    const { kind, nodeId = this.#options.nodeId } = parseSource(source);
-    const isLocal = nodeId === this.#options.nodeId && !this.#options.receivers.hasUnprovenStore(kind);
-    return isLocal ? this.#stores.get(kind) : undefined;
+    const { type, nodeId = this.#options.nodeId } = parseSource(source);
+    const isLocal = nodeId === this.#options.nodeId && !this.#options.receivers.hasUnprovenStore(type);
+    return isLocal ? this.#stores.get(type) : undefined;
   }
 
   localQueueOf(source: string): SourceQueue | undefined {
@@ -162,10 +162,10 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
   }
 
   queueOf(source: string): SourceQueue {
-    const { kind, nodeId } = parseSource(source);
+    const { type, nodeId } = parseSource(source);
     return (
       this.localQueueOf(source) ??
-      this.#channel.remoteQueue(nodeId ?? this.#pickRandomShardOwner(kind), source)
+      this.#channel.remoteQueue(nodeId ?? this.#pickRandomShardOwner(type), source)
     );
   }
 
@@ -174,17 +174,17 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
     return ownerships
       .entityTypes()
       .every(
-        (kind) =>
-          receivers.hostsType(kind) &&
-          !receivers.hasUnprovenStore(kind) &&
-          this.#stores.get(kind)?.scope !== 'node',
+        (type) =>
+          receivers.hostsType(type) &&
+          !receivers.hasUnprovenStore(type) &&
+          this.#stores.get(type)?.scope !== 'node',
       );
   }
 
   async searchQueues(search: QueueSearch, asksPeers: boolean): Promise<readonly string[] | undefined> {
     const peers = asksPeers ? this.#options.peers() : [];
-    const exceptSources = this.#provenStores.flatMap(([kind, store]) =>
-      this.#workers.has(store) ? this.#queueSourceOf(kind, store) : [],
+    const exceptSources = this.#provenStores.flatMap(([type, store]) =>
+      this.#workers.has(store) ? this.#queueSourceOf(type, store) : [],
     );
     const searches = [
       this.searchLocalQueues(search, []),
@@ -217,9 +217,9 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
   }
 
   async searchLocalQueues(search: QueueSearch, exceptSources: readonly string[]): Promise<string[]> {
-    const types = this.#provenStores.map(([kind, store]) => ({
+    const types = this.#provenStores.map(([type, store]) => ({
       store,
-      source: this.#queueSourceOf(kind, store),
+      source: this.#queueSourceOf(type, store),
     }));
     const covered = types.flatMap(({ store, source }) => (exceptSources.includes(source) ? store : []));
     const searches = types.map(async ({ store, source }) => {
@@ -232,10 +232,10 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
   }
 
   /** Returns the owner of a random shard of the entity type. */
-  #pickRandomShardOwner(kind: string): NodeId | undefined {
-    const ownership = this.#options.ownerships.of(kind);
-    const shard = Math.floor(this.#options.runtime.random() * (ownership.shardsOf(kind) ?? 0));
-    return ownership.ownerOf(kind, shard)?.nodeId;
+  #pickRandomShardOwner(type: string): NodeId | undefined {
+    const ownership = this.#options.ownerships.of(type);
+    const shard = Math.floor(this.#options.runtime.random() * (ownership.shardsOf(type) ?? 0));
+    return ownership.ownerOf(type, shard)?.nodeId;
   }
 
   /**
@@ -249,8 +249,8 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
     const first = this.#findTypeWithMostShards(store);
     if (store.scope === 'node' || first === undefined || first.count === 0)
       return { count: 1, isMine: () => true };
-    const { kind, count } = first;
-    return { count, isMine: (part) => ownerships.of(kind).ownerOf(kind, part)?.isHere !== false };
+    const { type, count } = first;
+    return { count, isMine: (part) => ownerships.of(type).ownerOf(type, part)?.isHere !== false };
   }
 
   /**
@@ -258,20 +258,20 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
    */
   #findTypeWithMostShards(
     store: StoreAdapter,
-  ): { readonly kind: string; readonly count: number } | undefined {
+  ): { readonly type: string; readonly count: number } | undefined {
     const { ownerships } = this.#options;
     return this.#provenStores
-      .flatMap(([kind, one]) =>
-        isSameStore(one, store) ? { kind, count: ownerships.of(kind).shardsOf(kind) ?? 0 } : [],
+      .flatMap(([type, one]) =>
+        isSameStore(one, store) ? { type, count: ownerships.of(type).shardsOf(type) ?? 0 } : [],
       )
-      .sort((a, b) => b.count - a.count || (a.kind < b.kind ? -1 : 1))[0];
+      .sort((a, b) => b.count - a.count || (a.type < b.type ? -1 : 1))[0];
   }
 
   #ownerOf(receiver: string): Owner | undefined {
-    const { kind, id } = parseEntityKey(receiver);
-    const ownership = this.#options.ownerships.of(kind);
-    const shards = ownership.shardsOf(kind);
-    return shards === undefined ? undefined : ownership.ownerOf(kind, shardOf(id, shards));
+    const { type, id } = parseEntityKey(receiver);
+    const ownership = this.#options.ownerships.of(type);
+    const shards = ownership.shardsOf(type);
+    return shards === undefined ? undefined : ownership.ownerOf(type, shardOf(id, shards));
   }
 
   notify(receiver: string, source: string): boolean {
@@ -296,10 +296,10 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
   }
 
   wakeReceiver(receiver: string, source: string): void {
-    const { kind, id } = parseEntityKey(receiver);
-    const shards = this.#options.ownerships.of(kind).shardsOf(kind);
+    const { type, id } = parseEntityKey(receiver);
+    const shards = this.#options.ownerships.of(type).shardsOf(type);
     if (shards !== undefined && this.#options.gate.isOpen && !this.#stopping.signal.aborted)
-      this.#options.receivers.notifyOfQueuedMessages(kind, id, shardOf(id, shards), source);
+      this.#options.receivers.notifyOfQueuedMessages(type, id, shardOf(id, shards), source);
   }
 
   /**

@@ -203,14 +203,14 @@ export class QueueScanner {
     // it without a backoff. The same applies during a pause, whose duration must not count as a stall.
     if (isOwned && gate.isOpen && sightings.size < trackedReceiversMax)
       sightings.set(receiver, { fingerprint, unchangedScans, due });
-    const { kind } = parseEntityKey(receiver);
-    const backlog = summary.backlogs.get(kind) ?? { count: 0, oldestSentMs: sentMs, unroutable: 0 };
+    const { type } = parseEntityKey(receiver);
+    const backlog = summary.backlogs.get(type) ?? { count: 0, oldestSentMs: sentMs, unroutable: 0 };
     backlog.count += count;
     backlog.oldestSentMs = Math.min(backlog.oldestSentMs, sentMs);
     if (!isOwned) backlog.unroutable += count;
     else if (due !== undefined && runtime.monotonicMs() - sinceMs > stalledAfterMs)
       backlog.stalledReceiver ??= receiver;
-    summary.backlogs.set(kind, backlog);
+    summary.backlogs.set(type, backlog);
   }
 
   #visitProbe(receiver: string, sightings: Map<string, ReceiverScanState>): void {

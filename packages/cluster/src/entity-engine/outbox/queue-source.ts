@@ -9,12 +9,12 @@ import type { StateQueue } from '@actor/core/plugin';
 /** The operations that a receiving entity needs on a sender's outbox queue, which may be on another node. */
 export type SourceQueue = Pick<StateQueue, 'read' | 'update'>;
 
-export const formatSource = (kind: string, nodeId: NodeId | undefined): string =>
-  nodeId === undefined ? kind : `${kind}@${nodeId}`;
+export const formatSource = (type: string, nodeId: NodeId | undefined): string =>
+  nodeId === undefined ? type : `${type}@${nodeId}`;
 
-export function parseSource(source: string): { readonly kind: string; readonly nodeId: NodeId | undefined } {
+export function parseSource(source: string): { readonly type: string; readonly nodeId: NodeId | undefined } {
   const at = source.indexOf('@');
   return at < 0
-    ? { kind: source, nodeId: undefined }
-    : { kind: source.slice(0, at), nodeId: source.slice(at + 1) };
+    ? { type: source, nodeId: undefined }
+    : { type: source.slice(0, at), nodeId: source.slice(at + 1) };
 }

@@ -1,9 +1,9 @@
 // Parses the keys under which a store knows entities.
 
 /** Splits the `type/id` form of a key. */
-export function parseEntityKey(key: string): { readonly kind: string; readonly id: string } {
+export function parseEntityKey(key: string): { readonly type: string; readonly id: string } {
   const at = key.indexOf('/');
-  return at < 0 ? { kind: key, id: '' } : { kind: key.slice(0, at), id: key.slice(at + 1) };
+  return at < 0 ? { type: key, id: '' } : { type: key.slice(0, at), id: key.slice(at + 1) };
 }
 
 /**

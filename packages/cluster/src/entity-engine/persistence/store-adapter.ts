@@ -400,7 +400,7 @@ export class StoreAdapter implements StateStore {
       keys: (...all) => this.#startAndCall('keys', 'none', () => index.keys(...all)),
       find: (...all) => this.#startAndCall('find', 'none', () => index.find(...all)),
       count: (range) => this.#startAndCall('count', 'none', () => index.count(range)),
-      countKeys: (kind) => this.#startAndCall('countKeys', 'none', () => index.countKeys(kind)),
+      countKeys: (type) => this.#startAndCall('countKeys', 'none', () => index.countKeys(type)),
       putRow: (...all) => this.#startAndCall('putRow', 'unknown', () => index.putRow(...all)),
       putTimes: (key, times, epoch) =>
         this.#startAndCall('putTimes', 'unknown', () => index.putTimes(key, times, epoch), {

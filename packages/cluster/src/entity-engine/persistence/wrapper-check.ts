@@ -42,18 +42,18 @@ export class WrapperCheck {
    */
   checkWrite(call: 'save' | 'append', key: string, bytes: Uint8Array, fence: Fence): void {
     const inner = this.#findStoreWithExposedIndex();
-    const kind = inner && kindOfKey(key);
-    if (inner === undefined || kind === undefined) return;
-    const pair = `${call} ${kind}`;
+    const type = inner && kindOfKey(key);
+    if (inner === undefined || type === undefined) return;
+    const pair = `${call} ${type}`;
     if (this.#checkedCalls.has(pair)) return;
     this.#checkedCalls.add(pair);
     this.#keysBeingRead.add(key);
     void isStoredAsGiven(inner, { call, key, bytes: Uint8Array.from(bytes), fence }).then((isSame) => {
       const isConclusive = this.#keysBeingRead.delete(key) && isSame !== undefined;
       if (!isConclusive) this.#checkedCalls.delete(pair);
-      if (!isConclusive || isSame || this.#bypassedEntityTypes.has(kind)) return;
-      this.#bypassedEntityTypes.add(kind);
-      this.#logger.warn({ entities: kind }, bypassWarning(kind));
+      if (!isConclusive || isSame || this.#bypassedEntityTypes.has(type)) return;
+      this.#bypassedEntityTypes.add(type);
+      this.#logger.warn({ entities: type }, bypassWarning(type));
     });
   }
 
@@ -100,5 +100,5 @@ async function isStoredAsGiven(store: StateStore, write: CheckedWrite): Promise<
   }
 }
 
-const bypassWarning = (kind: string): string =>
-  `The store of "${kind}" has a wrapper that changes keys or values, but reminders and index rows bypass it and are stored unchanged. Wrap the store's index too, or hide it.`;
+const bypassWarning = (type: string): string =>
+  `The store of "${type}" has a wrapper that changes keys or values, but reminders and index rows bypass it and are stored unchanged. Wrap the store's index too, or hide it.`;

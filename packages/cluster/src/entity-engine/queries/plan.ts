@@ -148,7 +148,7 @@ export function parseCountQuery(given: CountQuery<AnyFields> | undefined): Query
 }
 
 export class Planner {
-  readonly #kind: string;
+  readonly #type: string;
   /**
    * The lists (composite indexes) of the entity type, those with the fewest fields first. Undefined if the
    * type has no index.
@@ -157,12 +157,12 @@ export class Planner {
   readonly #sparseIndexNames: ReadonlySet<string> | undefined;
 
   constructor(
-    kind: string,
+    type: string,
     lists: readonly CompositeIndex[] | undefined,
     sparseIndexNames?: ReadonlySet<string>,
   ) {
     this.#sparseIndexNames = sparseIndexNames;
-    this.#kind = kind;
+    this.#type = type;
     this.#compositeIndexes = lists;
   }
 
@@ -221,7 +221,7 @@ export class Planner {
   }
 
   encodeCursor({ list, from, before, descending }: QueryPlan, sortKey: Uint8Array): string {
-    const covered = [this.#kind, list, descending, ...[from, before, sortKey].map((bytes) => bytes.join())];
+    const covered = [this.#type, list, descending, ...[from, before, sortKey].map((bytes) => bytes.join())];
     const checksum = hash('sha256', JSON.stringify(covered), 'buffer').subarray(0, cursorChecksumBytes);
     return Buffer.concat([checksum, sortKey]).toString('base64url');
   }
@@ -236,7 +236,7 @@ export class Planner {
         ? `a list has at most ${fieldsPerCompositeIndexMax} fields`
         : `${option} ${text(needed)}; existing lists: ${has}`;
     return optionsError(
-      [{ path: 'index.lists', message: `of "${this.#kind}" has no list for this query`, hint }],
+      [{ path: 'index.lists', message: `of "${this.#type}" has no list for this query`, hint }],
       {
         details: { list: needed },
       },

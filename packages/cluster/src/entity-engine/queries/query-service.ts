@@ -70,12 +70,12 @@ export class QueryService {
   readonly #reader: StoreReader | undefined;
 
   constructor(options: QueryServiceOptions) {
-    const { kind, config, typeStore } = options;
+    const { type, config, typeStore } = options;
     const { index, actor, args } = config;
-    const owners = new ShardOwners(options, kind);
+    const owners = new ShardOwners(options, type);
     this.#owners = owners;
     this.#options = options;
-    this.#planner = new Planner(kind, index?.allCompositeIndexes, index?.sparseIndexNames);
+    this.#planner = new Planner(type, index?.allCompositeIndexes, index?.sparseIndexNames);
     if (config.store?.indexed === undefined) return;
     const { index: store, read } = config.store.indexed;
     const stateOf: StoredRowsOptions['stateOf'] = (id, stored) =>
@@ -158,7 +158,7 @@ export class QueryService {
       return await (typeStore?.ifOpen(answer) ?? answer());
     } catch (error) {
       options?.signal?.throwIfAborted();
-      throw storageError(error, `finding entities of "${this.#options.kind}"`);
+      throw storageError(error, `finding entities of "${this.#options.type}"`);
     }
   }
 
@@ -275,9 +275,9 @@ export class QueryService {
   }
 
   async #readStoredState(id: string): Promise<StoredState> {
-    const { name: kind, store } = this.#options.config;
+    const { name: type, store } = this.#options.config;
     if (store?.read === undefined) throw this.#notQueryableError();
-    return store.read(`${kind}/${id}`);
+    return store.read(`${type}/${id}`);
   }
 
   async #askOwners<T>(
@@ -311,23 +311,23 @@ export class QueryService {
     stateVersion,
     allowIncomplete,
   }: PartialResultRequest): Promise<unknown> {
-    const { name: kind, index } = this.#options.config;
+    const { name: type, index } = this.#options.config;
     const reader = this.#requireReader();
     const isOtherVersion = stateVersion !== undefined && stateVersion !== index?.stateVersion;
     if (plan.list !== undefined && (isOtherVersion || index?.hasCompositeIndex(plan.list) !== true)) {
-      const why = `Entities of "${kind}" are on a node whose application version lacks the list "${plan.list}" or has different migrate steps. Retry after the deployment.`;
-      throw new ActorError('ACTOR_SHARD_MOVING', why, { details: { kind, list: plan.list } });
+      const why = `Entities of "${type}" are on a node whose application version lacks the list "${plan.list}" or has different migrate steps. Retry after the deployment.`;
+      throw new ActorError('ACTOR_SHARD_MOVING', why, { details: { kind: type, list: plan.list } });
     }
     await this.#requireAllIdsKnown({ allowIncomplete });
     const stayingShard = (number: number): Shard | undefined => this.#options.shards.acquireIfStaying(number);
     const owned = shards.map(stayingShard);
-    if (owned.includes(undefined)) throw shardsMovingError(kind);
+    if (owned.includes(undefined)) throw shardsMovingError(type);
     const [wanted, total] = [new Set(shards), this.#owners.shardCount ?? 1];
     const isWanted = wanted.size === total ? undefined : (id: string) => wanted.has(shardOf(id, total));
     const answer = await (limit === undefined
       ? reader.count(plan, { isWanted, allowIncomplete })
       : reader.find(plan, limit, { isWanted, allowIncomplete }));
-    if (shards.some((number, at) => stayingShard(number) !== owned[at])) throw shardsMovingError(kind);
+    if (shards.some((number, at) => stayingShard(number) !== owned[at])) throw shardsMovingError(type);
     return answer;
   }
 
@@ -337,9 +337,9 @@ export class QueryService {
   }
 
   #notQueryableError(): ActorError {
-    const { name: kind, store } = this.#options.config;
+    const { name: type, store } = this.#options.config;
     const what = store === undefined ? 'they have no store' : 'their store has no `index`';
-    const why = `store: entities of "${kind}" can't be queried because ${what}. Use replicatedState(), postgres().state or another built-in store.`;
+    const why = `store: entities of "${type}" can't be queried because ${what}. Use replicatedState(), postgres().state or another built-in store.`;
     return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
   }
 }

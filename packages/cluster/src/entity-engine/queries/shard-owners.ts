@@ -9,21 +9,21 @@ import type { EngineContext } from '../context/engine-context.ts';
 
 export class ShardOwners {
   readonly #context: EngineContext;
-  readonly #kind: string;
+  readonly #type: string;
 
   /** This node needn't host the entity type. */
-  constructor(context: EngineContext, kind: string) {
+  constructor(context: EngineContext, type: string) {
     this.#context = context;
-    this.#kind = kind;
+    this.#type = type;
   }
 
   /** Undefined while no node is known to host the entity type. */
   get shardCount(): number | undefined {
-    return this.#context.ownerships.of(this.#kind).shardsOf(this.#kind);
+    return this.#context.ownerships.of(this.#type).shardsOf(this.#type);
   }
 
   #ownerOf(shard: number): NodeId | undefined {
-    return this.#context.ownerships.of(this.#kind).ownerOf(this.#kind, shard)?.nodeId;
+    return this.#context.ownerships.of(this.#type).ownerOf(this.#type, shard)?.nodeId;
   }
 
   #isWithoutQueries(nodeId: NodeId): boolean {
@@ -41,7 +41,7 @@ export class ShardOwners {
       const owner = this.#ownerOf(shard);
       if (byOwner.get(owner)?.push(shard) === undefined) byOwner.set(owner, [shard]);
     }
-    if (byOwner.size === 0 || byOwner.has(undefined)) throw shardsMovingError(this.#kind);
+    if (byOwner.size === 0 || byOwner.has(undefined)) throw shardsMovingError(this.#type);
     return [...byOwner.values()];
   }
 
@@ -95,26 +95,26 @@ export class ShardOwners {
 
   /** Sends a request to the owner of the id. */
   async ask(id: string, request: Request, options?: AskOptions): Promise<unknown> {
-    if (this.lacksQuerySupport(id)) throw olderReleaseError(this.#kind);
-    const ref = this.#context.localSystem.ref(entityAddress({ kind: this.#kind, id }), {});
+    if (this.lacksQuerySupport(id)) throw olderReleaseError(this.#type);
+    const ref = this.#context.localSystem.ref(entityAddress({ type: this.#type, id }), {});
     try {
       return decodeJson(await ref.as(EntityProtocol).ask.$query(encodeJson(request), options));
     } catch (error) {
-      throw isActorError(error, 'ACTOR_UNKNOWN_MESSAGE') ? olderReleaseError(this.#kind, error) : error;
+      throw isActorError(error, 'ACTOR_UNKNOWN_MESSAGE') ? olderReleaseError(this.#type, error) : error;
     }
   }
 }
 
-export const shardsMovingError = (kind: string): ActorError =>
+export const shardsMovingError = (type: string): ActorError =>
   new ActorError(
     'ACTOR_SHARD_MOVING',
-    `Shards of "${kind}" are moving or have no owner yet. Retry shortly.`,
+    `Shards of "${type}" are moving or have no owner yet. Retry shortly.`,
     {
-      details: { kind, isMoving: true },
+      details: { kind: type, isMoving: true },
     },
   );
 
-function olderReleaseError(kind: string, cause?: ActorError): ActorError {
-  const why = `Entities of "${kind}" are on a node whose release of @actor/cluster does not support queries. Retry after that node has been upgraded.`;
-  return new ActorError('ACTOR_SHARD_MOVING', why, { cause, details: { kind } });
+function olderReleaseError(type: string, cause?: ActorError): ActorError {
+  const why = `Entities of "${type}" are on a node whose release of @actor/cluster does not support queries. Retry after that node has been upgraded.`;
+  return new ActorError('ACTOR_SHARD_MOVING', why, { cause, details: { kind: type } });
 }

@@ -63,13 +63,13 @@ export class StoreReader {
   }
 
   async count(plan: QueryPlan, coverage: ResultCoverage): Promise<number> {
-    const { kind, store } = this.#options;
+    const { type, store } = this.#options;
     if (coverage.isWanted !== undefined) {
       let count = 0;
       for await (const hits of this.#readPages(plan, scanPageSize, coverage)) count += hits.length;
       return count;
     }
-    if (plan.list === undefined) return store.countKeys(kind);
+    if (plan.list === undefined) return store.countKeys(type);
     const { count, computed } = await this.#readIndexRange(plan.list, plan, coverage, (range) =>
       store.count(range),
     );
@@ -96,11 +96,11 @@ export class StoreReader {
   }
 
   async #readPage(plan: QueryPlan, limit: number, coverage: ResultCoverage): Promise<readonly IndexHit[]> {
-    const { kind, store } = this.#options;
+    const { type, store } = this.#options;
     const { list, descending } = plan;
     if (list === undefined) {
       const after = Buffer.from(descending ? plan.before : plan.from).toString() || undefined;
-      const keys = await store.keys(kind, { limit, descending, after });
+      const keys = await store.keys(type, { limit, descending, after });
       return keys.map((key) => ({ key, place: new TextEncoder().encode(key), fields: {} }));
     }
     const ask = (range: IndexRange) => store.find(range, { limit, descending });

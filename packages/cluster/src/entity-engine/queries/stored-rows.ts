@@ -115,9 +115,16 @@ export class StoredRows {
     list: string,
     { from, before }: Pick<IndexRange, 'from' | 'before'>,
   ): Promise<IndexRange> {
-    const { kind, index } = this.#options;
+    const { type, index } = this.#options;
     if (index.commonFieldNames === undefined) await this.#learnFieldNames();
-    const range = { kind, list, from, before, fields: [index.stampFieldName], behindMax: staleRowsMax + 1 };
+    const range = {
+      kind: type,
+      list,
+      from,
+      before,
+      fields: [index.stampFieldName],
+      behindMax: staleRowsMax + 1,
+    };
     return index.sparseIndexNames.has(list) ? { ...range, isSparse: true } : range;
   }
 
@@ -221,8 +228,8 @@ export class StoredRows {
 
   /** Calls `fields` on a stored state to learn the names of the fields, if this process has saved nothing yet. */
   async #learnFieldNames(): Promise<void> {
-    const { kind, index, store } = this.#options;
-    for (const key of await store.keys(kind, { limit: sampledStatesMax })) {
+    const { type, index, store } = this.#options;
+    for (const key of await store.keys(type, { limit: sampledStatesMax })) {
       await this.tryComputeRow(key);
       if (index.commonFieldNames !== undefined) return;
     }

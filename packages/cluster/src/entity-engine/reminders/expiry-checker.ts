@@ -116,13 +116,13 @@ export class ExpiryChecker {
   }
 
   #handoverStatus(shard: number): HandoverStatus {
-    const { kind, expiry, runtime } = this.#options;
+    const { type, expiry, runtime } = this.#options;
     if (expiry === undefined) return 'done';
     const takeover = this.handleOwnerChange(shard);
     if (takeover === undefined || expiry.hasUnqueuedMessages()) return 'running';
     const { handovers } = expiry;
     const ageMs = runtime.monotonicMs() - takeover.atMs;
-    takeover.isDrained ||= ageMs > handoverMaxMs || handovers.isDrained(kind, shard, takeover.firstRequest);
+    takeover.isDrained ||= ageMs > handoverMaxMs || handovers.isDrained(type, shard, takeover.firstRequest);
     if (!takeover.isDrained) return 'running';
     takeover.hadOlderPeers ||= ageMs < olderOwnerGraceMs && handovers.hasOlderPeers;
     return takeover.hadOlderPeers && ageMs < olderOwnerGraceMs ? 'unreported' : 'done';

@@ -13,7 +13,7 @@ import type { EngineContext } from '../context/engine-context.ts';
 export interface HandoversOptions extends EngineContext {
   readonly channel: Pick<Channel, 'send' | 'receive'>;
   /** Returns the shards of the entity type for which this node holds messages. */
-  readonly heldShards: (kind: string) => Iterable<number>;
+  readonly heldShards: (type: string) => Iterable<number>;
 }
 
 /** The time of the last request about one entity type, and the latest reply of each peer. */
@@ -62,13 +62,13 @@ export class Handovers {
    * peers again, and returns false.
    * @param since - replies to requests with a lower sequence number are ignored
    */
-  isDrained(kind: string, shard: number, since: number): boolean {
+  isDrained(type: string, shard: number, since: number): boolean {
     const { peers, features, channel, runtime } = this.#options;
-    const poll: HeldMessagesPoll = this.#pollsByEntityType.get(kind) ?? {
+    const poll: HeldMessagesPoll = this.#pollsByEntityType.get(type) ?? {
       askedMs: -Infinity,
       replies: new Map(),
     };
-    this.#pollsByEntityType.set(kind, poll);
+    this.#pollsByEntityType.set(type, poll);
     const members = new Set(peers().filter((nodeId) => !this.#runsOlderRelease(nodeId)));
     for (const nodeId of poll.replies.keys()) if (!members.has(nodeId)) poll.replies.delete(nodeId);
     const open = [...members].filter((nodeId) => {
@@ -79,7 +79,7 @@ export class Handovers {
     if (runtime.monotonicMs() - poll.askedMs < requestIntervalMinMs) return false;
     poll.askedMs = runtime.monotonicMs();
     this.#requestCount += 1;
-    const bytes = new ByteWriter().byte(requestType).whole(this.#requestCount).text(kind).finish();
+    const bytes = new ByteWriter().byte(requestType).whole(this.#requestCount).text(type).finish();
     // Ask all peers, not only those that this shard is waiting for, because the replies are also used for the
     // other shards.
     for (const nodeId of members)
@@ -98,14 +98,14 @@ export class Handovers {
 
   #receive(nodeId: NodeId, bytes: Uint8Array): void {
     const input = new ByteReader(bytes);
-    const [type, number, kind] = [input.byte(), input.whole(), input.text(entityTypeMaxBytes)];
+    const [type, number, typeName] = [input.byte(), input.whole(), input.text(entityTypeMaxBytes)];
     if (type === requestType) {
-      const out = new ByteWriter().byte(replyType).whole(number).text(kind);
-      out.list([...new Set(this.#options.heldShards(kind))], (shard) => out.whole(shard));
+      const out = new ByteWriter().byte(replyType).whole(number).text(typeName);
+      out.list([...new Set(this.#options.heldShards(typeName))], (shard) => out.whole(shard));
       this.#options.channel.send(nodeId, out.finish());
     } else if (type === replyType) {
       const shards = new Set(input.list(replyShardsMax, () => input.whole()));
-      this.#pollsByEntityType.get(kind)?.replies.set(nodeId, { number, shards });
+      this.#pollsByEntityType.get(typeName)?.replies.set(nodeId, { number, shards });
     }
   }
 }

@@ -164,8 +164,8 @@ export class IndexedReminderStore implements ReminderStore {
     this.evictNotDueSoon();
     if (this.#countsStatus === 'none') return;
     this.#countsStatus = 'asked';
-    const { kind, index } = this.#index.store;
-    const [tally] = await index.tally(kind, [this.shard.number]);
+    const { type, index } = this.#index.store;
+    const [tally] = await index.tally(type, [this.shard.number]);
     Object.assign(this.#reminderTotals, zeroCounts, tally);
     // Mark the counts as up to date, unless a write has set the status to 'changed' while `tally` was
     // running. The result may not include that write, so the counts must then be fetched again.
@@ -261,12 +261,12 @@ export class IndexedReminderStore implements ReminderStore {
   }
 
   #queryDuePage(after: string | undefined, limit: number): Promise<DuePage> {
-    const { kind, index } = this.#index.store;
-    return index.due({ kind, shards: [this.shard.number], untilMs: farFutureMs, after, limit });
+    const { type, index } = this.#index.store;
+    return index.due({ kind: type, shards: [this.shard.number], untilMs: farFutureMs, after, limit });
   }
 
   #idOf(key: string): string {
-    return key.slice(this.#index.store.kind.length + 1);
+    return key.slice(this.#index.store.type.length + 1);
   }
 
   async #withRecord<T>(id: string, body: (record: ReminderRecord) => Promise<T>): Promise<T> {

@@ -226,14 +226,14 @@ export class ReminderIndex implements ReminderRecordHost, SharedReminderIndex {
   }
 
   #countReminders(shard: number): Promise<readonly ShardTally[]> {
-    const { kind, index } = this.store;
+    const { type, index } = this.store;
     const shards = this.#pendingCountRequest?.shards ?? [];
     shards.push(shard);
     this.#pendingCountRequest ??= {
       shards,
       tallies: this.#runInNextMacrotask(() => {
         this.#pendingCountRequest = undefined;
-        return index.tally(kind, shards);
+        return index.tally(type, shards);
       }),
     };
     return this.#pendingCountRequest.tallies;
@@ -258,17 +258,17 @@ export class ReminderIndex implements ReminderRecordHost, SharedReminderIndex {
   }
 
   async #fetchPages(): Promise<void> {
-    const { kind, index } = this.store;
+    const { type, index } = this.store;
     const limit = Math.min(entitiesPerPageMax, this.#dueSoonEntitiesMax / pagesPerFullFetchMin);
     this.#earliestUnloadedDueMs = undefined;
     const shards = Array.from(this.#attachedStores, ({ shard }) => shard.number);
-    let query = this.#unfinishedDueQuery ?? { kind, shards, untilMs: this.lookaheadEndMs, limit };
+    let query = this.#unfinishedDueQuery ?? { kind: type, shards, untilMs: this.lookaheadEndMs, limit };
     this.#unfinishedDueQuery = undefined;
     while (true) {
       const { hits, next } = await index.due(query);
       if (this.#isStopped) return;
       for (const { key, ...times } of hits)
-        this.#storeOf(times.wake.shard)?.addDueEntity(key.slice(kind.length + 1), times);
+        this.#storeOf(times.wake.shard)?.addDueEntity(key.slice(type.length + 1), times);
       if (this.#earliestUnloadedDueMs !== undefined) break;
       if (next === undefined) return;
       query = { ...query, after: next };

@@ -29,7 +29,7 @@ export interface ClaimedState {
 
 /** The reminder operations of one entity type's store. */
 export interface ReminderStorage {
-  readonly kind: string;
+  readonly type: string;
   readonly index: StateIndex;
   readonly valueMaxBytes: number;
   /** Takes ownership of the entity in the store, without activating it. */
@@ -250,7 +250,7 @@ export class ReminderRecord implements EntityLocation {
     const epoch = fence ?? this.#claimEpoch;
     await this.#write(changes, async (times) => {
       if (times !== undefined)
-        await retryStoreCall(runtime, () => store.index.putTimes(`${store.kind}/${this.id}`, times, epoch));
+        await retryStoreCall(runtime, () => store.index.putTimes(`${store.type}/${this.id}`, times, epoch));
     });
   }
 

@@ -193,8 +193,8 @@ export class Reminders {
     const reminders = entities.flatMap(([id, stored]) =>
       this.#toPublicReminders(stored).map((one) => ({ id, ...one })),
     );
-    const { kind, ownership } = this.#options;
-    return { reminders, shards: ownership.shardsOf(kind) ?? 1, last };
+    const { type, ownership } = this.#options;
+    return { reminders, shards: ownership.shardsOf(type) ?? 1, last };
   }
 
   stop(): void {

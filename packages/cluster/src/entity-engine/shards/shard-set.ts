@@ -8,12 +8,12 @@ import { Shard, type ShardOwnership } from './shard.ts';
  * @typeParam A - the type of an activation
  */
 export class ShardSet<A = unknown> {
-  readonly #kind: string;
+  readonly #type: string;
   readonly #ownership: ShardOwnership;
   readonly #latestByNumber = new Map<number, Shard<A>>();
 
-  constructor(kind: string, ownership: ShardOwnership) {
-    this.#kind = kind;
+  constructor(type: string, ownership: ShardOwnership) {
+    this.#type = type;
     this.#ownership = ownership;
   }
 
@@ -34,13 +34,13 @@ export class ShardSet<A = unknown> {
 
   /** Returns the shard if this node owns it and holds its lease. */
   getIfOwned(number: number): Shard<A> | undefined {
-    const owner = this.#ownership.ownerOf(this.#kind, number);
+    const owner = this.#ownership.ownerOf(this.#type, number);
     return owner?.isHere === true && this.#ownership.isHeld ? this.acquire(number, owner.epoch) : undefined;
   }
 
   /** Returns the shard if this node owns it, holds its lease, and is not handing it over. */
   acquireIfStaying(number: number): Shard<A> | undefined {
-    const owner = this.#ownership.ownerOf(this.#kind, number);
+    const owner = this.#ownership.ownerOf(this.#type, number);
     const isStaying = owner?.isHere === true && !owner.isLeaving && this.#ownership.isHeld;
     return isStaying ? this.acquire(number, owner.epoch) : undefined;
   }
@@ -54,7 +54,7 @@ export class ShardSet<A = unknown> {
     const latest = this.#latestByNumber.get(number);
     if (latest !== undefined && latest.epoch === epoch && !latest.isClosed) return latest;
     const activations = latest?.activations;
-    const shard = new Shard<A>({ kind: this.#kind, ownership: this.#ownership, number, epoch, activations });
+    const shard = new Shard<A>({ type: this.#type, ownership: this.#ownership, number, epoch, activations });
     shard.refresh();
     if (latest !== undefined && shard.isClosed) return shard;
     this.#latestByNumber.set(number, shard);

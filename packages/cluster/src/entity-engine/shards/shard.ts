@@ -31,7 +31,7 @@ export class ShardKey<T> {
 }
 
 export interface ShardOptions<A> {
-  readonly kind: string;
+  readonly type: string;
   readonly ownership: ShardOwnership;
   readonly number: number;
   readonly epoch: number | undefined;
@@ -61,16 +61,16 @@ export class Shard<A = unknown> {
    * host skips the shard while the status is unchanged. Undefined forces a check.
    */
   lastCheckedOwnershipStatus: string | undefined = undefined;
-  readonly #kind: string;
+  readonly #type: string;
   readonly #ownership: ShardOwnership;
   readonly #attachedValues = new Map<ShardKey<unknown>, unknown>();
   #isClosed = false;
 
-  constructor({ kind, ownership, number, epoch, activations = new Map() }: ShardOptions<A>) {
+  constructor({ type, ownership, number, epoch, activations = new Map() }: ShardOptions<A>) {
     this.number = number;
     this.epoch = epoch;
     this.activations = activations;
-    this.#kind = kind;
+    this.#type = type;
     this.#ownership = ownership;
   }
 
@@ -92,7 +92,7 @@ export class Shard<A = unknown> {
 
   /** Looks up the shard's current owner and returns it. If the epoch has changed, this object is closed. */
   refresh(): Owner | undefined {
-    const owner = this.#ownership.ownerOf(this.#kind, this.number);
+    const owner = this.#ownership.ownerOf(this.#type, this.number);
     if (owner?.epoch !== this.epoch) this.close();
     return owner;
   }

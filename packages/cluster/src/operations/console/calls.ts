@@ -48,7 +48,7 @@ export async function sendOperatorMessage(
   key?: string,
 ): Promise<CallOutcome> {
   const { id, operator = 'console' } = question;
-  const { method, payload } = parseMessage(hosted.kind, question);
+  const { method, payload } = parseMessage(hosted.config, question);
   const ref = withHeaders(hosted.entities.get(id), { operator });
   if (key !== undefined && method.kind === 'stream')
     throw new ActorError(
@@ -87,15 +87,15 @@ export async function sendOperatorMessage(
 }
 
 export async function setOperatorReminder(
-  { kind, entities, queryTargets }: HostedEntityType,
+  { config, entities, queryTargets }: HostedEntityType,
   question: ConsoleRequest<'remind'>,
 ): Promise<null> {
-  const { method, payload } = parseMessage(kind, question);
+  const { method, payload } = parseMessage(config, question);
   const message: Message = { name: method.name, payload };
   const { id, name, time, operator = 'console' } = question;
   const get = (of: string): ActorRef => withHeaders(entities.get(of), { operator });
   await entityHandle({
-    protocol: kind.actor.protocol,
+    protocol: config.actor.protocol,
     get,
     queryTargets: queryTargets,
     events: (options) => entities.events(options),

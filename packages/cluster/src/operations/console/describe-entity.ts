@@ -48,7 +48,7 @@ async function describeSavedState(
   if (isEmpty) return { saved: { why: 'No state has been saved.' }, version };
   let state: unknown;
   const saved = filter.showState(() => (state = rebuildState(hosted, id, read)), maxChars);
-  const run = state === undefined ? undefined : hosted.kind.hooks?.outlineRun?.(state, id);
+  const run = state === undefined ? undefined : hosted.config.hooks?.outlineRun?.(state, id);
   return { saved, version, ...(run && { run: filter.isUnredacted ? run : { state: run.state } }) };
 }
 
@@ -59,7 +59,7 @@ export async function readStoredEntity(
   hosted: HostedEntityType,
   id: string,
 ): Promise<StoredEntity | { readonly why: string }> {
-  const { kind, persistence, entities, nodeId } = hosted;
+  const { config, persistence, entities, nodeId } = hosted;
   if (persistence === undefined)
     return { why: 'This entity type has no store, so its state is not persisted.' };
   const { store, format } = persistence;
@@ -73,7 +73,7 @@ export async function readStoredEntity(
       why: 'The state is stored only on the node that owns the entity, and that node is not responding.',
     };
   try {
-    return { ...(await read(`${kind.name}/${id}`)), format };
+    return { ...(await read(`${config.name}/${id}`)), format };
   } catch (error) {
     return { why: `Failed to read from the store: ${hosted.filter.showError(error)}` };
   }
@@ -84,14 +84,14 @@ export async function readStoredEntity(
  * unsupported.
  */
 export function rebuildState(
-  { kind }: HostedEntityType,
+  { config }: HostedEntityType,
   id: string,
   { format, value, events }: Omit<StoredEntity, 'fence'>,
 ): unknown {
   format.requireReadable(value === undefined ? events : [value, ...events]);
   if (events.length > 0) format.requireApply();
   return format.replay(value, events, () =>
-    copyIfSerializable(kind.actor.definition.state?.(kind.args(id)), format),
+    copyIfSerializable(config.actor.definition.state?.(config.args(id)), format),
   ).state;
 }
 

@@ -20,21 +20,21 @@ const causesMax = 4;
 export function listErrors(
   failures: readonly Failure[],
   { kind, id }: ConsoleRequest<'errors'>,
-  node: { readonly nodeId: NodeId; readonly showsAll: (kind: string) => boolean },
+  node: { readonly nodeId: NodeId; readonly showsAll: (type: string) => boolean },
 ): readonly ShownError[] {
   const { nodeId, showsAll } = node;
   const entityAt = (address: unknown) =>
     typeof address === 'string' ? readEntityAddress(address) : undefined;
   const matching = failures.filter((failure) => {
     const name = entityAt(failure.entity);
-    return kind === undefined || (name?.kind === kind && (id ?? name.id) === name.id);
+    return kind === undefined || (name?.type === kind && (id ?? name.id) === name.id);
   });
   return matching.slice(0, listedErrorsMax).map(({ protocol, message, actor, entity, atMs, error }) => {
     const summary = { nodeId, protocol, message, actor, atMs, name: errorName(error) };
     try {
       const chain = causeChain(error);
       const sources = [entity, ...chain.map((cause) => isActorError(cause) && cause.details['actor'])];
-      if (!sources.flatMap((source) => entityAt(source) ?? []).every((name) => showsAll(name.kind)))
+      if (!sources.flatMap((source) => entityAt(source) ?? []).every((name) => showsAll(name.type)))
         return summary;
       const stack = chain
         .map((cause) => (isError(cause) ? cause.stack : undefined) ?? messageOf(cause))

@@ -58,7 +58,7 @@ export async function readHistory(
 
 /** Reads all retained events up to the given version. Returns undefined if the store doesn't retain events. */
 async function readRetainedEvents(
-  { persistence, kind }: HostedEntityType,
+  { persistence, config }: HostedEntityType,
   id: string,
   version: number,
 ): Promise<RecordedEvent[] | 'too-many' | undefined> {
@@ -66,7 +66,7 @@ async function readRetainedEvents(
   if (read === undefined) return undefined;
   const all: RecordedEvent[] = [];
   for (let after = 0, bytes = 0; after < version;) {
-    const page = await read(`${kind.name}/${id}`, after);
+    const page = await read(`${config.name}/${id}`, after);
     for (const recorded of page) {
       if (recorded.version <= version) all.push(recorded);
       bytes += recorded.event.length;

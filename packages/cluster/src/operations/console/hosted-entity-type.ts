@@ -12,7 +12,7 @@ import type { InspectFilter } from './inspect-filter.ts';
 import type { EntityTypeConfig } from '../../entity-engine/context/entity-options.ts';
 
 export interface HostedEntityType {
-  readonly kind: EntityTypeConfig;
+  readonly config: EntityTypeConfig;
   readonly entities: FindableEntities<Protocol, AnyFields>;
   readonly filter: InspectFilter;
   readonly cursors: Pick<CursorTokens, 'get' | 'createToken'>;
@@ -26,7 +26,7 @@ export interface HostedEntityType {
    * Returns true if the console may show all data of an entity type: this node hosts the type, and the type
    * has no `inspect` option that redacts data.
    */
-  readonly showsAll: (kind: string) => boolean;
+  readonly showsAll: (type: string) => boolean;
   readonly queryTargets: () => QueryTargets;
   ownerOf(ref: ActorRef): NodeId | undefined;
   /** Returns the entity's activation, or undefined if the entity is not active on this node. */

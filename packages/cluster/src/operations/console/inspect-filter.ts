@@ -61,8 +61,8 @@ export class InspectFilter {
   }
 }
 
-export function hiddenTypeError(kind: string): ActorError {
-  const why = `The entity type "${kind}" is hidden from the console because it has "inspect: false".`;
+export function hiddenTypeError(type: string): ActorError {
+  const why = `The entity type "${type}" is hidden from the console because it has "inspect: false".`;
   return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'inspect' } });
 }
 
@@ -74,9 +74,9 @@ export const errorName = (error: unknown): string =>
  * entity whose type redacts its data with the `inspect` option. Checking addresses is enough, because an
  * entity's errors reach its callers prefixed with its address.
  */
-export const mayShowErrorText = (text: string, showsAll: (kind: string) => boolean): boolean =>
-  entityTypesQuotedIn(text).every((kind) => showsAll(kind));
+export const mayShowErrorText = (text: string, showsAll: (type: string) => boolean): boolean =>
+  entityTypesQuotedIn(text).every((type) => showsAll(type));
 
 /** Returns the types of the entities whose addresses occur in the text. */
 export const entityTypesQuotedIn = (text: string): readonly string[] =>
-  Array.from(text.matchAll(/entity:\/\/([^/\s]+)\//g), ([, kind = '']) => kind);
+  Array.from(text.matchAll(/entity:\/\/([^/\s]+)\//g), ([, type = '']) => type);

@@ -60,8 +60,8 @@ export interface NodeConsoleOptions {
   readonly nodeId: NodeId;
   readonly runtime: Runtime;
   readonly system: Pick<ActorSystem, 'failures'>;
-  readonly kinds: ReadonlyMap<string, EntityTypeConfig>;
-  readonly entitiesOf: (kind: EntityTypeConfig) => FindableEntities<Protocol, AnyFields>;
+  readonly types: ReadonlyMap<string, EntityTypeConfig>;
+  readonly entitiesOf: (config: EntityTypeConfig) => FindableEntities<Protocol, AnyFields>;
   /** Returns the current incarnation, and throws unless the node is joining or running. */
   readonly incarnation: () => ConsoleIncarnation;
 }
@@ -114,28 +114,33 @@ const concurrentRequestsMax = 32;
 export class NodeConsole {
   readonly #options: NodeConsoleOptions;
   readonly #cursorTokens: CursorTokens;
-  readonly #isUnredactedLocally = (kind: string): boolean =>
-    this.#options.kinds.has(kind) && this.#options.kinds.get(kind)?.inspect === undefined;
+  readonly #isUnredactedLocally = (type: string): boolean =>
+    this.#options.types.has(type) && this.#options.types.get(type)?.inspect === undefined;
   /**
    * Returns how much of an entity type's data the console may show. If this node doesn't host the type, it
    * asks a node that does, because workflow steps and outbox messages often go to entities that only other nodes
    * host. Resolves with undefined if no node hosts the type, or if that node doesn't reply.
    */
-  readonly #visibilityOf: OutboxRequestContext['visibilityOf'] = async (kind) => {
-    const hosted = this.#options.kinds.get(kind);
+  readonly #visibilityOf: OutboxRequestContext['visibilityOf'] = async (type) => {
+    const hosted = this.#options.types.get(type);
     if (hosted !== undefined) return visibilityOf(hosted);
     try {
       const incarnation = this.#options.incarnation();
-      const owner = incarnation.locate(entityAddress({ kind, id: '' }));
+      const owner = incarnation.locate(entityAddress({ type, id: '' }));
       if (owner === undefined) return undefined;
-      const reply = await incarnation.components.console.ask(owner, 'kind', { kind }, describeTimeoutMs);
+      const reply = await incarnation.components.console.ask(
+        owner,
+        'kind',
+        { kind: type },
+        describeTimeoutMs,
+      );
       return (reply as ConsoleReply<'kind'>).shows;
     } catch {
       return undefined;
     }
   };
-  readonly #isUnredactedInCluster = async (kind: string): Promise<boolean | undefined> => {
-    const shows = await this.#visibilityOf(kind);
+  readonly #isUnredactedInCluster = async (type: string): Promise<boolean | undefined> => {
+    const shows = await this.#visibilityOf(type);
     return shows === undefined ? undefined : shows === 'all';
   };
   #requestsInFlight = 0;
@@ -150,11 +155,11 @@ export class NodeConsole {
     if (name === 'errors') return this.#collectErrors(question);
     if (name === 'postponedMessages') return this.#listPostponedMessages(question, true);
     if (Object.hasOwn(outboxRoutes, name)) return this.#serveOutboxRequest(name as OutboxOperation, question);
-    const { nodeId: self, kinds, incarnation } = this.#options;
+    const { nodeId: self, types, incarnation } = this.#options;
     const { kind, id = '' } = question as ConsoleRequest<'reminders'>;
     const route = resolveRoute(name, question);
-    const owner = incarnation().locate(entityAddress({ kind, id }));
-    const isHostedHere = kinds.has(kind) && incarnation().entities.storeOf(kind)?.proof.isProven !== false;
+    const owner = incarnation().locate(entityAddress({ type: kind, id }));
+    const isHostedHere = types.has(kind) && incarnation().entities.storeOf(kind)?.proof.isProven !== false;
     if (owner === undefined || owner === self || (isHostedHere && route?.ownerTimeoutMs === undefined))
       return this.answer(name, question);
     const fallbackNode = isHostedHere
@@ -192,18 +197,18 @@ export class NodeConsole {
       return listErrors(system.failures(), question, { nodeId, showsAll: this.#isUnredactedLocally });
     if (name === 'postponedMessages') return this.#listPostponedMessages(question, false);
     const route = resolveRoute(name, question);
-    const kind = this.#requireEntityType(question as ConsoleRequest<'kind'>);
-    if (route === undefined) return describeEntityType(kind);
-    const { id = kind.singletonId } = question as ConsoleRequest<'reminders'>;
+    const config = this.#requireEntityType(question as ConsoleRequest<'kind'>);
+    if (route === undefined) return describeEntityType(config);
+    const { id = config.singletonId } = question as ConsoleRequest<'reminders'>;
     // A singleton has one fixed id. A message to any other id would activate a second instance.
-    if (kind.singletonId !== undefined && id !== kind.singletonId) {
-      const message = `"${kind.name}" is a singleton: its only id is "${kind.singletonId}".`;
+    if (config.singletonId !== undefined && id !== config.singletonId) {
+      const message = `"${config.name}" is a singleton: its only id is "${config.singletonId}".`;
       throw new ActorError('ACTOR_CONFIG_INVALID', message, { details: { path: 'id' } });
     }
     return this.#runWithinRequestLimit(async () => {
-      await this.#options.incarnation().entities.storeOf(kind.name)?.proof.prove();
-      const answer = await route.answer(this.#createContext(kind), question as never);
-      const redact = kind.hooks?.redactConsoleReply;
+      await this.#options.incarnation().entities.storeOf(config.name)?.proof.prove();
+      const answer = await route.answer(this.#createContext(config), question as never);
+      const redact = config.hooks?.redactConsoleReply;
       if (redact === undefined) return answer;
       const message =
         name === 'call' || name === 'reliableCall' ? (question as ConsoleRequest<'call'>).message : undefined;
@@ -230,7 +235,7 @@ export class NodeConsole {
     const queue = incarnation.entities.outbox.localStoreOf(request.store)?.queueStore?.queue;
     if (queue !== undefined)
       return this.#runWithinRequestLimit(() => listPostponedMessages(queue, this.#visibilityOf, request));
-    const { kind, nodeId = incarnation.locate(entityAddress({ kind, id: '' })) } = parseSource(request.store);
+    const { type, nodeId = incarnation.locate(entityAddress({ type, id: '' })) } = parseSource(request.store);
     if (mayForward && nodeId !== undefined && nodeId !== this.#options.nodeId)
       return incarnation.components.console.ask(nodeId, 'postponedMessages', question, replyTimeoutMs);
     throw new ActorError('ACTOR_NO_ROUTE', `No node has the queue of "${request.store}".`, {
@@ -254,35 +259,35 @@ export class NodeConsole {
   }
 
   #requireEntityType({ kind: name }: ConsoleRequest<'kind'>): EntityTypeConfig {
-    const kind = this.#options.kinds.get(name);
-    if (kind !== undefined) return kind;
+    const config = this.#options.types.get(name);
+    if (config !== undefined) return config;
     throw new ActorError('ACTOR_NO_ROUTE', `No node currently hosts the entity type "${name}".`, {
       outcome: 'none',
     });
   }
 
-  #createContext(kind: EntityTypeConfig): HostedEntityType {
+  #createContext(config: EntityTypeConfig): HostedEntityType {
     const { nodeId, runtime, entitiesOf } = this.#options;
     const incarnation = this.#options.incarnation();
-    const persisted = incarnation.entities.storeOf(kind.name);
+    const persisted = incarnation.entities.storeOf(config.name);
     const format = persisted?.createStateFormat();
     // States are copied only for display, so actor refs in them can be decoded as plain addresses.
     const json = new TaggedJson((address) => address as never);
     const copyOf = (state: unknown): unknown =>
       format ? format.copyState(state) : json.decode(json.encode(state));
     return {
-      kind,
+      config,
       nodeId,
       runtime,
-      entities: entitiesOf(kind),
-      filter: new InspectFilter(kind, copyOf),
+      entities: entitiesOf(config),
+      filter: new InspectFilter(config, copyOf),
       cursors: this.#cursorTokens,
       showsAll: this.#isUnredactedLocally,
       persistence: persisted &&
         format && { store: persisted.store, format, payloads: persisted.payloadFormat },
-      queryTargets: () => incarnation.entities.queryTargets(kind.name),
+      queryTargets: () => incarnation.entities.queryTargets(config.name),
       ownerOf: ({ address }) => incarnation.locate(address),
-      findActivation: (id) => incarnation.entities.find(kind.name, id),
+      findActivation: (id) => incarnation.entities.find(config.name, id),
     };
   }
 
@@ -336,15 +341,15 @@ function requireStrings(question: object, fields: readonly string[]): void {
 const visibilityOf = ({ inspect }: EntityTypeConfig): KindDescription['shows'] =>
   inspect === undefined ? 'all' : inspect === false ? 'nothing' : 'some';
 
-function describeEntityType(kind: EntityTypeConfig): ConsoleReply<'kind'> {
-  const { actor, inspect, store, singletonId } = kind;
+function describeEntityType(config: EntityTypeConfig): ConsoleReply<'kind'> {
+  const { actor, inspect, store, singletonId } = config;
   return {
     protocol: actor.protocol.name,
     onlyId: singletonId,
-    shows: visibilityOf(kind),
+    shows: visibilityOf(config),
     hasStore: store !== undefined,
     hasEvents: store !== undefined && actor.definition.apply !== undefined,
     ...('isDurable' in actor && { isDurable: true }),
-    messages: inspect === false ? [] : describeMessages(kind),
+    messages: inspect === false ? [] : describeMessages(config),
   };
 }

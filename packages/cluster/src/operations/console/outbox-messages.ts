@@ -38,7 +38,7 @@ export interface OutboxRequestContext {
    * Resolves with how much of an entity type's data the console may show, or with undefined if no node that
    * hosts the type replies.
    */
-  readonly visibilityOf: (kind: string) => Promise<KindDescription['shows'] | undefined>;
+  readonly visibilityOf: (type: string) => Promise<KindDescription['shows'] | undefined>;
 }
 
 export type OutboxOperation =
@@ -125,9 +125,9 @@ async function readPage(
 /** Returns a function that looks up each entity type only once. */
 export function cacheVisibility(visibilityOf: OutboxRequestContext['visibilityOf']): typeof visibilityOf {
   const known = new Map<string, ReturnType<typeof visibilityOf>>();
-  return (kind) => {
-    const visibility = known.get(kind) ?? visibilityOf(kind);
-    known.set(kind, visibility);
+  return (type) => {
+    const visibility = known.get(type) ?? visibilityOf(type);
+    known.set(type, visibility);
     return visibility;
   };
 }
@@ -139,10 +139,10 @@ export async function toShownOutboxMessage(
   const content = decodeForDisplay(stored.content);
   const letter = stored.receiver === deadLetterReceiver ? content : undefined;
   const receiver = letter?.receiver ?? stored.receiver;
-  const showsAll = async (kinds: readonly string[]): Promise<boolean> =>
-    (await Promise.all(kinds.map(visibilityOf))).every((shows) => shows === 'all');
-  const parties = [receiver, sender].flatMap((key) => (isNonEntityKey(key) ? [] : parseEntityKey(key).kind));
-  const isHidden = (await visibilityOf(parseEntityKey(receiver).kind)) === 'nothing';
+  const showsAll = async (types: readonly string[]): Promise<boolean> =>
+    (await Promise.all(types.map(visibilityOf))).every((shows) => shows === 'all');
+  const parties = [receiver, sender].flatMap((key) => (isNonEntityKey(key) ? [] : parseEntityKey(key).type));
+  const isHidden = (await visibilityOf(parseEntityKey(receiver).type)) === 'nothing';
   const show = async (value: unknown, quotedTypes: readonly string[] = []): Promise<unknown> => {
     if (value === undefined) return undefined;
     return (await showsAll([...parties, ...quotedTypes]))
@@ -207,7 +207,7 @@ async function findMessage(
 /** Returns an entity's name in a queue. It rejects the names of the queue's internal lists. */
 function receiverOf({ kind, id }: ConsoleEntity): string {
   if (isNonEntityKey(kind) || kind.includes('/')) throw invalidFieldError('kind', 'must be an entity type');
-  return entityAddress({ kind, id }).slice('entity://'.length);
+  return entityAddress({ type: kind, id }).slice('entity://'.length);
 }
 
 /**
@@ -218,11 +218,11 @@ async function requireCallableReceiver(
   { visibilityOf }: OutboxRequestContext,
   receiver: string,
 ): Promise<void> {
-  const { kind } = parseEntityKey(receiver);
-  const shows = await visibilityOf(kind);
-  if (shows === 'nothing') throw hiddenTypeError(kind);
+  const { type } = parseEntityKey(receiver);
+  const shows = await visibilityOf(type);
+  if (shows === 'nothing') throw hiddenTypeError(type);
   if (shows !== undefined) return;
-  const why = `The message was not retried, because no node that hosts the entity type "${kind}" is responding.`;
+  const why = `The message was not retried, because no node that hosts the entity type "${type}" is responding.`;
   throw new ActorError('ACTOR_NO_ROUTE', why, { outcome: 'none' });
 }
 

@@ -34,7 +34,7 @@ export async function listPostponedMessages(
   // A prefix sorts just before the position, so the list includes the cursor's own receiver.
   const heads = await queue.heads(from.slice(0, -1), receiversMax + 1, { countMax: 1 });
   for (const { receiver, position } of heads.slice(0, receiversMax)) {
-    if (isNonEntityKey(receiver) || (await visibilityOf(parseEntityKey(receiver).kind)) === 'nothing')
+    if (isNonEntityKey(receiver) || (await visibilityOf(parseEntityKey(receiver).type)) === 'nothing')
       continue;
     const page = await queue.read(receiver, {
       ...readOptions,

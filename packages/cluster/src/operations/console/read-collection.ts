@@ -15,7 +15,7 @@ export async function readCollection(
   hosted: HostedEntityType,
   { id, name: requested, after, limit }: ConsoleRequest<'collection'>,
 ): Promise<ConsoleReply<'collection'>> {
-  const { kind, persistence, filter } = hosted;
+  const { config, persistence, filter } = hosted;
   const options = { limit: readPageSize(limit), maxBytes: pageMaxBytes };
   if (after !== undefined) requireItemKey('after', after);
   const store = persistence?.store.queueStore?.items;
@@ -25,7 +25,7 @@ export async function readCollection(
   const last = stored.events.at(-1) ?? stored.value;
   const { generation } = decodeOutboxMarker(last && stored.format.readOutboxMarker(last));
   if (generation === undefined) return { names: [] };
-  const itemNames = new ItemNames(`${kind.name}/${id}`, generation);
+  const itemNames = new ItemNames(`${config.name}/${id}`, generation);
   const names = await listCollections(store, itemNames);
   const name = requested ?? names[0];
   if (name === undefined || !filter.isUnredacted) return { names, name };

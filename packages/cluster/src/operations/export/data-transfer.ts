@@ -39,7 +39,7 @@ export interface DataTransferOptions {
     readonly runtime: Runtime;
     readonly maintenance: boolean;
   };
-  readonly kinds: ReadonlyMap<string, EntityTypeConfig>;
+  readonly types: ReadonlyMap<string, EntityTypeConfig>;
   /** Aborts when the stores begin to stop. */
   readonly stopSignal: AbortSignal;
   /** Returns the current incarnation, and throws unless the node is joining or running. */
@@ -131,7 +131,7 @@ export class DataTransfer {
 
   #route(name: string, request: object, entity: ImportRequest['entity']): Promise<unknown> {
     const { config, incarnation } = this.#options;
-    const owner = entity && incarnation().locate(entityAddress({ kind: entity.type, id: entity.id }));
+    const owner = entity && incarnation().locate(entityAddress(entity));
     if (owner === undefined || owner === config.nodeId) return this.answer(name, request);
     return this.#askMember(owner, name, request, forwardTimeoutMs);
   }
@@ -152,15 +152,17 @@ export class DataTransfer {
   }
 
   #report(): MemberReport {
-    const { config, kinds, incarnation } = this.#options;
-    const types = [...kinds.values()].flatMap(({ name, store }) => (store === undefined ? [] : name)).sort();
+    const { config, types: entityTypes, incarnation } = this.#options;
+    const types = [...entityTypes.values()]
+      .flatMap(({ name, store }) => (store === undefined ? [] : name))
+      .sort();
     const watch = config.maintenance ? incarnation().components.maintenanceWatch : undefined;
     return { nodeId: config.nodeId, types, maintenance: watch?.period };
   }
 
   async #collectReports(): Promise<MemberReports> {
     const { config, incarnation } = this.#options;
-    for (const name of this.#options.kinds.keys()) await incarnation().entities.storeOf(name)?.proof.prove();
+    for (const name of this.#options.types.keys()) await incarnation().entities.storeOf(name)?.proof.prove();
     const peers = incarnation()
       .members()
       .filter(({ nodeId }) => nodeId !== config.nodeId);
@@ -212,11 +214,11 @@ export class DataTransfer {
   }
 
   #describeType(name: string): Omit<StoredType, 'dequeueHandled'> {
-    const { kinds, incarnation } = this.#options;
+    const { types, incarnation } = this.#options;
     const { runtime, maintenance } = this.#options.config;
     const { entities } = incarnation();
     const [config, typeStore, shards] = [
-      kinds.get(name),
+      types.get(name),
       entities.storeOf(name),
       entities.shardCountOf(name),
     ];

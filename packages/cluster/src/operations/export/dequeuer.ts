@@ -15,12 +15,12 @@ export function createDequeuer(
 ): (receiver: string, handled: readonly HandledMessage[]) => Promise<void> {
   // The local store comes first, because a source may name this node by a name that it no longer has.
   const queueOf = (source: string): SourceQueue =>
-    entities.storeOf(parseSource(source).kind)?.store.queueStore?.queue ??
+    entities.storeOf(parseSource(source).type)?.store.queueStore?.queue ??
     entities.outbox.openQueue(source).queue;
   const context = { runtime, queueOf, notify: () => {} };
   return async (receiver, handled) => {
     const errors = await dequeueHandledMessages(context, receiver, {
-      durablyHandledMessages: handled.filter(({ source }) => storedTypes.has(parseSource(source).kind)),
+      durablyHandledMessages: handled.filter(({ source }) => storedTypes.has(parseSource(source).type)),
       forgetHandledMessage: () => {},
     });
     if (errors.size > 0) throw errors.values().next().value;

@@ -11,7 +11,7 @@ type Parties = Pick<NewMessage, 'sender' | 'receiver'>;
 export interface ReceiverQueue {
   /** False for a message that is visited through another store object with the same queue. */
   readonly includes: (message: Parties) => boolean;
-  readonly ownerOf: (message: Parties) => { readonly kind: string; readonly id: string };
+  readonly ownerOf: (message: Parties) => { readonly type: string; readonly id: string };
 }
 
 export const queueOf = ({ typeStore }: StoredType): QueueStore['queue'] =>
@@ -34,7 +34,7 @@ export class MessageOwners {
   async open(holder: StoredType, receiver: string): Promise<ReceiverQueue> {
     const twins = (await this.#findHoldersOfSameQueue(holder, receiver)).map((one) => one.typeStore.store);
     const storeOf = (key: string): StoreAdapter | undefined =>
-      twins.find((store) => store === this.#types.get(parseEntityKey(key).kind)?.typeStore.store);
+      twins.find((store) => store === this.#types.get(parseEntityKey(key).type)?.typeStore.store);
     return {
       // The sender's store is preferred, because only its wrapper can decrypt the message.
       includes: ({ sender }) => (storeOf(sender) ?? twins[0]) === holder.typeStore.store,

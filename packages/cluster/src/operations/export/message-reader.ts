@@ -84,9 +84,9 @@ class MessageReader {
   /** Resolves with undefined if only other nodes can read the receiver's state. */
   async #readHandled(receiver: string): Promise<readonly HandledMessage[] | undefined> {
     const { types, typesElsewhere } = this.#selection;
-    const { kind } = parseEntityKey(receiver);
-    const type = types.get(kind);
-    if (type === undefined) return typesElsewhere.includes(kind) ? undefined : [];
+    const { type: typeName } = parseEntityKey(receiver);
+    const type = types.get(typeName);
+    if (type === undefined) return typesElsewhere.includes(typeName) ? undefined : [];
     return outboxMetadataOf(type, await readKey(type, receiver)).handled ?? [];
   }
 
@@ -106,7 +106,7 @@ class MessageReader {
     { ownerOf }: ReceiverQueue,
     mayBeHandled: boolean,
   ): readonly string[] {
-    const { kind: type, id } = ownerOf({ sender, receiver });
+    const { type, id } = ownerOf({ sender, receiver });
     if (!this.#selection.includes(type, id)) return [];
     if (mayBeHandled)
       throw transferRefused(

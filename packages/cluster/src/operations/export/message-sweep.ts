@@ -59,7 +59,7 @@ export class MessageSweep {
     await runConcurrently(
       this.#runtime,
       absentReceivers.map((key) => async () => {
-        const isCovered = this.#isSelected(key) && this.#types.has(parseEntityKey(key).kind);
+        const isCovered = this.#isSelected(key) && this.#types.has(parseEntityKey(key).type);
         if (isCovered && (await this.#statusOf(key)) !== 'stateless')
           throw transferRefused(
             `The file has a message for ${key}, but lacks that entity. The store has it, and it may have handled the message already. Import into empty stores, delete the entity first, or pass --messages skip.`,
@@ -128,9 +128,9 @@ export class MessageSweep {
     await runConcurrently(
       this.#runtime,
       page.map((message) => async () => {
-        const { kind, id } = ownerOf(message);
+        const { type, id } = ownerOf(message);
         const isReplaced =
-          replacesMessages === true && !isCheck && (await this.#isReplaced(message, `${kind}/${id}`));
+          replacesMessages === true && !isCheck && (await this.#isReplaced(message, `${type}/${id}`));
         if (isReplaced) replaced.push(message);
         if (isReplaced || this.#isSelected(message.sender) || this.#isSelected(message.receiver))
           this.#tally.count('storedMessages');
@@ -140,9 +140,9 @@ export class MessageSweep {
   }
 
   #isSelected(key: string): boolean {
-    const { kind, id } = parseEntityKey(key);
+    const { type, id } = parseEntityKey(key);
     const { selection } = this.#request;
-    return kind === (selection?.type ?? kind) && id === (selection?.id ?? id);
+    return type === (selection?.type ?? type) && id === (selection?.id ?? id);
   }
 
   /**
@@ -170,7 +170,7 @@ export class MessageSweep {
   }
 
   async #readStatus(key: string): Promise<EntityStatus> {
-    const type = this.#types.get(parseEntityKey(key).kind);
+    const type = this.#types.get(parseEntityKey(key).type);
     const stored = type && (await readUnlessDamaged(type, key));
     if (type === undefined || stored === undefined) return 'kept';
     if (isRestoredBy(this.#request.attemptId, type, stored)) return 'replaced';

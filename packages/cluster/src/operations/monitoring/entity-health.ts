@@ -23,7 +23,7 @@ export function entityWarnings(entities: EntitiesInspection): string[] {
 /**
  * Registers the gauges for unindexed entities and store upgrades, and returns a function that updates them.
  */
-export function registerIndexGauges(metrics: Metrics): (kinds: readonly EntitiesInspection[]) => void {
+export function registerIndexGauges(metrics: Metrics): (types: readonly EntitiesInspection[]) => void {
   const unindexed = metrics.gauge('actor_entities_unindexed', 'Entities that this node has failed to index.');
   const unnamed = metrics.gauge(
     'actor_store_unnamed_states',
@@ -33,8 +33,8 @@ export function registerIndexGauges(metrics: Metrics): (kinds: readonly Entities
     'actor_store_needs_upgrade',
     '1 while the store is not upgraded, else 0.',
   );
-  return (kinds) => {
-    for (const one of kinds) {
+  return (types) => {
+    for (const one of types) {
       const labels = { entities: one.kind };
       unindexed.set(one.unindexed ?? 0, labels);
       unnamed.set(one.unnamed ?? 0, labels);

@@ -46,7 +46,7 @@ export function registerNodeMetrics(metrics: Metrics, node: NodeMetricsSource): 
     'Number of entities whose stored state the application on this node cannot read.',
   );
   const load = metrics.gauge('actor_node_load', 'Event loop utilization, from 0 to 1.');
-  const kindLoad = metrics.gauge(
+  const typeLoad = metrics.gauge(
     'actor_entities_load',
     'Event loop utilization caused by an entity type, from 0 to 1.',
   );
@@ -80,7 +80,7 @@ export function registerNodeMetrics(metrics: Metrics, node: NodeMetricsSource): 
     load.set(node.load() ?? 0);
     for (const shards of node.shards()) {
       owned.set(shards.owned, { entities: shards.kind });
-      kindLoad.set(shards.load ?? 0, { entities: shards.kind });
+      typeLoad.set(shards.load ?? 0, { entities: shards.kind });
     }
     const leader = node.leader();
     if (leader !== null) leaderKnown.set(leader === undefined ? 0 : 1);

@@ -41,7 +41,7 @@ export class OutboxGauges {
     for (const series of this.#backlogs.values()) [series.count, series.oldestSeconds] = [0, 0];
     for (const store of this.#deadLettersByStore.keys()) this.#deadLettersByStore.set(store, 0);
     for (const { store: source, backlogs, deadLetters } of queues) {
-      const { kind: store } = parseSource(source);
+      const { type: store } = parseSource(source);
       this.#deadLettersByStore.set(store, deadLetters);
       // An empty store reports zeros too, so that a dashboard can tell it from a node that reports nothing.
       this.#seriesOf(store, store);
@@ -58,9 +58,9 @@ export class OutboxGauges {
     for (const [store, count] of this.#deadLettersByStore) this.#deadLetterCountGauge.set(count, { store });
   }
 
-  #seriesOf(store: string, kind: string): BacklogSeries {
-    if (this.#entityTypes.size < entityTypesMax) this.#entityTypes.add(kind);
-    const entities = this.#entityTypes.has(kind) ? kind : otherEntityTypesLabel;
+  #seriesOf(store: string, type: string): BacklogSeries {
+    if (this.#entityTypes.size < entityTypesMax) this.#entityTypes.add(type);
+    const entities = this.#entityTypes.has(type) ? type : otherEntityTypesLabel;
     const key = `${store}/${entities}`;
     const series = this.#backlogs.get(key) ?? { labels: { entities, store }, count: 0, oldestSeconds: 0 };
     this.#backlogs.set(key, series);

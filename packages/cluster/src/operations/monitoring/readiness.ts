@@ -44,5 +44,5 @@ export function readinessProblems({ components, hostingErrors }: ReadinessSource
   ];
   // A store usually waits for one of those problems to end, so it is named only if there is none.
   if (problems.length > 0) return problems;
-  return entities?.startingTypes.map((kind) => `The store of "${kind}" is starting.`) ?? [];
+  return entities?.startingTypes.map((type) => `The store of "${type}" is starting.`) ?? [];
 }

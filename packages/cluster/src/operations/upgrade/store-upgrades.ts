@@ -61,9 +61,9 @@ interface UpgradeRequest {
 
 export interface StoreUpgradesOptions extends RpcContext {
   readonly nodeId: NodeId;
-  readonly kinds: () => Iterable<EntityTypeConfig>;
+  readonly types: () => Iterable<EntityTypeConfig>;
   /** See {@link Entities.registerActiveKeys}. */
-  readonly registerActiveKeys: (kind: string) => Promise<void> | undefined;
+  readonly registerActiveKeys: (type: string) => Promise<void> | undefined;
 }
 
 const protocol: RpcProtocol<UpgradeRequest, NodeUpgradeResult> = {
@@ -155,26 +155,26 @@ export class StoreUpgrades {
   async #upgradeLocalStores(): Promise<readonly UpgradedStore[]> {
     const { nodeId } = this.#options;
     const level = this.#highestRequestedLevel;
-    const kindsByStore = new Map<StoreAdapter, readonly string[]>();
-    for (const { name, store } of this.#options.kinds())
-      if (store !== undefined) kindsByStore.set(store, [...(kindsByStore.get(store) ?? []), name]);
+    const typesByStore = new Map<StoreAdapter, readonly string[]>();
+    for (const { name, store } of this.#options.types())
+      if (store !== undefined) typesByStore.set(store, [...(typesByStore.get(store) ?? []), name]);
     const stores: UpgradedStore[] = [];
-    for (const [{ index, scope, replications }, kinds] of kindsByStore) {
+    for (const [{ index, scope, replications }, types] of typesByStore) {
       if (index === undefined) continue;
       let { unnamed } = await index.upgrade();
       if (unnamed > 0) {
-        for (const kind of kinds) await this.#options.registerActiveKeys(kind);
+        for (const type of types) await this.#options.registerActiveKeys(type);
         ({ unnamed } = await index.upgrade());
       }
       const group = replications[0]?.group;
       stores.push({
-        kinds,
+        kinds: types,
         ...(scope === 'node' && { nodeId }),
         ...(group !== undefined && { group }),
         unnamed,
       });
     }
-    if (level >= queueUpgradeLevel) for (const store of kindsByStore.keys()) await enableQueues(store);
+    if (level >= queueUpgradeLevel) for (const store of typesByStore.keys()) await enableQueues(store);
     // Another node's request may have arrived while the stores were being upgraded, and it gets the same
     // result. If that request was for a higher upgrade level, upgrade the stores again first.
     return level === this.#highestRequestedLevel ? stores : this.#upgradeLocalStores();
