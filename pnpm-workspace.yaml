@@ -4,7 +4,6 @@ packages:
   - tools/*
 # No dependency needs its install script to run.
 allowBuilds:
-  classic-level: false
   core-js: false
   esbuild: false
   lmdb: false

@@ -3,13 +3,10 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { cluster, failoverWithDefaults, fastFailover } from './cluster/section.ts';
+import { failoverWithDefaults, fastFailover } from './cluster/section.ts';
 import { keyCost, purchaseCost } from './cost/section.ts';
-import { durableSection, viewerSection } from './durable/section.ts';
 import { local } from './local/section.ts';
 import { load, machine } from './machine.ts';
-import { outbox } from './outbox/section.ts';
-import { indexedSaves, pages, postgres } from './postgres/section.ts';
 import { programNames } from './programs.ts';
 import { raft, raftInOneProcess } from './raft/section.ts';
 import { remote } from './remote/section.ts';
@@ -20,64 +17,23 @@ import {
   requestWithHints,
 } from './request/section.ts';
 import { type Column, withBaselineCheckout, type Section } from './section.ts';
-import { idle, startup } from './startup/section.ts';
-import { storage } from './storage/section.ts';
+import { idle } from './startup/section.ts';
 import { table } from './table.ts';
-import { threads } from './threads/section.ts';
 import { run, type RunOptions } from './runner.ts';
-import { views, web } from './web/section.ts';
 import { jobs, workflow } from './workflow/section.ts';
 import { cpuTimeVariable } from './workload.ts';
 
-const sections: Readonly<Record<string, readonly Section[]>> = {
+const named: Readonly<Record<string, readonly Section[]>> = {
   request: [requestBesidePeers, requestOnOneNode, requestOnThreeNodes, requestWithHints],
   cost: [keyCost, purchaseCost],
-  startup: [startup],
   idle: [idle],
   local: [local],
   remote: [remote],
   raft: [raft, raftInOneProcess],
-  storage: [storage],
-  cluster: [cluster],
   failover: [failoverWithDefaults, fastFailover],
-  postgres: [postgres],
-  index: [indexedSaves],
-  find: [pages],
-  outbox: [outbox],
-  durable: [durableSection, viewerSection],
-  threads: [threads],
-  web: [web, views],
   workflow: [workflow, jobs],
-  all: [
-    requestBesidePeers,
-    requestOnOneNode,
-    requestOnThreeNodes,
-    requestWithHints,
-    keyCost,
-    purchaseCost,
-    startup,
-    idle,
-    local,
-    remote,
-    raft,
-    raftInOneProcess,
-    storage,
-    cluster,
-    failoverWithDefaults,
-    fastFailover,
-    postgres,
-    indexedSaves,
-    pages,
-    outbox,
-    durableSection,
-    viewerSection,
-    threads,
-    web,
-    views,
-    workflow,
-    jobs,
-  ],
 };
+const sections: typeof named = { ...named, all: Object.values(named).flat() };
 
 const usage = `Usage: pnpm bench [${Object.keys(sections).join('|')}] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--round-ms <ms>] [--processor-time] [--against <folder>] [--profile <folder>]
        pnpm bench ${programNames.join('|')} [options]`;

@@ -2,12 +2,10 @@
 export const programNames: readonly string[] = [
   'balance',
   'growth',
-  'large',
   'nodes',
   'replay',
   'rolling',
   'space',
   'tickets',
   'trials',
-  'wake',
 ];

@@ -41,16 +41,13 @@ const runs: readonly Run[] = [
   ['remote', 'askHundred', 2, ['ours', 'floor']],
   // Each Raft workload starts three nodes, so run only one.
   ['raft', 'writeHundred', 3, ['ours']],
-  ['cluster', 'leave', 2, ['ours']],
+  ['failover', 'follower', 1, ['ours, Raft']],
 ];
 const moreRuns: readonly Run[] = [
   ['local', '', 11, ['ours', 'floor']],
   ['remote', '', 8, ['ours', 'floor']],
-  ['storage', '', 7, ['ours', 'floor']],
-  ['threads', '', 4, ['ours', 'floor']],
   ['raft', 'One', 6, ['ours']],
   ['raft', 'failover', 2, ['ours']],
-  ['cluster', 'failoverFast', 3, ['ours']],
 ];
 
 test.each(isAll ? [...runs, ...moreRuns] : runs)(
@@ -70,15 +67,7 @@ const hasPostgres = !run(process.execPath, '../servers/postgres.mjs').includes('
 
 const comparisons: readonly (readonly [string, string, readonly string[]])[] = [
   ['local', 'pingPong', ['nact', 'comedy']],
-  ['storage', 'dozens', ['lmdb', 'classic-level']],
-  ['threads', 'askThousand', ['piscina']],
-  ['web', 'broadcast', ['floor', 'socket.io']],
-  ...(isAll
-    ? ([
-        ['remote', 'askHundred', ['comedy', 'moleculer']],
-        ['web', 'idle', ['floor', 'socket.io']],
-      ] as const)
-    : []),
+  ...(isAll ? ([['remote', 'askHundred', ['comedy', 'moleculer']]] as const) : []),
   ...(isAll && hasEtcd ? ([['raft', 'writeHundred', ['etcd']]] as const) : []),
 ];
 
@@ -88,30 +77,6 @@ test.each(comparisons)(
     const [row = {}] = rowsOf(bench(section, '--only', workload));
     for (const name of ['ours', ...peers]) expect(row[name]).toMatch(/\d/);
     expect(row['met']).toMatch(/^(yes|no: )/);
-  },
-  timeoutMs,
-);
-
-test.skipIf(!hasPostgres)(
-  'the PostgreSQL benchmark compares entity saves with the plain driver',
-  () => {
-    const [row = {}] = rowsOf(bench('postgres', '--only', 'saveHundred'));
-    for (const name of ['ours', 'floor']) expect(row[name]).toMatch(/\d/);
-  },
-  timeoutMs,
-);
-
-test.skipIf(!hasPostgres)(
-  'the find benchmark compares a paged query with "select 1"',
-  () => expect(bench('find')).toMatch(/p99 of orders.find\(\) ÷ select 1, × +\| +\d/),
-  timeoutMs,
-);
-
-test(
-  'the reminder benchmark reports the p99 lateness on three nodes',
-  () => {
-    const printed = run(process.execPath, 'dist/cli.js', 'wake', 'lmdb', '--due', '30');
-    expect(printed).toMatch(/late, p99, ms +\| +\d/);
   },
   timeoutMs,
 );
@@ -130,9 +95,7 @@ const databaseRuns: readonly Run[] = [
   ['cost', 'purchase-raft', 3, ['ours']],
   ['cost', 'purchase-postgres', 3, ['ours', 'floor', 'DBOS']],
   ['cost', 'oneShow-http', 3, ['ours']],
-  ['startup', '', 2, ['ours', 'floor']],
   ['idle', '', 3, ['ours']],
-  ['outbox', 'transfersConcurrent', 4, ['ours', ...(isAll ? ['floor', 'ordinary pg'] : [])]],
   ['workflow', 'stepsOne', 4, ['ours', 'DBOS']],
   [
     'workflow',
@@ -169,23 +132,13 @@ test(
 );
 
 test(
-  'the benchmark of a store on disk prints the cost of a save, and the time until a new member has caught up',
-  () => {
-    const printed = run(process.execPath, 'dist/cli.js', 'large', '--quick');
-    expect(printed).toMatch(/\| disk, 1 GB +(\| +[\d.,]+ ){2}\|/);
-    expect(printed).toMatch(/\| a new member catches up, s +\| +[\d.,]+ \|/);
-  },
-  timeoutMs,
-);
-
-test(
   'the growth benchmark prints one row per item, measured at three sizes',
   () => {
-    const things = isAll ? ['watches', 'router', 'keys'] : ['router'];
+    const things = isAll ? ['entities', 'durable', 'states'] : ['entities'];
     const printed = run(process.execPath, 'dist/cli.js', 'growth', ...things, '--quick');
     const rows = printed.split('\n').filter((line) => line.includes(' / '));
     expect(rows).toHaveLength(things.length);
-    for (const row of rows) expect(row).toMatch(/\| +\d+ \/ \d+ \/ [\d,]+( \| +[\d.,]+){4} \|/);
+    for (const row of rows) expect(row).toMatch(/\| +\d+ \/ \d+ \/ [\d,]+( \| +[\d.,]+){5} \|/);
   },
   timeoutMs,
 );

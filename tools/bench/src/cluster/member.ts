@@ -1,6 +1,5 @@
 // The entry point of a process that runs one cluster node and its benchmark clients.
 import { serve } from '../child.ts';
-import type { Sample } from '../workload.ts';
 import { Node, type NodeOptions } from './node.ts';
 
 export type MemberRequest =
@@ -8,21 +7,11 @@ export type MemberRequest =
   | { readonly kind: 'leader' }
   | { readonly kind: 'find'; readonly at: number }
   | { readonly kind: 'moved'; readonly id: string; readonly from: number }
-  | { readonly kind: 'probe'; readonly forMs: number }
-  | { readonly kind: 'activate'; readonly roundMs: number }
-  | { readonly kind: 'idle'; readonly count: number }
-  | {
-      readonly kind: 'compare';
-      readonly other: number;
-      readonly address: string;
-      readonly roundMs: number;
-    }
   | { readonly kind: 'stop' };
 
 export interface MemberAnswer {
   readonly leader?: number | undefined;
   readonly id?: string;
-  readonly sample?: Sample;
 }
 
 let node: Node | undefined;
@@ -44,14 +33,6 @@ serve<MemberRequest, MemberAnswer>(async (request) => {
     case 'moved':
       await started().waitForMove(request.id, request.from);
       return {};
-    case 'probe':
-      return { sample: await started().probe(request.forMs) };
-    case 'activate':
-      return { sample: await started().activate(request.roundMs) };
-    case 'idle':
-      return { sample: await started().idle(request.count) };
-    case 'compare':
-      return { sample: await started().compare(request.other, request.address, request.roundMs) };
     case 'stop':
       await node?.stop();
       return {};

@@ -3,7 +3,6 @@
 import { randomUUID } from 'node:crypto';
 import { heldSeatsMax, holdMs, seatCents } from 'example-tickets/dist/protocol.js';
 import pg from 'pg';
-import { inTransaction } from '../outbox/tables.ts';
 import { Database } from '../postgres/database.ts';
 import { connectionsMax } from '../workflow/contender.ts';
 import { buyers, type Shop, walletCents } from './shop.ts';
@@ -38,6 +37,22 @@ export async function execute(
   const { rows, rowCount } = await client.query<{ value: unknown }>({ name, text: statements[name], values });
   if (rowCount === 0) throw new Error(`The shop refused "${name}" for ${JSON.stringify(values)}.`);
   return rows[0]?.value;
+}
+
+async function inTransaction(
+  pool: pg.Pool,
+  body: (client: pg.PoolClient) => Promise<unknown>,
+): Promise<void> {
+  const client = await pool.connect();
+  try {
+    await client.query('begin');
+    await body(client);
+    await client.query('commit');
+    client.release();
+  } catch (error) {
+    client.release(true);
+    throw error;
+  }
 }
 
 /** Runs `body` in a transaction that also stores the key, unless that is stored already. */

@@ -43,7 +43,7 @@ export async function measureCpu(count: number, work: () => Promise<unknown>): P
 }
 
 /** Measures the CPU time per item and the longest event loop stall. */
-export async function measureCpuAndStalls(count: number, work: () => Promise<unknown>): Promise<Cost> {
+async function measureCpuAndStalls(count: number, work: () => Promise<unknown>): Promise<Cost> {
   let isOver = false;
   let stallMs = 0;
   const watching = (async () => {

@@ -4,12 +4,12 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ClusterManager, type ClusterConfig, replicatedState } from '@actor/cluster';
-import { actor, ActorSystem, ask, durable, protocol, reliable, silentLogger, tell } from '@actor/core';
+import { actor, ask, durable, protocol, reliable, silentLogger } from '@actor/core';
 import { gossip } from '@actor/gossip';
 import { raft } from '@actor/raft';
 import { lmdbStateStore } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
-import { type Cost, measureCpuAndStalls, measureWithMemory, measureCpu } from './meter.ts';
+import { type Cost, measureWithMemory, measureCpu } from './meter.ts';
 import { unequalNodes } from './unequal.ts';
 
 export interface Row {
@@ -22,9 +22,6 @@ export interface Row {
 const One = protocol('one', {
   hit: ask<void, number>(),
   set: ask<string, void>(),
-  hold: ask<number, void>(),
-  size: ask<Readonly<Record<string, number>>, number>(),
-  add: tell<string>(),
 });
 const one = actor(One, {
   state: () => ({ text: '' }),
@@ -34,9 +31,6 @@ const one = actor(One, {
       ctx.state.text = text;
       await ctx.save();
     },
-    hold: (_, ms) => pause(ms),
-    size: (_, value) => Object.keys(value).length,
-    add: () => {},
   },
 });
 
@@ -172,19 +166,6 @@ export const rows: Readonly<Record<string, Row>> = {
       });
     },
   },
-  leaving: {
-    title: 'entities of a node that leaves, with Raft',
-    usual: 10_000,
-    async measure(count) {
-      const [stays, leaves] = await startNodes(2, consensus);
-      if (leaves === undefined) throw new Error('Expected two nodes.');
-      leaves.entities(one);
-      const entities = stays.entities(One);
-      await runConcurrently(count, (at) => entities.get(`e${at}`).ask.hit(undefined, longTimeout));
-      stays.entities(one);
-      return measureCpuAndStalls(count, () => leaves.leave({ deadlineMs: 30_000 }));
-    },
-  },
   states: {
     title: `states of ${stateBytes} bytes, each saved once, with Raft snapshots`,
     usual: 10_000,
@@ -199,110 +180,6 @@ export const rows: Readonly<Record<string, Row>> = {
         // Wait until the entities are passivated and the last snapshot is written.
         await pause(3_000);
       });
-    },
-  },
-  waiting: {
-    title: 'asks that wait for an owner',
-    usual: 990,
-    async measure(count) {
-      const [node] = await startNodes(1);
-      const entities = node.entities(One);
-      return measureCpuAndStalls(count, async () => {
-        const all = times(count, (at) => entities.get(`e${at}`).ask.hit(undefined, longTimeout));
-        node.entities(one);
-        await Promise.all(all);
-      });
-    },
-  },
-  expired: {
-    title: 'asks that expire behind a busy handler',
-    usual: 1_000,
-    async measure(count) {
-      const ref = new ActorSystem().spawn(one);
-      void ref.ask.hold(2_000, longTimeout);
-      return measureCpuAndStalls(count, async () => {
-        await Promise.allSettled(times(count, () => ref.ask.hit(undefined, { timeoutMs: 500 })));
-        await ref.ask.hit(undefined, longTimeout);
-      });
-    },
-  },
-  signals: {
-    title: 'asks that share one AbortSignal',
-    usual: 3_000,
-    async measure(count) {
-      const system = new ActorSystem();
-      const refs = times(count, () => system.spawn(one));
-      const { signal } = new AbortController();
-      return measureCpuAndStalls(count, () =>
-        Promise.all(refs.map((ref) => ref.ask.hit(undefined, { signal, ...longTimeout }))),
-      );
-    },
-  },
-  watches: {
-    title: 'actors that one actor watches',
-    usual: 3_000,
-    async measure(count) {
-      const Watcher = protocol('watcher', { watch: ask(), unwatch: ask() });
-      const system = new ActorSystem();
-      const refs = times(count, () => system.spawn(one));
-      const watcher = system.spawn(
-        actor(Watcher, {
-          on: {
-            watch: (ctx) => refs.forEach((ref) => ctx.watch(ref)),
-            unwatch: (ctx) => refs.forEach((ref) => ctx.unwatch(ref)),
-          },
-        }),
-      );
-      const { bytesEach = 0 } = await measureWithMemory(count, () =>
-        watcher.ask.watch(undefined, longTimeout),
-      );
-      return {
-        ...(await measureCpuAndStalls(count, () => watcher.ask.unwatch(undefined, longTimeout))),
-        bytesEach,
-      };
-    },
-  },
-  services: {
-    title: 'actors registered sequentially with an active watcher',
-    usual: 1_000,
-    async measure(count) {
-      const [node] = await startNodes(1);
-      const refs = times(count, (at) => node.registerActor(one, { name: `a${at}` }));
-      const watch = node.receptionist.watch('ones', One);
-      const seen = (async () => {
-        for await (const found of watch) if (found.length === count) return;
-      })();
-      return measureWithMemory(count, async () => {
-        for (const ref of refs) node.receptionist.register('ones', ref);
-        await seen;
-      });
-    },
-  },
-  router: {
-    title: 'actors behind a router; 1,000 tells by consistent hash',
-    usual: 1_000,
-    async measure(count) {
-      const [node] = await startNodes(1);
-      for (const ref of times(count, (at) => node.registerActor(one, { name: `a${at}` })))
-        node.receptionist.register('ones', ref);
-      const key = ({ payload }: { readonly payload: unknown }): string => String(payload);
-      const router = node.router(One, { service: 'ones', policy: 'consistent-hash', key });
-      router.tell.add('first');
-      return measureCpuAndStalls(1_000, async () =>
-        times(1_000, (at) => router.tell.add(`user-${at % 100}`)),
-      );
-    },
-  },
-  keys: {
-    title: 'keys in an object sent to another node',
-    usual: 10_000,
-    async measure(count) {
-      const [here, there] = await startNodes(2);
-      there?.registerActor(one, { name: 'one' });
-      const ref = here.ref(One, `${there?.address}/one`);
-      await ref.ask.hit();
-      const value = Object.fromEntries(times(count, (at) => [`user-${at}`, at]));
-      return measureCpuAndStalls(count, () => ref.ask.size(value, longTimeout));
     },
   },
   unequal: {

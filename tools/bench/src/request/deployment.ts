@@ -68,10 +68,10 @@ export class Deployment {
   }
 
   /** Starts the servers, and resolves when all of them listen. */
-  async startServers(entryPoint = new URL('server.js', import.meta.url)): Promise<void> {
+  async startServers(): Promise<void> {
     await Promise.all(
       this.webPorts.map((webPort, self) => {
-        const server = new Child<ServerRequest, ServerResponse>(entryPoint);
+        const server = new Child<ServerRequest, ServerResponse>(new URL('server.js', import.meta.url));
         this.#servers.push(server);
         return server.ask({ kind: 'start', options: { ...this.#options, self, webPort } });
       }),
@@ -101,21 +101,11 @@ export class Deployment {
     return (await this.#servers[0]?.ask({ kind: 'stored' }))?.stored;
   }
 
-  /** Stops the servers gracefully, and leaves the database running. */
-  async shutDownServers(): Promise<void> {
-    await this.#askAll('shutDown');
-    await this.#endProcesses();
-  }
-
   async stop(): Promise<void> {
     // A peer's executable must have ended before its files are deleted.
     if (this.kind === 'workerd' || this.kind === 'restate') await this.#askAll('shutDown');
-    await this.#endProcesses();
-    await this.#database?.stop();
-  }
-
-  async #endProcesses(): Promise<void> {
     await Promise.all(this.#servers.splice(0).map((server) => server.stop()));
+    await this.#database?.stop();
   }
 
   #askAll(kind: 'status' | 'usage' | 'shutDown'): Promise<ServerResponse[]> {

@@ -1,5 +1,4 @@
-// The entry point of a contender's process in the startup and idle benchmarks, which use the servers of the
-// request benchmark.
+// The entry point of a contender's process in the idle benchmark, which uses the servers of the request benchmark.
 import { setTimeout as pause } from 'node:timers/promises';
 import { serveBenchmark } from '../contender-process.ts';
 import { withDataDir } from '../on-disk.ts';
@@ -9,7 +8,6 @@ import { httpConnection } from '../request/connections.ts';
 import { Deployment } from '../request/deployment.ts';
 import { Shoppers } from '../request/shoppers.ts';
 import type { Round } from '../workload.ts';
-import { installServer } from './installed.ts';
 
 /**
  * The idle rounds and their warm-up are this much longer than others. A round must include the timers that fire
@@ -22,23 +20,6 @@ const shoppersOf = ({ kind, webPorts }: Deployment): Shoppers =>
     webPorts.map((port) => httpConnection(kind, port, 'user')),
     cartCount,
   );
-
-/** Each round restarts the server on the existing data. The warm-up round creates the tables. */
-async function prepareStartup(deployment: Deployment, dir: string): Promise<Round> {
-  const server = deployment.kind === 'fastify' ? undefined : await installServer(`${dir}/app`);
-  const shoppers = shoppersOf(deployment);
-  return async () => {
-    const [beforeMs, startMs] = [descendantsProcessorMs(), performance.now()];
-    await deployment.startServers(server);
-    await shoppers.add();
-    const [elapsedMs, afterMs] = [performance.now() - startMs, descendantsProcessorMs()];
-    await deployment.shutDownServers();
-    return {
-      elapsedMs,
-      ...(beforeMs !== undefined && afterMs !== undefined && { processorMs: afterMs - beforeMs }),
-    };
-  };
-}
 
 async function prepareIdle(deployment: Deployment): Promise<Round> {
   await deployment.startServers();
@@ -68,10 +49,10 @@ async function prepareIdle(deployment: Deployment): Promise<Round> {
   };
 }
 
-serveBenchmark(({ contender, workload }) =>
+serveBenchmark(({ contender }) =>
   withDataDir(async (dir) => {
     const deployment = await Deployment.create(contender, dir);
-    const round = workload === 'idle' ? await prepareIdle(deployment) : await prepareStartup(deployment, dir);
+    const round = await prepareIdle(deployment);
     return { round, stop: () => deployment.stop() };
   }),
 );
