@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { failoverWithDefaults, fastFailover } from './cluster/section.ts';
+import { failoverWithDefaults, fastFailover } from './failover/section.ts';
 import { keyCost, purchaseCost } from './cost/section.ts';
 import { local } from './local/section.ts';
 import { load, machine } from './machine.ts';
@@ -17,7 +17,7 @@ import {
   requestWithHints,
 } from './request/section.ts';
 import { type Column, withBaselineCheckout, type Section } from './section.ts';
-import { idle } from './startup/section.ts';
+import { idle } from './idle/section.ts';
 import { table } from './table.ts';
 import { run, type RunOptions } from './runner.ts';
 import { jobs, workflow } from './workflow/section.ts';
