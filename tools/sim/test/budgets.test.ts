@@ -8,8 +8,8 @@ import { Simulation } from '@actor/core/testkit';
 import { MemoryStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { workflow, workflows } from '@actor/workflow';
-import { createApp } from 'example-tickets/dist/app.js';
 import { beforeAll, expect, test } from 'vitest';
+import { createApp } from '../../../examples/tickets/src/app.ts';
 
 const nothing = {
   /** The saves, appends and deletions of entities. */
