@@ -49,7 +49,7 @@ export class Cluster {
     await bundleCurrentPackages(this.#bundle);
     if (this.#options.hasDatabase) {
       const logFile = this.#history.fileOf('postgres.log');
-      const environment = await serverEnvironment(this.#scratch.databaseDir, logFile);
+      const environment = serverEnvironment(this.#scratch.databaseDir, logFile);
       this.#database = new Database(environment, hasStandby);
       await this.#database.start();
       if (this.#options.hasPooler) this.#pooler = new Pooler(environment, this.#database);

@@ -32,24 +32,24 @@ export class Pooler {
   readonly #proxy: Proxy;
   #child: ChildProcess | undefined;
 
-  constructor({ options }: ServerEnvironment, database: Database) {
+  constructor({ options }: ServerEnvironment, database: Pick<Database, 'socket'>) {
     this.socket = join(options.cwd, `.s.PGSQL.${ports.pooler}`);
     this.#options = options;
     this.#proxy = new Proxy(() => ({ path: database.socket }));
   }
 
-  async start(logFile: string): Promise<void> {
+  async start(logFile: string, moreSettings: readonly string[] = []): Promise<void> {
     const finder = new URL('../../../servers/pgbouncer.mjs', import.meta.url).href;
     const { findPgBouncer } = (await import(finder)) as { readonly findPgBouncer: () => Installation };
     const { folder, libraries = '', why } = findPgBouncer();
-    if (folder === undefined) throw new Error(`This run needs PgBouncer, but ${why}.`);
+    if (folder === undefined) throw new TypeError(`This run needs PgBouncer, but ${why}.`);
     const dir = this.#options.cwd;
     const primary = join(dir, `.s.PGSQL.${ports.primary}`);
     await this.#proxy.listen(primary);
     // PgBouncer may run as another user, who owns the directory.
     chmodSync(primary, 0o777);
     writeFileSync(join(dir, 'roles.txt'), '"nemesis" ""\n');
-    writeFileSync(join(dir, 'pgbouncer.ini'), configIn(dir));
+    writeFileSync(join(dir, 'pgbouncer.ini'), [configIn(dir), ...moreSettings, ''].join('\n'));
     const log = openSync(logFile, 'a');
     this.#child = spawn(join(folder, 'pgbouncer'), ['pgbouncer.ini'], {
       ...this.#options,

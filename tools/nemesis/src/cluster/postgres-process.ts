@@ -1,4 +1,4 @@
-// One PostgreSQL server with its data directory, as a primary or as a standby.
+// One PostgreSQL server with its data directory, as a primary or as a standby. The simulator uses it too.
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, closeSync, openSync, readFileSync, realpathSync, rmSync } from 'node:fs';
@@ -30,12 +30,13 @@ const settings = [
 const startTimeoutMs = 120_000;
 const clientTimeoutMs = 600_000;
 
+const finder = new URL('../../../servers/postgres.mjs', import.meta.url).href;
+const { findPostgres } = (await import(finder)) as { readonly findPostgres: () => Installation };
+
 /** Finds PostgreSQL, and gives `dir` to the user that runs it. */
-export async function serverEnvironment(dir: string, logFile: string): Promise<ServerEnvironment> {
-  const finder = new URL('../../../servers/postgres.mjs', import.meta.url).href;
-  const { findPostgres } = (await import(finder)) as { readonly findPostgres: () => Installation };
+export function serverEnvironment(dir: string, logFile: string): ServerEnvironment {
   const { folder, libraries = '', user, why } = findPostgres();
-  if (folder === undefined) throw new Error(`This run needs PostgreSQL, but ${why}.`);
+  if (folder === undefined) throw new TypeError(`This run needs PostgreSQL, but ${why}.`);
   if (user?.uid !== undefined && user.gid !== undefined) chownSync(dir, user.uid, user.gid);
   return {
     // A folder on the PATH may link to only some of the programs.

@@ -52,7 +52,7 @@ export class Deployment {
     await generateProject(projectDir, this.#options.hasDatabase);
     while (this.#machines.length < 3) await this.#addMachine();
     if (!this.#options.hasDatabase) return;
-    const environment = await serverEnvironment(this.#scratch.databaseDir, history.fileOf('postgres.log'));
+    const environment = serverEnvironment(this.#scratch.databaseDir, history.fileOf('postgres.log'));
     this.#database = new PostgresProcess(environment, 1);
     await this.#database.create();
     await this.#database.start(postgresDefaults);

@@ -1,19 +1,10 @@
 // A PostgreSQL server for one run. It can be stopped, crashed and restarted, and its clock can be changed.
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { chownSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import pg from 'pg';
-
-/** The result of `findPostgres`. */
-interface PostgresInstallation {
-  readonly folder?: string;
-  readonly libraries?: string;
-  readonly user?: { readonly uid?: number; readonly gid?: number };
-  readonly why?: string;
-}
+import { Pooler } from '../../../nemesis/dist/cluster/pooler.js';
+import { PostgresProcess, serverEnvironment } from '../../../nemesis/dist/cluster/postgres-process.js';
+import { Scratch } from '../../../nemesis/dist/cluster/scratch.js';
 
 /**
  * SQL that offsets the server's clock by a value from a table, because the system clock is shared with other
@@ -40,83 +31,50 @@ const setupSql = `
     return new;
   end $$`;
 
-/**
- * The server settings. The machine never crashes, so fsync is off. A server crash loses commits that didn't
- * ask to be flushed.
- */
-const settings = [
-  ...['listen_addresses=', 'fsync=off', 'jit=off', 'max_connections=60', 'wal_writer_delay=10s'],
-  'allow_system_table_mods=on',
-];
-
-const finder = new URL('../../../servers/postgres.mjs', import.meta.url).href;
-const { findPostgres } = (await import(finder)) as { readonly findPostgres: () => PostgresInstallation };
-const { folder = '', libraries = '', user, why } = findPostgres();
+const settings = ['max_connections=60', 'allow_system_table_mods=on'];
+/** PgBouncer would reject the nodes' login parameters, with an error that the fault proxies don't forward. */
+const poolerSettings = ['ignore_startup_parameters = options, statement_timeout'];
 
 const terminateNodesSql = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and application_name <> 'other'`;
 
-/**
- * A shell script that stops the server and removes its files when its stdin closes, even if the simulation is
- * killed.
- */
-const cleanupScript = `read _; for file in data/postmaster.pid pgbouncer.pid; do [ -f "$1/$file" ] && kill -QUIT "$(head -n 1 "$1/$file")"; done; until rm -rf "$1"; do sleep 1; done`;
-
 export class DatabaseServer {
-  readonly dir: string = mkdtempSync(join(tmpdir(), 'actor-sim-'));
-  readonly #guard = spawn('sh', ['-c', cleanupScript, 'guard', this.dir], {
-    stdio: ['pipe', 'ignore', 'ignore'],
-  });
-  #process: ChildProcess | undefined;
+  readonly #scratch = new Scratch();
+  readonly #logFile = join(this.#scratch.databaseDir, 'servers.log');
+  readonly #process: PostgresProcess;
+  readonly #pooler: Pooler | undefined;
+  #isRunning = false;
 
-  /** @throws TypeError if PostgreSQL is not available. */
-  constructor() {
-    if (why !== undefined) throw new TypeError(`The simulation needs PostgreSQL: ${why}`);
-    if (user?.uid !== undefined && user.gid !== undefined) chownSync(this.dir, user.uid, user.gid);
-    const how = ['-U', 'sim', '-A', 'trust', '-E', 'UTF8', '--locale=C', '--no-sync'];
-    const { status, stderr } = spawnSync(join(folder, 'initdb'), ['-D', this.#data, ...how], {
-      ...this.#options,
-      encoding: 'utf8',
-    });
-    if (status !== 0) throw new Error(`initdb failed: ${stderr}`);
+  constructor({ hasPooler = false } = {}) {
+    const environment = serverEnvironment(this.#scratch.databaseDir, this.#logFile);
+    this.#process = new PostgresProcess(environment, 5432);
+    this.#pooler = hasPooler ? new Pooler(environment, this.#process) : undefined;
   }
 
-  /** The path of the server's Unix socket. */
+  /** The path of the Unix socket for the nodes, which is PgBouncer's if the run has a pooler. */
   get socket(): string {
-    return join(this.dir, '.s.PGSQL.5432');
+    return (this.#pooler ?? this.#process).socket;
   }
 
-  /** Starts the server, and resolves when it accepts connections. */
-  async start(): Promise<void> {
-    if (this.#process !== undefined) return;
-    const all = [...settings, `unix_socket_directories=${this.dir}`].flatMap((one) => ['-c', one]);
-    const server = spawn(join(folder, 'postgres'), ['-D', this.#data, ...all], {
-      ...this.#options,
-      stdio: ['ignore', 'ignore', 'pipe'],
-    });
-    this.#process = server;
-    let output = '';
-    await new Promise<void>((resolve, reject) => {
-      server.stderr.on('data', (data) => {
-        output = `${output}${data}`.slice(-10_000);
-        if (output.includes('ready to accept')) resolve();
-      });
-      server.once('exit', () => reject(new Error(`PostgreSQL exited: ${output}`)));
-    });
-  }
-
-  /** Installs the adjustable clock and the simulation's tables. */
-  async installFixtures(): Promise<void> {
+  /** Creates and starts the server, with the adjustable clock and the simulation's tables. */
+  async create(): Promise<void> {
+    await this.#process.create();
+    await this.start();
     await this.query(setupSql);
+    await this.#pooler?.start(this.#logFile, poolerSettings);
+  }
+
+  /** Starts the server if it is stopped, and resolves when it accepts connections. */
+  async start(): Promise<void> {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    await this.#process.start(settings);
   }
 
   /** Stops the server. SIGINT is a fast shutdown, and SIGQUIT simulates a crash. */
-  async stop(signal: 'SIGINT' | 'SIGQUIT'): Promise<void> {
-    const server = this.#process;
-    this.#process = undefined;
-    if (server === undefined || server.exitCode !== null) return;
-    server.kill(signal);
-    await once(server, 'exit');
+  stop(signal: 'SIGINT' | 'SIGQUIT'): Promise<void> {
+    this.#isRunning = false;
+    return this.#process.stop(signal);
   }
 
   /**
@@ -126,7 +84,8 @@ export class DatabaseServer {
   async exhaustConnections(forMs: number): Promise<void> {
     const others: pg.Client[] = [];
     for (const endMs = performance.now() + forMs; performance.now() < endMs;) {
-      const other = this.#client('other');
+      const other = new pg.Client(`${this.#process.urlOf('postgres')}&application_name=other`);
+      other.on('error', () => {});
       try {
         await other.connect();
         others.push(other);
@@ -156,39 +115,13 @@ export class DatabaseServer {
   }
 
   /** Runs one statement and returns its rows. */
-  async query(text: string): Promise<readonly pg.QueryResultRow[]> {
-    const client = this.#client('simulation');
-    await client.connect();
-    try {
-      return (await client.query(text)).rows;
-    } finally {
-      await client.end();
-    }
+  query(text: string): Promise<readonly pg.QueryResultRow[]> {
+    return this.#process.query(text);
   }
 
   async remove(): Promise<void> {
+    await this.#pooler?.stop();
     await this.stop('SIGQUIT');
-    this.#guard.stdin.end();
-    rmSync(this.dir, { recursive: true, force: true });
-  }
-
-  #client(name: string): pg.Client {
-    const client = new pg.Client({
-      host: this.dir,
-      user: 'sim',
-      database: 'postgres',
-      application_name: name,
-    });
-    client.on('error', () => {});
-    return client;
-  }
-
-  get #data(): string {
-    return join(this.dir, 'data');
-  }
-
-  get #options() {
-    const { PATH } = process.env;
-    return { ...user, cwd: this.dir, env: { PATH, LD_LIBRARY_PATH: libraries } };
+    await this.#scratch.remove();
   }
 }

@@ -50,8 +50,7 @@ export class DuplicateGroup {
   }
 
   async start(nodeCount: number): Promise<void> {
-    await this.server.start();
-    await this.server.installFixtures();
+    await this.server.create();
     await once(this.#sharedAddress.listen(0, '127.0.0.1'), 'listening');
     await this.#startDuplicate(0, { clockStepMs: 0, leaseMs });
     for (let number = 2; number <= nodeCount; number += 1)

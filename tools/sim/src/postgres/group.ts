@@ -9,7 +9,6 @@ import type { NodeOptions, Report } from './messages.ts';
 import { NodeProcess } from './node-process.ts';
 import type { Invariants } from './invariants.ts';
 import { FaultProxy } from './fault-proxy.ts';
-import { Pooler } from './pooler.ts';
 
 export interface GroupOptions extends Pick<NodeOptions, 'subscriptions'> {
   readonly names: readonly string[];
@@ -35,11 +34,10 @@ interface Member {
 }
 
 export class Group {
-  readonly server: DatabaseServer = new DatabaseServer();
+  readonly server: DatabaseServer;
   /** The number of leases that `fastFailover` has ended, according to the nodes' logs. */
   #fastFailoverCount = 0;
   readonly #options: GroupOptions;
-  readonly #pooler: Pooler | undefined;
   readonly #members: ReadonlyMap<string, Member>;
   /** The number of active faults that keep the server down. */
   #downCount = 0;
@@ -49,13 +47,13 @@ export class Group {
   constructor(options: GroupOptions) {
     const { names, random } = options;
     this.#options = options;
-    this.#pooler = options.hasPooler ? new Pooler(this.server.dir) : undefined;
+    this.server = new DatabaseServer(options);
     const memberOf = (name: string): Member => ({
       name,
       process: undefined,
       aheadMs: 0,
       downCount: 0,
-      proxy: new FaultProxy((this.#pooler ?? this.server).socket, random.fork(`way of ${name}`)),
+      proxy: new FaultProxy(this.server.socket, random.fork(`way of ${name}`)),
     });
     this.#members = new Map(names.map((name) => [name, memberOf(name)]));
   }
@@ -79,9 +77,7 @@ export class Group {
   }
 
   async start(): Promise<void> {
-    await this.server.start();
-    await this.server.installFixtures();
-    await this.#pooler?.start();
+    await this.server.create();
     this.#options.tell('the server has started');
     for (const { proxy } of this.#members.values()) await proxy.listen();
     await Promise.all([...this.#members.values()].map((member) => this.#startNode(member)?.started));
@@ -155,7 +151,6 @@ export class Group {
       proxy.close();
     }
     await this.#serverQueue.catch(() => {});
-    await this.#pooler?.stop();
     await this.server.remove();
   }
 
@@ -199,7 +194,7 @@ export class Group {
     const { invariants, tell, observe } = this.#options;
     if (report.kind === 'said' && report.text.includes('fastFailover has ended')) {
       this.#fastFailoverCount += 1;
-      if (this.#pooler !== undefined)
+      if (this.#options.hasPooler)
         this.#options.invariants.broken('a lease was ended early behind PgBouncer');
     }
     if (report.kind === 'holding') invariants.held(report.holding);
