@@ -1,9 +1,8 @@
-// Reserves ports for tests that must know a port before its server listens. Every other test listens on port 0.
+// Reserves ports for tests, tools and demos that must know a port before its server listens. All others listen on port 0.
 //
 // The ports are below the ephemeral range, so neither an outgoing connection nor a listener on port 0 takes one.
 // They come in blocks. A process owns a block by listening on its first port until the process exits, so parallel
 // tests never get the same port, even while a server restarts.
-import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 
@@ -18,7 +17,7 @@ const blockCount = 1_000;
  */
 export async function freePorts(count) {
   if (count >= blockSize) throw new RangeError(`One call can reserve ${blockSize - 1} ports, not ${count}.`);
-  const start = randomInt(blockCount);
+  const start = Math.floor(Math.random() * blockCount);
   for (let attempt = 0; attempt < blockCount; attempt += 1) {
     const lockPort = firstPort + ((start + attempt) % blockCount) * blockSize;
     if ((await tryListen(lockPort)) === undefined) continue;
@@ -51,7 +50,8 @@ async function tryListen(port) {
     await once(server, 'listening');
     return server.unref();
   } catch (error) {
-    if (error.code === 'EADDRINUSE') return undefined;
+    // Windows reports EACCES for the ports that it has set aside.
+    if (error.code === 'EADDRINUSE' || error.code === 'EACCES') return undefined;
     throw error;
   }
 }

@@ -2,8 +2,8 @@
 // entities, and one joins under load.
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { freePorts } from '../../../testing/free-port.mjs';
 import { Child } from '../child.ts';
-import { freePorts } from '../free-ports.ts';
 import { load, machine } from '../machine.ts';
 import { formatTable } from '../table.ts';
 import { stepsPerMs } from './compute.ts';

@@ -1,7 +1,7 @@
 // The client of a shop whose three nodes each have a process, and take holds and purchases over HTTP.
 import { randomUUID } from 'node:crypto';
+import { freePorts } from '../../../testing/free-port.mjs';
 import { Child } from '../child.ts';
-import { freePorts } from '../free-ports.ts';
 import { createHttpClient } from '../request/connections.ts';
 import type { HttpClient } from '../request/http-client.ts';
 import type { ServerRequest } from './server.ts';

@@ -7,7 +7,7 @@ import { reliable, withHeaders } from '@actor/core';
 import { gateway } from '@actor/gateway';
 import { type App, createApp } from 'example-tickets/dist/app.js';
 import { PurchaseRun, Show, showIds } from 'example-tickets/dist/protocol.js';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../../../testing/free-port.mjs';
 import { pollUntil } from '../poll.ts';
 import { Database } from '../postgres/database.ts';
 import { loadPlugins, type PluginOptions } from '../request/plugins.ts';

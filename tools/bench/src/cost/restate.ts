@@ -2,7 +2,7 @@
 // which costs Restate less than one value with all seats, and the price is read without the show's lock.
 import { readdirSync, statSync } from 'node:fs';
 import { holdMs, seatCents } from 'example-tickets/dist/protocol.js';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../../../testing/free-port.mjs';
 import { loadSdk, post, type Sdk, serveHandlers, startRestateServer } from '../request/peers/restate.ts';
 import type { DatabaseServer } from '../workflow/costs.ts';
 import { type Order, walletCents } from './shop.ts';

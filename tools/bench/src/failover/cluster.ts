@@ -1,6 +1,6 @@
 // Runs a cluster of node processes, and measures failover.
+import { freePorts } from '../../../testing/free-port.mjs';
 import { Child } from '../child.ts';
-import { freePorts } from '../free-ports.ts';
 import type { Sample } from '../workload.ts';
 import type { MemberAnswer, MemberRequest } from './member.ts';
 import type { NodeOptions } from './node.ts';

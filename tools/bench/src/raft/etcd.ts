@@ -3,7 +3,7 @@ import { type ChildProcess, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../../../testing/free-port.mjs';
 import { type ServerCommand, startServer } from '../server-process.ts';
 import type { Sample } from '../workload.ts';
 import { type Cluster, electionTimeoutMs, members } from './cluster.ts';

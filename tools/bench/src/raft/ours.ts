@@ -1,7 +1,7 @@
 // Runs three processes with one @actor/raft node each. The clients run inside one of them, as in a real
 // application.
+import { freePorts } from '../../../testing/free-port.mjs';
 import { Child } from '../child.ts';
-import { freePorts } from '../free-ports.ts';
 import type { Sample } from '../workload.ts';
 import { type Cluster, members } from './cluster.ts';
 import type { MemberRequest } from './member.ts';

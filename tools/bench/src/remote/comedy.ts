@@ -1,7 +1,7 @@
 // The comedy library with a remote actor. Its listener starts a process for the actor, which replies over
 // TCP.
 import { createSystem, type ActorRef, type ActorSystem } from 'comedy';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../../../testing/free-port.mjs';
 import type { Received, RemoteClient } from './contender.ts';
 import type { Message } from './kinds.ts';
 

@@ -1,7 +1,7 @@
 // Manages the server processes of one contender, and their database. All of them are descendants of this
 // process, which only generates the load.
+import { freePorts } from '../../../testing/free-port.mjs';
 import { Child } from '../child.ts';
-import { freePorts } from '../free-ports.ts';
 import { pollUntil } from '../poll.ts';
 import { Database } from '../postgres/database.ts';
 import type { Counts, ServerOptions, Usage } from './contender.ts';

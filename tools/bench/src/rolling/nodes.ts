@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../../../testing/free-port.mjs';
 import { members } from '../raft/cluster.ts';
 import type { MemberOptions } from './member.ts';
 import { isReady } from './ready.ts';

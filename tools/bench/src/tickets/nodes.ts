@@ -1,7 +1,7 @@
 // Runs the shop's three processes, and their database if they use one.
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { freePorts } from '../../../testing/free-port.mjs';
 import { Child } from '../child.ts';
-import { freePorts } from '../free-ports.ts';
 import { cacheDir } from '../on-disk.ts';
 import { pollUntil } from '../poll.ts';
 import { Server } from '../postgres/server.ts';

@@ -1,8 +1,8 @@
 // Manages the processes, directory and database of one trial.
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
+import { freePorts } from '../../../testing/free-port.mjs';
 import { Child } from '../child.ts';
-import { freePorts } from '../free-ports.ts';
 import { cacheDir } from '../on-disk.ts';
 import { Server } from '../postgres/server.ts';
 import type { Calls, MemberOptions, Store, TrialRequest } from './member.ts';

@@ -1,7 +1,7 @@
 // The network of a run. Each node runs in a slot, which has a port, and proxies to the other slots and the database.
 import { join } from 'node:path';
+import { freePorts } from '../../../testing/free-port.mjs';
 import type { Database } from './database.ts';
-import { reservePorts } from './ports.ts';
 import { Proxy } from './proxy.ts';
 
 /** The fourth slot is for a replacement that starts before its predecessor stops. */
@@ -26,7 +26,7 @@ export class Network {
   }
 
   async open(database: Pick<Database, 'socket'> | undefined): Promise<void> {
-    this.#ports = await reservePorts(slots.length);
+    this.#ports = await freePorts(slots.length);
     for (const from of slots) {
       for (const to of slots.filter((slot) => slot !== from)) {
         const proxy = new Proxy(() => ({ host: '127.0.0.1', port: this.portOf(to) }));

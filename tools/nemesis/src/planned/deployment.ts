@@ -1,8 +1,8 @@
 // The machines and the database of a planned run. Each operation follows its steps in the manual.
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { freePorts } from '../../../testing/free-port.mjs';
 import { pollUntil } from '../clock.ts';
-import { reservePorts } from '../cluster/ports.ts';
 import { PostgresProcess, serverEnvironment } from '../cluster/postgres-process.ts';
 import { Scratch } from '../cluster/scratch.ts';
 import type { History } from '../history.ts';
@@ -144,7 +144,7 @@ export class Deployment {
   }
 
   async #addMachine(): Promise<Machine> {
-    const machine = new Machine(`node-${++this.#machineCount}`, await reservePorts(3), this.#context);
+    const machine = new Machine(`node-${++this.#machineCount}`, await freePorts(3), this.#context);
     this.#machines.push(machine);
     void this.#balancer.watch(machine, this.#closing.signal);
     return machine;
