@@ -15,16 +15,11 @@ import {
   type TellSpec,
 } from '@actor/core';
 import {
-  conform,
-  type MessageContent,
-  messageOf,
+  createTransactionOutbox,
   optionRules as rules,
   OptionTable,
   queueNotEnabled,
-  storedNameOf,
   systemCode,
-  TaggedJson,
-  taggedStartContent,
 } from '@actor/core/plugin';
 
 import { rejectCancelledWait } from './connection/cancelled-wait.ts';
@@ -89,7 +84,6 @@ const sqlTransactionSenderKey = '$sql';
 const idMaxBytes = 1_024;
 /** The SQLSTATEs for a missing schema and a missing table. */
 const missingTableSqlStates = new Set<unknown>(['3F000', '42P01']);
-const contentSerializer = new TaggedJson();
 
 const isEntityId = (id: unknown): boolean =>
   typeof id === 'string' && id.isWellFormed() && Buffer.byteLength(id) <= idMaxBytes;
@@ -126,52 +120,14 @@ export function sqlOutbox<M extends Messages>(
 ): SqlOutbox<M> {
   argumentRules.check({ client: target.client, protocol, id });
   const { clusterName, headers } = outboxOptions.read(options);
-  const enqueue =
-    (name: string, isStart = false) =>
-    async (payload: unknown, tags?: RunTags) => {
-      assertValidPayload(protocol, name, payload);
-      const content = encodeContent(
-        { name: storedNameOf(protocol, name), payload, headers, ...(isStart && taggedStartContent(tags)) },
-        target.contentMaxBytes,
-      );
-      await insertMessage(target, clusterName, `${protocol.name}/${id}`, content);
-    };
-  const tells = [...protocol.methods.values()].filter(({ kind }) => kind === 'tell');
-  return {
-    tell: Object.fromEntries(tells.map(({ name }) => [name, enqueue(name)])),
-    ...(protocol.methods.get('run')?.kind === 'ask' && { start: enqueue('run', true) }),
-  } as SqlOutbox<M>;
+  return createTransactionOutbox(protocol, headers, (content, name) => {
+    assertFits(content, name, target.contentMaxBytes);
+    return insertMessage(target, clusterName, `${protocol.name}/${id}`, Buffer.from(content));
+  }) as SqlOutbox<M>;
 }
 
-/** Validates a payload. The schema's output is discarded, because the receiver applies the schema itself. */
-function assertValidPayload(protocol: Protocol, name: string, payload: unknown): void {
-  const schema = protocol.methods.get(name)?.payload;
-  const why = schema === undefined ? undefined : conform(schema, payload).why;
-  if (why === undefined) return;
-  throw new ActorError(
-    'ACTOR_PAYLOAD_INVALID',
-    `The payload of ${protocol.name}.${name} is invalid: ${why}`,
-    {
-      details: { method: name, why },
-      outcome: 'none',
-    },
-  );
-}
-
-function encodeContent({ name, payload, headers, startOptions }: MessageContent, maxBytes: number): Buffer {
-  let bytes: Uint8Array;
-  try {
-    bytes = contentSerializer.encode({
-      name,
-      ...(payload !== undefined && { payload }),
-      ...(headers !== undefined && { headers }),
-      ...(startOptions !== undefined && { startOptions }),
-    });
-  } catch (cause) {
-    const message = `The payload of "${name}" cannot be stored: ${messageOf(cause)}. Send plain data.`;
-    throw new ActorError('ACTOR_NOT_SERIALIZABLE', message, { cause, outcome: 'none' });
-  }
-  if (bytes.length <= maxBytes) return Buffer.from(bytes);
+function assertFits(bytes: Uint8Array, name: string, maxBytes: number): void {
+  if (bytes.length <= maxBytes) return;
   const message = `The message "${name}" has ${bytes.length} bytes, but a queued message may have at most ${maxBytes}. Send less, or raise valueMaxBytes.`;
   throw new ActorError('ACTOR_STORAGE_FULL', message, {
     details: { limitBytes: maxBytes, isValueTooLarge: true },

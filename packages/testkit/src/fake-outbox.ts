@@ -1,25 +1,16 @@
-// Implements `outbox` of the fake database: it builds the messages, and inserts them into the queue of its store.
+// Implements `outbox` of the fake database, which inserts its messages into the queue of its store.
 
-import {
-  ActorError,
-  type Arguments,
-  type AskSpec,
-  type Headers,
-  type Messages,
-  type Protocol,
-  type RunTags,
-  type StateStore,
-  type TellSpec,
+import type {
+  Arguments,
+  AskSpec,
+  Headers,
+  Messages,
+  Protocol,
+  RunTags,
+  StateStore,
+  TellSpec,
 } from '@actor/core';
-import {
-  conform,
-  type MessageContent,
-  messageOf,
-  type NewMessage,
-  storedNameOf,
-  TaggedJson,
-  taggedStartContent,
-} from '@actor/core/plugin';
+import { createTransactionOutbox, type NewMessage, TaggedJson } from '@actor/core/plugin';
 
 /** Queues messages for one entity or workflow run, like `SqlOutbox` from @actor/postgres. */
 export type FakeOutbox<M extends Messages> = {
@@ -57,48 +48,10 @@ export function createFakeOutbox<M extends Messages>(
   headers: Headers | undefined,
   send: (message: PendingMessage) => Promise<void>,
 ): FakeOutbox<M> {
-  const enqueue =
-    (name: string, isStart = false) =>
-    async (payload: unknown, tags?: RunTags) =>
-      send({
-        receiver: `${protocol.name}/${id}`,
-        content: encodeContent(protocol, name, payload, {
-          ...(headers && { headers }),
-          ...(isStart && taggedStartContent(tags)),
-        }),
-      });
-  const tells = [...protocol.methods.values()].filter(({ kind }) => kind === 'tell');
-  return {
-    tell: Object.fromEntries(tells.map(({ name }) => [name, enqueue(name)])),
-    ...(protocol.methods.get('run')?.kind === 'ask' && { start: enqueue('run', true) }),
-  } as FakeOutbox<M>;
-}
-
-function encodeContent(
-  protocol: Protocol,
-  name: string,
-  payload: unknown,
-  otherFields: Partial<MessageContent>,
-): Uint8Array {
-  const schema = protocol.methods.get(name)?.payload;
-  const why = schema === undefined ? undefined : conform(schema, payload).why;
-  if (why !== undefined) {
-    const message = `The payload of ${protocol.name}.${name} is invalid: ${why}`;
-    throw new ActorError('ACTOR_PAYLOAD_INVALID', message, {
-      details: { method: name, why },
-      outcome: 'none',
-    });
-  }
-  try {
-    return contentSerializer.encode({
-      name: storedNameOf(protocol, name),
-      ...(payload !== undefined && { payload }),
-      ...otherFields,
-    });
-  } catch (cause) {
-    const message = `The payload of "${name}" cannot be stored: ${messageOf(cause)}. Send plain data.`;
-    throw new ActorError('ACTOR_NOT_SERIALIZABLE', message, { cause, outcome: 'none' });
-  }
+  const receiver = `${protocol.name}/${id}`;
+  return createTransactionOutbox(protocol, headers, (content) =>
+    send({ receiver, content }),
+  ) as FakeOutbox<M>;
 }
 
 /** Inserts messages into a store's queue. Only a fenced write can do that, so each insert saves an internal key. */

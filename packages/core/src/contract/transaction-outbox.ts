@@ -1,0 +1,60 @@
+// Builds the messages that an application queues in its own database transaction, outside any entity. A store's plugin
+// only has to insert them.
+
+import type { Headers } from './envelope.ts';
+import type { MessageContent } from './message-content.ts';
+import type { RunTags } from './outbox.ts';
+import type { Protocol } from './protocol.ts';
+import { taggedStartContent } from './queued-run-request.ts';
+import { conform } from './standard-schema.ts';
+import { storedNameOf } from './stored-name.ts';
+import { TaggedJson } from './tagged-json.ts';
+import { ActorError } from '../errors.ts';
+import { messageOf } from '../thrown.ts';
+
+/**
+ * Returns the outbox that a store offers for the application's own transactions. It has a function under `tell` for each
+ * tell of the protocol, and `start` if the protocol is a workflow's. Each validates and encodes its message.
+ * @param insert - adds the encoded message to the receiver's queue. `name` is its stored name, for error messages.
+ */
+export function createTransactionOutbox(
+  protocol: Protocol,
+  headers: Headers | undefined,
+  insert: (content: Uint8Array, name: string) => Promise<void>,
+): object {
+  const enqueue =
+    (name: string, isStart = false) =>
+    async (payload: unknown, tags?: RunTags) => {
+      assertValidPayload(protocol, name, payload);
+      const content = {
+        name: storedNameOf(protocol, name),
+        payload,
+        headers,
+        ...(isStart && taggedStartContent(tags)),
+      };
+      await insert(encodeContent(content), content.name);
+    };
+  const tells = [...protocol.methods.values()].filter(({ kind }) => kind === 'tell');
+  return {
+    tell: Object.fromEntries(tells.map(({ name }) => [name, enqueue(name)])),
+    ...(protocol.methods.get('run')?.kind === 'ask' && { start: enqueue('run', true) }),
+  };
+}
+
+/** Validates a payload. The schema's output is discarded, because the receiver applies the schema itself. */
+function assertValidPayload(protocol: Protocol, name: string, payload: unknown): void {
+  const schema = protocol.methods.get(name)?.payload;
+  const why = schema === undefined ? undefined : conform(schema, payload).why;
+  if (why === undefined) return;
+  const message = `The payload of ${protocol.name}.${name} is invalid: ${why}`;
+  throw new ActorError('ACTOR_PAYLOAD_INVALID', message, { details: { method: name, why }, outcome: 'none' });
+}
+
+function encodeContent(content: MessageContent): Uint8Array {
+  try {
+    return new TaggedJson().encode(content);
+  } catch (cause) {
+    const message = `The payload of "${content.name}" cannot be stored: ${messageOf(cause)}. Send plain data.`;
+    throw new ActorError('ACTOR_NOT_SERIALIZABLE', message, { cause, outcome: 'none' });
+  }
+}
