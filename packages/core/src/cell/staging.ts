@@ -11,11 +11,10 @@ import {
   type CollectionReader,
 } from '../contract/collection.ts';
 import { Envelope, type Headers } from '../contract/envelope.ts';
-import type { MessageContent } from '../contract/message-content.ts';
 import type { Method } from '../contract/method.ts';
 import type { OutboxStartOptions } from '../contract/outbox.ts';
 import { ask, protocol as defineProtocol, type Protocol } from '../contract/protocol.ts';
-import { queuedCancelName, queuedStartName } from '../contract/queued-run-request.ts';
+import { queuedCancelName, startContent } from '../contract/queued-run-request.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { formatStoredName, messageVersionOf, storedNameOf } from '../contract/stored-name.ts';
@@ -53,16 +52,20 @@ export function createOutbox(context: StagingContext, protocol: Protocol, id: st
         const address = `entity://${protocol.name}/${id}`;
         const isStart = method.kind === 'ask';
         const read: SendOptions = (isStart ? outboxStartOptions : outboxOptions).read(options);
-        const { onFailure } = read;
-        if (onFailure !== undefined) requireOwnTell(context.cell.protocol, 'onFailure', onFailure);
-        const startOptions = isStart ? toStoredStartOptions(context.cell.protocol, read) : undefined;
+        const { onFailure, onEnd, subject, label } = read;
+        const own = context.cell.protocol;
+        if (onFailure !== undefined) requireOwnTell(own, 'onFailure', onFailure);
+        if (onEnd !== undefined) requireOwnTell(own, 'onEnd', onEnd);
+        const start = isStart
+          ? startContent({ subject, label, onEnd: onEnd && storedNameOf(own, onEnd) })
+          : undefined;
         const why = method.payload && conform(method.payload, payload).why;
         if (why !== undefined) throw invalidPayloadError(address, method, why);
         const headers = interceptedHeaders(context, address, method, payload);
         const version = messageVersionOf(protocol, method.name);
         const content = {
-          name: startOptions ? queuedStartName : formatStoredName({ name: method.name, version }),
-          startOptions,
+          name: start?.name ?? formatStoredName({ name: method.name, version }),
+          startOptions: start?.startOptions,
           payload,
           headers,
           onFailure: onFailure && formatStoredName({ name: onFailure, failedName: method.name, version }),
@@ -84,18 +87,6 @@ export function createOutbox(context: StagingContext, protocol: Protocol, id: st
       stager.send(protocol.name, id, { name: queuedCancelName, payload, headers });
     });
   return { tell, start: sender(run), cancel };
-}
-
-/** Returns undefined if the start has no option that the run needs, so that every release can deliver it. */
-function toStoredStartOptions(
-  own: Protocol,
-  { onFailure: _, ...options }: SendOptions,
-): MessageContent['startOptions'] {
-  const { onEnd } = options;
-  if (onEnd === undefined)
-    return Object.values(options).some((one) => one !== undefined) ? options : undefined;
-  requireOwnTell(own, 'onEnd', onEnd);
-  return { ...options, onEnd: storedNameOf(own, onEnd) };
 }
 
 export function createCollectionItems<T>(

@@ -8,6 +8,7 @@
 //
 // Their version keeps an earlier release from delivering them, and so from ignoring an option.
 
+import { withoutGaps } from '../options/partial-options.ts';
 import { runTagOptions } from './call-options.ts';
 import type { MessageContent } from './message-content.ts';
 import type { RunTags } from './outbox.ts';
@@ -31,7 +32,13 @@ export const queuedCancelName = 'workflow-cancel@2';
 export function taggedStartContent(
   tags: RunTags | undefined,
 ): Pick<MessageContent, 'name' | 'startOptions'> | undefined {
-  const { subject, label } = runTagOptions.read(tags);
-  if ((subject ?? label) === undefined) return undefined;
-  return { name: queuedStartName, startOptions: { ...(subject && { subject }), ...(label && { label }) } };
+  return startContent(runTagOptions.read(tags));
+}
+
+/** Returns the same for validated options. A start without any keeps its plain name, so that every release can deliver it. */
+export function startContent(
+  options: NonNullable<MessageContent['startOptions']>,
+): Pick<MessageContent, 'name' | 'startOptions'> | undefined {
+  const startOptions = withoutGaps(options);
+  return Object.keys(startOptions).length === 0 ? undefined : { name: queuedStartName, startOptions };
 }
