@@ -10,13 +10,12 @@
 // the generation zero.
 
 import { ActorError } from '@actor/core';
+import { keyItemName, toSortableHex } from '@actor/core/internal';
 import { type ItemRange, queuePosition } from '@actor/core/plugin';
 
 const keyMaxBytes = 256;
 
 export const replyGeneration: string = '00'.repeat(8);
-
-const toSortableHex = (number: number): string => number.toString(16).padStart(12, '0');
 
 export const hashEntityKey = (entityKey: string): string => queuePosition(entityKey).slice(0, 16);
 
@@ -85,7 +84,7 @@ export class ItemNames {
   }
 
   nameOfDeduplicationKey(dueMs: number, hash: string): Buffer {
-    return this.withSuffix(`k${toSortableHex(dueMs)}h${hash}`);
+    return this.withSuffix(keyItemName(dueMs, hash));
   }
 
   nameOfKeyBatch(number: number): Buffer {

@@ -3,6 +3,7 @@
 // reply is imported first, as an archived key that expires with the reply. The entity's write makes them all visible.
 
 import type { EntityKey } from '@actor/cluster';
+import { keyItemName } from '@actor/core/internal';
 import type { RoutedRecord } from './file-records.ts';
 
 function hasState({ text }: RoutedRecord): boolean {
@@ -26,7 +27,7 @@ export class ReplyKeys {
       if (record.record !== 'reply' || windows === undefined) continue;
       const { key, expiresMs } = JSON.parse(record.text) as { key: string; expiresMs: number };
       windows.add(expiresMs);
-      const name = `k${expiresMs.toString(16).padStart(12, '0')}h${key}`;
+      const name = keyItemName(expiresMs, key);
       const { type, id } = record.entity ?? {};
       yield {
         ...record,
