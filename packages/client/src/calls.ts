@@ -6,6 +6,7 @@ import { generateKey } from './platform.ts';
 import { createRetryBackoff, request } from './request.ts';
 import type { CallHeader } from './send-queue.ts';
 import type { Session } from './session.ts';
+import { startStopwatch } from './stopwatch.ts';
 import { reliablePrefix } from './wire/frames.ts';
 
 export interface CallTarget {
@@ -78,15 +79,13 @@ async function sendReliably(
   const retry = createRetryBackoff(session, deadlineMs, signal);
   let mayHaveRun = false;
   const generated = options.key ? undefined : { total: Math.min(timeoutMs, frameTimeoutMaxMs), age: noAge };
-  let firstSent: readonly [monotonicMs: number, wallMs: number] | undefined;
+  let sinceSentMs: (() => number) | undefined;
   const stamp = (text: string): string | undefined => {
-    const [monotonicMs, wallMs] = [runtime.monotonicMs(), runtime.wallMs?.() ?? 0];
-    if (!firstSent) {
-      firstSent = [monotonicMs, wallMs];
+    if (!sinceSentMs) {
+      sinceSentMs = startStopwatch(runtime, true);
       return text;
     }
-    // The monotonic clock may stand still while the device sleeps, but the key expires meanwhile.
-    const ageMs = Math.ceil(Math.max(monotonicMs - firstSent[0], wallMs - firstSent[1]));
+    const ageMs = Math.ceil(sinceSentMs());
     return ageMs > timeoutMs + lateRetryMaxMs
       ? undefined
       : text.replace(`,"age":${noAge}`, `,"age":${ageMs}`);
@@ -109,7 +108,7 @@ async function sendReliably(
       // failed.
       mayHaveRun ||= (error as ActorError).outcome === 'unknown';
       if (mayHaveRun) (error as { outcome: string }).outcome = 'unknown';
-      else firstSent = undefined;
+      else sinceSentMs = undefined;
       await retry(error);
     }
   }

@@ -35,7 +35,7 @@ export const browserGlobals = globalThis as BrowserGlobals;
 export const platformFetch = (url: string, init: RequestInit): Promise<Response> => fetch(url, init);
 
 /** The longest delay that `setTimeout` supports. A longer one fires immediately. */
-const timerMaxMs = 2 ** 31 - 1;
+export const timerMaxMs: number = 2 ** 31 - 1;
 
 export const platformRuntime: ClientRuntime = {
   after(ms, body) {

@@ -4,13 +4,12 @@
 import { ActorError, isActorError, type Outcome, type ReliableOptions } from '@actor/core';
 import { isStoredAnswer } from '../failure.ts';
 import { invalidOption } from '../options.ts';
-import type { ClientRuntime } from '../platform.ts';
+import { timerMaxMs } from '../platform.ts';
 import { createRetryBackoff } from '../request.ts';
+import { startStopwatch } from '../stopwatch.ts';
 import { encodeCall, type FetchTarget } from './encoded-call.ts';
 import { type FetchSettings, resolveUrl } from './options.ts';
 import { post, type ReplyForm } from './post.ts';
-
-const timeoutMaxMs = 2 ** 31 - 1;
 
 export async function call(
   settings: FetchSettings,
@@ -20,7 +19,7 @@ export async function call(
 ): Promise<unknown> {
   const { runtime } = settings;
   const { kind } = target;
-  const timeoutMs = Math.min(givenMs ?? (kind === 'reliable' ? 60_000 : settings.askTimeoutMs), timeoutMaxMs);
+  const timeoutMs = Math.min(givenMs ?? (kind === 'reliable' ? 60_000 : settings.askTimeoutMs), timerMaxMs);
   if (!(timeoutMs > 0)) throw invalidOption('timeoutMs must be positive.');
   signal?.throwIfAborted();
   const { route, headers, body } = encodeCall(runtime, target, payload, { key, timeoutMs });
@@ -107,14 +106,4 @@ async function authorize(
       await retry(error);
     }
   }
-}
-
-/**
- * Reads both clocks for a call with a key, because the monotonic one may stand still while the process is suspended and
- * the key expires. A read must not use the wall clock: with `cacheComponents`, that fails the build of a Next.js page.
- */
-function startStopwatch(runtime: ClientRuntime, hasKey: boolean): () => number {
-  const wallMs = (): number => (hasKey ? runtime.wallMs?.() : undefined) ?? 0;
-  const [monotonicStartMs, wallStartMs] = [runtime.monotonicMs(), wallMs()];
-  return () => Math.max(runtime.monotonicMs() - monotonicStartMs, wallMs() - wallStartMs);
 }
