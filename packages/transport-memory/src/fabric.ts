@@ -3,14 +3,11 @@
 // fabric never loses, delays or reorders frames; use the testkit's fault network to inject faults.
 
 import { ActorError, formatAddress, type NodeAddress, parseAddress } from '@actor/core';
-import type { PeerIdentity } from '@actor/core/plugin';
 import type { LinkOwner, MemoryLink } from './link.ts';
 
 /** The interface that a bound transport exposes to the fabric. */
 export interface MemoryEndpoint extends LinkOwner {
   readonly clusterName: string;
-  /** Returns the open link to exactly this incarnation of the peer, if there is one. */
-  linkWith(peer: PeerIdentity): MemoryLink | undefined;
   /** Performs the handshake check. Returns the error that refuses the link, or undefined to accept it. */
   refuses(other: MemoryEndpoint): ActorError | undefined;
   /** Hands this endpoint its end of a newly created link. */

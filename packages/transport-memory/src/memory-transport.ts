@@ -165,7 +165,6 @@ export class MemoryTransport implements Transport {
       identity: { nodeId, incarnation, address },
       runtime,
       queueMaxBytes: this.#queueMaxBytes,
-      linkWith: (peer) => this.#findOpenLink(peer),
       refuses: (other) => this.#checkPeer(other),
       attach: (link) => this.#attachLink(link),
       vanish: () => this.#crash(),

@@ -138,10 +138,6 @@ export class SendQueue {
     );
   }
 
-  get envelopeCount(): number {
-    return this.#writer.count;
-  }
-
   /**
    * Writes a tell, or the ask or stream of `request`. The caller must notify the session driver afterwards.
    * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE, ACTOR_FRAME_TOO_LARGE, or ACTOR_SEND_QUEUE_FULL if too
