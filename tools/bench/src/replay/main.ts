@@ -59,18 +59,16 @@ async function measure(dir: string, isOnDisk: boolean): Promise<string[]> {
   let value = randomBytes(stateBytes);
   await first.store.load(key, 1);
   await first.store.save(key, value, { epoch: 1, version: 1 });
-  let next = Buffer.from(value);
   const saves: Promise<void>[] = [];
   const cpuBeforeMs = cpuMs();
   for (let change = 1; change <= changeCount; change += 1) {
     const at = (change * 7_919) % (stateBytes - 4);
+    const next = Buffer.from(value);
     next.writeUInt32BE(change, at);
     saves.push(
       first.store.save(key, next, { epoch: 1, version: change + 1 }, { replaces: { value, by: next } }),
     );
-    // The store has copied the bytes, so the two buffers can swap roles.
-    value.writeUInt32BE(change, at);
-    [value, next] = [next, value];
+    value = next;
     if (saves.length === batchSize || change === changeCount) await Promise.all(saves.splice(0));
   }
   const changeMs = (cpuMs() - cpuBeforeMs) / changeCount;
