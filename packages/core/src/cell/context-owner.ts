@@ -4,12 +4,14 @@
 
 import type { Definition } from './behaviour.ts';
 import type { Actor, SaveOptions, SpawnOptions } from '../contract/actor.ts';
+import type { Headers, Message } from '../contract/envelope.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { ActorRef } from '../contract/ref.ts';
+import type { ReminderTime, WakeOptions } from '../contract/reminder.ts';
 import type { MessageOrigin } from './message-scope.ts';
 import type { Kernel } from '../kernel/kernel.ts';
-import type { Tenure } from '../kernel/tenure.ts';
+import type { KeptState, Tenure } from '../kernel/tenure.ts';
 import type { PendingWork } from '../kernel/pending-work.ts';
 import type { Logger } from '../runtime/logger.ts';
 import type { SystemCommand } from './system-command.ts';
@@ -76,7 +78,7 @@ export interface ContextOwner {
   /** The id of the running invocation, or 0 if the actor is idle. */
   readonly runId: number;
   /** Undefined for a plain actor and a `durable()` entity. */
-  readonly saveGuard?: SaveGuard;
+  readonly explicitSaves?: ExplicitSaves;
 
   spawn(actor: Actor, options?: SpawnOptions & { readonly args?: unknown }): ContextOwner;
   /**
@@ -92,29 +94,32 @@ export interface ContextOwner {
   timers(): Timers;
 }
 
-/** Keeps the explicit saves of an `entity()` or `actor()` from storing half of a handler's change. */
-export interface SaveGuard {
+/** The `ctx` object whose method was called. */
+export interface StoreCaller {
+  /** The context that holds the state. */
+  readonly root: KeptState;
+  readonly headers: Headers | undefined;
+  readonly belongsToRunningHandler: boolean;
+  peekState(): unknown;
+  /** Applies a recorded event to the state, and adds the deduplication key of its message. */
+  applyRecordedEvent(event: unknown, receipt: string | undefined): void;
+  /** Adds a deduplication key if the save succeeds, and settles like that save. */
+  addDeduplicationKeyWhenSaved(receipt: string, saved: Promise<void>): Promise<void>;
+}
+
+/** The part of `ctx` that only an entity with explicit saves has. The folder `explicit-saves` implements it. */
+export interface ExplicitSaves {
+  save(ctx: StoreCaller, options: SaveOptions | undefined): Promise<void>;
+  record(ctx: StoreCaller, event: unknown, options: WakeOptions | undefined): Promise<void>;
+  delete(ctx: StoreCaller): Promise<void>;
+  remind(ctx: StoreCaller, name: string, time: ReminderTime, message: Message): Promise<void>;
+  forget(ctx: StoreCaller, name: string): Promise<void>;
   /**
    * Runs `body`, which stages an outbox message or a collection change. The running handler is all-or-nothing from
    * then on, unless the calling code is background work.
    * @param usesHandlerContext - true if the caller uses the `ctx` object of the running message handler
    */
   stage<T>(usesHandlerContext: boolean, body: () => T): T;
-  /**
-   * Called before each `ctx.save()`, `ctx.record()` and `ctx.delete()`. Returns undefined if the write may
-   * start now.
-   *
-   * Background work may try to save while a handler is halfway through changes that must be stored together.
-   * The method then returns a promise. The caller must await the promise and call this method again.
-   */
-  beforeWrite(usesHandlerContext: boolean): Promise<void> | undefined;
-  /**
-   * Returns true if the calling code belongs to an all-or-nothing invocation, so that its reminder change must be staged.
-   * @throws {@link ActorError} ACTOR_TERMINATED if that invocation has been rolled back.
-   */
-  stagesReminder(usesHandlerContext: boolean): boolean;
-  /** Called when a save that started during the invocation with this id has been rejected. */
-  onSaveRejected(runId: number): void;
   /** Called before an invocation first accesses the state, with the id of the last one that did, or 0 for other code. */
   beforeStateUse(earlierRunId: number): void;
   /** True if the running handler has staged something since its last write, or may still do so. */
@@ -124,6 +129,4 @@ export interface SaveGuard {
    * queue, and returns that message's receipt. Returns undefined if the caller is not such a handler.
    */
   takeQueuedReceipt(): string | undefined;
-  /** Wraps the `within` option of a save, so that the saving handler can't stage anything during its transaction. */
-  guardTransaction(within: NonNullable<SaveOptions['within']>): SaveOptions['within'];
 }

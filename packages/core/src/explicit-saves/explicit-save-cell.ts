@@ -9,14 +9,24 @@ import type { RunFailure } from '../cell/activity.ts';
 import type { HandlerEntry } from '../cell/behaviour.ts';
 import type { CellContext } from '../cell/cell-context.ts';
 import { Cell } from '../cell/cell.ts';
-import type { SaveGuard } from '../cell/context-owner.ts';
+import type { ExplicitSaves, StoreCaller } from '../cell/context-owner.ts';
 import type { Mailbox } from '../cell/mailbox.ts';
 import type { ViewedState } from '../cell/view-values.ts';
 import type { SaveOptions } from '../contract/actor.ts';
+import type { Message } from '../contract/envelope.ts';
+import type { ReminderTime, WakeOptions } from '../contract/reminder.ts';
 import type { Supervision, SupervisionDecision } from '../contract/supervision.ts';
 import { ActorError, isActorError } from '../errors.ts';
 import { FeedSource } from '../feed.ts';
 import type { MessageCounts } from '../kernel/counts.ts';
+import {
+  deleteAfterHandler,
+  forgetReminder,
+  type SavingCell,
+  setReminder,
+  writeEvent,
+  writeState,
+} from './save-methods.ts';
 import { StagingHistory } from './staging-history.ts';
 import { UnitOfWork } from './unit-of-work.ts';
 import { handlerFailedError } from './waiting-writes.ts';
@@ -25,7 +35,7 @@ import { handlerFailedError } from './waiting-writes.ts';
 const copyMaxBytes = 4_096;
 const definitionsWarnedOfSecondWrite = new WeakSet<object>();
 
-export class ExplicitSaveCell extends Cell implements SaveGuard {
+export class ExplicitSaveCell extends Cell implements ExplicitSaves, SavingCell {
   private readonly stagingHistory: StagingHistory = StagingHistory.of(this.blueprint);
   private unit: UnitOfWork | undefined = undefined;
   /** The id of the last invocation that has saved or recorded. */
@@ -35,8 +45,28 @@ export class ExplicitSaveCell extends Cell implements SaveGuard {
   /** The id of the last invocation that found a state which other code had used since the last write. */
   private inheritingRunId = 0;
 
-  get saveGuard(): SaveGuard {
+  get explicitSaves(): ExplicitSaves {
     return this;
+  }
+
+  save(ctx: StoreCaller, options: SaveOptions | undefined): Promise<void> {
+    return writeState(this, ctx, options);
+  }
+
+  record(ctx: StoreCaller, event: unknown, options: WakeOptions | undefined): Promise<void> {
+    return writeEvent(this, ctx, event, options);
+  }
+
+  delete(ctx: StoreCaller): Promise<void> {
+    return deleteAfterHandler(this, ctx);
+  }
+
+  remind(ctx: StoreCaller, name: string, time: ReminderTime, message: Message): Promise<void> {
+    return setReminder(this, ctx, name, time, message);
+  }
+
+  forget(ctx: StoreCaller, name: string): Promise<void> {
+    return forgetReminder(this, ctx, name);
   }
 
   protected override followCommits(): ViewedState | undefined {
