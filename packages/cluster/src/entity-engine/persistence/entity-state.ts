@@ -13,14 +13,14 @@ import {
 } from '@actor/core/internal';
 import type { StateTimes, StoredState } from '@actor/core/plugin';
 import { type Commit, enqueueCommit, markersOf } from './commit.ts';
-import { CommittedCopy } from './committed-copy.ts';
+import { CommittedCopy } from '../explicit-saves/committed-copy.ts';
 import type { ReminderWriteWrapper, RowOption } from './contributors.ts';
 import { writeCommittedEvent, writeEvent } from './event-write.ts';
 import { unknownStateError } from './fenced-writer.ts';
 import { KeyExpiries } from './key-expiries.ts';
 import { countKeysToKeep, type KeyArchivingWrite, type KeyMove, type MovedKeys } from './key-move.ts';
 import { confirmEpoch, loadInEpoch, reloadUnlessLost } from './load-epoch.ts';
-import { createStateComparer } from './state-comparer.ts';
+import { createStateComparer } from '../explicit-saves/state-comparer.ts';
 import { blankTombstone, type Tombstone } from './stored-entry.ts';
 import type {
   DeleteEntity,

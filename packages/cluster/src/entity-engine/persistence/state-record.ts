@@ -4,7 +4,7 @@
 import type { AppendOptions, SaveWriteOptions, StoredState } from '@actor/core/plugin';
 import { markersOf } from './commit.ts';
 import type { ReminderWriteWrapper, RowContributor, RowOption } from './contributors.ts';
-import { EventDryRun } from './event-dry-run.ts';
+import { EventDryRun } from '../explicit-saves/event-dry-run.ts';
 import { FencedWriter, type FencedWriteOptions } from './fenced-writer.ts';
 import { reclaimEmptyKey } from './load-epoch.ts';
 import type { Markers } from './stored-entry.ts';

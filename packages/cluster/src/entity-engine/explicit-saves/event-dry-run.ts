@@ -2,7 +2,7 @@
 // throws must not reach the store. If the node crashed before a second write removed that event, the entity
 // could never be loaded again.
 
-import type { StateFormat } from './state-format.ts';
+import type { StateFormat } from '../persistence/state-format.ts';
 
 export class EventDryRun {
   readonly #format: Pick<StateFormat, 'copyState' | 'applyEvent'>;

@@ -2,8 +2,8 @@
 // a save would store the same bytes for them.
 
 import type { StateComparer } from '@actor/core/internal';
-import type { StateFormat } from './state-format.ts';
-import type { StoredParts } from './stored-parts.ts';
+import type { StateFormat } from '../persistence/state-format.ts';
+import type { StoredParts } from '../persistence/stored-parts.ts';
 
 /**
  * Creates a comparer for the data that is stored at this moment.

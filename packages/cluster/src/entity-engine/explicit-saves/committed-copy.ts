@@ -2,8 +2,8 @@
 // it is what a load would restore, whatever handlers have done to the state in memory.
 
 import type { CommittedState } from '@actor/core/internal';
-import type { StateFormat } from './state-format.ts';
-import type { StoredParts } from './stored-parts.ts';
+import type { StateFormat } from '../persistence/state-format.ts';
+import type { StoredParts } from '../persistence/stored-parts.ts';
 
 export class CommittedCopy implements CommittedState {
   readonly #format: StateFormat;
