@@ -14,6 +14,7 @@ import {
   type StateStoreOptions,
 } from '@actor/core';
 import { RandomStream, Simulation } from '@actor/core/testkit';
+import { ExplicitSaveState } from '../../src/entity-engine/explicit-saves/explicit-save-state.ts';
 import { StoreAdapter } from '../../src/entity-engine/persistence/store-adapter.ts';
 import { EntityState } from '../../src/entity-engine/persistence/entity-state.ts';
 import type { EntityStateOptions, StateHolder } from '../../src/entity-engine/persistence/state-holder.ts';
@@ -41,7 +42,7 @@ export function stateLoads(options: Omit<EntityStateOptions, 'key' | 'runtime'>)
   return {
     async load(key, epoch, holder) {
       const onLost = (): void => void lostStates.add(state);
-      const state = await EntityState.load(
+      const state = await (options.isList === true ? EntityState : ExplicitSaveState).load(
         { ...options, key, runtime, holder: { onLost, ...holder } },
         epoch,
       );

@@ -6,7 +6,8 @@ import type { BridgePort, KeptState } from '@actor/core/internal';
 import { type Serializer, type StoredState, TaggedJson } from '@actor/core/plugin';
 
 import { reminderListRules, ReminderList } from '../reminders/reminder-list.ts';
-/* oxlint-disable no-restricted-imports -- chooses the code for stores of earlier releases */
+/* oxlint-disable no-restricted-imports -- chooses the code for explicit saves, and for stores of earlier releases */
+import { ExplicitSaveState } from '../explicit-saves/explicit-save-state.ts';
 import { ReminderMigration } from '../legacy/reminder-migration.ts';
 import { UnnamedStates } from '../legacy/unnamed-states.ts';
 /* oxlint-enable no-restricted-imports */
@@ -277,8 +278,11 @@ export class EntityTypeStore {
    * start with such a load, so none of them runs on the wrong store or during an import.
    */
   async #loadRecord({ number, epoch }: Shard, options: LoadStateOptions): Promise<EntityState> {
+    const savesExplicitly = options.isList !== true && !('isDurable' in this.#options.config.actor);
     try {
-      return await this.ifOpen(() => EntityState.load(options, epoch));
+      return await this.ifOpen(() =>
+        (savesExplicitly ? ExplicitSaveState : EntityState).load(options, epoch),
+      );
     } catch (error) {
       const { ownership, config } = this.#options;
       const { epoch: seen } = isActorError(error, 'ACTOR_LEASE_LOST') ? error.details : {};

@@ -8,25 +8,27 @@ import type { StoredParts } from '../persistence/stored-parts.ts';
 export class CommittedCopy implements CommittedState {
   readonly #format: StateFormat;
   readonly #initial: () => unknown;
+  readonly #onCommit: () => void;
   #parts: StoredParts;
   /** The number of committed events. `#parts` may already hold one more, which its write can still retract. */
   #eventCount: number;
   #copy: { readonly state: unknown; readonly eventCount: number } | undefined;
 
-  constructor(format: StateFormat, initial: () => unknown, parts: StoredParts) {
+  constructor(format: StateFormat, initial: () => unknown, parts: StoredParts, onCommit: () => void) {
+    this.#onCommit = onCommit;
     this.#format = format;
     this.#initial = initial;
     this.#parts = parts;
     this.#eventCount = parts.events.length;
   }
 
-  /** Takes note of what is stored after a write has ended. Returns true if that has changed. */
-  advance(parts: StoredParts): boolean {
-    if (parts === this.#parts && parts.events.length === this.#eventCount) return false;
+  /** Takes note of what is stored after a write has ended, and calls `onCommit` if that has changed. */
+  advance(parts: StoredParts): void {
+    if (parts === this.#parts && parts.events.length === this.#eventCount) return;
     if (parts !== this.#parts) this.release();
     this.#parts = parts;
     this.#eventCount = parts.events.length;
-    return true;
+    this.#onCommit();
   }
 
   read(): unknown {

@@ -31,13 +31,13 @@ export interface Commit {
    * no state, and losing the whole write is harmless.
    */
   readonly token: string | undefined;
-  /** The reminder changes of the write, if they are not given as options. */
+  /** The reminder changes of the write. */
   readonly withReminders?: ReminderWriteWrapper | undefined;
   /** The events that a snapshot or tombstone includes, for a store that retains them. */
   readonly history?: readonly Uint8Array[] | undefined;
   /** The state after an event that a transaction has already applied. */
   readonly stateAfterEvent?: unknown;
-  /** The application's transaction around a snapshot or tombstone, if it is not given as an option. */
+  /** The application's transaction around a snapshot or tombstone. */
   readonly within?: SaveOptions['within'];
   /** Called once the write has been stored. */
   readonly onStored: () => void;

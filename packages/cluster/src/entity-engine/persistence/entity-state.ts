@@ -1,26 +1,17 @@
 // Loads and writes the stored state of one active entity: a snapshot, and the events that were recorded since
 // that snapshot. Only the node that loaded the state last can write it. Every snapshot includes all events
 // that were acknowledged before it. Per-shard lists, such as the list of remembered entities, are stored in
-// the same way.
+// the same way. explicit-saves/ extends this class for `entity()`.
 
-import {
-  isOfReminder,
-  type KeepOptions,
-  type KeptEvent,
-  type KeptState,
-  type StateComparer,
-  type StateKeeper,
-} from '@actor/core/internal';
+import { isOfReminder, type KeptEvent, type KeptState, type StateKeeper } from '@actor/core/internal';
 import type { StateTimes, StoredState } from '@actor/core/plugin';
 import { type Commit, enqueueCommit, markersOf } from './commit.ts';
-import { CommittedCopy } from '../explicit-saves/committed-copy.ts';
 import type { ReminderWriteWrapper, RowOption } from './contributors.ts';
-import { writeCommittedEvent, writeEvent } from './event-write.ts';
+import { type EventWrite, writeCommittedEvent, writeListEvent } from './event-write.ts';
 import { unknownStateError } from './fenced-writer.ts';
 import { KeyExpiries } from './key-expiries.ts';
 import { countKeysToKeep, type KeyArchivingWrite, type KeyMove, type MovedKeys } from './key-move.ts';
 import { confirmEpoch, loadInEpoch, reloadUnlessLost } from './load-epoch.ts';
-import { createStateComparer } from '../explicit-saves/state-comparer.ts';
 import { blankTombstone, type Tombstone } from './stored-entry.ts';
 import type {
   DeleteEntity,
@@ -30,7 +21,7 @@ import type {
   StateStorage,
 } from './state-holder.ts';
 import type { SavedState } from './state-format.ts';
-import { StateRecord } from './state-record.ts';
+import { type RecordListener, StateRecord } from './state-record.ts';
 import { fitsInSnapshot, requireRoomForEvent, storedEventBytes } from './state-sizes.ts';
 import type { StoredParts } from './stored-parts.ts';
 
@@ -41,7 +32,7 @@ interface PendingEvent {
   isApplied: boolean;
 }
 
-export class EntityState implements StateKeeper {
+export class EntityState implements StateKeeper, RecordListener {
   readonly #options: EntityStateOptions;
   /**
    * The ownership epoch that is sent with each write. The store rejects the write if another node has loaded
@@ -68,10 +59,10 @@ export class EntityState implements StateKeeper {
    * @throws any error of the store.
    */
   static load(options: LoadStateOptions, epoch: number | undefined): Promise<EntityState> {
-    return loadInEpoch(options, epoch, (...loaded) => new EntityState(options, ...loaded));
+    return loadInEpoch(options, epoch, (...loaded) => new this(options, ...loaded));
   }
 
-  private constructor(
+  protected constructor(
     options: EntityStateOptions,
     epoch: number,
     loaded: StoredState,
@@ -80,12 +71,18 @@ export class EntityState implements StateKeeper {
     this.epoch = epoch;
     this.times = loaded.times;
     this.#options = options;
-    this.#record = new StateRecord(options, epoch, loaded);
+    this.#record = new StateRecord(options, epoch, loaded, this);
     const { events, snapshot } = this.#record.parts;
     const last = options.isList === true ? undefined : (events.at(-1) ?? snapshot);
     this.#isMigrated = snapshot !== undefined && !options.format.isCurrent(snapshot);
     this.isDamaged = wasDiscarded;
     this.#record.outboxMarker = last && options.format.readOutboxMarker(last, () => (this.isDamaged = true));
+  }
+
+  onCallEnded?(): void;
+
+  protected get stateRecord(): StateRecord {
+    return this.#record;
   }
 
   /** Resolves with true if the store supports collection items. */
@@ -105,14 +102,12 @@ export class EntityState implements StateKeeper {
     // The actor has restarted while a write was in flight, so only a new load can show what is stored.
     if (this.#record.writer.isBusy) throw this.#record.writer.markStateUnknown(unknownStateError());
     this.#record.createInitialState = initial;
-    this.#record.dryRun?.reset();
     this.#isRestoredFromSnapshot = false;
     const { format, key, missingFields } = this.#options;
     const stored = format.replay(this.stored.snapshot, this.stored.events, initial, (snapshot) => {
       this.#isRestoredFromSnapshot = true;
       missingFields?.check(key, snapshot, initial);
     });
-    this.#record.unstoredBase = this.#hasStoredBase ? undefined : format.copyBase(stored.state);
     const policy = this.#options.holder?.keyPolicy;
     if (policy !== undefined && stored.expiries !== undefined)
       this.#record.keyExpiries = new KeyExpiries(policy, stored.expiries);
@@ -120,17 +115,6 @@ export class EntityState implements StateKeeper {
       state: stored.state,
       receipts: this.#movedKeys?.withoutMoved(stored.receipts) ?? stored.receipts,
     };
-  }
-
-  followCommits(initial: () => unknown, onCommit: () => void): CommittedCopy {
-    const copy = new CommittedCopy(this.#options.format, initial, this.stored);
-    this.#record.writer.afterEachCall(() => copy.advance(this.stored) && onCommit());
-    return copy;
-  }
-
-  comparer(): StateComparer {
-    const stored = this.#record.writer.canWrite ? this.stored : undefined;
-    return createStateComparer(this.#options.format, stored, this.#record.createInitialState);
   }
 
   findReceipt(
@@ -147,12 +131,15 @@ export class EntityState implements StateKeeper {
   }
 
   /** Removes the keys that are no longer needed from the actor, and returns the others. */
-  #dropExpiredKeys({ receipts, releaseReceipts }: KeptState): readonly string[] {
+  protected dropExpiredKeys(
+    state: KeptState,
+    receipts: Iterable<string> = state.receipts,
+  ): readonly string[] {
     const all = [...receipts];
     if (all.length === 0) return all;
     const expired = new Set(this.keyExpiries?.takeExpired(all));
     for (const receipt of this.#options.reminders?.finishedKeysAmong(all) ?? []) expired.add(receipt);
-    releaseReceipts?.(expired);
+    state.releaseReceipts?.(expired);
     return all.filter((receipt) => !expired.has(receipt));
   }
 
@@ -166,26 +153,45 @@ export class EntityState implements StateKeeper {
     return this.#options.holder?.keyDestination?.()?.planMove(write, keptCount, this.keyExpiries);
   }
 
-  async save(
-    state: SavedState,
-    options?: KeepOptions,
-    commit: Commit | undefined = this.#options.holder?.changes?.take(state.receipts),
-  ): Promise<void> {
-    if (commit === undefined) await this.#record.writer.enqueue(this.#prepareSave(state, options));
-    else
-      await this.#enqueueCommit(commit, () =>
-        this.#prepareSave({ ...state, receipts: commit.receipts }, options, commit),
-      );
+  /** Stores a snapshot of a per-shard list. */
+  async save(state: KeptState): Promise<void> {
+    await this.#record.writer.enqueue(this.prepareSave({ ...state, receipts: this.dropExpiredKeys(state) }));
+  }
+
+  /** Stores an event of a per-shard list, and then applies it. */
+  async record(event: KeptEvent, state: KeptState, apply: (event: unknown) => void): Promise<void> {
+    await this.#record.writer.enqueue(this.prepareRecord(event, state, apply, writeListEvent));
+  }
+
+  /** Stores the state after one or more transactions, together with their other changes. */
+  async commitSnapshot(state: SavedState, commit: Commit): Promise<void> {
+    await this.enqueueCommit(commit, () => {
+      const receipts = this.dropExpiredKeys(state, commit.receipts);
+      return this.prepareSave({ ...state, receipts }, commit);
+    });
+  }
+
+  /** Stores an event that a transaction has already applied to `before`, together with its other changes. */
+  async commitEvent(event: unknown, before: KeptState, commit: Commit): Promise<void> {
+    await this.enqueueCommit(commit, () =>
+      this.prepareRecord(
+        { event, receipt: commit.receipts[0] },
+        before,
+        () => {},
+        writeCommittedEvent,
+        commit,
+      ),
+    );
   }
 
   /** Encodes a snapshot now, because the actor may change its state while earlier writes finish. Returns the write. */
-  #prepareSave(given: SavedState, options: KeepOptions | undefined, commit?: Commit): () => Promise<unknown> {
-    const state = { ...given, receipts: this.#dropExpiredKeys(given), expiries: this.keyExpiries?.times };
+  protected prepareSave(
+    given: SavedState & Pick<Commit, 'receipts'>,
+    commit?: Commit,
+    { within, withReminders }: Pick<Commit, 'within' | 'withReminders'> = commit ?? {},
+  ): () => Promise<unknown> {
+    const state = { ...given, expiries: this.keyExpiries?.times };
     if (this.#isMigrated) state.isChecked = false;
-    const within = commit?.within ?? options?.within;
-    const withReminders =
-      commit?.withReminders ??
-      this.#options.reminders?.wrapperForSave(options ?? (within && { within }), state.receipts);
     const history = commit?.history;
     const move = this.#planKeyMove({
       state,
@@ -225,35 +231,18 @@ export class EntityState implements StateKeeper {
     return move?.track(write) ?? write;
   }
 
-  async record(
+  /** Encodes an event now, and returns the function that stores it with `writeEvent`. */
+  protected prepareRecord(
     event: KeptEvent,
     state: KeptState,
     applyEvent: (event: unknown) => void,
-    options?: KeepOptions,
-    commit: Commit | undefined = this.#options.holder?.changes?.take(
-      event.receipt === undefined ? [] : [event.receipt],
-    ),
-  ): Promise<void> {
-    if (commit === undefined)
-      await this.#record.writer.enqueue(this.#prepareRecord(event, state, applyEvent, options));
-    else
-      await this.#enqueueCommit(commit, () =>
-        this.#prepareRecord({ ...event, receipt: commit.receipts[0] }, state, applyEvent, options, commit),
-      );
-  }
-
-  #prepareRecord(
-    event: KeptEvent,
-    state: KeptState,
-    applyEvent: (event: unknown) => void,
-    options: KeepOptions | undefined,
+    writeEvent: (record: StateRecord, event: EventWrite) => Promise<void>,
     commit?: Commit,
+    withReminders: ReminderWriteWrapper | undefined = commit?.withReminders,
   ): () => Promise<void> {
     const { format } = this.#options;
-    const withReminders =
-      commit?.withReminders ?? this.#options.reminders?.wrapperForSave(options, [event.receipt]);
     if (event.receipt !== undefined) {
-      this.#dropExpiredKeys(state);
+      this.dropExpiredKeys(state);
       this.keyExpiries?.start(event.receipt);
     }
     const move =
@@ -278,8 +267,7 @@ export class EntityState implements StateKeeper {
         requireRoomForEvent(this.#options, this.stored, state, (snapshot) =>
           this.#record.encodeReplayed({ snapshot, events: [bytes] }),
         );
-        const writeOne = commit === undefined ? writeEvent : writeCommittedEvent;
-        await writeOne(this.#record, {
+        await writeEvent(this.#record, {
           bytes,
           state,
           apply,
@@ -306,7 +294,7 @@ export class EntityState implements StateKeeper {
     const { format } = this.#options;
     const marker = this.#nextOutboxMarker;
     const markers = markersOf(marker, commit);
-    return this.#enqueueCommit(commit, () => async () => {
+    return this.enqueueCommit(commit, () => async () => {
       const { changes } = commit;
       const isBlank = this.isEmpty || this.tombstone !== undefined;
       // This replay may differ from the state in memory, so it is no base for the next event.
@@ -371,7 +359,7 @@ export class EntityState implements StateKeeper {
       this.#movedKeys?.withRecentlyMoved(copied).then(writeWith) ?? writeWith(copied);
     return commit === undefined
       ? this.#record.writer.enqueue(write)
-      : this.#enqueueCommit(commit, () => write);
+      : this.enqueueCommit(commit, () => write);
   }
 
   /**
@@ -417,7 +405,7 @@ export class EntityState implements StateKeeper {
     return (this.#options.holder?.changes ?? this).outboxMarker;
   }
 
-  #enqueueCommit<T>(commit: Commit, prepare: () => () => Promise<T>): Promise<T> {
+  protected enqueueCommit<T>(commit: Commit, prepare: () => () => Promise<T>): Promise<T> {
     return enqueueCommit(this.#record.writer, commit, () => {
       const write = prepare();
       const { store } = this.#options;
@@ -489,10 +477,10 @@ export class EntityState implements StateKeeper {
    * at the next load, so no event may build on them.
    */
   requireStoredBase(): void {
-    this.#record.needsSnapshot ||= !this.#hasStoredBase;
+    this.#record.needsSnapshot ||= !this.hasStoredBase;
   }
 
-  get #hasStoredBase(): boolean {
+  protected get hasStoredBase(): boolean {
     return (
       this.#isRestoredFromSnapshot && this.stored.all.every((part) => this.#options.format.isCurrent(part))
     );

@@ -29,6 +29,11 @@ export interface FencedWriteOptions {
   readonly historyCount?: number | undefined;
 }
 
+export interface QueueListener {
+  /** Called whenever a call of `enqueue` has ended, before its caller and the next call continue. */
+  onCallEnded?(): void;
+}
+
 export class FencedWriter {
   readonly #target: WriteTarget;
   readonly #onLost: (why: unknown) => void;
@@ -39,7 +44,7 @@ export class FencedWriter {
   /** The number of queued or running calls. */
   #pendingCalls = 0;
   #queueTail: Promise<void> | undefined;
-  #afterEachCall: (() => unknown) | undefined;
+  readonly #listener: QueueListener | undefined;
 
   /**
    * Creates the writer for a key that has just been loaded.
@@ -54,7 +59,9 @@ export class FencedWriter {
     fence: Fence,
     onLost: (why: unknown) => void,
     reclaim: () => Promise<boolean>,
+    listener?: QueueListener,
   ) {
+    this.#listener = listener;
     this.#reclaimEmptyKey = reclaim;
     this.#target = target;
     this.#version = fence.version;
@@ -77,11 +84,6 @@ export class FencedWriter {
   /** True if the key is known never to have been written. */
   get isUnwritten(): boolean {
     return this.#version === 0 && !this.isBusy && !this.#isStateUnknown;
-  }
-
-  /** Sets the listener that runs whenever a call of `enqueue` has ended, before its caller and the next call continue. */
-  afterEachCall(listener: () => unknown): void {
-    this.#afterEachCall = listener;
   }
 
   /** Rejects all further calls, because the entity has been deleted. */
@@ -116,7 +118,7 @@ export class FencedWriter {
   }
 
   #endCall(): void {
-    this.#afterEachCall?.();
+    this.#listener?.onCallEnded?.();
     this.#pendingCalls -= 1;
     if (this.#pendingCalls === 0) this.#queueTail = undefined;
   }

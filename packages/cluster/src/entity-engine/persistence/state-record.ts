@@ -4,8 +4,7 @@
 import type { AppendOptions, SaveWriteOptions, StoredState } from '@actor/core/plugin';
 import { markersOf } from './commit.ts';
 import type { ReminderWriteWrapper, RowContributor, RowOption } from './contributors.ts';
-import { EventDryRun } from '../explicit-saves/event-dry-run.ts';
-import { FencedWriter, type FencedWriteOptions } from './fenced-writer.ts';
+import { FencedWriter, type FencedWriteOptions, type QueueListener } from './fenced-writer.ts';
 import { reclaimEmptyKey } from './load-epoch.ts';
 import type { Markers } from './stored-entry.ts';
 import type { EntityStateOptions } from './state-holder.ts';
@@ -14,13 +13,17 @@ import { StoredParts } from './stored-parts.ts';
 import { prepareTransactionSave, type TransactionSave } from './transaction-save.ts';
 import type { KeyExpiries } from './key-expiries.ts';
 
+export interface RecordListener extends QueueListener {
+  /** Called when a snapshot or a deletion has replaced all stored events. */
+  onSnapshotWritten?(): void;
+}
+
 export class StateRecord {
   readonly options: EntityStateOptions;
   readonly writer: FencedWriter;
   /** Computes the index row for each write. Undefined if the entity type has no index. */
   readonly rows: RowContributor | undefined;
-  /** Tests each event before it is written. Undefined for a per-shard list, whose events never fail to apply. */
-  readonly dryRun: EventDryRun | undefined;
+  readonly #listener: RecordListener;
   parts: StoredParts;
   /** The outbox metadata of the last stored snapshot or event. Later writes must include it, or it would be lost. */
   outboxMarker: string | undefined;
@@ -38,10 +41,10 @@ export class StateRecord {
   /** Undefined until the entity has a deduplication key. */
   keyExpiries: KeyExpiries | undefined;
 
-  constructor(options: EntityStateOptions, epoch: number, loaded: StoredState) {
+  constructor(options: EntityStateOptions, epoch: number, loaded: StoredState, listener: RecordListener) {
     const { store, key, runtime, format, holder } = options;
     this.options = options;
-    this.dryRun = options.isList === true ? undefined : new EventDryRun(format);
+    this.#listener = listener;
     this.rows = options.row?.({
       preservesPlainData: format.preservesPlainData,
       applyEvent: (state, event) => format.applyEvent(state, event),
@@ -52,6 +55,7 @@ export class StateRecord {
       loaded.fence,
       (why) => holder?.onLost?.(why),
       () => reclaimEmptyKey(options, epoch, this.parts.isEmpty),
+      listener,
     );
     this.parts = StoredParts.fromLoad(loaded);
   }
@@ -142,6 +146,6 @@ export class StateRecord {
     this.parts = new StoredParts(value);
     this.needsSnapshot = false;
     this.unstoredBase = undefined;
-    this.dryRun?.reset();
+    this.#listener.onSnapshotWritten?.();
   }
 }

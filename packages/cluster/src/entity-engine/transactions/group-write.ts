@@ -103,7 +103,7 @@ export class GroupWrite implements PendingWrite {
       return state.delete(receipts);
     const commit = this.#createCommit(receipts, history);
     if (deletes) return state.delete(receipts, undefined, commit);
-    return state.save(this.#keptState(this.state, true), undefined, commit);
+    return state.commitSnapshot(this.#keptState(this.state, true), commit);
   }
 
   async #writeWithoutState(): Promise<void> {
@@ -128,7 +128,7 @@ export class GroupWrite implements PendingWrite {
     const commit = { ...this.#createCommit(this.content.keys), stateAfterEvent: this.state };
     // A snapshot may precede the event, and must contain neither its change nor its key.
     const before = this.#keptState(this.#first.stateBefore);
-    await this.#target.state.record({ event }, before, () => {}, undefined, commit);
+    await this.#target.state.commitEvent(event, before, commit);
     this.#addKeys();
   }
 
