@@ -216,6 +216,21 @@ export const violations: readonly Violation[] = [
     nodeModules,
   ),
   violation('plugin imports the kernel', `${core}/plugin`, "export * from '../kernel/bridge.ts';", imports),
+  ...(
+    [
+      [core, './explicit-saves'],
+      [`${core}/cell`, '../explicit-saves'],
+      [`${core}/durable`, '../explicit-saves'],
+      [`${core}/system`, '../explicit-saves'],
+      [cluster, './entity-engine/legacy'],
+      [`${cluster}/entity-engine/persistence`, '../explicit-saves'],
+      [`${cluster}/entity-engine/entities`, '../legacy'],
+      ['packages/workflow/src', './legacy'],
+      ['packages/workflow/src/history', '../legacy'],
+    ] as const
+  ).map(([folder, form]) =>
+    violation(`${folder} imports ${form}`, folder, `export type { A } from '${form}/a.ts';`, imports),
+  ),
   violation('the kernel imports the cells', `${core}/kernel`, "export * from '../cell/cell.ts';", imports),
   violation(
     'a contract imports a type of the kernel',
@@ -347,6 +362,9 @@ export const allowed: readonly (readonly [file: string, code: string])[] = [
     `${plugin}/socket.ts`,
     "import { connect } from 'node:net';\nimport { createHash, hkdfSync } from 'node:crypto';\nimport type { KeyObject } from 'node:crypto';\nimport { a } from '@actor/core';\nimport third from 'third-party';\nexport const x: readonly unknown[] = [connect, createHash, hkdfSync, a, third];\nexport type K = KeyObject;",
   ],
+  [`${core}/explicit-saves/cell.ts`, "export * from '../cell/cell.ts';\nexport * from './b.ts';"],
+  [`${cluster}/entity-engine/explicit-saves/state.ts`, "export * from '../persistence/entity-state.ts';"],
+  ['packages/workflow/src/legacy/rules.ts', "export * from '../history/run-rules.ts';"],
   [`${core}/plugin/index.ts`, "export * from '../kernel/bridge.ts';"],
   ...[cluster, plugin, 'packages/ops/src', 'packages/testkit/src'].map(
     (folder) => [`${folder}/plugin-entry.ts`, "export { pause } from '@actor/core/plugin';"] as const,

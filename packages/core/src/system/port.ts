@@ -14,6 +14,7 @@ import type { Recipient, Watcher } from '../contract/recipient.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { ActorError } from '../errors.ts';
+// oxlint-disable-next-line no-restricted-imports -- chooses the cell of an entity
 import { ExplicitSaveCell } from '../explicit-saves/explicit-save-cell.ts';
 import type { Addressee, Bridge, BridgePort, ForeignRef, Inbound, Tenant } from '../kernel/bridge.ts';
 import type { DeadlockProbePort } from '../kernel/deadlock-probe.ts';

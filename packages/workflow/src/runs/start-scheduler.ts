@@ -6,6 +6,7 @@ import { Scheduler } from '../history/scheduler.ts';
 import type { RunRulesFactory } from '../history/run-rules.ts';
 import type { SchedulerOptions } from '../history/scheduler-types.ts';
 import { StrictRules } from '../history/strict-rules.ts';
+// oxlint-disable-next-line no-restricted-imports -- chooses the rules of a run
 import { LegacyRules } from '../legacy/legacy-rules.ts';
 import type { StepOwner } from './execution.ts';
 
