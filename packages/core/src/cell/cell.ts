@@ -235,7 +235,10 @@ export class Cell extends Receiver implements ContextOwner {
     return true;
   }
 
-  /** Does for a plain ask with an `askId` what `deduplicate` does. Only a `durable()` entity remembers such ids. */
+  /**
+   * Checks whether an ask without a key has arrived twice, by its `askId`. The result means the same as that of
+   * `deduplicate`. Only a `durable()` entity remembers such ids.
+   */
   protected rejectSecondCopy(_mailbox: Mailbox, _context: CellContext, _counts: MessageCounts): boolean {
     return false;
   }

@@ -90,7 +90,7 @@ export abstract class Lifecycle extends RunLoop {
     });
   }
 
-  /** See {@link ViewedActor.whenWritten}. Only a `durable()` entity replies through its outbox. */
+  /** Lets a view read with `afterWritesHeader` wait for the write in flight. Only a `durable()` entity supports that. */
   protected whenWritten(): Promise<boolean> | undefined {
     return undefined;
   }

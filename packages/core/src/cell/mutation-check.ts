@@ -3,7 +3,10 @@
 
 const arrayMutators = ['copyWithin', 'fill', 'pop', 'push', 'reverse', 'shift', 'sort', 'splice', 'unshift'];
 const collectionMutators = ['add', 'clear', 'delete', 'set'];
-const interruption = new Error('The check for writes has ended.');
+/** Thrown into the checked function to end it early. `findMutation` catches it. */
+const interruption = new Error(
+  'The check for writes interrupted this function, because it reached the limit of reads.',
+);
 
 /**
  * Runs `body`, and describes its first attempt to change a value that it has passed through `readOnly`. The attempt

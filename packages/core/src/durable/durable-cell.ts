@@ -43,7 +43,10 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
   readonly #runner: TransactionRunner;
   /** The context keeps the last state for `onStop`, but views must not show it after a deletion. */
   #isDeleted = false;
-  /** The keys of the last plain asks. The store has only those of the asks that changed something. */
+  /**
+   * The ids of the latest asks without a key, by which a second copy of one is recognized. They are held in memory,
+   * because an ask that changes nothing causes no write that could store its id.
+   */
   #recentAsks: Set<string> | undefined;
 
   constructor(init: CellInit, settings: DurableSettings, initialStateCheck: InitialStateCheck) {

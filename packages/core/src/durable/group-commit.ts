@@ -51,7 +51,10 @@ const isExclusive = ({ write }: Group): boolean => write?.isExclusive === true;
 
 export class GroupCommit {
   readonly #owner: GroupCommitOwner;
-  /** The groups that are not stored, oldest first. `isFull` limits them to three, and one more for readers of views. */
+  /**
+   * The groups that are not stored yet, oldest first. No handler starts while there are three. A view read that waits
+   * for the writes may add a fourth.
+   */
   readonly #groups: Group[] = [];
   #hasFailed = false;
 
@@ -63,7 +66,10 @@ export class GroupCommit {
     return this.#groups.length === 0;
   }
 
-  /** True while no further handler may start. An exclusive write need not be last, since a view's reader can follow it. */
+  /**
+   * True while no further handler may start. All groups are checked for an exclusive write, because a waiting view read
+   * may have added a group behind it.
+   */
   get isFull(): boolean {
     return this.#hasFailed || this.#groups.length > 2 || this.#groups.some(isExclusive);
   }

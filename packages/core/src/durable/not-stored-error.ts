@@ -43,9 +43,11 @@ export function rolledBackError(
   if (code !== 'ACTOR_REMOTE' || !retryable) return error;
   if (details['isStoreOutage'] === true)
     return new ActorError('ACTOR_STORAGE_UNAVAILABLE', message, { details, cause });
-  // A reliable call doesn't retry ACTOR_REMOTE, so it doesn't repeat the handler's earlier requests.
+  // A retry would repeat the requests that the handler has already sent. So the code stays ACTOR_REMOTE, which a
+  // reliable call doesn't retry.
   if (mayHaveReachedOthers(cause, requestCount)) return error;
-  // Every release retries these two codes. The receiver's own code could be taken for a move of this entity.
+  // The handler has failed because another actor is full or unreachable. Callers of every release retry the two codes
+  // below. If that actor's own error code were passed on, a caller could conclude that this entity has moved.
   return details['receiverOutage'] === 'full'
     ? new ActorError('ACTOR_MAILBOX_FULL', message, {
         details: { ...details, isOverloaded: true },
@@ -58,7 +60,7 @@ export function rolledBackError(
 /** Returns false if the handler has sent no request, other than the one whose rejection it has thrown. */
 function mayHaveReachedOthers(thrown: unknown, requestCount: number): boolean {
   const rejection = findInCauses(thrown, (one) => (isActorError(one) ? one : undefined));
-  // `ctx.outbox` throws without sending a request.
+  // A full backlog is an error of `ctx.outbox`, whose messages are not included in `requestCount`.
   const rejectedCount = rejection?.details['isBacklogFull'] === true ? 0 : 1;
   return rejection?.outcome !== 'none' || requestCount > rejectedCount;
 }

@@ -103,8 +103,9 @@ async function applyThenWrite(
 }
 
 /**
- * Returns a function that runs `append` after it has stored the state that the event builds on, unless the store has
- * that state. Call it before the event is applied, because the base must not hold the event's deduplication key.
+ * Wraps `append` so that it first stores the base, which is the state that the event applies to, if the store lacks it.
+ * Such a state comes from `state()` or a migration, whose results may differ at the next load.
+ * Call this before the event is applied, because the base must not hold the event's deduplication key.
  */
 function withStoredBase<T>(
   record: StateRecord,

@@ -243,7 +243,7 @@ export class EntityState implements StateKeeper, RecordListener {
     const { format } = this.#options;
     if (event.receipt !== undefined) {
       this.dropExpiredKeys(state);
-      this.keyExpiries?.start(event.receipt);
+      this.keyExpiries?.startLifetime(event.receipt);
     }
     const move =
       event.receipt === undefined
@@ -297,7 +297,8 @@ export class EntityState implements StateKeeper, RecordListener {
     return this.enqueueCommit(commit, () => async () => {
       const { changes } = commit;
       const isBlank = this.isEmpty || this.tombstone !== undefined;
-      // This replay may differ from the state in memory, so it is no base for the next event.
+      // The snapshot below is rebuilt from stored data, and may differ from the state in memory. So if the next event
+      // needs a snapshot of that state first, it still does after this write.
       const { needsSnapshot, unstoredBase } = this.#record;
       this.#record.createInitialState = initial;
       const value = isBlank

@@ -55,7 +55,7 @@ export class KeyExpiries {
   }
 
   /** Starts the lifetime of a key that is about to be stored, unless it has started. */
-  start(receipt: string): void {
+  startLifetime(receipt: string): void {
     const lifetimeMs = this.#lifetimesMs.get(receipt);
     if (lifetimeMs === undefined) return;
     this.#lifetimesMs.delete(receipt);
@@ -64,7 +64,7 @@ export class KeyExpiries {
 
   /** Starts the lifetimes of the keys of a write. Returns those that have expired, and forgets them. */
   takeExpired(receipts: readonly string[]): readonly string[] {
-    for (const receipt of receipts) this.start(receipt);
+    for (const receipt of receipts) this.startLifetime(receipt);
     if (this.#times.size === 0) return [];
     const nowMs = this.#policy.clock.earliestMs();
     const expired = receipts.filter((receipt) => (this.#times.get(receipt) ?? Infinity) <= nowMs);

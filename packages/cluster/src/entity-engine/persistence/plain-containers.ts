@@ -1,4 +1,4 @@
-// Walks the plain containers of a state in memory, to make it equal to its stored form or to tell whether it can be.
+// Finds what a state in memory would lose if it were stored and loaded: undefined fields, getters and shared objects.
 // The walk calls no getter and enters no class instance.
 
 import { dataKind } from '@actor/core/internal';

@@ -39,7 +39,10 @@ import {
 export interface StateRules {
   /** Applies an event to a state, by mutating the state or returning a new one. Only `durable()` gets the third argument. */
   readonly apply?: ((state: unknown, event: unknown, omitsUndefinedFields?: boolean) => unknown) | undefined;
-  /** How an application's entity saves. Undefined for a list or a library's type, which manages its own stored form. */
+  /**
+   * `'transactions'` for `durable()`, and `'explicit'` for an entity that calls `ctx.save()`. Undefined for a per-shard
+   * list, and for the entity types of a library such as @actor/workflow, which manage their stored form themselves.
+   */
   readonly saves?: 'transactions' | 'explicit' | undefined;
   /** The migration steps for data that earlier application versions have stored. */
   readonly migrate?: Migrations | undefined;
@@ -319,7 +322,10 @@ export class StateFormat {
     }
   }
 
-  /** Makes the state in memory of an `entity()` equal to a snapshot of it. A `durable()` entity's state always is. */
+  /**
+   * Deletes the undefined fields that a snapshot omits from an `entity()`'s state in memory, so that the state is the
+   * same before and after a load. A `durable()` entity drops them when each transaction ends.
+   */
   alignWithSnapshot(state: unknown): void {
     if (this.#options.saves === 'explicit') this.#deleteOmittedFields(state);
   }

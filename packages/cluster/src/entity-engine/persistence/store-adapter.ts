@@ -211,7 +211,8 @@ export class StoreAdapter implements StateStore {
 
   /** Undefined if the store has no identity. */
   get identify(): StateStore['identify'] {
-    // A wrapper around several stores may be moving the data from one to another.
+    // A wrapper may take the identity of the store inside it, but only if there is just one. With several, it may be
+    // moving the data from one to another.
     const stores = this.backends.length === 1 ? [this.#store, ...this.backends] : [this.#store];
     const store = stores.find(({ identify }) => typeof identify === 'function');
     const identify = this.scope === 'node' ? undefined : store?.identify?.bind(store);

@@ -91,7 +91,7 @@ export class EntityTransactions implements TransactionStore {
     const isChanged = isStateChanged || (this.#running ?? staged ?? within) !== undefined || deletes;
     if (!isChanged && receipt === undefined) return undefined;
     if (!isChanged && receipt !== undefined && isOfPlainAsk(receipt)) {
-      // A plain ask that only reads must work without a write.
+      // The id of an ask without a key is stored only together with a change. Otherwise every read would cost a write.
       this.#target.state.keyExpiries?.forget(receipt);
       return undefined;
     }
