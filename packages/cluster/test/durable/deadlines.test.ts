@@ -227,7 +227,7 @@ test('entities with hung handlers move to a node that joins, and their node can 
   await simulation.settle(cluster.stop(), { withinMs: 20_000 });
 });
 
-test('a singleton takes the deadline', async () => {
+test('a singleton of entity() takes the deadline', async () => {
   const { cluster, all } = await open();
   const job = entity(protocol('job', { run: ask() }), { on: { run: hang } });
   expect(await all(cluster.singleton(job, { name: 'one', ...options }).ask.run())).toMatchObject([timedOut]);

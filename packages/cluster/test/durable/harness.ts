@@ -3,6 +3,7 @@
 /* oxlint-disable typescript/no-explicit-any -- each test passes its own handlers, events and results */
 
 import {
+  actor,
   ActorError,
   ask,
   collection,
@@ -10,7 +11,6 @@ import {
   type DurableContext,
   type DurableDefinition,
   type DurableReadContext,
-  entity,
   type Logger,
   memoryStateStore,
   type Outcome,
@@ -110,7 +110,7 @@ export async function open({ definition, options, config, store = memoryStateSto
     settings as EntityOptions<void, false> & { index: IndexOptions<State, Pick<State, 'n'>> },
   );
   const witness = cluster
-    .entities(entity(Witness, { on: { note: (_, note) => void seen.notes.push(note), echo: (_, v) => v } }))
+    .entities(actor(Witness, { on: { note: (_, note) => void seen.notes.push(note), echo: (_, v) => v } }))
     .get('w');
   const slow = { timeoutMs: 60_000 };
   /** Calls a handler that is not async. The promise is not settled in the simulation. */
