@@ -52,7 +52,7 @@ export type {
 export type { SingletonOptions } from './entity-engine/entities/singleton.ts';
 export type { ConfigFault } from './config/config-fault.ts';
 export type { ClusterResume } from './node/cluster-resume.ts';
-export type { WorkGate } from './shared/work-gate.ts';
+export type { WorkGate } from './primitives/work-gate.ts';
 export type { Health } from './operations/monitoring/health.ts';
 export type { EntitiesInspection, ShardsInspection } from './entity-engine/entities/entities-inspection.ts';
 export type {
@@ -81,7 +81,7 @@ export { defaultRemotingLimits, type RemotingLimits } from './codec/limits.ts';
 export { msgpack } from './codec/msgpack.ts';
 export type { ActorMessage } from './codec/wire.ts';
 export type { NodePart, PartContext } from './node/parts.ts';
-export type { EndOptions, NodeStopOptions } from './shared/shutdown.ts';
+export type { EndOptions, NodeStopOptions } from './primitives/shutdown.ts';
 export type { Receptionist } from './clustering/services/receptionist.ts';
 export type { RouterOptions } from './clustering/services/router.ts';
 export {

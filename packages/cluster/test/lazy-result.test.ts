@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LazyResult } from '../src/shared/lazy-result.ts';
+import { LazyResult } from '../src/primitives/lazy-result.ts';
 
 test.each(['before', 'after'])(
   'a promise that is requested %s the result resolves with the first value',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { CallProgress, isLate } from '../src/shared/progress.ts';
+import { CallProgress, isLate } from '../src/primitives/progress.ts';
 
 test('an operation that hangs is late although later ones end', () => {
   const calls = new CallProgress();

@@ -23,7 +23,7 @@ export const contents = {
     'cluster/node/address-sender.ts sendOptions': '`cluster.send()`',
     'cluster/clustering/services/router.ts routerOptions': '`cluster.router()`',
     'cluster/clustering/ownership/lock.ts lockOptions': '`cluster.lock()`',
-    'cluster/shared/shutdown.ts endOptions': '`cluster.stop()`',
+    'cluster/primitives/shutdown.ts endOptions': '`cluster.stop()`',
     'cluster/node/cluster-change.ts clusterWideOptions': 'The settings of `cluster.reconfigureCluster()`',
     'cluster/node/cluster-change.ts clusterChangeOptions':
       '`cluster.reconfigureCluster()`, `upgrade()` and `resume()`',

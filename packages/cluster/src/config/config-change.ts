@@ -3,7 +3,7 @@
 
 import type { AgreedSettings, OptionIssue } from '@actor/core';
 import { withoutGaps } from '@actor/core/internal';
-import { impliedTypesMarker } from '../shared/implied-kinds.ts';
+import { impliedTypesMarker } from '../primitives/implied-types.ts';
 import type { ClusterConfig, Reconfiguration } from './cluster-config.ts';
 import { configOptions, remotingLimitOptions } from './config-check.ts';
 import { type CompleteConfig, onlyOptions, optionDefaultsFor } from './config.ts';

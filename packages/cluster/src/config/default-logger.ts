@@ -3,7 +3,7 @@
 
 import { type Logger, type Runtime, systemRuntime } from '@actor/core';
 import { pino } from 'pino';
-import { completesWithin } from '../shared/shutdown.ts';
+import { completesWithin } from '../primitives/shutdown.ts';
 
 const bufferMaxBytes = 64 * 2 ** 20;
 

@@ -1,7 +1,7 @@
 // Implements `cluster.resume()`: resumes this node, and waits until the other members have followed.
 
 import type { NodeId } from '@actor/core';
-import { outsideAsyncContext } from '../shared/async-context.ts';
+import { outsideAsyncContext } from '../primitives/async-context.ts';
 import {
   type ClusterChangeContext,
   type ClusterChangeOptions,

@@ -3,7 +3,7 @@
 
 import { type Metadata, parseAddress } from '@actor/core';
 import type { Membership } from '@actor/core/plugin';
-import { runShutdownSteps } from '../shared/shutdown.ts';
+import { runShutdownSteps } from '../primitives/shutdown.ts';
 import type { Components } from './components.ts';
 import type { DeathNotice } from './death-notice.ts';
 import type { IncarnationOptions } from './incarnation-options.ts';

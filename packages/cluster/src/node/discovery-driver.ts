@@ -4,7 +4,7 @@
 
 import { isActorError, type Logger, type NodeAddress, type NodeInfo, type Runtime } from '@actor/core';
 import type { BasicDiscovery, Timing } from '@actor/core/plugin';
-import { completesWithin } from '../shared/shutdown.ts';
+import { completesWithin } from '../primitives/shutdown.ts';
 
 export interface DiscoveryDriverOptions {
   /** Creates the plugin. A plugin can only be started once, so each start attempt needs a new instance. */

@@ -13,7 +13,7 @@ import {
   type NodeStopOptions,
   runShutdownSteps,
   type ShutdownStep,
-} from '../shared/shutdown.ts';
+} from '../primitives/shutdown.ts';
 import { type StoppingNode, stepsAfterFailure, stepsToLeave, stepsToStop } from './shutdown-steps.ts';
 import type { IncarnationManager } from './incarnation-manager.ts';
 import type { NodeStatus } from './node-status.ts';

@@ -10,7 +10,7 @@ import type { PeerHost } from '../clustering/impairment/witness-choice.ts';
 import { witnessFeature } from '../clustering/impairment/witnesses.ts';
 import type { AgreedOwnership } from '../clustering/ownership/agreed-ownership.ts';
 import type { PeerReleases } from '../clustering/ownership/peer-releases.ts';
-import { noProgress, type Progress, stuckProgress } from '../shared/progress.ts';
+import { noProgress, type Progress, stuckProgress } from '../primitives/progress.ts';
 
 /** The work of the node's current incarnation. */
 export interface MeasuredWork {

@@ -12,7 +12,7 @@ import {
 } from '@actor/core';
 import { type Membership, messageOf } from '@actor/core/plugin';
 import type { Entities } from '../entity-engine/entities/entities.ts';
-import { runShutdownSteps, completesWithin, type WorkBudget } from '../shared/shutdown.ts';
+import { runShutdownSteps, completesWithin, type WorkBudget } from '../primitives/shutdown.ts';
 import { startComponents, stopComponents } from './component-order.ts';
 import { Components } from './components.ts';
 import { type DeathNotice, watchForSuccessor } from './death-notice.ts';

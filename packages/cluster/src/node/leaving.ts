@@ -5,7 +5,7 @@ import type { NodeId, Runtime } from '@actor/core';
 import type { Membership } from '@actor/core/plugin';
 import type { Remoting } from '../clustering/remoting/remoting.ts';
 import type { DirectorySync } from '../clustering/services/directory-sync.ts';
-import { type ShutdownStep, completesWithin } from '../shared/shutdown.ts';
+import { type ShutdownStep, completesWithin } from '../primitives/shutdown.ts';
 
 /** The components that take part in leaving. A component is undefined if it isn't configured or has not started. */
 interface LeavingNode {

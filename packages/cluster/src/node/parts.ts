@@ -5,7 +5,7 @@
 import { ActorError, type CapacitySource, type Logger, type Metrics, type Runtime } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { PartInspection } from '../operations/monitoring/inspection.ts';
-import { completesWithin } from '../shared/shutdown.ts';
+import { completesWithin } from '../primitives/shutdown.ts';
 
 /** The logger, metrics and runtime that a node passes to each part. */
 export interface PartContext {

@@ -3,7 +3,7 @@
 // is therefore paused too, and a node that still has `startPaused` can't pause a cluster that was resumed.
 
 import type { Consensus, Logger, Unsubscribe } from '@actor/core';
-import type { WorkGate } from '../shared/work-gate.ts';
+import type { WorkGate } from '../primitives/work-gate.ts';
 
 /** The states, in the order in which a node passes through them. Nodes exchange the index of a state. */
 export const pauseStates = ['unset', 'paused', 'resumed'] as const;

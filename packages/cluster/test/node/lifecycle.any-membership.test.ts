@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Simulation } from '@actor/core/testkit';
-import { runShutdownSteps, completesWithin } from '../../src/shared/shutdown.ts';
+import { runShutdownSteps, completesWithin } from '../../src/primitives/shutdown.ts';
 import { LogRecorder } from '../world.ts';
 
 const simulation = new Simulation();

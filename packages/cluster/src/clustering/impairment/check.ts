@@ -2,7 +2,7 @@
 // behind, the node watches the check: it runs small probes in each round.
 
 import type { ActorErrorCode, NodeId, Runtime } from '@actor/core';
-import type { Progress } from '../../shared/progress.ts';
+import type { Progress } from '../../primitives/progress.ts';
 
 /** The work at which an impaired node fails. */
 export interface Problem {

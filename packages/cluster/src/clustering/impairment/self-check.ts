@@ -3,7 +3,7 @@
 // fault that the witnesses share, such as an outage of the database, therefore impairs no node.
 
 import type { NodeId, Runtime, Timer } from '@actor/core';
-import { isLate } from '../../shared/progress.ts';
+import { isLate } from '../../primitives/progress.ts';
 import { type Check, type Problem, recentRounds, rememberedRounds, WatchedCheck } from './check.ts';
 import { type Patience, Verdict } from './verdict.ts';
 import { chooseWitnesses, type PeerHost } from './witness-choice.ts';

@@ -2,7 +2,7 @@
 // to probe, but it does change, so that a node isn't left with witnesses that share its fault.
 
 import type { NodeId } from '@actor/core';
-import type { Progress } from '../../shared/progress.ts';
+import type { Progress } from '../../primitives/progress.ts';
 import { type Check, recentRounds } from './check.ts';
 
 /** Another node that may own entities. */

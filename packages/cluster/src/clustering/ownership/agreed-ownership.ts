@@ -48,7 +48,7 @@ import { StaleEpochs, raiseEpochFeature } from './stale-epochs.ts';
 import { RestartRecovery, type RestartRecoveryOptions } from './restart-recovery.ts';
 import { LeaseHolder, type LeaseHolderOptions } from './lease-holder.ts';
 import { Withdrawal } from './withdrawal.ts';
-import type { Progress } from '../../shared/progress.ts';
+import type { Progress } from '../../primitives/progress.ts';
 
 /** The nodes that can own entities and hold locks, according to this node's copy of the shard table. */
 export interface OwnershipInspection {

@@ -10,7 +10,7 @@
 // Nodes of the oldest supported release read only the name and the number of shards.
 
 import type { Metadata } from '@actor/core';
-import { helperTypeOfWorkflow, impliedTypesMarker, isImpliedType } from '../../shared/implied-kinds.ts';
+import { helperTypeOfWorkflow, impliedTypesMarker, isImpliedType } from '../../primitives/implied-types.ts';
 
 export interface HostedEntityType {
   readonly shards: number;

@@ -3,7 +3,7 @@
 
 import { ActorError, isActorError, type Metadata } from '@actor/core';
 import { clockDriftMax, pause } from '@actor/core/plugin';
-import type { Progress } from '../../shared/progress.ts';
+import type { Progress } from '../../primitives/progress.ts';
 import { DuplicateDetector, type DuplicateDetectorOptions } from './duplicate-process.ts';
 import type { LeaseMessage } from './lease-message.ts';
 import { LeaseRenewer, type LeaseRenewerOptions } from './lease-renewer.ts';

@@ -3,7 +3,7 @@
 
 import type { Consensus, Counter, Logger, NodeId, Runtime, Timer } from '@actor/core';
 import { type Channel, type LeaseTable, type Moment, momentOf } from '@actor/core/plugin';
-import type { Progress } from '../../shared/progress.ts';
+import type { Progress } from '../../primitives/progress.ts';
 import type { ClusterSettingsState } from './agreement.ts';
 import type { Host } from './host.ts';
 import { encodeLease, type LeaseMessage } from './lease-message.ts';

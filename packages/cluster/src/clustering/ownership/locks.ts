@@ -3,7 +3,7 @@
 
 import { ActorError, type Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import { completesWithin } from '../../shared/shutdown.ts';
+import { completesWithin } from '../../primitives/shutdown.ts';
 import { HeldLock, type Lock, type LockOptions, lockOptions, type LockManager } from './lock.ts';
 import { type LockClaim, lockRequestsMax, type LockHolder } from './lock-queues.ts';
 import type { Ownership } from './ownership.ts';

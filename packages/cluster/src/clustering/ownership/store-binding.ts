@@ -4,7 +4,7 @@
 
 import type { Member } from '@actor/core';
 import type { StoreIdentity } from '@actor/core/plugin';
-import { replicatedIdentity } from '../../shared/replicated-identity.ts';
+import { replicatedIdentity } from '../../primitives/replicated-identity.ts';
 
 /** This is a stored format. */
 export interface StoreBinding {

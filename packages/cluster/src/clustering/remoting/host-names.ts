@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import type { Logger, Runtime } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
-import { completesWithin } from '../../shared/shutdown.ts';
+import { completesWithin } from '../../primitives/shutdown.ts';
 
 export interface HostNamesOptions {
   readonly runtime: Runtime;

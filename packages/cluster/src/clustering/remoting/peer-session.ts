@@ -7,7 +7,7 @@ import { ActorError, type DeadLetterReason, isActorError, type Runtime } from '@
 import { type BridgePort, type Deadlines, type Envelope, Exchange } from '@actor/core/internal';
 import type { Channel, Serializer } from '@actor/core/plugin';
 import type { KeyAgeOf } from './generated-key.ts';
-import type { Progress } from '../../shared/progress.ts';
+import type { Progress } from '../../primitives/progress.ts';
 import type { Batch } from './batch.ts';
 import { BatchDispatcher } from './batch-dispatcher.ts';
 import { repliesMaxBytes, type FlowLimits, type RemotingLimits, withFlowLimits } from '../../codec/limits.ts';

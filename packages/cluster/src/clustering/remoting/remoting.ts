@@ -38,7 +38,7 @@ import {
 } from '../../codec/limits.ts';
 import { payloadPartsFeature } from './payload-parts.ts';
 import { PeerSession, type PeerSessionOptions } from './peer-session.ts';
-import type { Progress } from '../../shared/progress.ts';
+import type { Progress } from '../../primitives/progress.ts';
 import type { Peer, PeerEnd, SessionEnd } from './peer.ts';
 import { largeObjectsFeature } from '../../codec/msgpack-format.ts';
 import { RejectedFrames } from './rejected-frames.ts';

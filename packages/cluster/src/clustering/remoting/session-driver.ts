@@ -7,7 +7,7 @@ import type { NodeId, Runtime, Timer } from '@actor/core';
 import { afterReactions, type OutboundFrame, Session } from '@actor/core/internal';
 import type { Channel } from '@actor/core/plugin';
 import type { KeyAgeOf } from './generated-key.ts';
-import type { Progress } from '../../shared/progress.ts';
+import type { Progress } from '../../primitives/progress.ts';
 import type { Batch } from './batch.ts';
 import { backlogMaxBytes, type RemotingLimits } from '../../codec/limits.ts';
 import { SendQueue, type SendQueueOptions } from './send-queue.ts';

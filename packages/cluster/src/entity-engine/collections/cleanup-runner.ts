@@ -5,7 +5,7 @@ import type { Logger, Runtime } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
 import { pause, type QueuedMessage } from '@actor/core/plugin';
 import type { QueueStore } from '../persistence/store-adapter.ts';
-import type { WorkGate } from '../../shared/work-gate.ts';
+import type { WorkGate } from '../../primitives/work-gate.ts';
 import { rangeOfCleanup } from './item-cleanup.ts';
 
 export interface CleanupRunnerOptions {

@@ -5,7 +5,7 @@ import type { Logger, Member, NodeId, Runtime } from '@actor/core';
 import type { BridgePort } from '@actor/core/internal';
 import type { PeerFeatures, Serializer } from '@actor/core/plugin';
 import type { OwnershipSelector } from '../../clustering/ownership/ownership-selector.ts';
-import type { WorkGate } from '../../shared/work-gate.ts';
+import type { WorkGate } from '../../primitives/work-gate.ts';
 
 export interface EngineContext {
   readonly nodeId: NodeId;

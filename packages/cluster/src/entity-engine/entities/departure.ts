@@ -8,7 +8,7 @@
 
 import type { Timer } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import { completesWithin, type WorkBudget } from '../../shared/shutdown.ts';
+import { completesWithin, type WorkBudget } from '../../primitives/shutdown.ts';
 import type { Activation } from './activation.ts';
 import type { EntityHost } from './entity-host.ts';
 import type { EntityRouter } from './entity-router.ts';

@@ -21,7 +21,7 @@ import {
 } from '@actor/core/internal';
 import { assert } from '@actor/core/plugin';
 import { Activation, type ActivationHost } from './activation.ts';
-import { outsideAsyncContext } from '../../shared/async-context.ts';
+import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import { recordArrival } from '../reminders/arrivals.ts';
 import type { Deletions } from './deletions.ts';
 import { EntityMail } from './entity-mail.ts';

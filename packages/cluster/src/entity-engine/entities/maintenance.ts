@@ -2,7 +2,7 @@
 // an export or an import has the stores to itself.
 
 import { ActorError } from '@actor/core';
-import type { WorkGate } from '../../shared/work-gate.ts';
+import type { WorkGate } from '../../primitives/work-gate.ts';
 
 /** The outbox's gate in maintenance mode. Behind it, the queue scan counts messages but delivers none. */
 export const closedGate: WorkGate = { isOpen: false, isPaused: false, onOpen: () => () => {} };

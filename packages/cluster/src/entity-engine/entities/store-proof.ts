@@ -14,7 +14,7 @@ import {
   unknownBinding,
 } from '../../clustering/ownership/store-binding.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
-import { isReplicated, replicatedIdentity } from '../../shared/replicated-identity.ts';
+import { isReplicated, replicatedIdentity } from '../../primitives/replicated-identity.ts';
 import type { EngineContext } from '../context/engine-context.ts';
 
 export interface StoreProofOptions extends EngineContext {

@@ -7,12 +7,12 @@
 import { type ActorError, type GroupInspection, isActorError, type Timer } from '@actor/core';
 import { pause, storageError } from '@actor/core/plugin';
 import type { Check } from '../../clustering/impairment/check.ts';
-import { noProgress } from '../../shared/progress.ts';
+import { noProgress } from '../../primitives/progress.ts';
 import { shardCountError } from '../../clustering/ownership/observed-ownership.ts';
 import type { ChangedTypes } from '../../clustering/ownership/entity-type-spec.ts';
 import type { Ownership } from '../../clustering/ownership/ownership.ts';
 import { findReplicaProblem, findWaitForPeers } from '../persistence/replica-problem.ts';
-import { completesWithin } from '../../shared/shutdown.ts';
+import { completesWithin } from '../../primitives/shutdown.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
 import type { EngineContext } from '../context/engine-context.ts';
 

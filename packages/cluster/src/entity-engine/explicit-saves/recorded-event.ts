@@ -2,7 +2,7 @@
 // and the store never keeps an event for which it has.
 
 import { isActorError } from '@actor/core';
-import type { RetryPolicy } from '../../shared/store-calls.ts';
+import type { RetryPolicy } from '../../primitives/store-calls.ts';
 import { markersOf } from '../persistence/commit.ts';
 import type { ReminderWriteWrapper } from '../persistence/contributors.ts';
 import {

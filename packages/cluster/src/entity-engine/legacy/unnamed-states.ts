@@ -5,8 +5,8 @@
 
 import { ActorError, type Logger, type Runtime } from '@actor/core';
 import { pause, type StateIndex, type StoredState } from '@actor/core/plugin';
-import { outsideAsyncContext } from '../../shared/async-context.ts';
-import { formatCount } from '../../shared/format-count.ts';
+import { outsideAsyncContext } from '../../primitives/async-context.ts';
+import { formatCount } from '../../primitives/format-count.ts';
 
 export interface UnnamedStatesOptions {
   readonly type: string;

@@ -2,7 +2,7 @@
 // redaction is frozen at the replies of those releases, so it doesn't follow the one in that package.
 
 import type { ActorError, Protocol } from '@actor/core';
-import { helperTypeOfWorkflow } from '../../shared/implied-kinds.ts';
+import { helperTypeOfWorkflow } from '../../primitives/implied-types.ts';
 
 interface RedactionContext {
   readonly message: string | undefined;

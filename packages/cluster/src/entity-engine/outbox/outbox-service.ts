@@ -5,7 +5,7 @@
 import { ActorError, type NodeId } from '@actor/core';
 import { aboutEntity, shardOf } from '@actor/core/internal';
 import { LogThrottle } from '@actor/core/plugin';
-import { outsideAsyncContext } from '../../shared/async-context.ts';
+import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import type { Owner } from '../../clustering/ownership/ownership.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';

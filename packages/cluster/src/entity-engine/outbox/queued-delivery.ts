@@ -2,7 +2,7 @@
 
 import type { ActorError, Answer } from '@actor/core';
 import type { MessageContent, QueuedMessage } from '@actor/core/plugin';
-import { LazyResult } from '../../shared/lazy-result.ts';
+import { LazyResult } from '../../primitives/lazy-result.ts';
 import { Delivery } from '../reminders/delivery.ts';
 
 /** The result of the write that consumes a message: undefined if it was stored. */

@@ -10,7 +10,7 @@ import {
   isOutcomeUnknown,
   type RetryPolicy,
   retryStoreCall,
-} from '../../shared/store-calls.ts';
+} from '../../primitives/store-calls.ts';
 import type { ReminderWriteWrapper } from './contributors.ts';
 
 export interface WriteTarget {

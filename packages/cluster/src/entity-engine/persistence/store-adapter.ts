@@ -25,9 +25,9 @@ import {
   type StateQueue,
   type StoredState,
 } from '@actor/core/plugin';
-import { CallProgress, type Progress } from '../../shared/progress.ts';
-import { readCapacity } from '../../shared/capacity.ts';
-import { type CallObserver, queueFullError } from '../../shared/store-calls.ts';
+import { CallProgress, type Progress } from '../../primitives/progress.ts';
+import { readCapacity } from '../../primitives/capacity.ts';
+import { type CallObserver, queueFullError } from '../../primitives/store-calls.ts';
 import { OutboxSupportCheck } from './change-check.ts';
 import { openSnapshotStore, openVerifiableStore } from './snapshot-store.ts';
 import { StoreMonitor } from './store-monitor.ts';

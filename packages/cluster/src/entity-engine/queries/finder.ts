@@ -3,7 +3,7 @@
 
 import { ActorError, type AskOptions, type Runtime } from '@actor/core';
 import { askOptions } from '@actor/core/internal';
-import { completesWithin } from '../../shared/shutdown.ts';
+import { completesWithin } from '../../primitives/shutdown.ts';
 import type { QueryService } from './query-service.ts';
 import type { ShardOwners } from './shard-owners.ts';
 import { parseCountQuery, parseFindQuery } from './plan.ts';

@@ -5,7 +5,7 @@
 
 import { isActorError } from '@actor/core';
 import { type IndexRow, isRowStamp, pause, type StateIndex } from '@actor/core/plugin';
-import { outsideAsyncContext } from '../../shared/async-context.ts';
+import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import { BuildConflicts } from './build-conflicts.ts';
 import { pauseAfterStep } from './build-pause.ts';
 import { fitsRowSizeLimit, idOf, isSameValue, type IndexDefinition } from '../indexes/index-definition.ts';

@@ -13,7 +13,7 @@ import {
   type StateIndex,
   type StoredState,
 } from '@actor/core/plugin';
-import { queueFullError } from '../../shared/store-calls.ts';
+import { queueFullError } from '../../primitives/store-calls.ts';
 import { idOf, type IndexDefinition, compositeIndexName } from '../indexes/index-definition.ts';
 import type { AnyFields } from '../indexes/query.ts';
 import { isFromOtherFieldsFunction, stateVersionsInStamps, versionOfStamp } from '../indexes/row-stamp.ts';

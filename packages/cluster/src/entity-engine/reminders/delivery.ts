@@ -3,7 +3,7 @@
 
 import type { ActorError, Answer } from '@actor/core';
 import type { ReplySink, Stage, Withdrawal } from '@actor/core/internal';
-import { LazyResult } from '../../shared/lazy-result.ts';
+import { LazyResult } from '../../primitives/lazy-result.ts';
 
 export class Delivery implements ReplySink {
   readonly kind = 'ask';

@@ -18,7 +18,7 @@ import type {
   ReminderContributor,
   WriteWithReminders,
 } from '../persistence/contributors.ts';
-import { isOutcomeUnknown } from '../../shared/store-calls.ts';
+import { isOutcomeUnknown } from '../../primitives/store-calls.ts';
 import type { EntityLocation } from '../shards/shard.ts';
 import { EntityExpiry, type EntityExpiryContext } from './entity-expiry.ts';
 import {

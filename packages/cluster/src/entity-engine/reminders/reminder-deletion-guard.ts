@@ -3,7 +3,7 @@
 // the state, because the body of a transaction may make them while it occupies that queue.
 
 import { ActorError } from '@actor/core';
-import { isOutcomeUnknown } from '../../shared/store-calls.ts';
+import { isOutcomeUnknown } from '../../primitives/store-calls.ts';
 
 export class ReminderDeletionGuard {
   #changesInFlight: Set<Promise<void>> | undefined;

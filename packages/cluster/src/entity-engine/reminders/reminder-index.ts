@@ -4,7 +4,7 @@
 import type { Runtime, Timer } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
 import { backoffMs, type DueQuery, type ShardTally } from '@actor/core/plugin';
-import { outsideAsyncContext } from '../../shared/async-context.ts';
+import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import { type EntityLocation, type Shard, ShardKey } from '../shards/shard.ts';
 import type { Alarm } from './alarm.ts';
 import { IndexedReminderStore, type SharedReminderIndex } from './indexed-reminder-store.ts';

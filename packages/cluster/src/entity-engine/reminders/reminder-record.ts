@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isActorError, type Runtime } from '@actor/core';
 import type { StateIndex, StateTimes, Wake } from '@actor/core/plugin';
 import { type WriteWithReminders, remindersMaxFraction } from '../persistence/contributors.ts';
-import { isOutcomeUnknown, retryStoreCall } from '../../shared/store-calls.ts';
+import { isOutcomeUnknown, retryStoreCall } from '../../primitives/store-calls.ts';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
 import { resolveReminderChange } from './occurrence.ts';
 import {

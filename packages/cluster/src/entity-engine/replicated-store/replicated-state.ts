@@ -62,7 +62,7 @@ import {
   type StateCommand,
   type StateQuery,
 } from './state-codec.ts';
-import { replicatedIdentity } from '../../shared/replicated-identity.ts';
+import { replicatedIdentity } from '../../primitives/replicated-identity.ts';
 import { createDiskGroupJoin, type DiskGroupContext, diskGroupOf } from './disk-group.ts';
 import { DiskStateMachine } from './disk-machine.ts';
 import { decodeIndexResult, encodeIndexQuery, encodeIndexedCommand } from './index-codec.ts';

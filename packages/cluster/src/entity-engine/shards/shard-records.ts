@@ -3,7 +3,7 @@
 
 import type { Logger, Runtime, Timer } from '@actor/core';
 import { Semaphore } from '@actor/core/plugin';
-import { outsideAsyncContext } from '../../shared/async-context.ts';
+import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import { type Shard, ShardKey } from './shard.ts';
 import type { ShardSet } from './shard-set.ts';
 

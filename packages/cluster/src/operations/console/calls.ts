@@ -14,7 +14,7 @@ import {
 import { fromWire, jsonSchemaOf, type Method, ViewReader } from '@actor/core/internal';
 import { conform, messageOf, TaggedJson } from '@actor/core/plugin';
 import { entityHandle } from '../../entity-engine/entities/entity-handle.ts';
-import { completesWithin } from '../../shared/shutdown.ts';
+import { completesWithin } from '../../primitives/shutdown.ts';
 import { errorName } from './inspect-filter.ts';
 import type { HostedEntityType } from './hosted-entity-type.ts';
 import type { CallOutcome, ConsoleMessage, KindDescription, ConsoleRequest, Shown } from './questions.ts';

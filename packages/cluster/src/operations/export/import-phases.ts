@@ -2,7 +2,7 @@
 // import and its latest attempt, so that only the same command can finish it, and only one attempt writes at a time.
 
 import { isDeepStrictEqual } from 'node:util';
-import { retryStoreCall } from '../../shared/store-calls.ts';
+import { retryStoreCall } from '../../primitives/store-calls.ts';
 import type { ImportTally } from './import-lines.ts';
 import { KeyWriter } from './key-writer.ts';
 import type { ImportRequest, TransferScope } from './requests.ts';

@@ -3,7 +3,7 @@
 import { isActorError, type Runtime } from '@actor/core';
 import type { AppendOptions, Fence, SaveWriteOptions, StateTimes, StoredState } from '@actor/core/plugin';
 import type { StoreAdapter } from '../../entity-engine/persistence/store-adapter.ts';
-import { retryStoreCall } from '../../shared/store-calls.ts';
+import { retryStoreCall } from '../../primitives/store-calls.ts';
 
 export interface WriteTarget {
   readonly store: StoreAdapter;

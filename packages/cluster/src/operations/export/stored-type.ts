@@ -11,7 +11,7 @@ import {
   type OutboxMetadata,
 } from '../../entity-engine/persistence/outbox-marker.ts';
 import { outboxMarkerPrefix } from '../../entity-engine/persistence/stored-entry.ts';
-import { retryStoreCall } from '../../shared/store-calls.ts';
+import { retryStoreCall } from '../../primitives/store-calls.ts';
 import type { LineCodec } from './line-codec.ts';
 import type { EntityTypeConfig } from '../../entity-engine/context/entity-options.ts';
 

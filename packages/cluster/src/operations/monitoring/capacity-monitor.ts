@@ -1,7 +1,7 @@
 // Collects the usage of all capacity limits from a node's components, and warns about limits that are almost reached.
 
 import type { CapacitySource, CapacityUsage, Logger, Runtime, Timer } from '@actor/core';
-import { readCapacity } from '../../shared/capacity.ts';
+import { readCapacity } from '../../primitives/capacity.ts';
 
 /**
  * The fraction of a limit that must be in use to cause a warning. The

@@ -1,7 +1,7 @@
 // The health warnings and gauges for stored entities that a node can't read, index or list.
 
 import type { Metrics } from '@actor/core';
-import { formatCount } from '../../shared/format-count.ts';
+import { formatCount } from '../../primitives/format-count.ts';
 import type { EntitiesInspection } from '../../entity-engine/entities/entities-inspection.ts';
 
 export function entityWarnings(entities: EntitiesInspection): string[] {
