@@ -92,7 +92,7 @@ function listPeers({ context, ownership, releases, linkProgress }: ImpairmentOpt
     .filter(({ nodeId }) => releases.supports(nodeId, witnessFeature) !== false)
     .map(({ id, nodeId, kinds }) => ({
       nodeId,
-      kinds,
+      types: kinds,
       isOlder: id < ownId,
       progress: linkProgress(nodeId) ?? noProgress,
     }));

@@ -17,7 +17,7 @@ export interface Check extends Problem {
   /** The node at the other end, if the check is of a link. */
   readonly peer?: NodeId;
   /** The entity type whose hosts have this check, if the others don't. */
-  readonly kind?: string;
+  readonly type?: string;
   /** Whether the work waits for a consensus log. */
   readonly usesLog?: boolean;
   readonly progress: Progress;

@@ -198,10 +198,10 @@ export class SelfCheck {
    * Returns the witnesses that must all pass a check before it counts against this node. A consensus group's leader reads
    * quickly even if its bad links make all followers late, so one good witness proves nothing about work that uses a group.
    */
-  #requiredWitnesses({ usesLog, kind }: Check, peers: readonly PeerHost[]): readonly NodeId[] {
+  #requiredWitnesses({ usesLog, type }: Check, peers: readonly PeerHost[]): readonly NodeId[] {
     if (usesLog !== true) return [];
     return peers
-      .filter(({ kinds }) => kind === undefined || kinds.includes(kind))
+      .filter(({ types }) => type === undefined || types.includes(type))
       .map(({ nodeId }) => nodeId)
       .filter((nodeId) => this.#askedWitnesses.includes(nodeId) && !this.#hasLateLinkTo(nodeId));
   }

@@ -10,7 +10,7 @@ export interface PeerHost {
   readonly nodeId: NodeId;
   /** True if it registered in the shard table before this node did. */
   readonly isOlder: boolean;
-  readonly kinds: readonly string[];
+  readonly types: readonly string[];
   /** The messages that this node has sent to it, and those that it has acknowledged. */
   readonly progress: Progress;
 }
@@ -34,17 +34,17 @@ export function chooseWitnesses({ peers, leader, lateChecks, round }: WitnessCho
     ...peers.filter(({ isOlder }) => isOlder),
   ].toReversed();
   const shift = Math.floor(round / (2 * recentRounds)) % all.length;
-  const candidates: Pick<PeerHost, 'nodeId' | 'kinds'>[] = [...all.slice(shift), ...all.slice(0, shift)];
+  const candidates: Pick<PeerHost, 'nodeId' | 'types'>[] = [...all.slice(shift), ...all.slice(0, shift)];
   // If there are only two hosts, the witness of their link must be a node without entities.
   if (leader !== undefined && !peers.some(({ nodeId }) => nodeId === leader))
-    candidates.push({ nodeId: leader, kinds: [] });
+    candidates.push({ nodeId: leader, types: [] });
   return candidates
-    .map(({ nodeId, kinds }) => ({
+    .map(({ nodeId, types }) => ({
       nodeId,
       hasLateLink: Number(lateChecks.some(({ peer }) => peer === nodeId)),
-      hasLateKind: Number(lateChecks.some(({ kind }) => kind !== undefined && kinds.includes(kind))),
+      hasLateType: Number(lateChecks.some(({ type }) => type !== undefined && types.includes(type))),
     }))
-    .sort((a, b) => a.hasLateLink - b.hasLateLink || b.hasLateKind - a.hasLateKind)
+    .sort((a, b) => a.hasLateLink - b.hasLateLink || b.hasLateType - a.hasLateType)
     .slice(0, witnessesPerRound)
     .map(({ nodeId }) => nodeId);
 }

@@ -92,7 +92,7 @@ export class StoreStarter {
     const firstTypes = new Map(types.toReversed().map(({ name, typeStore }) => [typeStore.store, name]));
     return types.map(({ name, typeStore: { store, importMarker } }) => ({
       name: `store ${name}`,
-      kind: name,
+      type: name,
       usesLog: store.replications.length > 0,
       code: 'ACTOR_STORAGE_UNAVAILABLE',
       description: `its calls to the store of "${name}" fail or are late`,
