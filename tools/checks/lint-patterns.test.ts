@@ -19,7 +19,7 @@ test('every file pattern of the lint configuration matches a file', () => {
     const regExp = new RegExp(`^${source}$`);
     return !paths.some((path) => regExp.test(path));
   };
-  const overrides: readonly { files: string[]; excludeFiles?: string[] | undefined }[] = config.overrides;
+  const { overrides = [] } = config;
   const patterns = overrides.flatMap(({ files, excludeFiles = [] }) => [...files, ...excludeFiles]);
   expect(patterns.flatMap(expand).filter(matchesNothing)).toEqual([]);
 });
