@@ -25,6 +25,7 @@ import { withoutPagedValues } from '../history/paged.ts';
 import type { Summary } from '../history/records.ts';
 import { stageCall } from './call-requests.ts';
 import { buildExpiredHistory } from './expired-history.ts';
+import { positionOf } from './held-outcomes.ts';
 import { Replies } from './replies.ts';
 import type { WorkflowHost } from './workflow-node.ts';
 
@@ -51,6 +52,8 @@ export class Journal {
   stored: Readonly<History>;
   readonly #ctx: RunContext;
   readonly #host: WorkflowHost;
+  readonly #runId: string;
+  #storedPosition: string;
   #changes: Change[] = [];
   #reminders: SavedReminder[] = [];
   /** The queued messages that caused some of `#changes`. */
@@ -68,6 +71,10 @@ export class Journal {
     this.#host = host;
     this.history = copyHistory(ctx.state);
     this.stored = this.#storedWakeAndDeleteTimes = { ...ctx.state };
+    this.#runId = ctx.entityId ?? '';
+    this.#storedPosition = positionOf(ctx.state);
+    for (const entry of host.heldOutcomes.take(this.#runId, this.#storedPosition))
+      this.applyChange({ is: 'entry', entry });
   }
 
   get hasPendingChanges(): boolean {
@@ -172,8 +179,8 @@ export class Journal {
   /**
    * Writes the pending changes. Calls must not overlap.
    *
-   * If this method rejects, the run must be reloaded from the store, and every step whose outcome was not
-   * stored runs again. To avoid that, a failed write is retried as long as a step is running or a step's
+   * If this method rejects, the run must be reloaded from the store, and every step whose outcome is neither
+   * stored nor held runs again. To avoid that, a failed write is retried as long as a step is running or a step's
    * outcome is unsaved.
    * @param onStalled - Called after each failed attempt if the store is unlikely to recover quickly.
    */
@@ -190,6 +197,7 @@ export class Journal {
       isLargeBatchChange(changes) ||
       changes.some(needsSnapshot);
     const stored = isSnapshot ? withoutPagedValues(copyHistory(history)) : { ...history };
+    const position = positionOf(history);
     let instead = tombstone && { state: tombstone, options: this.#buildSaveOptions(tombstone) };
     this.#changes = [];
     this.#reminders = [];
@@ -203,20 +211,23 @@ export class Journal {
         if (isSnapshot) ctx.state = instead?.state ?? stored;
         await (isSnapshot ? ctx.save(instead?.options ?? options) : ctx.record(changes, options));
         this.stored = stored;
+        this.#storedPosition = position;
+        this.#host.heldOutcomes.release(this.#runId);
         this.#storedTombstone = instead?.state;
         return;
       } catch (error) {
         // A retry stores the run instead of its tombstone, because the tombstone could expire before the store is back.
         if (instead !== undefined) this.#storedWakeAndDeleteTimes = stored;
         instead = undefined;
-        const wouldRepeatStep =
-          changes.some(preventsStepRerun) || this.#changes.some(preventsStepRerun) || isStepRunning();
-        if (!wouldRepeatStep || this.#isClosed) throw error;
         if (!isActorError(error) || !error.retryable || error.outcome !== 'none') throw error;
-        const isSlow = writes >= fastWriteRetriesMax;
         // A full store is retried for a long time, because an operator can free space. A value that is too
         // large will never fit, so that error is only retried briefly.
         const failure = error.details['isValueTooLarge'] === true ? undefined : storeFailureOf(error);
+        const unstored = [...changes, ...this.#changes];
+        if (failure !== undefined) this.#host.heldOutcomes.hold(this.#runId, this.#storedPosition, unstored);
+        const wouldRepeatStep = unstored.some(preventsStepRerun) || isStepRunning();
+        if (!wouldRepeatStep || this.#isClosed) throw error;
+        const isSlow = writes >= fastWriteRetriesMax;
         if ((isSlow || ctx.stopping.aborted) && failure === undefined) throw error;
         if (writes === fastWriteRetriesMax)
           ctx.log.warn({ err: error }, 'failed to store the outcome of a step; the run keeps retrying');
