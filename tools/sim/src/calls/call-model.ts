@@ -31,7 +31,9 @@ export function judgeCall(call: CallRecord, effects: readonly unknown[]): string
   const { kind, ending, reply, isDuplicated, number } = call;
   // A run may end before it takes a message that it has stored.
   const least = ending === 'done' && kind !== 'run note' ? 1 : 0;
-  const most = ending === 'refused' || (ending === 'none' && !isDuplicated) ? 0 : 1;
+  // Only a reliable ask stores its refusal. A refused plain ask writes nothing, so the entity's next owner may run its copy.
+  const isFinal = !isDuplicated || (ending === 'refused' && kind !== 'plain add');
+  const most = (ending === 'refused' || ending === 'none') && isFinal ? 0 : 1;
   const expected = kind.endsWith('note') ? undefined : isForLedger(call) ? effects[0] : number;
   const isRight =
     effects.length >= least && effects.length <= most && (ending !== 'done' || reply === expected);
