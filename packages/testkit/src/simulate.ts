@@ -40,7 +40,8 @@ export interface SimulateOptions {
   /**
    * The virtual time by which all work must have finished, in milliseconds. The end of the run has no faults,
    * so that the cluster can heal and the workload can finish. With the default node options, that period
-   * lasts 16.5 seconds, or 26.5 with gossip.
+   * lasts 16.5 seconds, or 26.5 with gossip. If a fault has made a node give up its work, the run also waits for
+   * up to 30 seconds for that node to return.
    * @defaultValue 30_000, or 40_000 with gossip, which takes longer to heal
    */
   readonly durationMs?: number | undefined;
@@ -143,6 +144,10 @@ const clusterFormationMs = 2_000;
 const singleNodePhaseMinMs = 1_200;
 /** The time that the workload's remaining asks get to finish after the cluster has healed. */
 const workloadDrainMs = 7_000;
+/** The longest time for which an impaired node stays away after its fault. */
+const withdrawalMaxMs = 30_000;
+/** The time in which a node that has returned registers and gets its shards. */
+const returnMs = 2_000;
 
 /**
  * Runs a cluster of real nodes in this process, in virtual time and with injected faults, and checks the
@@ -273,8 +278,20 @@ class SimulationRun {
     if (this.#diskImages !== undefined) this.#growCluster(this.#diskImages, random);
     else for (const node of nodes.values()) simulation.after(random.below(500), () => node.start());
     await simulation.run({ untilMs: this.#healedAtMs });
+    await this.#waitForWithdrawnNodes();
     // Metadata and settings updates may still be in flight, so only the final check compares them.
     this.#cluster.fail(...checkHeals(this.#collectViews().map(withoutMetadataAndSettings), []));
+  }
+
+  /** An impaired node stays away for a while after its fault, so that it doesn't flap. Its calls may fail until then. */
+  async #waitForWithdrawnNodes(): Promise<void> {
+    const { simulation, nodes } = this.#cluster;
+    const isAnyWithdrawn = (): boolean =>
+      [...nodes.values()].some(({ process }) => process?.cluster.inspect().ownership?.isWithdrawn === true);
+    if (!isAnyWithdrawn()) return;
+    const untilMs = this.#healedAtMs + withdrawalMaxMs - returnMs;
+    while (isAnyWithdrawn() && simulation.nowMs < untilMs) await simulation.advance(1_000);
+    await simulation.advance(returnMs);
   }
 
   /**
@@ -301,7 +318,7 @@ class SimulationRun {
     const { simulation, nodes, recorder } = this.#cluster;
     recorder.record({ kind: 'calm' });
     this.#cluster.signalHealed();
-    await simulation.run({ untilMs: this.#durationMs });
+    await simulation.advance(workloadDrainMs);
     recorder.record({ kind: 'at-rest' });
     const { check } = this.#options;
     const processes = new Map(

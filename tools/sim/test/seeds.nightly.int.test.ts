@@ -114,6 +114,13 @@ test(
 );
 
 describe('pnpm sim cluster', { timeout: timeoutMs }, () => {
+  test.each([
+    ['the final checks wait for a node that has given up its work', '659880363229'],
+    ['the next owner may run the copy of a refused plain ask', '659880363093'],
+  ])('%s', (_, seed) => {
+    expect(sim('cluster', '--seeds', '1', '--first-seed', seed).stdout).toMatch(/^1 seeds, 0 failed\./m);
+  });
+
   test('--workflows checks workflow results against the effects of their steps', () => {
     const { status, stdout } = sim('cluster', '--workflows', '--seeds', '1', '--nodes', '2');
     expect(stdout).toMatch(/^1 seeds, 0 failed\./m);

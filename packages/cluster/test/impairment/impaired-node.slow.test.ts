@@ -83,6 +83,7 @@ test('of two followers that can’t reach each other, one gives up, names the ot
   expect(world.node(away).health().reasons).toEqual([
     expect.stringContaining(`its messages to the node ${without(one + other, away)} are lost or late`),
   ]);
+  expect([...'abcde'].filter((name) => world.node(name).inspect().ownership?.isWithdrawn)).toEqual([away]);
   expect(await failuresOfCalls(world, without('abcde', away), 4_000)).toEqual([]);
   heal();
   await world.simulation.advance(40_000);

@@ -58,6 +58,8 @@ export interface OwnershipInspection {
   readonly leaseLeftMs: number;
   /** The number of lock requests in the cluster that hold a lock or are waiting for one. */
   readonly lockClaims: number;
+  /** Set while this node has given up its entities and locks, because it keeps failing at work that other nodes complete. */
+  readonly isWithdrawn?: true | undefined;
   /**
    * The number of shards that this node has moved as the leader, by reason: to balance the
    * `load`, to balance the shard `count`, or `forced` because the owner was lost or no longer eligible. Nodes
@@ -271,6 +273,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       hosts: hosts.map(({ nodeId, incarnation }) => ({ nodeId, incarnation })),
       leaseLeftMs: this.#leaseHolder?.leaseRemainingMs ?? 0,
       lockClaims: this.#table.locks.size,
+      ...(this.withdrawal !== undefined && { isWithdrawn: true }),
       moves: { ...this.#balancer.moveCounts },
     };
   }
