@@ -90,6 +90,15 @@ describe('placement', () => {
     expect(planPlacement({ spec: { ...kind, where }, shards: owned(1), hosts })).toEqual([['cart', 0, 1, 2]]);
   });
 
+  test('in a rolling deploy, the new host takes the shards of a draining host and none of the others', () => {
+    const hosts = [host(1), host(2, { kinds: [] }), host(3, { appVersion: '2' })];
+    let shards = owned(...Array.from({ length: 64 }, (_, number) => 1 + (number % 2)));
+    for (let round = 0; round < 32 / concurrentMovesMax; round++)
+      shards = applyMoves(shards, planPlacement({ spec: kind, shards, hosts }));
+    expect(hosts.map(({ id }) => shards.filter(({ owner }) => owner === id).length)).toEqual([32, 0, 32]);
+    expect(planPlacement({ spec: kind, shards, hosts })).toEqual([]);
+  });
+
   test('placement spreads singletons across the hosts deterministically', () => {
     const hosts = [1, 2, 3, 4].map((id) => host(id, { kinds: singletons }));
     const homeOf = (name: string): number | undefined =>

@@ -104,6 +104,14 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     );
   for (const [number, shard] of shards.entries()) if (shard.owner === undefined) force(number, shard);
   const limit = moves.size + concurrentMovesMax - countActiveMoves(spec.name, shards, loadAdvisor);
+  // The shards of a draining or otherwise ineligible host move first. Balancing moves would slow the drain down, and
+  // would fill the hosts that have yet to take these shards.
+  const ineligible = new Set(hosts.map(({ id }) => id).filter((id) => !counts.has(id)));
+  for (const [number, shard] of shards.entries()) {
+    const { owner, next } = shard;
+    if (moves.size >= limit) break;
+    if (owner !== undefined && next === undefined && ineligible.has(owner)) force(number, shard);
+  }
   for (const [, number, epoch, to] of loadAdvisor?.plannedMoves(spec.name) ?? []) {
     const shard = shards[number];
     const isAsPlanned = shard?.epoch === epoch && shard.next === undefined && !moves.has(number);
@@ -114,15 +122,12 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     const { owner, next } = shard;
     if (moves.size >= limit) break;
     if (owner === undefined || next !== undefined || moves.has(number)) continue;
-    if (!counts.has(owner) && hosts.some(({ id }) => id === owner)) force(number, shard);
-    else {
-      const targets = candidates.filter(
-        ({ id }) =>
-          improvesBalance(owner, id) &&
-          loadAdvisor?.allowsCountBalancingMove(spec.name, number, owner, id) !== false,
-      );
-      if (targets.length > 0) move(number, shard, withFewestShards(targets), 'count');
-    }
+    const targets = candidates.filter(
+      ({ id }) =>
+        improvesBalance(owner, id) &&
+        loadAdvisor?.allowsCountBalancingMove(spec.name, number, owner, id) !== false,
+    );
+    if (targets.length > 0) move(number, shard, withFewestShards(targets), 'count');
   }
   return [...moves.values()];
 }
