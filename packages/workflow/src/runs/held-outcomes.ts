@@ -3,12 +3,15 @@
 // A run can't retry a rejected write that sends or consumes an outbox message, such as a call, because the cluster
 // reloads the entity. The run's next activation on this node stores the outcomes in a write of their own, which it can retry.
 
+import type { Logger, Runtime } from '@actor/core';
+import { LogThrottle } from '@actor/core/plugin';
 import { estimateEntryBytes } from '../history/bounds.ts';
 import type { Change, History } from '../history/history.ts';
 import type { HistoryEntry } from '../status.ts';
 
 /** The limit for one workflow. The oldest outcomes are dropped first, because their runs may have moved to another node. */
 const heldMaxBytes = 32_000_000;
+const warningIntervalMs = 60_000;
 
 /** The changes that a later outcome doesn't depend on. After a cancellation, for example, a step may have been aborted. */
 const independentChanges: ReadonlySet<Change['is']> = new Set([
@@ -33,10 +36,15 @@ export const positionOf = ({ round, entries, summary, cancellation }: Readonly<H
 
 export class HeldOutcomes {
   readonly #heldByRunId = new Map<string, Held>();
+  readonly #warnings: LogThrottle;
   #bytes = 0;
 
+  constructor(runtime: Pick<Runtime, 'monotonicMs'>) {
+    this.#warnings = new LogThrottle(runtime, warningIntervalMs);
+  }
+
   /** Holds the outcomes among the unstored changes that directly follow the stored history, which is at `position`. */
-  hold(runId: string, position: string, changes: readonly Change[]): void {
+  hold(runId: string, position: string, changes: readonly Change[], log: Pick<Logger, 'warn'>): void {
     this.release(runId);
     const entries: HistoryEntry[] = [];
     for (const change of changes) {
@@ -50,6 +58,12 @@ export class HeldOutcomes {
     for (const oldest of this.#heldByRunId.keys()) {
       if (this.#bytes <= heldMaxBytes) break;
       this.release(oldest);
+      this.#warnings.run('dropped', (suppressed) =>
+        log.warn(
+          { droppedRun: oldest, heldMaxBytes, suppressed },
+          'too many step results are waiting for the store, so a run that is reloaded may repeat a step',
+        ),
+      );
     }
   }
 

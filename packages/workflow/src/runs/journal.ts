@@ -224,7 +224,8 @@ export class Journal {
         // large will never fit, so that error is only retried briefly.
         const failure = error.details['isValueTooLarge'] === true ? undefined : storeFailureOf(error);
         const unstored = [...changes, ...this.#changes];
-        if (failure !== undefined) this.#host.heldOutcomes.hold(this.#runId, this.#storedPosition, unstored);
+        if (failure !== undefined)
+          this.#host.heldOutcomes.hold(this.#runId, this.#storedPosition, unstored, ctx.log);
         const wouldRepeatStep = unstored.some(preventsStepRerun) || isStepRunning();
         if (!wouldRepeatStep || this.#isClosed) throw error;
         const isSlow = writes >= fastWriteRetriesMax;

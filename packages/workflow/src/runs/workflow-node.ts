@@ -130,7 +130,7 @@ export class WorkflowNode implements RunServices {
       workflow,
       stepPermits: new PrioritySemaphore(stepsMax),
       busyRuns: new BusyRuns(this.runtime),
-      heldOutcomes: new HeldOutcomes(),
+      heldOutcomes: new HeldOutcomes(this.runtime),
       reportAttempt: createWorkReporter(rest.pages.get('any'), workflow.protocol.name, 'workflow-step'),
       batches: new Set(),
       batchPermits: new PrioritySemaphore(activeBatchesMax),
