@@ -278,9 +278,9 @@ class SimulationRun {
     if (this.#diskImages !== undefined) this.#growCluster(this.#diskImages, random);
     else for (const node of nodes.values()) simulation.after(random.below(500), () => node.start());
     await simulation.run({ untilMs: this.#healedAtMs });
-    await this.#waitForWithdrawnNodes();
     // Metadata and settings updates may still be in flight, so only the final check compares them.
     this.#cluster.fail(...checkHeals(this.#collectViews().map(withoutMetadataAndSettings), []));
+    await this.#waitForWithdrawnNodes();
   }
 
   /** An impaired node stays away for a while after its fault, so that it doesn't flap. Its calls may fail until then. */
