@@ -8,6 +8,8 @@ export interface CallRecord {
   readonly id: string;
   /** True if a request was delivered twice. The client sees one response, which can't speak for the other request. */
   readonly isDuplicated: boolean;
+  /** The activations of the ledger that have handled the call. */
+  readonly activations: Set<object>;
   /** Undefined while the call is open. */
   ending?: 'done' | 'refused' | 'none' | 'unknown';
   /** The reply, or the error's code. */
@@ -28,11 +30,12 @@ export const isForLedger = ({ kind }: CallRecord): boolean => kind.endsWith('add
  * @param effects - The positions of the call's entries in its ledger, or the keys of the steps that acted on it.
  */
 export function judgeCall(call: CallRecord, effects: readonly unknown[]): string | undefined {
-  const { kind, ending, reply, isDuplicated, number } = call;
+  const { kind, ending, reply, isDuplicated, activations, number } = call;
   // A run may end before it takes a message that it has stored.
   const least = ending === 'done' && kind !== 'run note' ? 1 : 0;
   // Only a reliable ask stores its refusal. A refused plain ask writes nothing, so the entity's next owner may run its copy.
-  const isFinal = !isDuplicated || (ending === 'refused' && kind !== 'plain add');
+  const isRefusalLost = kind === 'plain add' && activations.size > 1;
+  const isFinal = !isDuplicated || (ending === 'refused' && !isRefusalLost);
   const most = (ending === 'refused' || ending === 'none') && isFinal ? 0 : 1;
   const expected = kind.endsWith('note') ? undefined : isForLedger(call) ? effects[0] : number;
   const isRight =

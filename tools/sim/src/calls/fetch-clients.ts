@@ -4,7 +4,7 @@ import { isActorError } from '@actor/core';
 import type { RandomStream, SimulatedRuntime } from '@actor/core/testkit';
 import { type CallRecord, isForLedger, judgeCall, judgeRead, type ReadRecord } from './call-model.ts';
 import { LoadBalancer } from './load-balancer.ts';
-import type { Ledger, OrderRun } from './shop.ts';
+import type { Ledger, OrderRun, ShopObserver } from './shop.ts';
 
 const ids = ['a', 'b', 'c'];
 const kinds = ['add', 'add', 'plain add', 'plain add', 'note', 'run', 'run', 'tip', 'run note'] as const;
@@ -24,7 +24,7 @@ export const callSituations = [
   ...kinds.map((kind) => `successful calls of ${kind}`),
 ];
 
-export class FetchClients {
+export class FetchClients implements ShopObserver {
   readonly counts: Record<string, number> = {};
   readonly balancer: LoadBalancer;
   readonly #runtime: SimulatedRuntime;
@@ -42,6 +42,10 @@ export class FetchClients {
 
   recordStep(call: number, key: string): void {
     this.#stepKeys.set(call, (this.#stepKeys.get(call) ?? new Set<string>()).add(key));
+  }
+
+  recordAdd(call: number, activation: object): void {
+    this.#calls[call]?.activations.add(activation);
   }
 
   /** Starts a call or a read. It belongs to the clients' process, and so outlives any node. */
@@ -92,7 +96,7 @@ export class FetchClients {
   async #call(id: string): Promise<void> {
     const random = this.#random;
     const [number, kind] = [this.#calls.length, random.pick(kinds)];
-    const call: CallRecord = { number, kind, id, isDuplicated: random.chance(0.15) };
+    const call: CallRecord = { number, kind, id, isDuplicated: random.chance(0.15), activations: new Set() };
     this.#calls.push(call);
     const client = this.#client(call.isDuplicated);
     const [ledger, order] = [

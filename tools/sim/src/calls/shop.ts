@@ -25,18 +25,20 @@ export const Ledger = protocol('ledger', {
 const Order = protocol('order', { run: ask(number, number), tip: ask(number, number), note: tell(number) });
 export const OrderRun = runProtocol(Order);
 
-/**
- * Hosts the application, and returns its gateway. A token is the user's name, or `expired`.
- * @param recordStep - Called when a run acts on a call. The key is the same if the step is repeated.
- */
-export function hostShop(
-  { cluster, random }: SimulatedProcess,
-  recordStep: (call: number, key: string) => void,
-): Gateway {
+export interface ShopObserver {
+  /** Called when a run acts on a call. The key is the same if the step is repeated. */
+  recordStep(call: number, key: string): void;
+  /** Called when a ledger handles an `add`. Each activation of a ledger passes its own object. */
+  recordAdd(call: number, activation: object): void;
+}
+
+/** Hosts the application, and returns its gateway. A token is the user's name, or `expired`. */
+export function hostShop({ cluster, random }: SimulatedProcess, observer: ShopObserver): Gateway {
   const ledger = durable(Ledger, {
     state: () => ({ entries: [] as number[] }),
     on: {
-      add({ state }, call) {
+      add({ state, stopping }, call) {
+        observer.recordAdd(call, stopping);
         // A repeat that ran again would probably succeed.
         if (random.chance(0.1)) throw refuse(Ledger, 'unlucky');
         return state.entries.push(call) - 1;
@@ -48,10 +50,10 @@ export function hostShop(
   const order = workflow(
     Order,
     async (run, call) => {
-      await run.step('charge', ({ key }) => recordStep(call, key));
+      await run.step('charge', ({ key }) => observer.recordStep(call, key));
       const message = await run.until(['tip', 'note'], { timeoutMs: 1_000 });
       if (message === undefined) return call;
-      await run.step('handle', ({ key }) => recordStep(message.payload, key));
+      await run.step('handle', ({ key }) => observer.recordStep(message.payload, key));
       if (message.name === 'tip') message.reply(message.payload);
       return call;
     },

@@ -20,7 +20,7 @@ export function callRun(): Program {
     },
     async workload(process) {
       const { cluster, runtime } = process;
-      const web = hostShop(process, (call, key) => clients.recordStep(call, key));
+      const web = hostShop(process, clients);
       clients.balancer.add({ web, runtime });
       await Promise.all([cluster.open(web), process.started]);
       process.every(callMs, () => clients.step());
