@@ -35,11 +35,14 @@ export class DurationMeter {
   readonly #handlerDurations = new Map<MessageCounts, SampledDurations>();
   readonly #askStats = new Map<Method, AskStats>();
   readonly #recentDurationsByProtocol = new Map<string, RecentDurations>();
-  #reportIntervalMs = Infinity;
-  #nextReportMs = Infinity;
-  #onReportDue: () => void = () => {};
+  readonly #onHandlerTimed: (nowMs: number) => void;
 
-  constructor(metrics: Metrics, runtime: Pick<Runtime, 'monotonicMs'>) {
+  constructor(
+    metrics: Metrics,
+    runtime: Pick<Runtime, 'monotonicMs'>,
+    onHandlerTimed: (nowMs: number) => void,
+  ) {
+    this.#onHandlerTimed = onHandlerTimed;
     this.#runtime = runtime;
     this.#handlerDurationHistogram = metrics.histogram(
       'actor_handler_duration_seconds',
@@ -67,10 +70,7 @@ export class DurationMeter {
     let recent = this.#recentDurationsByProtocol.get(protocol);
     if (recent === undefined) this.#recentDurationsByProtocol.set(protocol, (recent = new RecentDurations()));
     recent.add(nowMs - startMs, nowMs);
-    if (nowMs >= this.#nextReportMs) {
-      this.#nextReportMs = nowMs + this.#reportIntervalMs;
-      this.#onReportDue();
-    }
+    this.#onHandlerTimed(nowMs);
   }
 
   recordAskSuccess(ask: FinishedAsk): void {
@@ -108,16 +108,6 @@ export class DurationMeter {
       stats.durations.recordTo(this.#askDurationHistogram, { protocol, message, code: 'ok' }, stats.count);
       stats.nextTimedAt = stats.count;
     }
-  }
-
-  /**
-   * Calls `body` at most every `everyMs`, whenever a timed handler finishes. No timer is used, because it
-   * would keep the process from exiting.
-   */
-  reportEvery(everyMs: number, body: () => void): void {
-    this.#reportIntervalMs = everyMs;
-    this.#onReportDue = body;
-    this.#nextReportMs = this.#runtime.monotonicMs() + everyMs;
   }
 
   /** Returns the 99th percentile of a protocol's handler durations over the last five minutes. */

@@ -9,8 +9,14 @@ import type { MailboxSampler } from './mailboxes.ts';
 /** The reporting interval for metrics back ends without `beforeRead`. */
 const reportIntervalMs = 1_000;
 
+export interface MetricsReporter {
+  /** Updates a back end without `beforeRead`. No timer calls it, because that would keep the process from exiting. */
+  reportIfDue(nowMs: number): void;
+  close(): void;
+}
+
 /** Keeps the metrics up to date until the system stops. The final values remain afterwards. */
-export function reportMetrics(metrics: Metrics, kernel: Kernel, mailboxes: MailboxSampler): void {
+export function reportMetrics(metrics: Metrics, kernel: Kernel, mailboxes: MailboxSampler): MetricsReporter {
   const reportCounts = createCounterReporter(metrics, kernel);
   const reportGauges = createGaugeReporter(metrics, kernel, mailboxes);
   const report = (): void => {
@@ -19,10 +25,17 @@ export function reportMetrics(metrics: Metrics, kernel: Kernel, mailboxes: Mailb
     reportGauges();
   };
   const stop = metrics.beforeRead?.(report);
-  if (stop === undefined) kernel.meter?.reportEvery(reportIntervalMs, report);
-  kernel.onClosed = () => {
-    report();
-    stop?.();
+  let nextReportMs = stop === undefined ? kernel.runtime.monotonicMs() + reportIntervalMs : Infinity;
+  return {
+    reportIfDue(nowMs) {
+      if (nowMs < nextReportMs) return;
+      nextReportMs = nowMs + reportIntervalMs;
+      report();
+    },
+    close() {
+      report();
+      stop?.();
+    },
   };
 }
 

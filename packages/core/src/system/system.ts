@@ -160,9 +160,11 @@ export class ActorSystem implements AsyncDisposable {
       logger: steadyLogger(resolved.logger),
       interceptors,
       metrics,
+      onHandlerTimed: (nowMs): void => reporter?.reportIfDue(nowMs),
+      onClosed: (): void => reporter?.close(),
     });
     this.#mailboxes = new MailboxSampler(this.#kernel);
-    if (metrics !== undefined) reportMetrics(metrics, this.#kernel, this.#mailboxes);
+    const reporter = metrics && reportMetrics(metrics, this.#kernel, this.#mailboxes);
     // The root cell is the parent of all top-level actors, so that stopping and supervision need no special
     // case for them.
     this.#root = new Cell({
