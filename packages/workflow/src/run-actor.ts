@@ -406,9 +406,17 @@ export function runActor(host: WorkflowHost, stopTimeoutMs: number): Actor<Messa
     supervise: resume(),
     stopTimeoutMs,
     onStart(ctx) {
+      const { args } = ctx;
       const { batch } = ctx.state;
-      const runner = (ctx.args.runner = new Runner(ctx, host));
-      if (batch !== undefined) ctx.args.batch = new Batch(runner, ctx, batch);
+      const runner: Runner = new Runner(ctx, host, {
+        onEnd(error) {
+          // After a restart, a failed write of the previous runner must not end the new batch.
+          if (args.runner === runner) args.batch?.handleRunnerEnd(error);
+        },
+        onProgress: () => args.watchers?.handleProgress(),
+      });
+      args.runner = runner;
+      if (batch !== undefined) args.batch = new Batch(runner, ctx, batch);
     },
     onStop: (ctx) => stopRunner(ctx.args.runner),
   });

@@ -86,15 +86,18 @@ export class Watchers {
     return position && isUnused(runner.journal.stored) ? this.#askBatch(position, false, signal) : undefined;
   }
 
+  /** Schedules a write while the run is watched, because a view shows only stored progress. */
+  handleProgress(): void {
+    if (this.#count === 0) return;
+    this.#progressTimer ??= this.#runner.host.node.runtime.after(progressWriteMs, () => {
+      this.#progressTimer = undefined;
+      this.#runner.flush().catch(ignore);
+    });
+  }
+
   #begin(position: BatchPosition | undefined): void {
     const runner = this.#runner;
     const { signal } = (this.#watching = new AbortController());
-    runner.onProgress = () => {
-      this.#progressTimer ??= runner.host.node.runtime.after(progressWriteMs, () => {
-        this.#progressTimer = undefined;
-        runner.flush().catch(ignore);
-      });
-    };
     if (position === undefined) return;
     this.#followBatch(position, signal).catch((error: unknown) => {
       if (!signal.aborted) runner.log.warn({ err: error }, 'failed to follow a watched run in its batch');
@@ -103,7 +106,6 @@ export class Watchers {
 
   #remove(): void {
     if ((this.#count -= 1) > 0) return;
-    this.#runner.onProgress = undefined;
     this.#progressTimer?.cancel();
     this.#progressTimer = undefined;
     this.#watching.abort();

@@ -61,7 +61,7 @@ export class HeldOutcomes {
       this.#warnings.run('dropped', (suppressed) =>
         log.warn(
           { droppedRun: oldest, heldMaxBytes, suppressed },
-          'too many step results are waiting for the store, so a run that is reloaded may repeat a step',
+          'too many step results are waiting for the store, so droppedRun may repeat a step if it is reloaded',
         ),
       );
     }
