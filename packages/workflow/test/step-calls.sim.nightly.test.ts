@@ -57,12 +57,16 @@ test.each(cases)('an abandoned execution sends nothing more ($mode, seed $seed)'
   const text = createText((token) => {
     if (mode === 'stalls' && isReplaced(executions[token[0]]!)) lateEffects.push(token);
   });
+  /** A step that has returned still waits for its open call, which may therefore be retried. */
+  const isLate = ([number, position]: Token): boolean => {
+    const execution = executions[number]!;
+    return execution.signal.aborted || isReplaced(execution) || position >= execution.allowed;
+  };
   const lateSends: Token[] = [];
   let lateCalls = 0;
   const watchSends: Interceptor = {
     send({ name, payload }, next) {
-      if (name === 'append' && isAbandoned(executions[(payload as Token)[0]]!))
-        lateSends.push(payload as Token);
+      if (name === 'append' && isLate(payload as Token)) lateSends.push(payload as Token);
       return next();
     },
   };
