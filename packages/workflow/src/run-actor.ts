@@ -405,21 +405,23 @@ export function runActor(host: WorkflowHost, stopTimeoutMs: number): Actor<Messa
     views: { 'workflow-view': createViewFunction(host) },
     supervise: resume(),
     stopTimeoutMs,
-    onStart(ctx) {
-      const { args } = ctx;
-      const { batch } = ctx.state;
-      const runner: Runner = new Runner(ctx, host, {
-        onEnd(error) {
-          // After a restart, a failed write of the previous runner must not end the new batch.
-          if (args.runner === runner) args.batch?.handleRunnerEnd(error);
-        },
-        onProgress: () => args.watchers?.handleProgress(),
-      });
-      args.runner = runner;
-      if (batch !== undefined) args.batch = new Batch(runner, ctx, batch);
-    },
+    onStart: (ctx) => startRunner(ctx, host),
     onStop: (ctx) => stopRunner(ctx.args.runner),
   });
+}
+
+function startRunner(ctx: Context, host: WorkflowHost): void {
+  const { args } = ctx;
+  const { batch } = ctx.state;
+  const runner: Runner = new Runner(ctx, host, {
+    onEnd(error) {
+      // After a restart, a failed write of the previous runner must not end the new batch.
+      if (args.runner === runner) args.batch?.handleRunnerEnd(error);
+    },
+    onProgress: () => args.watchers?.handleProgress(),
+  });
+  args.runner = runner;
+  if (batch !== undefined) args.batch = new Batch(runner, ctx, batch);
 }
 
 function stopRunner(runner: Runner | undefined): Promise<void> | undefined {
