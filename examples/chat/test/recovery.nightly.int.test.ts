@@ -16,9 +16,10 @@ const deploysMax = 5;
 function copyDemo(): string {
   const cache = join(example, 'node_modules/.cache');
   mkdirSync(cache, { recursive: true });
-  const folder = mkdtempSync(join(cache, 'chat-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  for (const name of ['dist', 'public', 'package.json'])
+  const root = mkdtempSync(join(cache, 'chat-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const folder = join(root, 'examples/chat');
+  for (const name of ['dist', 'public', 'package.json', '../../tools/testing/free-port.mjs'])
     cpSync(join(example, name), join(folder, name), { recursive: true });
   return folder;
 }
