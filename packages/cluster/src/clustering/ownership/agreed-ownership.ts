@@ -198,7 +198,6 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       runtime: context.runtime,
       nodeId: () => this.#nodeId,
       leaseHolder: () => this.#leaseHolder,
-      leaseMs: () => this.#leaseMs,
       propose: (command) => this.#consensus?.propose(encode(command), { timeoutMs: this.#leaseMs }),
       onChanged: (type) => this.#onTableChanged(new Set([type])),
     });

@@ -18,12 +18,14 @@ export interface ShardMovesOptions {
   readonly nodeId: () => NodeId | undefined;
   /** Returns the lease holder of the current incarnation, or undefined between incarnations. */
   readonly leaseHolder: () => LeaseHolder | undefined;
-  readonly leaseMs: () => number;
   /** Proposes a command. Returns undefined if the consensus has not started. */
   readonly propose: (command: TableCommand) => Promise<unknown> | undefined;
   /** Called when `ownerOf` may return something else for a shard of the type, although the table is unchanged. */
   readonly onChanged: (type: string) => void;
 }
+
+/** The delay before a failed release is proposed again. It is short, because the shard handles no message meanwhile. */
+const releaseRetryMs = 200;
 
 type ReleasedShard = readonly [type: string, shard: number, epoch: number];
 
@@ -155,7 +157,7 @@ export class ShardMoves {
       const halves = splitIfTooLarge(error, shards);
       for (const half of halves ?? []) this.#proposeRelease(host, half);
       if (halves !== undefined) return;
-      this.#options.runtime.after(this.#options.leaseMs(), () => {
+      this.#options.runtime.after(releaseRetryMs, () => {
         for (const shard of shards) this.release(...shard);
       });
     });
