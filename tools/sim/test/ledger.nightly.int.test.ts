@@ -41,11 +41,11 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
       '--release',
       '0b41224a',
       '--first-seed',
-      '9',
+      '8',
       '--seeds',
-      '4',
+      '5',
     );
-    expect(stdout).toMatch(/^4 seeds, 0 failed\./m);
+    expect(stdout).toMatch(/^5 seeds, 0 failed\./m);
     for (const what of [
       'deploys from the release',
       'rollbacks to the release',
