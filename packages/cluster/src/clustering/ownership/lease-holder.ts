@@ -13,7 +13,7 @@ import type { EntityTypeSpec } from './entity-type-spec.ts';
 import { type Host, noStateVersion, stateVersionOf } from './host.ts';
 import { targetHosts } from './placement.ts';
 import { bindingOf, newerBinding, type StoreBinding, unknownBinding } from './store-binding.ts';
-import { decode, encode, type TableCommand } from './table-command.ts';
+import { commandRetryMs, decode, encode, type TableCommand } from './table-command.ts';
 
 export interface LeaseHolderOptions extends DuplicateDetectorOptions, LeaseRenewerOptions {
   readonly host: Omit<Host, 'id' | 'kinds'>;
@@ -43,8 +43,6 @@ interface Registration {
   readonly declinedTypes: readonly string[];
   readonly bindingChanges: number;
 }
-
-const registrationRetryMs = 200;
 
 export class LeaseHolder {
   readonly #options: LeaseHolderOptions;
@@ -305,7 +303,7 @@ export class LeaseHolder {
   async #proposeRegistration(): Promise<Registration | undefined> {
     const { consensus, runtime, replaces, leaseMs, registered } = this.#options;
     const { signal } = this.#stopController;
-    for (; ; await pause(runtime, registrationRetryMs, signal)) {
+    for (; ; await pause(runtime, commandRetryMs, signal)) {
       signal.throwIfAborted();
       if (this.#options.isWithdrawn?.() === true) continue;
       const isLeaving = this.#isLeaving;
@@ -350,7 +348,7 @@ export class LeaseHolder {
   /** @throws {@link ActorError} ACTOR_NAME_TAKEN if the newer incarnation that is registered must be alive. */
   #assertMayRetry(incarnation: number, term: number): void {
     const { host } = this.#options;
-    if (this.#duplicates.shouldRetry(incarnation, term, registrationRetryMs)) return;
+    if (this.#duplicates.shouldRetry(incarnation, term, commandRetryMs)) return;
     const message = `A newer incarnation of the node ${host.nodeId} is already registered. Check that no other process uses the same node id.`;
     throw new ActorError('ACTOR_NAME_TAKEN', message, { details: { incarnation } });
   }

@@ -9,7 +9,7 @@ import type { Host } from './host.ts';
 import { encodeLease, type LeaseMessage } from './lease-message.ts';
 import { Lease } from './lease.ts';
 import type { Locks } from './locks.ts';
-import { encode, type TableCommand } from './table-command.ts';
+import { commandRetryMs, encode, type TableCommand } from './table-command.ts';
 
 export interface LeaseRenewerOptions {
   readonly host: { readonly nodeId: NodeId };
@@ -40,7 +40,6 @@ interface RenewalRequest extends Moment {
 }
 
 const renewalsPerLease = 5;
-const renewalRetryMs = 200;
 
 export class LeaseRenewer {
   readonly #options: LeaseRenewerOptions;
@@ -174,7 +173,7 @@ export class LeaseRenewer {
       this.#options.locks?.review();
     }
     if (renewal.isNextDue) this.renew();
-    else if (result === 'failed') this.#renewIn(renewalRetryMs);
+    else if (result === 'failed') this.#renewIn(commandRetryMs);
   }
 
   #askLeader(host: number, number: number): void {

@@ -7,7 +7,7 @@ import { completesWithin } from '../../primitives/shutdown.ts';
 import { HeldLock, type Lock, type LockOptions, lockOptions, type LockManager } from './lock.ts';
 import { type LockClaim, lockRequestsMax, type LockHolder } from './lock-queues.ts';
 import type { Ownership } from './ownership.ts';
-import type { TableCommand } from './table-command.ts';
+import { commandRetryMs, type TableCommand } from './table-command.ts';
 
 /** The part of consensus-based ownership that locks depend on. */
 export interface LockOwnership extends Pick<Ownership, 'isHeld' | 'outage' | 'withdrawal' | 'onChange'> {
@@ -43,7 +43,6 @@ interface LockRequest {
 
 const nameMaxBytes = 1_024;
 const defaultTimeoutMs = 5_000;
-const proposalRetryMs = 200;
 const pollIntervalMs = 20;
 
 export class Locks implements LockManager {
@@ -217,7 +216,7 @@ export class Locks implements LockManager {
         // Retry after any consensus error, until the request times out.
       }
       if (request.host !== undefined && request.host === this.#ownership.hostId) break;
-      await pause(this.#runtime, proposalRetryMs);
+      await pause(this.#runtime, commandRetryMs);
     }
     request.isQueueing = false;
   }
@@ -251,7 +250,7 @@ export class Locks implements LockManager {
     try {
       await this.#ownership.submit({ do: 'unlock', name, host, ticket });
     } catch {
-      this.#runtime.after(proposalRetryMs, () => void this.#withdrawClaim(name, { host, ticket }));
+      this.#runtime.after(commandRetryMs, () => void this.#withdrawClaim(name, { host, ticket }));
     }
   }
 }

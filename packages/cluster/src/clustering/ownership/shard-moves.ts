@@ -8,7 +8,7 @@ import type { LeaseHolder } from './lease-holder.ts';
 import type { Owner } from './ownership.ts';
 import type { Shard, ShardTable } from './shard-table.ts';
 import type { StaleEpochs } from './stale-epochs.ts';
-import { splitIfTooLarge, type TableCommand } from './table-command.ts';
+import { commandRetryMs, splitIfTooLarge, type TableCommand } from './table-command.ts';
 import { UnreadableShards } from './unreadable-shards.ts';
 
 export interface ShardMovesOptions {
@@ -23,9 +23,6 @@ export interface ShardMovesOptions {
   /** Called when `ownerOf` may return something else for a shard of the type, although the table is unchanged. */
   readonly onChanged: (type: string) => void;
 }
-
-/** The delay before a failed release is proposed again. It is short, because the shard handles no message meanwhile. */
-const releaseRetryMs = 200;
 
 type ReleasedShard = readonly [type: string, shard: number, epoch: number];
 
@@ -157,7 +154,7 @@ export class ShardMoves {
       const halves = splitIfTooLarge(error, shards);
       for (const half of halves ?? []) this.#proposeRelease(host, half);
       if (halves !== undefined) return;
-      this.#options.runtime.after(releaseRetryMs, () => {
+      this.#options.runtime.after(commandRetryMs, () => {
         for (const shard of shards) this.release(...shard);
       });
     });

@@ -9,7 +9,7 @@ import type { Logger, Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { PeerReleases } from './peer-releases.ts';
 import type { ShardTable } from './shard-table.ts';
-import { storeReportedEpochMax, type TableCommand } from './table-command.ts';
+import { commandRetryMs, storeReportedEpochMax, type TableCommand } from './table-command.ts';
 
 /**
  * The feature flag by which a node tells its peers that it supports the `surpass` command, which raises shard
@@ -33,7 +33,6 @@ export interface StaleEpochsOptions {
   readonly onRaiseAbandoned: () => void;
 }
 
-const epochRaiseRetryMs = 200;
 /** How long to wait for a connected peer to announce its features before giving up on raising an epoch. */
 const handshakeMaxMs = 3_000;
 
@@ -136,8 +135,8 @@ export class StaleEpochs {
       const isSupported = this.#isEpochRaiseSupported();
       if (isSupported === false || unknownMs >= handshakeMaxMs) return this.#abandonEpochRaise(type, shard);
       if (isSupported) await this.#proposeEpochRaise(type, shard, epoch, seen);
-      else unknownMs += epochRaiseRetryMs;
-      if (isOwned()) await pause(runtime, epochRaiseRetryMs, this.#stopController.signal);
+      else unknownMs += commandRetryMs;
+      if (isOwned()) await pause(runtime, commandRetryMs, this.#stopController.signal);
     }
   }
 

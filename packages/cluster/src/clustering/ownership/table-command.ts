@@ -7,6 +7,8 @@ import type { EntityTypeSpec } from './entity-type-spec.ts';
 import type { Host } from './host.ts';
 import { type UpgradeLevel, upgradeLevels } from './upgrade-level.ts';
 
+/** The delay before a failed command is proposed again. It is short, because a shard, lease or lock waits for it. */
+export const commandRetryMs = 200;
 /** The highest command version that this release supports. */
 export const tableVersion = 8;
 /** The shard table version that added the value which the application sets with `propose`. */
