@@ -40,7 +40,8 @@ export function judgeCall(call: CallRecord, effects: readonly unknown[]): string
   const expected = kind.endsWith('note') ? undefined : isForLedger(call) ? effects[0] : number;
   const isRight =
     effects.length >= least && effects.length <= most && (ending !== 'done' || reply === expected);
-  return isRight ? undefined : `The call ${JSON.stringify(call)} has the effects ${JSON.stringify(effects)}.`;
+  if (isRight) return undefined;
+  return `The call ${JSON.stringify({ ...call, activations: activations.size })} has the effects ${JSON.stringify(effects)}.`;
 }
 
 export function judgeRead(
