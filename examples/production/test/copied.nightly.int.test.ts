@@ -2,13 +2,14 @@
 // built from its Dockerfile. Docker is not required: the Dockerfile's steps run in a directory, and the
 // application runs as PID 1 in its own namespace.
 
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { runInstaller } from '../../../tools/release/packing.ts';
 import { command, read } from './recipe.ts';
 
 // The timeouts are long because the setup installs packages from a registry.
@@ -17,13 +18,7 @@ vi.setConfig({ testTimeout: 240_000, hookTimeout: 600_000 });
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'actor-copied-'));
 const [shop, image] = [join(folder, 'shop'), join(folder, 'image')];
-const run = (cwd: string, line: string): string =>
-  execFileSync('sh', ['-ec', line], {
-    cwd,
-    encoding: 'utf8',
-    stdio: 'pipe',
-    env: { ...process.env, NODE_ENV: '' },
-  });
+const run = (cwd: string, line: string): void => runInstaller(cwd, 'env', 'NODE_ENV=', 'sh', '-ec', line);
 
 /** Copies the example from a built checkout, and installs the packages as tarballs. */
 function copy(): void {
