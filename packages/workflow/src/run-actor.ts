@@ -15,7 +15,7 @@ import {
 } from '@actor/core';
 import { type TakenMessage, takeOverQueuedMessage } from '@actor/core/internal';
 import { Batch } from './batches/batch.ts';
-import { batchPositionOf } from './batches/ids.ts';
+import { batchPositionOf } from './runs/batch-ids.ts';
 import { markDeletableIfDrained, eraseFromBatch, batchMayStillHandOverRun } from './batches/lifetime.ts';
 import { handleRequestForUnstartedRun, retryStashedLater } from './batches/external-requests.ts';
 import * as batches from './batches/requests.ts';

@@ -4,7 +4,7 @@
 import { ActorError, type Timer, type ViewContext } from '@actor/core';
 import { preparedView, type ViewCall } from '@actor/core/internal';
 import { conform, pause } from '@actor/core/plugin';
-import { type BatchPosition, batchPositionOf } from './batches/ids.ts';
+import { type BatchPosition, batchPositionOf } from './runs/batch-ids.ts';
 import { hasEnded, type History } from './history/history.ts';
 import type { ViewParams } from './messages.ts';
 import { retryAsk } from './retry-ask.ts';

@@ -6,7 +6,7 @@ import type { Arguments, Protocol, StateStoreFactory } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { type ArgsOption, withArgs } from './args.ts';
 import { Enqueuer } from './batches/enqueuer.ts';
-import { batchPositionOf, runIdAt } from './batches/ids.ts';
+import { batchPositionOf, runIdAt } from './runs/batch-ids.ts';
 import { startAll, type StartAllOptions } from './batches/start-all.ts';
 import { hideQuotedErrors } from './console-errors.ts';
 import { WorkflowDirectory } from './directory.ts';

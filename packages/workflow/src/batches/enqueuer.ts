@@ -12,7 +12,7 @@ import { RunCall } from '../run-call.ts';
 import { type EnqueueOptions, enqueueOptions, RemoteRunHandle } from '../run-handle.ts';
 import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
-import { batchId, runIdAt } from './ids.ts';
+import { batchId, runIdAt } from '../runs/batch-ids.ts';
 import { fitsInBatch, serializeInput, type StartAllTarget } from './start-all.ts';
 
 interface Job {

@@ -8,7 +8,7 @@ import type { RunContext } from '../runs/journal.ts';
 import { replyLater, type ReplyLater, idTakenError } from '../runs/requests.ts';
 import type { Runner } from '../runs/runner.ts';
 import type { RunStatus } from '../status.ts';
-import { isBatchId, type BatchPosition, batchPositionOf } from './ids.ts';
+import { isBatchId, type BatchPosition, batchPositionOf } from '../runs/batch-ids.ts';
 
 export interface ExternalRequest {
   readonly name: string;

@@ -10,7 +10,7 @@ import { unwrapReplyError } from '../messages.ts';
 import { makeUnknownMessageRetryable } from '../retry-ask.ts';
 import type { Runner } from '../runs/runner.ts';
 import { retentionCheckTimeoutMs } from '../runs/tombstones.ts';
-import { runIdAt, batchPositionOf } from './ids.ts';
+import { runIdAt, batchPositionOf } from '../runs/batch-ids.ts';
 
 /** Returns true if the batch might still hand over the run with this id. */
 export function batchMayStillHandOverRun({ seats }: History, id: string): boolean {

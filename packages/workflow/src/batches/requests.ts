@@ -17,7 +17,7 @@ import { resetHistory, listLiveTombstones } from '../runs/tombstones.ts';
 import type { RunStatus } from '../status.ts';
 import type { Batch } from './batch.ts';
 import { withoutRun } from './first-steps.ts';
-import { isBatchId, batchPositionOf } from './ids.ts';
+import { isBatchId, batchPositionOf } from '../runs/batch-ids.ts';
 
 /**
  * The maximum number of unfinished batches of one workflow on one node. Beyond that, `startAll` has to wait.

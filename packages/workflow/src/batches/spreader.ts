@@ -8,7 +8,7 @@
 import type { BatchRunRequest } from '../messages.ts';
 import type { WorkflowHost } from '../runs/workflow-node.ts';
 import type { WorkerLoad } from '../runs/worker.ts';
-import { runIdAt, type BatchPosition } from './ids.ts';
+import { runIdAt, type BatchPosition } from '../runs/batch-ids.ts';
 
 interface Backlog {
   waitingRuns(): readonly BatchPosition[];

@@ -10,7 +10,7 @@ import { validatePayload, type RunRef } from '../messages.ts';
 import { retryStart } from '../retry-ask.ts';
 import { toStartTime, delayOptions, type StartOptions } from '../run-handle.ts';
 import { newToken } from '../token.ts';
-import { batchId, runIdAt } from './ids.ts';
+import { batchId, runIdAt } from '../runs/batch-ids.ts';
 
 export interface StartAllOptions extends Omit<StartOptions, 'replace' | 'subject' | 'label'> {
   /**

@@ -4,7 +4,7 @@
 
 import { mayHaveQueuedMessage } from '@actor/core/internal';
 import { type HandoverState, recheckDelayMs, retryStashedLater } from '../batches/external-requests.ts';
-import { batchPositionOf, isBatchId } from '../batches/ids.ts';
+import { batchPositionOf, isBatchId } from './batch-ids.ts';
 import type { CancelRequest } from '../messages.ts';
 import type { RunStatus } from '../status.ts';
 import type { RunContext } from './journal.ts';
