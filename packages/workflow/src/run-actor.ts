@@ -17,7 +17,7 @@ import { type TakenMessage, takeOverQueuedMessage } from '@actor/core/internal';
 import { Batch } from './batches/batch.ts';
 import { batchPositionOf } from './runs/batch-ids.ts';
 import { markDeletableIfDrained, eraseFromBatch, batchMayStillHandOverRun } from './batches/lifetime.ts';
-import { handleRequestForUnstartedRun, retryStashedLater } from './batches/external-requests.ts';
+import { handleRequestForUnstartedRun, type HandoverState } from './batches/external-requests.ts';
 import * as batches from './batches/requests.ts';
 import {
   apply,
@@ -48,6 +48,7 @@ import {
   runQueuedRequest,
 } from './runs/queued-messages.ts';
 import { cancelUnstartedRun, mayHaveQueuedStart, type QueuedStartState } from './runs/queued-starts.ts';
+import { retryStashedLater } from './runs/recheck.ts';
 import { prepareRemoval } from './runs/removal.ts';
 import * as requests from './runs/requests.ts';
 import { Runner } from './runs/runner.ts';
@@ -66,7 +67,7 @@ import { createViewFunction, type ViewMemory, type Watchers } from './watchers.t
 import { WorkflowError } from './workflow-error.ts';
 
 /** The in-memory data of one activation of a run's entity. */
-export interface RunActivation extends QueuedStartState {
+export interface RunActivation extends HandoverState, QueuedStartState {
   runner?: Runner;
   /** The batch, if this entity is one. */
   batch?: Batch;

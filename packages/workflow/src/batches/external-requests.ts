@@ -5,6 +5,7 @@ import { hasEnded } from '../history/history.ts';
 import { type CancelRequest, unwrapReplyError, type BatchRunRequest } from '../messages.ts';
 import { isTransient } from '../retry-ask.ts';
 import type { RunContext } from '../runs/journal.ts';
+import { type RecheckState, retryStashedLater } from '../runs/recheck.ts';
 import { replyLater, type ReplyLater, idTakenError } from '../runs/requests.ts';
 import type { Runner } from '../runs/runner.ts';
 import type { RunStatus } from '../status.ts';
@@ -18,16 +19,13 @@ export interface ExternalRequest {
 }
 
 /** The in-memory state of the entity of a run that is still in its batch. */
-export interface HandoverState {
+export interface HandoverState extends RecheckState {
   cancellation?: CancelRequest | undefined;
-  /** True if a timer is set that will handle the stashed requests again. */
-  hasRecheckTimer?: boolean;
 }
 
 type Context = RunContext & { readonly args: HandoverState };
 
 const batchTimeoutMs = 5_000;
-export const recheckDelayMs = 2_000;
 const messageNamesAllowedForBatch = ['workflow-status', 'workflow-history', 'workflow-cancel'];
 const startMessageNames = ['run', 'workflow-start', 'workflow-replace', 'workflow-schedule'];
 
@@ -56,20 +54,6 @@ export function handleRequestForUnstartedRun(
 async function retryLaterIfStashed(ctx: Context, handling: Promise<unknown>): Promise<unknown> {
   const answer = await handling;
   return answer === replyLater ? retryStashedLater(ctx) : answer;
-}
-
-/**
- * Returns `replyLater`, so that the caller stashes the current request, and sets a timer that handles the
- * stashed requests again.
- */
-export function retryStashedLater(ctx: Context): ReplyLater {
-  if (ctx.args.hasRecheckTimer === true) return replyLater;
-  ctx.args.hasRecheckTimer = true;
-  ctx.after(recheckDelayMs, () => {
-    ctx.args.hasRecheckTimer = false;
-    ctx.unstashAll();
-  });
-  return replyLater;
 }
 
 async function handleBatchedRun(

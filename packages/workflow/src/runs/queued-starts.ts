@@ -3,17 +3,17 @@
 // same write as the start, so that no step runs.
 
 import { mayHaveQueuedMessage } from '@actor/core/internal';
-import { type HandoverState, recheckDelayMs, retryStashedLater } from '../batches/external-requests.ts';
 import { batchPositionOf, isBatchId } from './batch-ids.ts';
 import type { CancelRequest } from '../messages.ts';
 import type { RunStatus } from '../status.ts';
 import type { RunContext } from './journal.ts';
+import { recheckDelayMs, type RecheckState, retryStashedLater } from './recheck.ts';
 import { getCancelReason, handleCancelRequest, type ReplyLater } from './requests.ts';
 import type { Runner } from './runner.ts';
 import { recentTombstone, statusOfTombstone } from './tombstones.ts';
 
 /** The in-memory state of a cancel request that is stashed until a queued start arrives. */
-export interface QueuedStartState extends HandoverState {
+export interface QueuedStartState extends RecheckState {
   waitingCancel?: { readonly why: string; readonly untilMs: number; isApplied?: boolean } | undefined;
 }
 
