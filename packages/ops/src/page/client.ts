@@ -40,7 +40,14 @@ class ConsoleApp {
     this.#liveRegion,
   );
   readonly #panelViews = new Map<PanelId, PanelView>();
-  readonly #session = new ConsoleSession();
+  readonly #session: ConsoleSession = new ConsoleSession({
+    onSignIn: () => this.#promptForToken(''),
+    onToken: () => {
+      this.#tokenForm.hidden = true;
+      this.#viewRouter.openCurrentView();
+      this.#schedulePoll(0);
+    },
+  });
   readonly #viewRouter = new ViewRouter(this.#session, {
     nav: requireElement('views'),
     now: requireElement('now'),
@@ -54,12 +61,6 @@ class ConsoleApp {
   #isPolling = false;
 
   start(): void {
-    this.#session.onSignIn = () => this.#promptForToken('');
-    this.#session.onToken = () => {
-      this.#tokenForm.hidden = true;
-      this.#viewRouter.openCurrentView();
-      this.#schedulePoll(0);
-    };
     window.addEventListener('hashchange', () => {
       this.#navigate();
       // Move the focus explicitly, because the browser can't jump to an anchor in a view that was hidden.

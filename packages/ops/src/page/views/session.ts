@@ -28,12 +28,14 @@ export class RequestError extends Error {
 
 export class ConsoleSession {
   /** Called when a new token is set. */
-  onToken: () => void = () => {};
+  readonly onToken: () => void;
   /** Called when the user asks to enter a token. */
-  onSignIn: () => void = () => {};
+  readonly onSignIn: () => void;
   readonly #tabChannel = new BroadcastChannel(tokenStorageKey);
 
-  constructor() {
+  constructor({ onToken, onSignIn }: Pick<ConsoleSession, 'onToken' | 'onSignIn'>) {
+    this.onToken = onToken;
+    this.onSignIn = onSignIn;
     this.#tabChannel.addEventListener('message', ({ data }: MessageEvent<string | null>) => {
       if (data === null && this.token !== null) this.#tabChannel.postMessage(this.token);
       if (data !== null && this.token === null) this.token = data;
