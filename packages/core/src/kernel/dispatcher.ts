@@ -17,7 +17,7 @@ export interface Runnable {
 
 const batchSize = 64;
 /** The longest turn, as a multiple of `turnMs`. */
-const turnStretchMax = 8;
+const turnMsFactorMax = 8;
 /** The number of items that end a turn even if the clock doesn't advance, as in a simulation. */
 const turnItemsMax = 100_000;
 /**
@@ -204,7 +204,7 @@ export class Dispatcher {
     // Actors that had to wait get as much time as timers and I/O took. With a fixed budget, their writes would stay in
     // small batches, and a busy node would accept calls faster than it handles them.
     const waitedMs = this.#hasWork ? this.#runtime.monotonicMs() - this.#lastClockMs : 0;
-    this.#turnBudgetMs = Math.min(Math.max(this.#turnMs, waitedMs), this.#turnMs * turnStretchMax);
+    this.#turnBudgetMs = Math.min(Math.max(this.#turnMs, waitedMs), this.#turnMs * turnMsFactorMax);
     if (this.#hasWork) this.#drain();
   };
 }
