@@ -71,8 +71,8 @@ export interface RunActivation extends HandoverState, QueuedStartState {
   runner?: Runner;
   /** The batch, if this entity is one. */
   batch?: Batch;
-  polls?: Polls;
-  watchers?: Watchers;
+  polls?: Polls | undefined;
+  watchers?: Watchers | undefined;
   /**
    * The token of the last run whose result was returned to a caller that sent the `run` message directly,
    * rather than through a run handle.
@@ -414,6 +414,9 @@ export function runActor(host: WorkflowHost, stopTimeoutMs: number): Actor<Messa
 function startRunner(ctx: Context, host: WorkflowHost): void {
   const { args } = ctx;
   const { batch } = ctx.state;
+  // `args` outlives a restart of the actor, but the context, runner and timers that these fields rely on do not.
+  args.polls = args.watchers = undefined;
+  args.hasRecheckTimer = false;
   const runner: Runner = new Runner(ctx, host, {
     onEnd(error) {
       // After a restart, a failed write of the previous runner must not end the new batch.
