@@ -6,7 +6,7 @@ import { type CancelRequest, unwrapReplyError, type BatchRunRequest } from '../m
 import { isTransient } from '../retry-ask.ts';
 import type { RunContext } from '../runs/journal.ts';
 import { type RecheckState, retryStashedLater } from '../runs/recheck.ts';
-import { replyLater, type ReplyLater, idTakenError } from '../runs/requests.ts';
+import { replyLater, idTakenError } from '../runs/requests.ts';
 import type { Runner } from '../runs/runner.ts';
 import type { RunStatus } from '../status.ts';
 import { isBatchId, type BatchPosition, batchPositionOf } from '../runs/batch-ids.ts';
