@@ -31,7 +31,7 @@ export function hasBouncer(): boolean {
 }
 
 /** PgBouncer rejects a role that is not in its auth file, so this lists every role with which a test logs in. */
-const loginRoles = ['shop', 'clerk', 'guest', 'keeper', 'visitor', 'writer', 'legacy'];
+const loginRoles = ['shop', 'clerk', 'guest', 'keeper', 'visitor', 'writer', 'legacy', 'abroad'];
 
 export class Bouncer {
   readonly #dir: string;
