@@ -48,6 +48,7 @@ const outdatedTests = Object.values({
   ],
   'rewriting an unchanged state adds its whole size to the Raft log': [
     'the data of a deleted entity disappears from the Raft log and snapshots after enough later writes',
+    'what was deleted leaves the log and its snapshots with the writes that follow',
   ],
   'a child has no user': ['runs are found by their user and label, until they are replaced or deleted'],
   'one node runs all cleanups of a shared store, eight at a time': [
