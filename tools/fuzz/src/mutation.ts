@@ -112,7 +112,7 @@ const mutators: readonly Mutator[] = [
  * @param others - At least one other input for the same decoder.
  */
 export function mutate(input: Uint8Array, others: readonly Uint8Array[], random: RandomStream): Uint8Array {
-  let bytes: Uint8Array = input.slice();
+  let bytes: Uint8Array = new Uint8Array(input);
   for (let rounds = 1 + random.below(4); rounds > 0; rounds -= 1) {
     if (bytes.length === 0) bytes = Uint8Array.of(random.below(256));
     bytes = pick(mutators, random)(bytes, random, others);

@@ -30,7 +30,7 @@ export async function findFailure(
   input: Uint8Array,
 ): Promise<string | undefined> {
   const fault = await runDecoder(read, new Uint8Array(input));
-  return fault ?? (seal && runDecoder(read, new Uint8Array(seal(input.slice()))));
+  return fault ?? (seal && runDecoder(read, new Uint8Array(seal(new Uint8Array(input)))));
 }
 
 async function runDecoder(read: FuzzTarget['read'], input: Uint8Array): Promise<string | undefined> {
