@@ -23,7 +23,7 @@ export function copyWrite({ group, snapshot, entries = [], hardState, ...moves }
     group,
     records,
     ...moves,
-    ...(snapshot && { snapshot: { ...snapshot, data: snapshot.data.slice() } }),
+    ...(snapshot && { snapshot: { ...snapshot, data: new Uint8Array(snapshot.data) } }),
     ...(hardState && { hardState: { ...hardState } }),
   };
 }

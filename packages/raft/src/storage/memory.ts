@@ -127,7 +127,7 @@ export class MemoryStorage implements LogStorage {
 function applyWrite(group: GroupLog, write: LogWrite): void {
   if (write.snapshot !== undefined) {
     const { index, term, data } = write.snapshot;
-    group.snapshot = { index, term, data: data.slice() };
+    group.snapshot = { index, term, data: new Uint8Array(data) };
   }
   if (write.resetTo !== undefined) {
     group.base = { index: write.resetTo.index, term: write.resetTo.term };

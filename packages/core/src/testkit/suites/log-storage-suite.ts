@@ -328,6 +328,20 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
     },
   },
   {
+    name: "the caller may reuse a snapshot's buffer as soon as append returns",
+    run: async (harness) => {
+      const storage = await harness.start();
+      // Unlike a plain Uint8Array, a Buffer shares its memory with its `slice()`.
+      const data = Buffer.from('before');
+      const snapshot = { index: 1, term: 1, data };
+      const append = storage.append([{ group: 1, snapshot, resetTo: { index: 1, term: 1 } }]);
+      data.fill(0);
+      await harness.settle(append);
+      const stored = storage.state(1).snapshot;
+      assert.equal(stored && decodeEntryData(stored), 'before');
+    },
+  },
+  {
     name: 'installing a snapshot from another member empties the log, and appends continue after it',
     run: async (harness) => {
       const storage = await harness.start();
