@@ -25,7 +25,7 @@ export function hostileChannel({
   const carry = (to: NodeId, frame: Uint8Array, pass: (copy: Uint8Array) => void): true => {
     const { arrivals } = model.fate({ from: self, to, bytes: frame.length, nowMs: nowMs() });
     for (const { delayMs, corruptAt } of arrivals) {
-      const copy = corruptAt === undefined ? frame.slice() : corrupted(frame, corruptAt);
+      const copy = corruptAt === undefined ? new Uint8Array(frame) : corrupted(frame, corruptAt);
       if (delayMs === 0) pass(copy);
       else runtime.input(delayMs, () => pass(copy));
     }

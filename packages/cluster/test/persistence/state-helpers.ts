@@ -122,7 +122,7 @@ export function flakyStore(seed: number): MemoryStateStore {
   for (const call of ['save', 'append'] as const) {
     const write = store[call].bind(store);
     store[call] = async (key: string, bytes: Uint8Array, fence: Fence) => {
-      const copy = bytes.slice();
+      const copy = new Uint8Array(bytes);
       await pause(runtime, random.below(5));
       const failure = random.below(20);
       if (failure === 0) throw new Error('ECONNRESET');

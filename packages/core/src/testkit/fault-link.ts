@@ -67,7 +67,7 @@ export class FaultLink {
     }
     // A delayed frame is copied, because the transport may reuse the bytes after this call.
     const isNow = fate.arrivals.length === 1 && this.#canDeliverNow(fate.arrivals[0]?.delayMs ?? 0);
-    const kept = isNow ? frame : frame.slice();
+    const kept = isNow ? frame : new Uint8Array(frame);
     for (const { delayMs, isOrdered, corruptAt } of fate.arrivals) {
       const bytes = corruptAt === undefined ? kept : corrupted(kept, corruptAt);
       const deliver = (): void => {

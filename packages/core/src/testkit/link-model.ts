@@ -218,7 +218,7 @@ export class LinkModel {
 
 /** Returns a copy of the bytes with one bit flipped, at the fraction `at` of their length. */
 export function corrupted(bytes: Uint8Array, at: number): Uint8Array {
-  const copy = bytes.slice();
+  const copy = new Uint8Array(bytes);
   const bit = Math.floor(at * copy.length * 8);
   const index = bit >> 3;
   if (index < copy.length) copy[index] = (copy[index] as number) ^ (1 << (bit & 7));

@@ -75,7 +75,7 @@ export class SimulatedDatagrams {
     const ends = { from: from.runtime.node, to: port.runtime.node };
     const { arrivals } = model.fate({ ...ends, bytes: bytes.length, nowMs: simulation.nowMs });
     for (const { delayMs, corruptAt } of arrivals) {
-      const arrived = corruptAt === undefined ? bytes.slice() : corrupted(bytes, corruptAt);
+      const arrived = corruptAt === undefined ? new Uint8Array(bytes) : corrupted(bytes, corruptAt);
       port.runtime.input(Math.max(delayMs, 0.001), () => port.deliver(from.address(), arrived));
     }
   }

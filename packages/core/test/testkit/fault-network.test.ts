@@ -332,6 +332,16 @@ describe('conditions that violate the transport contract', () => {
     expect(String(sent)).toBe('0,0,0,0');
   });
 
+  test('a delayed frame arrives intact after the wrapped transport has reused its Buffer', async () => {
+    await setUp();
+    network.set({ delayMinMs: 5 });
+    const frame = Buffer.of(1, 2);
+    node('b').inner.deliver(node('a').identity, frame);
+    frame.fill(0);
+    await simulation.advance(100);
+    expect(node('b').log).toEqual(['a:1,2']);
+  });
+
   test('a fault network with the same seed loses the same frames', async () => {
     const run = async (seed: number): Promise<number[]> => {
       simulation = new Simulation({ seed: 1 });

@@ -58,6 +58,24 @@ describe('simulated datagrams', () => {
     expect([1, 2, 4, 8, 16, 32, 64, 128]).toContain(got[0]);
   });
 
+  test("corruption doesn't change the sender's Buffer", async () => {
+    const { from, to } = await pair();
+    network.set({ corruptionRate: 1 });
+    const sent = Buffer.of(0);
+    from.send(to.address(), sent);
+    await simulation.advance(1);
+    expect([...sent]).toEqual([0]);
+  });
+
+  test('a datagram in transit is a copy of the Buffer that was sent', async () => {
+    const { from, to, got } = await pair();
+    const sent = Buffer.of(1);
+    from.send(to.address(), sent);
+    sent.fill(0);
+    await simulation.advance(1);
+    expect(got).toEqual([1]);
+  });
+
   test('binding a port in use fails until it is closed or its process is killed', async () => {
     const { to } = await pair();
     const c = datagrams.of(simulation.runtime('c'));

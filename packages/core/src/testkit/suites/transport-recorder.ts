@@ -19,7 +19,7 @@ export class TransportRecorder {
   constructor(transport: Transport) {
     this.transport = transport;
     transport.receive((peer, frame, lane) => {
-      this.log.push({ kind: 'frame', peer, bytes: frame.slice(), lane });
+      this.log.push({ kind: 'frame', peer, bytes: new Uint8Array(frame), lane });
     });
     transport.onLink((peer, up) => this.log.push({ kind: up ? 'up' : 'down', peer }));
     transport.onDialFailed?.((to, error) => this.dialFailures.push({ to, error }));
