@@ -12,9 +12,8 @@ type Request =
 export class ContenderProcess {
   readonly #child: Child<Request, Sample>;
 
-  constructor(module: URL, profileDir: string | undefined, launcher?: readonly string[]) {
-    const profiling = profileDir === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileDir}`];
-    this.#child = new Child(module, ['--expose-gc', ...profiling], launcher);
+  constructor(module: URL, nodeFlags: readonly string[], launcher?: readonly string[]) {
+    this.#child = new Child(module, nodeFlags, launcher);
   }
 
   async enter(assignment: Assignment): Promise<void> {

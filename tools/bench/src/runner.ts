@@ -68,18 +68,29 @@ class ColumnRun implements Score {
   }
 }
 
+/** Returns the flags of a contender's process, which the Node.js servers that it forks inherit. */
+function nodeFlagsOf({ warmUpOperations }: Workload, { profileDir }: RunOptions): string[] {
+  const flags = ['--expose-gc'];
+  // V8's memory reducer shrinks the heap of an idle process, which is then slower for many rounds. After a
+  // long warm-up that would favor the last contender, because the others are idle while it warms up.
+  if (warmUpOperations !== undefined) flags.push('--no-memory-reducer');
+  if (profileDir !== undefined) flags.push('--cpu-prof', `--cpu-prof-dir=${profileDir}`);
+  return flags;
+}
+
 async function runWorkload(
   section: Section,
   workload: Workload,
   options: RunOptions,
 ): Promise<ReadonlyMap<string, Score>> {
+  const nodeFlags = nodeFlagsOf(workload, options);
   const columnRuns = section.columns
     .filter(({ name }) => workload.without?.includes(name) !== true)
     .map(
       (column) =>
         new ColumnRun(
           column,
-          new ContenderProcess(column.process ?? section.process, options.profileDir, column.launcher),
+          new ContenderProcess(column.process ?? section.process, nodeFlags, column.launcher),
         ),
     );
   try {
