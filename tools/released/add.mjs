@@ -1,5 +1,5 @@
 // Adds the compatibility fixtures of a release to `releases/`, built from the current checkout: single-file bundles of complete nodes,
-// which preserve the release's wire and storage formats, and the programs that were written against its public API.
+// which preserve the release's wire and storage formats, the programs that were written against its public API, and its generated projects.
 // `pnpm run version` runs this script for each minor or major release. Existing fixtures never change, because users still run those releases.
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -7,6 +7,7 @@ import { dirname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { rolldown } from 'rolldown';
+import { generateProjects } from './generate-projects.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const read = (path) => readFileSync(join(root, path), 'utf8');
@@ -106,5 +107,6 @@ for (const [file, program] of [
 const engine = await bundleProgram('packages/workflow/src/index.ts', [/^@actor\//]);
 writeFileSync(join(folder, 'workflow.mjs.br'), compress(engine));
 writeFileSync(join(folder, 'programs.json.br'), compress(JSON.stringify(collectPrograms())));
+writeFileSync(join(folder, 'projects.json.br'), compress(JSON.stringify(await generateProjects())));
 appendFileSync(new URL('releases.txt', import.meta.url), `${name}\n`);
 console.log(`Added the fixtures for release ${name}.`);

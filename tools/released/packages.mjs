@@ -2,8 +2,10 @@
 // application on that release. `releasedPackages` in `programs.mjs` loads it. Existing names must not change.
 export * as client from '@actor/client';
 export * as clientFetch from '@actor/client/fetch';
+export * as clientLive from '@actor/client/live';
 export * as cluster from '@actor/cluster';
 export * as core from '@actor/core';
+export * as corePlugin from '@actor/core/plugin';
 export * as coreTestkit from '@actor/core/testkit';
 export * as discoveryStatic from '@actor/discovery-static';
 export * as gateway from '@actor/gateway';

@@ -7,7 +7,9 @@ import { postgres } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 
-const { connectionString, dir, ...config } = JSON.parse(process.argv[2]);
+// `dbOptions` are further options of `postgres()`. With `storeOptions`, the entities are stored in a second `postgres()`.
+// Both were added after release 0b41224a, like the request `inspect`.
+const { connectionString, dir, dbOptions, storeOptions, ...config } = JSON.parse(process.argv[2]);
 
 const Till = protocol('till', { pay: ask(), look: ask(), due: tell(), transfer: ask(), credit: tell() });
 const describeTill = ({ epoch, state }) => ({ epoch, paid: state.paid, due: state.due, pid: process.pid });
@@ -33,7 +35,7 @@ const till = actor(Till, {
   },
 });
 
-const db = postgres({ connectionString });
+const db = postgres({ connectionString, ...dbOptions });
 const cluster = new ClusterManager({
   clusterName: 'shop',
   discoveryIntervalMs: 200,
@@ -43,7 +45,8 @@ const cluster = new ClusterManager({
   transport: tcp({ insecure: true }),
   consensus: dir === undefined ? db.consensus : raft({ storage: fileStorage({ dir }), bootstrapExpect: 3 }),
 });
-const tills = cluster.entities(till, { shards: 8, store: db.state });
+const store = storeOptions === undefined ? db.state : postgres(storeOptions).state;
+const tills = cluster.entities(till, { shards: 8, store });
 
 const timeoutMs = 20_000;
 const requestHandlers = {
@@ -60,6 +63,7 @@ const requestHandlers = {
     return lock.token;
   },
   health: async () => cluster.health(),
+  inspect: async () => cluster.inspect(),
   stop: () => cluster.stop(),
 };
 
