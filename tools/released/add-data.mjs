@@ -17,7 +17,7 @@ const keepUrls = {
 await build({
   input: path('data/write.ts'),
   platform: 'node',
-  external: /^@actor\//,
+  external: [/^@actor\//, 'zod'],
   plugins: [keepUrls],
   output: { file },
 });

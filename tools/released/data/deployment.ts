@@ -8,6 +8,7 @@ import { fileStorage, raft } from '@actor/raft';
 import { lmdbReplica, lmdbStateStore, lmdbStorage } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { type Call, type Environment, install, journal } from './application.ts';
+import { installBookings } from './bookings.ts';
 import { installMeters } from './meters.ts';
 import { installOrders } from './orders.ts';
 import { installPurchases } from './purchases.ts';
@@ -40,6 +41,8 @@ export interface DeploymentOptions {
   readonly hasPurchases: boolean;
   /** Whether the nodes also host meters and trips, which the data before release 0b41224a lacks. */
   readonly hasTravel: boolean;
+  /** Whether the nodes also host halls, bookings and mails, which the data before release a5a7a689 lacks. */
+  readonly hasTheater: boolean;
 }
 
 export type AppNode = Awaited<ReturnType<Deployment['start']>>;
@@ -62,6 +65,13 @@ export type TravelNode = AppNode & NonNullable<AppNode['travel']>;
 export function withTravel(node: AppNode): TravelNode {
   if (node.travel === undefined) throw new Error('The deployment was started without `hasTravel`.');
   return { ...node, ...node.travel };
+}
+
+export type TheaterNode = AppNode & NonNullable<AppNode['theater']>;
+
+export function withTheater(node: AppNode): TheaterNode {
+  if (node.theater === undefined) throw new Error('The deployment was started without `hasTheater`.');
+  return { ...node, ...node.theater };
 }
 
 export class Deployment {
@@ -129,6 +139,7 @@ export class Deployment {
       shop,
       checkout,
       travel,
+      theater: this.#options.hasTheater ? installBookings(cluster, store, environment) : undefined,
       storeName,
       cluster,
       db,

@@ -25,6 +25,25 @@ export interface Observed {
   readonly purchases?: Observed['jobs'];
   /** Absent before release 0b41224a. */
   readonly travel?: ObservedTravel;
+  /** Absent before release a5a7a689. */
+  readonly theater?: ObservedTheater;
+}
+
+export interface ObservedTheater {
+  /** The ids that `enqueue` returned, by input. */
+  readonly mails: Readonly<Record<string, string>>;
+  readonly bookings: Observed['jobs'];
+  /** The calls of the release's fetch client, by the receiver's id and the last segment of the path. */
+  readonly clientCalls: Readonly<Record<string, ClientCall>>;
+}
+
+export interface ClientCall {
+  readonly request: {
+    readonly path: string;
+    readonly headers: Readonly<Record<string, string>>;
+    readonly body: string;
+  };
+  readonly response: { readonly status: number; readonly body: string };
 }
 
 export interface ObservedTravel {
@@ -33,6 +52,8 @@ export interface ObservedTravel {
     readonly messages: readonly ShownOutboxMessage[];
     readonly reminders: readonly Reminder[];
   };
+  /** Absent for release 0b41224a, in whose data a cancellation waits behind the messages for each full run. */
+  readonly hasUncancelledFullRuns?: true;
   readonly trips: Observed['jobs'];
   /** The runs whose deadline is two days away. */
   readonly tours: Observed['jobs'];

@@ -24,8 +24,8 @@ interface RunAddress {
 
 const agencyMessages = {
   start: ask<RunAddress & { input: string; label?: string; subject?: string }, void>(),
-  /** Sends the notes, and then cancels the run. */
-  cancel: ask<RunAddress & { notes: string[] }, void>(),
+  sendNotes: ask<RunAddress & { notes: string[] }, void>(),
+  cancel: ask<RunAddress, void>(),
   ended: tell<RunEnded<string>>(),
   ends: ask<void, RunEnded<string>[]>(),
 };
@@ -39,10 +39,10 @@ function agencyEntity(type: typeof Agency, { calls }: Environment) {
     on: {
       start: (ctx, { type: name, id, input, ...tags }) =>
         ctx.outbox(types[name], id).start(input, { ...tags, onEnd: 'ended' }),
-      cancel(ctx, { type: name, id, notes }) {
+      sendNotes(ctx, { type: name, id, notes }) {
         for (const note of notes) ctx.outbox(types[name], id).tell.note(note);
-        ctx.outbox(types[name], id).cancel('called off');
       },
+      cancel: (ctx, { type: name, id }) => ctx.outbox(types[name], id).cancel('called off'),
       ended(ctx, end) {
         calls.push({ name: `${end.id} onEnd` });
         ctx.state.ends.push(end);

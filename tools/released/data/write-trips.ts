@@ -1,5 +1,5 @@
 // Writes runs with labels and deadlines, an `onEnd` message at each stage of its way, undos that have met a refusal, and
-// cancellations that wait behind unread messages. Each agency and kiosk has the id of the one run that it starts.
+// messages that wait for a full run. Each agency and kiosk has the id of the one run that it starts.
 
 import type { RunState } from '@actor/workflow';
 import type { TravelNode } from './deployment.ts';
@@ -8,7 +8,7 @@ import { waitUntil } from './wait-until.ts';
 
 type RunHandle = ReturnType<TravelNode['trips']['get']>;
 
-/** More than the 150 kB of unread messages that a run holds. */
+/** Four more than fit into the 150 kB of unread messages that a run holds. */
 const overflowingNotes = Array.from({ length: 18 }, (_, index) => `${index}`.padEnd(10_000));
 
 const waitFor = (run: RunHandle, state: RunState, step?: string): Promise<void> =>
@@ -17,10 +17,10 @@ const waitFor = (run: RunHandle, state: RunState, step?: string): Promise<void> 
     return status.state === state && (step === undefined || status.step === step);
   });
 
-function waitForMessage({ cluster, storeName }: TravelNode, kind: string, id: string, attempts = 0) {
-  return waitUntil(`a message for ${kind}/${id}`, async () => {
+function waitForMessages({ cluster, storeName }: TravelNode, kind: string, id: string, count = 1) {
+  return waitUntil(`${count} messages for ${kind}/${id}`, async () => {
     const { messages } = await cluster.askConsole('pendingMessages', { store: storeName('trip'), kind, id });
-    return (messages[0]?.attempts ?? -1) >= attempts;
+    return messages.length === count;
   });
 }
 
@@ -72,9 +72,9 @@ async function writeEnds(node: TravelNode): Promise<void> {
     .ask.start({ type: 'cruise', id: 'start-queued', input: 'done', ...tags });
   await agencies.get('both-queued').ask.start({ type: 'cruise', id: 'both-queued', input: 'waiting' });
   for (const id of ['both-queued', 'cancel-queued'])
-    await agencies.get(id).ask.cancel({ type: 'cruise', id, notes: [] });
+    await agencies.get(id).ask.cancel({ type: 'cruise', id });
   await trips.get('end-queued').tell.approve();
-  await waitForMessage(node, 'kiosk', 'end-queued');
+  await waitForMessages(node, 'kiosk', 'end-queued');
   await waitFor(trips.get('end-open'), 'waiting', 'approve');
   await waitUntil('an onEnd message', async () => (await agencies.get('end-handled').ask.ends()).length > 0);
 }
@@ -87,7 +87,7 @@ async function writeUndos(node: TravelNode): Promise<void> {
     await trips.get(id).cancel('called off');
   }
   await waitFor(trips.get('refund'), 'stuck');
-  for (const id of ['refund-or-transfer', 'overdue']) await waitForMessage(node, 'vault', id);
+  for (const id of ['refund-or-transfer', 'overdue']) await waitForMessages(node, 'vault', id);
 }
 
 async function writeFullRuns(node: TravelNode): Promise<void> {
@@ -99,8 +99,8 @@ async function writeFullRuns(node: TravelNode): Promise<void> {
     const agency = node.agencies.get(address.id).ask;
     await agency.start({ ...address, input });
     await waitFor(node.trips.get(address.id), state, 'work');
-    await agency.cancel({ ...address, notes: overflowingNotes });
-    await waitForMessage(node, 'trip', address.id, 1);
+    await agency.sendNotes({ ...address, notes: overflowingNotes });
+    await waitForMessages(node, 'trip', address.id, 4);
   }
 }
 
@@ -116,6 +116,7 @@ export async function writeTrips(node: TravelNode): Promise<Omit<ObservedTravel,
     return Object.fromEntries(await Promise.all(ids.map(entryOf)));
   };
   return {
+    hasUncancelledFullRuns: true,
     trips: await observe(node.trips, [
       'acme-parent',
       'acme-done',

@@ -1,6 +1,7 @@
 // Fills each backend with entities, reminders and workflow runs in every state, and copies its data while the nodes still run.
 // The copy is what a crash would leave, with steps in progress and a lock held. `add-data.mjs` runs this file.
 
+import { ok } from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,11 +19,13 @@ import {
   Deployment,
   withPurchases,
   withShop,
+  withTheater,
   withTravel,
   writtenMs,
 } from './deployment.ts';
 import type { Fixture, Observed } from './fixture.ts';
 import { waitUntil } from './wait-until.ts';
+import { assertPatches, writeBookings, writePatches } from './write-bookings.ts';
 import { failReminder, longBackoffFailures, writeMeters } from './write-meters.ts';
 import { writeFirstPurchasesVersion, writePurchases } from './write-purchases.ts';
 import { writeFirstShopVersion, writeShop } from './write-shop.ts';
@@ -148,8 +151,10 @@ async function writeSecondVersion(node: AppNode, { calls }: Deployment, location
   const ids = await writeJobs(node, hasCalled);
   const batches = await writeBatches(node);
   const shop = await writeShop(withShop(node), location, hasCalled);
-  const purchases = await writePurchases(withPurchases(node), hasCalled);
   const travel = { backoff, ...(await writeTrips(withTravel(node))) };
+  const theater = await writeBookings(withTheater(node));
+  // One of these runs uses up its retries in half a minute, so they come last.
+  const purchases = await writePurchases(withPurchases(node), hasCalled);
 
   const readByKey = async <T>(keys: readonly string[], read: (key: string) => Promise<T>) =>
     Object.fromEntries(await Promise.all(keys.map(async (key) => [key, await read(key)] as const)));
@@ -160,6 +165,7 @@ async function writeSecondVersion(node: AppNode, { calls }: Deployment, location
     shop,
     purchases,
     travel,
+    theater,
     epoch: await accounts.get('saved').ask.epoch(),
     reminders: await readByKey(['reminded', 'stateless', 'failed'], (id) => accounts.reminders(id)),
     jobs: await readByKey(ids, async (id) => ({
@@ -207,6 +213,7 @@ async function write(backend: Backend, location: string): Promise<Fixture> {
       hasShop: true,
       hasPurchases: true,
       hasTravel: true,
+      hasTheater: true,
     });
 
   // Each restart skips one backoff of a failing reminder. The two deployments below add a failure each.
@@ -231,10 +238,15 @@ async function write(backend: Backend, location: string): Promise<Fixture> {
   if (backend === 'raft-cluster') await waitForThreeNodes(node);
   const observed = await writeSecondVersion(node, second, location);
   if (backend === 'raft-cluster') await forceSnapshots(node);
+  await writePatches(withTheater(node));
   // Background writes must finish before the data is copied.
   await sleep(1_000);
   const data = backend === 'postgres' ? { sql: dump(location) } : { files: readFiles(location) };
+  const { state } = await withPurchases(node).purchases.get('call-failed').status();
   await second.stop();
+  ok(state !== 'stuck', 'The run call-failed has used up its retries. Try again with less load.');
+  if (backend.startsWith('raft'))
+    assertPatches(data.files ?? {}, backend === 'raft-cluster' ? ['a', 'b', 'c'] : ['a']);
   return { observed, ...data };
 }
 

@@ -94,6 +94,7 @@ export function open(
       hasShop: fixture.observed.shop !== undefined,
       hasPurchases: fixture.observed.purchases !== undefined,
       hasTravel: fixture.observed.travel !== undefined,
+      hasTheater: fixture.observed.theater !== undefined,
     });
     node = await deployment.startAll();
   });

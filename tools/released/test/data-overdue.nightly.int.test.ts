@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { dayMs } from '../data/application.ts';
 import type { Backend } from '../data/deployment.ts';
 import type { Fixture } from '../data/fixture.ts';
+import { testBookings, testBookingsThreeDaysLater, testMails } from './data-bookings.ts';
 import { describeFixtures, eventually, longTimeout, open } from './data-copy.ts';
 import { testMetersThreeDaysLater } from './data-meters.ts';
 import { testPurchases } from './data-purchases.ts';
@@ -76,8 +77,12 @@ function testThreeDaysLater(fixture: Fixture, backend: Backend, release: string)
   if (fixture.observed.travel === undefined) return;
   testDeadlines(copy, fixture.observed.travel);
   testMetersThreeDaysLater(copy, fixture.observed.travel);
-  testTripEnds(copy);
+  testTripEnds(copy, fixture.observed.travel);
   testTripUndos(copy);
+  if (fixture.observed.theater === undefined) return;
+  testMails(copy, fixture.observed.theater);
+  testBookings(copy);
+  testBookingsThreeDaysLater(copy);
 }
 
 describeFixtures('three days later', testThreeDaysLater);

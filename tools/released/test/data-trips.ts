@@ -37,7 +37,7 @@ function accessTravel(copy: OpenCopy) {
   return { node, callsOf, expectOneEnd, refundsOf, trip: (id: string) => node().trips.get(id) };
 }
 
-export function testIdleTrips(copy: OpenCopy, observed: ObservedTravel): void {
+export function testIdleTrips(copy: OpenCopy, observed: ObservedTravel, release: string): void {
   const { node, trip } = accessTravel(copy);
 
   test('runs with a label, a deadline or onEnd keep their status and history', async () => {
@@ -62,7 +62,9 @@ export function testIdleTrips(copy: OpenCopy, observed: ObservedTravel): void {
     ]);
     expect(await find({ label: 'acme', state: 'done' })).toEqual(['acme-done']);
     expect(await find({ label: 'größer 🙂' })).toEqual(['other']);
-    expect(await find({ startedBy: 'ann' })).toEqual(['acme-parent', 'other']);
+    // Release 0b41224a gave a child no user.
+    const children = release === '0b41224a' ? [] : ['acme-parent-child'];
+    expect(await find({ startedBy: 'ann' })).toEqual(['acme-parent', ...children, 'other']);
     await copy.waitForCall('start-queued onEnd');
     for (const where of [{ label: 'acme' }, { startedBy: 'bob' }])
       expect(await find(where, node().cruises)).toEqual(['start-queued']);
@@ -76,7 +78,7 @@ export function testIdleTrips(copy: OpenCopy, observed: ObservedTravel): void {
   });
 }
 
-export function testTripEnds(copy: OpenCopy): void {
+export function testTripEnds(copy: OpenCopy, observed: ObservedTravel): void {
   const { node, callsOf, expectOneEnd, trip } = accessTravel(copy);
 
   test('onEnd arrives once, whether the start, the run or the message itself was waiting', async () => {
@@ -101,8 +103,10 @@ export function testTripEnds(copy: OpenCopy): void {
   });
 
   test.each(['full-busy', 'full-stuck'])(
-    'a cancellation that waited behind the messages for a full run ends that run (%s)',
+    'a cancellation that follows the stored messages for a full run ends that run (%s)',
     async (id) => {
+      if (observed.hasUncancelledFullRuns)
+        await node().agencies.get(id).ask.cancel({ type: 'trip', id }, longTimeout);
       await copy.waitForCall(`${id} onEnd`);
       await expectOneEnd(id, calledOff);
       const { unreadMessages = [] } = await trip(id).status(longTimeout);

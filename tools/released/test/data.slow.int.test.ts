@@ -6,6 +6,13 @@ import { expect, test } from 'vitest';
 import { profile } from '../data/application.ts';
 import type { Backend } from '../data/deployment.ts';
 import type { Fixture } from '../data/fixture.ts';
+import {
+  testBookings,
+  testClientKeys,
+  testFinishedMails,
+  testIdleBookings,
+  testMails,
+} from './data-bookings.ts';
 import { describeFixtures, eventually, longTimeout, open } from './data-copy.ts';
 import { testMeters } from './data-meters.ts';
 import { testPurchases, testReplies } from './data-purchases.ts';
@@ -15,7 +22,8 @@ import { testIdleTrips, testTripEnds, testTripUndos } from './data-trips.ts';
 function testOneMinuteLater(fixture: Fixture, backend: Backend, release: string): void {
   const { observed } = fixture;
   const copy = open(fixture, backend, {
-    afterMs: 60_000,
+    // Writing the data with the theater took over two minutes of its clock.
+    afterMs: observed.theater === undefined ? 60_000 : 180_000,
     isSameServer: true,
   });
   const { node, callNames, waitForCall, read, job, result, keyBeforeCrash } = copy;
@@ -180,9 +188,17 @@ function testOneMinuteLater(fixture: Fixture, backend: Backend, release: string)
 
   if (observed.travel !== undefined) {
     testMeters(copy, observed.travel);
-    testIdleTrips(copy, observed.travel);
-    testTripEnds(copy);
+    testIdleTrips(copy, observed.travel, release);
+    testTripEnds(copy, observed.travel);
     testTripUndos(copy);
+  }
+
+  if (observed.theater !== undefined) {
+    testMails(copy, observed.theater);
+    testFinishedMails(copy, observed.theater);
+    testIdleBookings(copy, observed.theater);
+    testBookings(copy);
+    testClientKeys(copy, observed.theater);
   }
 
   test('no completed workflow step runs again, and no timer fires early', () => {
