@@ -4,6 +4,7 @@ import {
   ask,
   entity,
   type HandlerContext,
+  type Interceptor,
   memoryStateStore,
   protocol,
   refuse,
@@ -15,12 +16,17 @@ import { World } from '../world.ts';
 const messages = {
   act: ask<void, unknown, { declined: void }>(),
   credit: tell<number, { declined: void }>(),
+  debit: tell<number, { declined: void }>(),
+  refuseAfter: tell<number, { declined: void }>(),
 };
 export const Wallet = protocol('wallet', messages);
-type Action = (ctx: HandlerContext<typeof messages, { balance: number }, void>) => unknown;
+export type Action = (ctx: HandlerContext<typeof messages, { balance: number }, void>) => unknown;
 
 /** Starts the node. Each wallet starts with 100, and refuses a negative credit. */
-export async function openWallets(store: StateStore = memoryStateStore()()) {
+export async function openWallets(
+  store: StateStore = memoryStateStore()(),
+  interceptors: readonly Interceptor[] = [],
+) {
   const world = new World();
   const { simulation } = world;
   let action: Action | undefined;
@@ -32,9 +38,14 @@ export async function openWallets(store: StateStore = memoryStateStore()()) {
         if (sum < 0) throw refuse(Wallet, 'declined');
         ctx.state.balance += sum;
       },
+      debit: (ctx, sum) => {
+        if ((ctx.state.balance -= sum) < 0) throw refuse(Wallet, 'declined');
+      },
+      refuseAfter: (_, ms): Promise<never> =>
+        pause(ms).then(() => Promise.reject(refuse(Wallet, 'declined'))),
     },
   });
-  const cluster = await world.start('a', { joinAddresses: [] });
+  const cluster = await world.start('a', { joinAddresses: [], interceptors });
   const wallets = cluster.entities(wallet, {
     store: () => store,
     stateLoss: 'accepted',

@@ -71,7 +71,7 @@ export interface Interceptor {
   /**
    * Wraps a handler call. `next` returns the handler's result, which is a promise for an asynchronous handler
    * and an async iterable for a stream. The return value becomes the reply, and an error counts as thrown by
-   * the handler.
+   * the handler. An entity doesn't restart for an error that precedes `next`.
    */
   handle?(message: Intercepted, next: () => unknown): unknown;
   /**

@@ -30,8 +30,11 @@ export class UnitOfWork {
   takenOverMessageReceipt: string | undefined = undefined;
   /** The invocation whose transaction, such as that of `db.save`, is running. */
   invocationInTransaction: Caller | undefined = undefined;
-  /** True if background work has staged something, and nothing has asked for a write since. */
-  hasBackgroundChanges = false;
+  /**
+   * Set if background work has staged something that no write has taken yet. It is `waiting` once a write has been
+   * requested, which waits for the running handler.
+   */
+  backgroundChanges: 'staged' | 'waiting' | undefined = undefined;
   /** The invocations that were rolled back. Parts of them may still run, such as the other branches of a `Promise.all`. */
   readonly rolledBackRuns: WeakSet<Caller> = new WeakSet();
   /** Tells whether a state equals the one that the running handler found, if that may have had unsaved changes. */
