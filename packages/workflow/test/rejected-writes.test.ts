@@ -6,7 +6,7 @@ import { OwnerWorld } from './owner-world.ts';
 import { pay, strict, WalletWorld } from './wallet-world.ts';
 import type { World } from './world.ts';
 
-describe.each(['isStoreFull', 'isStoreDown'] as const)('while %s', (fault) => {
+describe.each(['isStoreFull', 'isStoreDown', 'losesReplies'] as const)('while %s', (fault) => {
   /** Returns the body of a step that counts its calls. The first one makes the store fail for 45 seconds. */
   function createFaultyStep(world: World): () => number {
     let calls = 0;
@@ -20,7 +20,7 @@ describe.each(['isStoreFull', 'isStoreDown'] as const)('while %s', (fault) => {
   test.each([
     ['a snapshot', ''],
     ['an event', 'x'.repeat(3_000)],
-  ])('a result that is written with a call in %s is held', async (_, filler) => {
+  ])('a result that is written with a call in %s is stored once', async (_, filler) => {
     const world = new WalletWorld();
     const step = createFaultyStep(world);
     const code = strict(async (run) => {
@@ -32,7 +32,7 @@ describe.each(['isStoreFull', 'isStoreDown'] as const)('while %s', (fault) => {
     expect([await world.log(), await world.queuedInAll()]).toEqual([[-1], 0]);
   });
 
-  test('a failure that is written with a call is held', async () => {
+  test('a failure that is written with a call is stored once', async () => {
     const world = new WalletWorld();
     const step = createFaultyStep(world);
     const fail = (): Promise<never> => Promise.reject(new FinalError(`${step()}`));
@@ -44,7 +44,7 @@ describe.each(['isStoreFull', 'isStoreDown'] as const)('while %s', (fault) => {
     expect(await world.log()).toEqual([-1]);
   });
 
-  test('an undo that is written with the onEnd message is held', async () => {
+  test('an undo that is written with the onEnd message is stored once', async () => {
     const world = new OwnerWorld();
     const [step, undone] = [createFaultyStep(world), [] as number[]];
     const code = strict(async (run) => {
@@ -57,7 +57,7 @@ describe.each(['isStoreFull', 'isStoreDown'] as const)('while %s', (fault) => {
     expect([undone, await world.heard()]).toMatchObject([[1], [{ state: 'cancelled' }]]);
   });
 
-  test('a result that is written with the onEnd message is held', async () => {
+  test('a result that is written with the onEnd message is stored once', async () => {
     const world = new OwnerWorld();
     const step = createFaultyStep(world);
     await world.boot(

@@ -48,6 +48,8 @@ export class World {
   failsCall: (name: string) => boolean = () => false;
   /** While true, the store rejects the writes of runs with ACTOR_STORAGE_FULL. */
   isStoreFull = false;
+  /** While true, the store applies the writes of runs, but their replies are lost. */
+  losesReplies = false;
   /** The maximum random latency that is added to the base latency of 1 ms for each store call. */
   storeMs = 0;
   readonly #nodes = new Map<string, { cluster: ClusterManager; runtime: SimulatedRuntime; port: number }>();
@@ -265,6 +267,10 @@ export class World {
             const call = () =>
               (Reflect.get(target, name) as (...all: unknown[]) => unknown).apply(target, given);
             const isChange = ['save', 'append', 'update'].includes(name) && isWatched;
+            if (isChange && this.losesReplies) {
+              await call();
+              throw new ActorError('ACTOR_STORAGE_IO', 'cut', { outcome: 'unknown', retryable: true });
+            }
             if (this.onChange === undefined || !isChange) return call();
             // `onChange` may kill the node. The pause after it then never ends, so a killed node goes no
             // further.

@@ -14,9 +14,15 @@ export interface TakenMessage {
   readonly sender?: { readonly kind: string; readonly id: string } | undefined;
   readonly startOptions?: MessageContent['startOptions'] | undefined;
   /**
-   * Makes the entity's next `save` or `record` consume the message. Call it immediately before that write.
-   * @throws {@link ActorError} ACTOR_TERMINATED if the handler has already ended. The message may then be delivered
-   * again, so its effect must not be stored.
+   * Call it immediately before the message takes effect.
+   * @throws {@link ActorError} ACTOR_TERMINATED if the message has been answered, for example by an interceptor, or has
+   * already taken effect. Its effect must then not be stored.
+   */
+  requireUnconsumed(): void;
+  /**
+   * Makes the entity's next `save` or `record` consume the message, which must store its effect. From then on only that
+   * write decides whether the message is delivered again, even if the handler fails.
+   * @throws as `requireUnconsumed` does.
    */
   consumeWithNextWrite(): void;
 }
@@ -31,11 +37,12 @@ interface MessageTakeoverContext {
  * Takes over the queued message that the calling handler is handling. Returns undefined for any other message.
  *
  * The handler is then neither saved when it returns nor rolled back when it throws, and background work may write while
- * it runs. It must wait for the write that consumes the message. If it returns without such a write, the message is
+ * it runs. If it returns without calling `consumeWithNextWrite`, the message is
  * consumed and the state stays as it is stored. Call this function before the handler changes or stages anything.
  * @example
  * const message = takeOverQueuedMessage(ctx);
- * await journal.append(event, { beforeWrite: () => message?.consumeWithNextWrite() });
+ * message?.consumeWithNextWrite();
+ * await ctx.record(event);
  * @experimental
  */
 export const takeOverQueuedMessage = (ctx: object): TakenMessage | undefined =>

@@ -84,6 +84,14 @@ export interface TenantView {
   readonly next: readonly Message[];
 }
 
+/** Decides whether the cluster repeats a write that the store has failed, instead of reloading the entity. */
+export interface WriteRepeater {
+  /** Called after each failure that may pass, once the usual retries are used up. */
+  mustRepeat(error: unknown): boolean;
+  /** Aborts when the entity stops, which ends the repeats. It is read only after `mustRepeat` has returned true. */
+  readonly stopped: AbortSignal;
+}
+
 /** An entity that is active on this node. */
 export interface Tenant extends Pick<Recipient, 'send' | 'watch' | 'unwatch'> {
   /** True if no message is queued, and no handler or stream is running. */
@@ -100,6 +108,7 @@ export interface Tenant extends Pick<Recipient, 'send' | 'watch' | 'unwatch'> {
   readonly isKeptAlive?: boolean;
   /** True while `onStart` is running. */
   readonly isStarting?: boolean;
+  readonly writeRepeater?: WriteRepeater | undefined;
   /**
    * Stops the entity after its current message, and returns the queued messages to the cluster through
    * `Tenure.inherit`. An entity that is passivated or moves first finishes its pending work, unless `stop` is

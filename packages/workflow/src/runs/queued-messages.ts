@@ -31,7 +31,7 @@ export async function handleQueuedStart(
     parent: toEndListener(message, key),
   });
   if (journal.history.starts?.current?.key === key) {
-    journal.consumeWithPendingChanges(message);
+    message.consumeWithNextWrite();
     applyWaitingCancel(runner, entity);
   }
   await reply;
@@ -50,18 +50,17 @@ export function handleQueuedCancel(
   if (summary.state === 'new') return undefined;
   const reply = cancel();
   // A batch stashes the request. Repeating it there is harmless.
-  if (batch === undefined && journal.history.cancellation !== cancellation)
-    journal.consumeWithPendingChanges(message);
+  if (batch === undefined && journal.history.cancellation !== cancellation) message.consumeWithNextWrite();
   return reply;
 }
 
 /** Stores the reply to a call. A reply that the run doesn't await is dropped. */
 export function handleCallReply(runner: Runner, reply: QueuedReply, message: TakenMessage): Promise<void> {
-  const { journal } = runner;
-  const change = journal.acceptReply(reply);
+  message.requireUnconsumed();
+  const change = runner.journal.acceptReply(reply);
   if (change !== undefined) {
     runner.submit(change);
-    journal.consumeWithPendingChanges(message);
+    message.consumeWithNextWrite();
   }
   return runner.flush();
 }
@@ -71,9 +70,7 @@ export function handleCallReply(runner: Runner, reply: QueuedReply, message: Tak
  * After any other error, the message is delivered again.
  */
 export async function runQueuedRequest(runner: Runner, request: () => unknown): Promise<unknown> {
-  // If the store is not accepting writes, reject the request now, before it changes the history. If it were
-  // rejected afterwards, the change would still be written later, and the redelivered message would take
-  // effect a second time.
+  // While the store is not accepting writes, the message stays in its queue instead of adding to the unstored changes.
   if (runner.writeStall.isStalled) await runner.writeStall.rejectIfStalled(runner.flush());
   try {
     return await request();

@@ -85,6 +85,8 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   readonly #itemsInFlight = new Set<ReadonlyMap<string, ItemChange>>();
   /** The queued messages that have been passed to the actor, by receipt. */
   readonly #deliveries = new Map<string, QueuedDelivery>();
+  /** The queued messages that the next write consumes, as requested with `consumeWithNextWrite`. */
+  #deliveriesToConsume: QueuedDelivery[] | undefined;
   /** The messages that the entity has handled but that may still be in their queues, by id. */
   readonly #handledMessagesById = new Map<string, HandledEntry>();
   #appendCountsByCollection: Map<string, number>;
@@ -264,19 +266,32 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     if (delivery === undefined) throw deliveryEndedError();
     if (delivery.startOptions?.onEnd !== undefined) this.#requireQueueStore('A run with onEnd');
     const sender = delivery.startOptions && parseEntityKey(delivery.message.sender);
+    const requireUnconsumed = (): void => {
+      if (delivery.closed || delivery.write !== undefined) throw deliveryEndedError();
+    };
     return {
       sentMs: delivery.message.sentMs,
       sender: sender && { kind: sender.type, id: sender.id },
       startOptions: delivery.startOptions,
+      requireUnconsumed,
       consumeWithNextWrite: () => {
-        if (delivery.closed) throw deliveryEndedError();
-        (this.#stagedChanges ??= new StagedChanges()).receipts.push(receipt);
+        requireUnconsumed();
+        delivery.startWrite();
+        (this.#deliveriesToConsume ??= []).push(delivery);
       },
     };
   }
 
-  /** Frees the entity's share of the memory for key filters. */
+  /** Leaves the messages in their queues whose write will never start. */
+  #cancelConsumption(): void {
+    for (const delivery of this.#deliveriesToConsume ?? [])
+      delivery.endWrite({ error: deliveryEndedError() });
+    this.#deliveriesToConsume = undefined;
+  }
+
+  /** Frees the entity's share of the memory for key filters. Call it when the activation has ended. */
   release(): void {
+    this.#cancelConsumption();
     this.movedKeys.release();
     this.#replies?.release();
   }
@@ -286,6 +301,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   }
 
   discard(): void {
+    this.#cancelConsumption();
     this.#stagedChanges = undefined;
   }
 
@@ -322,9 +338,9 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   take(all: Iterable<string>): Commit | undefined {
     const staged = this.#stagedChanges;
     if (staged === undefined && this.#deliveries.size === 0) return undefined;
-    const receipts = [...all, ...(staged?.receipts ?? [])];
+    const receipts = [...all];
     const keys: string[] = [];
-    const outcomes: MessageOutcome[] = [];
+    const consumed = this.#deliveriesToConsume ?? [];
     for (const receipt of receipts) {
       if (!isOfQueuedMessage(receipt)) {
         keys.push(receipt);
@@ -332,11 +348,11 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
       }
       const delivery = this.#deliveries.get(receipt);
       // A handler that saves twice passes its receipt twice, and only the first write consumes the message.
-      if (delivery !== undefined && delivery.write === undefined)
-        outcomes.push({ delivery, isConsumed: delivery.isInOwnStore });
+      if (delivery !== undefined && delivery.write === undefined) consumed.push(delivery);
     }
-    if (staged === undefined && keys.length === receipts.length) return undefined;
-    this.#stagedChanges = undefined;
+    if (staged === undefined && consumed.length === 0 && keys.length === receipts.length) return undefined;
+    this.#stagedChanges = this.#deliveriesToConsume = undefined;
+    const outcomes = consumed.map((delivery) => ({ delivery, isConsumed: delivery.isInOwnStore }));
     return this.createCommit(staged, outcomes, keys);
   }
 

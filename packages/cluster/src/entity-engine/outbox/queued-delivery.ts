@@ -71,7 +71,7 @@ export class QueuedDelivery extends Delivery {
 
   /** Records that a write is about to consume the message. */
   startWrite(): void {
-    this.#write = new LazyResult();
+    this.#write ??= new LazyResult();
   }
 
   /** Forgets a write that was rolled back together with its handler. */

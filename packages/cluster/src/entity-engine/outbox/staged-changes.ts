@@ -17,11 +17,6 @@ export class StagedChanges {
   readonly items: Map<string, ItemChange> = new Map();
   /** The number of the last appended item, by collection. */
   readonly appended: Map<string, number> = new Map();
-  /**
-   * The receipts of the queued messages that the next write must remove from the queue, as requested with
-   * `consumeWithNextWrite`.
-   */
-  readonly receipts: string[] = [];
   bytes = 0;
 
   get count(): number {

@@ -1,0 +1,168 @@
+// Tests that no step runs twice while the store fails the writes of its run, whatever those writes contain.
+
+import { ActorError } from '@actor/core';
+import { describe, expect, test } from 'vitest';
+import { FeedWorld } from './feed-world.ts';
+import { pay, strict, WalletWorld } from './wallet-world.ts';
+import { ids, World } from './world.ts';
+
+/** Makes the store's writes fail in the given way, or recover. */
+type Fault = (world: World, isActive: boolean) => void;
+
+const failWrites =
+  (error: unknown): Fault =>
+  (world, isActive) => {
+    world.failsCall = (name) => {
+      if (isActive && ['save', 'append', 'putTimes'].includes(name)) throw error;
+      return false;
+    };
+  };
+
+const faults: Record<string, Fault> = {
+  'is down': (world, isActive) => void (world.isStoreDown = isActive),
+  'is full': (world, isActive) => void (world.isStoreFull = isActive),
+  'loses its replies': (world, isActive) => void (world.losesReplies = isActive),
+  'throws the errors of its driver': failWrites(new Error('ECONNREFUSED')),
+  'has no quorum': failWrites(new ActorError('ACTOR_NO_QUORUM', 'no quorum')),
+};
+
+/** Returns the body of a step that takes `ms`, and counts its calls in `counts.steps`. */
+const countedStep = (world: World, counts: { steps: number }, ms: number) => (): Promise<void> => {
+  counts.steps += 1;
+  return world.sleep(ms);
+};
+
+describe.each(Object.entries(faults))('while the store %s', (_, fault) => {
+  async function outage(world: World, ms: number): Promise<void> {
+    fault(world, true);
+    await world.pass(ms);
+    fault(world, false);
+  }
+
+  test.each([
+    ['a snapshot', ''],
+    ['an event', 'x'.repeat(3_000)],
+  ])('a step keeps running beside a call that is written in %s', async (__, filler) => {
+    const world = new WalletWorld();
+    const counts = { steps: 0 };
+    const code = strict(async (run) => {
+      await run.step('fill', () => filler);
+      await Promise.all([
+        run.step('render', countedStep(world, counts, 20_000)),
+        run.sleep('a moment', 2_000).then(() => pay(run, 30)),
+      ]);
+    });
+    const run = (await world.boot(code)).get('1');
+    await world.settle(run.start(''));
+    await world.pass(1_000);
+    await outage(world, 10_000);
+    await world.settle(run.result({ timeoutMs: 300_000 }));
+    expect([counts.steps, await world.log(), await world.queuedInAll()]).toEqual([1, [-30], 0]);
+  });
+
+  test('the jobs of a batch run once', async () => {
+    const world = new World();
+    const counts = { steps: 0 };
+    const jobs = await world.node(
+      'a',
+      strict((run) => run.step('export', countedStep(world, counts, 30_000))),
+    );
+    const started = await world.settle(jobs.startAll(ids(50)));
+    await world.pass(2_000);
+    await outage(world, 10_000);
+    await world.pass(30_000);
+    await world.settle(Promise.all(started.map((id) => jobs.get(id).result({ timeoutMs: 300_000 }))));
+    expect(counts.steps).toBe(50);
+  });
+
+  test('a failed attempt counts towards the limit of its retries', async () => {
+    const world = new World();
+    let attempts = 0;
+    const fail = async (): Promise<never> => {
+      attempts += 1;
+      await world.sleep(2_000);
+      throw new Error('declined');
+    };
+    const jobs = await world.node(
+      'a',
+      strict((run) => run.step('charge', fail, { retry: { max: 1 } })),
+    );
+    await world.settle(jobs.get('1').start(''));
+    await world.pass(1_000);
+    await outage(world, 10_000);
+    await world.pass(300_000);
+    expect([attempts, await world.settle(jobs.get('1').status())]).toMatchObject([2, { state: 'stuck' }]);
+  });
+});
+
+describe.each([1, 2])('with %i stores', (stores) => {
+  test.each([
+    ['the write that fails', false],
+    ['the write after it', true],
+  ])('an outbox message in %s takes effect once, and status() replies meanwhile', async (_, isBehind) => {
+    const world = new FeedWorld(stores);
+    const counts = { steps: 0 };
+    const code = strict(async (run) => {
+      await Promise.all([
+        run.step('render', countedStep(world, counts, 200_000)),
+        isBehind && run.sleep('a moment', 1_500),
+      ]);
+      const notes = [];
+      while ((await run.until('note', { timeoutMs: 60_000 })) !== undefined) notes.push('note');
+      return notes;
+    });
+    const run = (await world.boot(code))!;
+    await world.settle(run.start(''));
+    await world.pass(1_000);
+    world.losesReplies = true;
+    await world.pass(1_000);
+    await world.send({ empty: 1 });
+    await world.pass(70_000);
+    expect(await world.settle(run.status({ timeoutMs: 1_000 }))).toMatchObject({ state: 'running' });
+    world.losesReplies = false;
+    expect(await world.settle(run.result({ timeoutMs: Infinity }))).toEqual(['note']);
+    expect([counts.steps, await world.queued('job/1')]).toEqual([1, 0]);
+  });
+});
+
+test('a step runs once through an outage of five minutes in which every call has an unknown outcome', async () => {
+  const world = new World();
+  const counts = { steps: 0 };
+  const code = strict((run) => run.step('render', countedStep(world, counts, 200_000)));
+  const run = (await world.node('a', code)).get('1');
+  await world.settle(run.start(''));
+  world.failsCall = () => {
+    throw new Error('ECONNRESET');
+  };
+  await world.pass(300_000);
+  world.failsCall = () => false;
+  await world.settle(run.result({ timeoutMs: 300_000 }));
+  expect(counts.steps).toBe(1);
+});
+
+test('a run without a step in progress fails a call at once instead of repeating its write', async () => {
+  const world = new World();
+  const run = (
+    await world.node(
+      'a',
+      strict((one) => one.until('note')),
+    )
+  ).get('1');
+  await world.settle(run.start(''));
+  await world.pass(1_000);
+  world.isStoreFull = true;
+  const sent = world.settle(run.tell.note('hi', { timeoutMs: 2_000 }));
+  await expect(sent).rejects.toMatchObject({ code: 'ACTOR_STORAGE_FULL', outcome: 'none' });
+});
+
+test('a node stops within stopTimeoutMs although it is repeating a write, and writes nothing afterwards', async () => {
+  const world = new World();
+  const code = strict((run) => run.step('mail', () => void (world.isStoreFull = true)));
+  await world.settle((await world.node('a', code, { stopTimeoutMs: 2_000 })).get('1').start(''));
+  await world.pass(100_000);
+  await world.settle(world.cluster('a').stop(), 2_500);
+  const writes = world.writes.length;
+  world.isStoreFull = false;
+  await world.pass(60_000);
+  expect(world.writes).toHaveLength(writes);
+});
