@@ -36,6 +36,9 @@ const compilerOptions = {
  * Don't skip a test because of the wording of a message: add an entry to `wording/phrases.json` instead.
  */
 const outdatedTests = Object.values({
+  'a handler that refuses without a change discards the messages of background work': [
+    'the save of background work .?fails if a rollback has discarded its',
+  ],
   'the Raft log retains segment files that are no longer needed': [
     'a lost segment is damage, even if those after it have all that it told',
     'is damage when it is a batch of another segment, be it the last or not',
