@@ -191,6 +191,8 @@ export interface AdoptBatchRunRequest {
    */
   readonly isDelayed: boolean;
   readonly changes: readonly Change[];
+  /** A hash of the input as the caller passed it, if the batch has stored one. */
+  readonly digest?: string | undefined;
 }
 
 export type RunMessages = {
@@ -235,6 +237,11 @@ export type RunMessages = {
    * the batch.
    */
   readonly 'workflow-seat': AskSpec<BatchRunRequest, BatchRunReply | undefined>;
+  /**
+   * The form of `workflow-seat` for a run that is about to start by itself. If the batch is not stored, it is sealed first,
+   * so that it can't start that run later. An older release of this package rejects this name.
+   */
+  readonly 'workflow-seal': AskSpec<BatchRunRequest, BatchRunReply | undefined>;
   /** Sent by a batch to hand a run over to the run's own entity. */
   readonly 'workflow-adopt': AskSpec<AdoptBatchRunRequest, void>;
   /**
@@ -362,6 +369,10 @@ const scheduleMessageSpec = ask<ScheduleRequest, RunStatus>(
   }),
 );
 
+const seatMessageSpec = ask<BatchRunRequest, BatchRunReply | undefined>(
+  objectSchema({ at: rules.whole(0), leaves: optional(rules.flag), cancels: optional(rules.string) }),
+);
+
 export const runMessages: RunMessages = {
   'workflow-start': startMessageSpec,
   'workflow-replace': startMessageSpec,
@@ -403,14 +414,14 @@ export const runMessages: RunMessages = {
   'workflow-needs': ask<IsStillNeededRequest, boolean>(
     objectSchema({ id: rules.string, key: optional(rules.string) }),
   ),
-  'workflow-seat': ask<BatchRunRequest, BatchRunReply | undefined>(
-    objectSchema({ at: rules.whole(0), leaves: optional(rules.flag), cancels: optional(rules.string) }),
-  ),
+  'workflow-seat': seatMessageSpec,
+  'workflow-seal': seatMessageSpec,
   'workflow-adopt': ask<AdoptBatchRunRequest, void>(
     objectSchema({
       round: rules.object,
       isDelayed: rules.flag,
       changes: rules.that(Array.isArray, 'an array'),
+      digest: optional(rules.text(256)),
     }),
   ),
   'workflow-has-page': ask<string, boolean>(),

@@ -77,7 +77,7 @@ export interface StartOptions extends WaitOptions {
   readonly label?: string | undefined;
 }
 
-/** The options of `enqueue`. With `afterMs`, `at`, `subject` or `label`, the job shares no batch. */
+/** The options of `enqueue`. A batched workflow accepts only `timeoutMs` and `signal`. */
 export type EnqueueOptions = Omit<StartOptions, 'replace'>;
 
 /** The result of `start`: the status of the run, and whether this call started it. */

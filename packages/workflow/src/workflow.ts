@@ -26,13 +26,31 @@ export interface WorkflowOptions {
    * @defaultValue no deadline
    */
   readonly deadlineMs?: number | undefined;
+  /**
+   * Makes `enqueue` store its jobs in batches, which concurrent calls share. Use it for many quick jobs. The workflow can't
+   * have messages or a deadline, its steps can't have a `limit` or a `priority`, and `enqueue` accepts only `timeoutMs` and
+   * `signal`. `find` and `count` show a batch as one run.
+   * @defaultValue false
+   */
+  readonly batched?: boolean | undefined;
 }
 
-const workflowOptions: OptionTable<WorkflowOptions, 'deadlineMs'> = new OptionTable({
-  version: { rule: rules.whole(1), default: 1 },
-  strict: { rule: rules.flag, default: false },
-  deadlineMs: { rule: rules.duration(1) },
-});
+export const workflowOptions: OptionTable<WorkflowOptions, 'deadlineMs'> = new OptionTable(
+  {
+    version: { rule: rules.whole(1), default: 1 },
+    strict: { rule: rules.flag, default: false },
+    deadlineMs: { rule: rules.duration(1) },
+    batched: { rule: rules.flag, default: false },
+  },
+  {
+    together: ({ batched, deadlineMs }) => ({
+      deadlineMs:
+        batched === true &&
+        deadlineMs !== undefined &&
+        "can't be combined with batched. Give the step a timeoutMs instead",
+    }),
+  },
+);
 
 /**
  * A workflow definition, created by {@link workflow}.
@@ -45,6 +63,8 @@ export interface Workflow<M extends WorkflowMessages = WorkflowMessages, A = nev
   readonly strict?: boolean | undefined;
   /** The time after which new runs are cancelled, in milliseconds. */
   readonly deadlineMs?: number | undefined;
+  /** True if `enqueue` stores its jobs in batches. */
+  readonly batched?: boolean | undefined;
   /** The workflow function. */
   readonly body: (run: never, input: never, args?: A) => unknown;
 }
@@ -76,17 +96,17 @@ export function workflow<M extends WorkflowMessages, A = void>(
   ) => StoredResultOf<M> | PromiseLike<StoredResultOf<M>>,
   options?: WorkflowOptions,
 ): Workflow<M, A> {
-  const { version, strict, deadlineMs } = workflowOptions.read(options);
-  requireProtocol(protocol);
+  const { version, strict, deadlineMs, batched } = workflowOptions.read(options);
+  requireProtocol(protocol, batched);
   if (typeof body !== 'function') throw optionsError([{ path: 'body', message: 'must be a function' }]);
-  return { protocol, version, strict, deadlineMs, body: body as Workflow<M, A>['body'] };
+  return { protocol, version, strict, deadlineMs, batched, body: body as Workflow<M, A>['body'] };
 }
 
 /**
  * Validates the protocol of a workflow.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if a workflow can't have this protocol.
  */
-export function requireProtocol(protocol: Protocol): void {
+export function requireProtocol(protocol: Protocol, isBatched = false): void {
   const { methods } = (protocol as Partial<Protocol> | undefined) ?? {};
   if (methods?.get('run')?.kind !== 'ask')
     throw optionsError([{ path: 'protocol', message: 'must have the message `run: ask<Input, Result>()`' }]);
@@ -98,6 +118,12 @@ export function requireProtocol(protocol: Protocol): void {
         : { path, message: 'must be a tell or an ask. The only view of a workflow is `progress: view()`' };
     if (kind === 'stream')
       return { path, message: "must be a tell or an ask, because workflows don't support streams" };
+    if (isBatched && name !== 'run')
+      return {
+        path,
+        message:
+          "is a message, which the jobs of a batched workflow can't receive. Remove it or the option batched",
+      };
     return name.startsWith('workflow-') ? { path, message: 'must not begin with "workflow-"' } : [];
   });
   if (issues.length > 0) throw optionsError(issues);

@@ -1,11 +1,16 @@
-// `enqueue` starts a job without an id, and concurrent calls share a batch.
+// `enqueue` starts a job without an id. In a batched workflow, concurrent calls share a batch.
 
-import { actor, ask, type Interceptor, protocol, type StandardSchema, withHeaders } from '@actor/core';
+import { actor, ask, type Interceptor, protocol, type StandardSchema, view, withHeaders } from '@actor/core';
+import { testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import { workflow, workflows } from '../src/index.ts';
-import { ids, Job, World } from './world.ts';
+import { testWorkflow } from '../src/testkit/index.ts';
+import { ids, Job as JobWithMessages, never, World } from './world.ts';
 
-function createJob(ran: string[] = []) {
+const Job = protocol('job', { run: ask<string, unknown>() });
+const forms = [{ batched: false }, { batched: true }];
+
+function createJob(ran: string[] = [], batched = true) {
   return workflow(
     Job,
     (run, input) =>
@@ -13,7 +18,7 @@ function createJob(ran: string[] = []) {
         ran.push(input);
         return `${input.slice(0, 9)} of ${run.startedBy}`;
       }),
-    { strict: true },
+    { strict: true, batched },
   );
 }
 
@@ -41,6 +46,137 @@ test('concurrent calls share two writes, and each gets the id of its job', async
   expect(results).toEqual(ids(32).map((input) => `${input} of undefined`));
 });
 
+test.each(forms)(
+  'a job gets the same kind of id and status alone and beside others (%o)',
+  async ({ batched }) => {
+    const world = new World();
+    const jobs = await world.node('a', createJob([], batched));
+    for (const count of [1, 100]) {
+      const runIds = await world.settle(Promise.all(ids(count).map(() => jobs.enqueue('x'))));
+      for (const id of runIds) expect(id).toMatch(batched ? /^\w{32}\/batch-00\/\d+$/ : /^\w{32}-enqueued$/);
+      await world.pass(1_000);
+      expect(await world.settle(jobs.get(runIds.at(-1)!).status())).toMatchObject({
+        state: 'done',
+        result: 'x of undefined',
+      });
+    }
+    expect(await world.settle(jobs.count({ where: { state: 'done' } }))).toBe(batched ? 2 : 101);
+  },
+);
+
+test('a job that is enqueued after others were acknowledged starts after them in the queue of a limit', async () => {
+  const world = new World();
+  world.storeMs = 9;
+  const order: string[] = [];
+  const limit = { name: 'crm', atOnce: 1 };
+  const job = workflow(
+    Job,
+    (run, name) => run.step('sync', () => (order.push(name), world.sleep(100)), { limit }),
+    { strict: true },
+  );
+  const jobs = await world.node('a', job);
+  await world.settle(jobs.get('warm-up').run('warm-up'));
+  await world.settle(Promise.all(ids(40).map((input) => jobs.enqueue(input))));
+  await world.settle(jobs.enqueue('last'));
+  await world.until(() => order.length === 42);
+  expect(order.at(-1)).toBe('last');
+});
+
+test('a batched workflow can have a view, but neither messages nor a deadline', async () => {
+  const invalid = (message: string) =>
+    expect.objectContaining({
+      code: 'ACTOR_CONFIG_INVALID',
+      message: expect.stringContaining(message) as string,
+    }) as Error;
+  const batched = true;
+  expect(() => workflow(JobWithMessages, () => 0, { batched })).toThrow(invalid('protocol.note'));
+  expect(() => workflow(Job, () => 0, { batched, deadlineMs: 1_000 })).toThrow(invalid('deadlineMs'));
+  const Watched = protocol('job', { run: ask<string, number>(), progress: view<void, number>() });
+  expect(workflow(Watched, () => 0, { batched }).batched).toBe(true);
+  const caller = new World().start('a', (cluster) => workflows(cluster, JobWithMessages, { batched }));
+  await expect(caller).rejects.toThrow(invalid('protocol.price'));
+});
+
+test.each([{ subject: 'ann' }, { label: 'x' }, { afterMs: 0 }, { at: 1 }])(
+  'a batched workflow rejects the option %o of enqueue()',
+  async (options) => {
+    const world = new World();
+    const jobs = await world.node('a', createJob());
+    await expect(world.settle(jobs.enqueue('job', options))).rejects.toMatchObject({
+      code: 'ACTOR_CONFIG_INVALID',
+      outcome: 'none',
+    });
+    await world.pass(1_000);
+    expect(world.writes).toEqual([]);
+  },
+);
+
+test.each([{ limit: { name: 'crm', atOnce: 1 } }, { priority: 1 }])(
+  'a step with %o makes a batched job stuck, until the workflow is no longer batched',
+  async (options) => {
+    const world = new World();
+    const ran: string[] = [];
+    const create = (batched: boolean) =>
+      workflow(Job, (run, input) => run.step('work', () => ran.push(input), options), {
+        strict: true,
+        batched,
+      });
+    const jobs = await world.node('a', create(true));
+    const id = await world.settle(jobs.enqueue('x'));
+    await expect(world.settle(jobs.get(id).result())).rejects.toMatchObject({
+      code: 'WORKFLOW_STUCK',
+      cause: { code: 'ACTOR_CONFIG_INVALID' },
+    });
+    expect(ran).toEqual([]);
+    const job = (await world.deploy(create(false))).get(id);
+    await world.settle(job.retry());
+    expect(await world.settle(job.result())).toBe(1);
+  },
+);
+
+test('stored batches finish after a deploy that removes the option', async () => {
+  const world = new World();
+  const ran: string[] = [];
+  const jobs = await world.node(
+    'a',
+    workflow(Job, (run) => run.step('work', never), { strict: true, batched: true }),
+  );
+  await world.settle(Promise.all(ids(3).map((input) => jobs.enqueue(input))));
+  await world.deploy(createJob(ran, false));
+  await world.pass(60_000);
+  expect(ran.toSorted()).toEqual(ids(3));
+});
+
+test('cancelling a job does not affect the others in its batch', async () => {
+  const world = new World();
+  const job = workflow(Job, (run, input) => run.step('work', () => world.sleep(100).then(() => input)), {
+    strict: true,
+    batched: true,
+  });
+  const jobs = await world.node('a', job);
+  const runIds = await world.settle(Promise.all(ids(3).map((input) => jobs.enqueue(input))));
+  await world.settle(jobs.get(runIds[1]!).cancel());
+  const results = await world.settle(Promise.allSettled(runIds.map((id) => jobs.get(id).result())));
+  expect(results).toMatchObject([{ value: '0' }, { reason: { code: 'WORKFLOW_CANCELLED' } }, { value: '2' }]);
+});
+
+test.each(forms)('testCluster batches the calls that a real node batches (%o)', ({ batched }) =>
+  testCluster(
+    { nodes: 1, host: (cluster, store) => workflows(cluster, createJob([], batched), { store }) },
+    async ({ app }) => {
+      expect(countBatches(await Promise.all(ids(20).map((input) => app.enqueue(input))))).toBe(
+        batched ? 1 : 20,
+      );
+    },
+  ),
+);
+
+test.each(forms)('testWorkflow enqueues a job as a real node does (%o)', async ({ batched }) => {
+  await testWorkflow(createJob([], batched), async (jobs) => {
+    expect((await jobs.enqueue('x')).includes('/batch-')).toBe(batched);
+  });
+});
+
 test('calls that arrive during a write form the next batch, but do not wait for a write that hangs', async () => {
   const world = new World();
   const jobs = await world.node('a', createJob());
@@ -63,27 +199,30 @@ test.each([
   expect([new Set(runIds).size, countBatches(runIds)]).toEqual([count, batches]);
 });
 
-test('an input that is too large, or invalid here or on the worker, fails only its own call', async () => {
-  const world = new World();
-  const ran: string[] = [];
-  const job = workflow(withMinLength(2), (run, input) => run.step('work', () => ran.push(input)));
-  await world.node('a', job);
-  const jobs = await world.start('b', (cluster) => workflows(cluster, withMinLength(1)));
-  const calls = ['ok', '', 'x', 'x'.repeat(200_000), 'fine'].map((input) => jobs.enqueue(input));
-  expect(await world.settle(outcomesOf(calls))).toMatchObject([
-    expect.any(String),
-    { code: 'ACTOR_PAYLOAD_INVALID', outcome: 'none' },
-    { code: 'ACTOR_PAYLOAD_INVALID', outcome: 'none' },
-    { code: 'WORKFLOW_TOO_LARGE' },
-    expect.any(String),
-  ]);
-  await world.pass(1_000);
-  expect(ran.toSorted()).toEqual(['fine', 'ok']);
-});
+test.each(forms)(
+  'an input that is too large, or invalid here or on the worker, fails only its own call (%o)',
+  async (form) => {
+    const world = new World();
+    const ran: string[] = [];
+    const job = workflow(withMinLength(2), (run, input) => run.step('work', () => ran.push(input)), form);
+    await world.node('a', job);
+    const jobs = await world.start('b', (cluster) => workflows(cluster, withMinLength(1), form));
+    const calls = ['ok', '', 'x', 'x'.repeat(200_000), 'fine'].map((input) => jobs.enqueue(input));
+    expect(await world.settle(outcomesOf(calls))).toMatchObject([
+      expect.any(String),
+      { code: 'ACTOR_PAYLOAD_INVALID', outcome: 'none' },
+      { code: 'ACTOR_PAYLOAD_INVALID', outcome: 'none' },
+      { code: 'WORKFLOW_TOO_LARGE' },
+      expect.any(String),
+    ]);
+    await world.pass(1_000);
+    expect(ran.toSorted()).toEqual(['fine', 'ok']);
+  },
+);
 
 test('a job has its own user, label and delay', async () => {
   const world = new World();
-  const jobs = await world.node('a', createJob());
+  const jobs = await world.node('a', createJob([], false));
   const options = [{ subject: 'ann' }, { subject: 'bob' }, {}, { label: 'x' }, { afterMs: 60_000 }];
   const runIds = await world.settle(Promise.all(options.map((one) => jobs.enqueue('job', one))));
   await world.pass(1_000);
@@ -97,21 +236,22 @@ test('a job has its own user, label and delay', async () => {
   expect((await world.settle(jobs.find({ where: { label: 'x' } }))).items).toMatchObject([{ id: runIds[3] }]);
 });
 
-test.each(['a handler', 'an interceptor'])(
-  'each start carries the headers that %s gives its call',
-  async (from) => {
+test.each(forms.flatMap((form) => ['a handler', 'an interceptor'].map((from) => ({ ...form, from }))))(
+  'each start carries the headers that $from gives its call (batched: $batched)',
+  async ({ from, batched }) => {
     const world = new World();
     const seen: string[] = [];
     let tenant = '';
     const observer: Interceptor = {
       handle({ protocol: name, payload, headers }, next) {
-        if (name === 'job') seen.push(`${(payload as { input?: string }).input} for ${headers?.['tenant']}`);
+        const { input, inputs } = Object(payload) as { input?: string; inputs?: string[] };
+        if (name === 'job') seen.push(`${input ?? JSON.parse(String(inputs))} for ${headers?.['tenant']}`);
         return next();
       },
     };
     const tagger: Interceptor = { send: ({ headers }, next) => next({ ...headers, tenant }) };
     world.interceptors = from === 'a handler' ? [observer] : [observer, tagger];
-    const jobs = await world.node('a', createJob());
+    const jobs = await world.node('a', createJob([], batched));
     const Desk = protocol('desk', { order: ask<string, string>() });
     const desk = actor(Desk, { on: { order: (_, input) => jobs.enqueue(input) } });
     const calls = ['ann', 'bob'].map((name) => {
@@ -132,7 +272,8 @@ test('calls share a batch while no interceptor has a context for them', async ()
   const calls = ['', 'ann', '', 'bob'].map((name) => jobs.enqueue((tenant = name)));
   tenant = '';
   const runIds = await world.settle(Promise.all(calls));
-  expect(runIds.map((id) => id.includes('/batch-'))).toEqual([true, false, true, false]);
+  expect(runIds.map((id) => id.slice(32))).toEqual([0, 0, 1, 0].map((at) => `/batch-00/${at}`));
+  expect(countBatches(runIds)).toBe(3);
 });
 
 test('each caller has its own timeout and signal', async () => {
@@ -160,10 +301,10 @@ test('each caller has its own timeout and signal', async () => {
   expect(ran).toEqual(['patient', 'left']);
 });
 
-test('a caller whose job may be stored gets its id with the error', async () => {
+test.each(forms)('a caller whose job may be stored gets its id with the error (%o)', async ({ batched }) => {
   const world = new World();
-  await world.node('a', createJob());
-  const jobs = await world.start('b', (cluster) => workflows(cluster, Job));
+  await world.node('a', createJob([], batched));
+  const jobs = await world.start('b', (cluster) => workflows(cluster, Job, { batched }));
   await world.settle(jobs.enqueue('warm-up'));
   world.stall('a', 'b', 1_500);
   const errors = await world.settle(
@@ -176,12 +317,12 @@ test('a caller whose job may be stored gets its id with the error', async () => 
   expect(await world.settle(Promise.all(results))).toEqual(['0 of undefined', '1 of undefined']);
 });
 
-test.each([0, 1, 3, 6])(
-  'a shutdown %i ms after the calls settles them, and loses no job',
-  async (afterMs) => {
+test.each(forms.flatMap((form) => [0, 1, 3, 6].map((afterMs) => ({ ...form, afterMs }))))(
+  'a shutdown $afterMs ms after the calls settles them, and loses no job (batched: $batched)',
+  async ({ afterMs, batched }) => {
     const world = new World();
     const ran: string[] = [];
-    const jobs = await world.node('a', createJob(ran));
+    const jobs = await world.node('a', createJob(ran, batched));
     const early = jobs.enqueue('0');
     await world.pass(afterMs);
     const outcomes = outcomesOf([early, jobs.enqueue('1')]);
@@ -191,7 +332,7 @@ test.each([0, 1, 3, 6])(
       ...(await world.settle(outcomesOf([jobs.enqueue('2')]))),
     ];
     expect(settled[2]).toMatchObject({ code: 'ACTOR_NODE_STOPPED', outcome: 'none' });
-    await world.deploy(createJob(ran));
+    await world.deploy(createJob(ran, batched));
     await world.pass(60_000);
     for (const [at, outcome] of settled.entries()) {
       const runs = ran.filter((input) => input === `${at}`).length;

@@ -142,6 +142,7 @@ export const contents = {
 
     'workflow/workflow.ts workflowOptions': '`workflow()`',
     'workflow/workflows.ts workflowsOptions': '`workflows()`',
+    'workflow/workflows.ts callerOptions': '`workflows()` with only a protocol',
     'workflow/history/step-options.ts stepOptions': '`run.step()`',
     'workflow/history/step-options.ts retryOptions': '`retry` of a step or call',
     'workflow/history/step-options.ts limitOptions': '`limit` of a step',

@@ -1,18 +1,19 @@
-// Implements `enqueue`: collects concurrent calls into batches. A call resolves only once its job is stored.
+// Implements `enqueue`. A call resolves only once its job is stored.
 //
-// A batch is one message, so it could carry only one caller's context. A call that has a context, or an option that a
-// batch can't store for each job, therefore starts a run of its own. So does a call that no other has joined.
+// By default, a job is started like any run. In a batched workflow, every job is stored in a batch, even if it is the only
+// one, so that its id and its behaviour don't depend on other callers. Concurrent calls share a batch. But a batch is one
+// message and carries only one caller's context, so a call that has a context gets a batch of its own.
 
 import { ActorError, type Interceptor, isActorError } from '@actor/core';
 import { isInHandler } from '@actor/core/internal';
-import { messageOf, unlessAborted } from '@actor/core/plugin';
+import { messageOf, optionsError, unlessAborted } from '@actor/core/plugin';
 import { startRetryMaxMs } from '../history/starts.ts';
 import { retryStart } from '../retry-ask.ts';
 import { RunCall } from '../run-call.ts';
 import { type EnqueueOptions, enqueueOptions, RemoteRunHandle } from '../run-handle.ts';
 import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
-import { batchId, runIdAt } from '../runs/batch-ids.ts';
+import { enqueuedBatchId, enqueuedRunId, runIdAt } from '../runs/batch-ids.ts';
 import { fitsInBatch, serializeInput, type StartAllTarget } from './start-all.ts';
 
 interface Job {
@@ -24,14 +25,33 @@ interface Job {
 interface OpenBatch {
   readonly jobs: Job[];
   readonly timeoutMs: number;
-  readonly untilMs: number;
   bytes: number;
 }
 
 /** How long a batch collects jobs while an earlier one is in flight. It bounds the delay that a stuck batch causes. */
 const lingerMaxMs = 25;
 
-export class Enqueuer {
+/** Starts a job of a workflow that is not batched, and returns its new id. */
+export async function enqueueRun(
+  { runtime, protocol, refOf }: StartAllTarget,
+  input: unknown,
+  options: EnqueueOptions | undefined,
+): Promise<string> {
+  const { timeoutMs, signal } = enqueueOptions.read(options);
+  signal?.throwIfAborted();
+  const id = enqueuedRunId(newToken(runtime, 16));
+  const call = new RunCall(runtime, { retryMs: timeoutMs });
+  try {
+    await new RemoteRunHandle(id, refOf(id), protocol, runtime, { call }).start(input, options);
+    return id;
+  } catch (error) {
+    if (error instanceof WorkflowError || error === signal?.reason) throw error;
+    throw describeFailure(error, id, call);
+  }
+}
+
+/** Collects the jobs of a batched workflow. */
+export class BatchEnqueuer {
   readonly #target: StartAllTarget;
   readonly #sendInterceptors: readonly Interceptor[];
   /** The batches that have not been sent, by the timeout of their calls. */
@@ -44,32 +64,21 @@ export class Enqueuer {
   }
 
   async enqueue(input: unknown, options: EnqueueOptions | undefined): Promise<string> {
-    const { timeoutMs, signal, subject, label, afterMs, at } = enqueueOptions.read(options);
+    const { timeoutMs: wantedMs, signal, ...runOptions } = enqueueOptions.read(options);
+    rejectRunOptions(runOptions);
     signal?.throwIfAborted();
+    const timeoutMs = Math.min(wantedMs, startRetryMaxMs);
+    const { text, bytes } = serializeInput(this.#target, input, 'The input');
     // An interceptor may take a trace, a user or a tenant from the async context, and a handler passes on its headers.
     const hasContext =
       this.#sendInterceptors.some((interceptor) => interceptor.hasContext?.() !== false) ||
       isInHandler(this.#target.refOf('any'));
-    if (hasContext || (subject ?? label ?? afterMs ?? at) !== undefined)
-      return this.#startOwnRun(input, { ...options, timeoutMs });
-    const { text, bytes } = serializeInput(this.#target, input, 'The input');
-    const stored = new Promise<string>((resolve, reject) =>
-      this.#add({ text, resolve, reject }, bytes, Math.min(timeoutMs, startRetryMaxMs)),
-    );
+    const stored = new Promise<string>((resolve, reject) => {
+      const job = { text, resolve, reject };
+      if (hasContext) void this.#send([job], timeoutMs);
+      else this.#add(job, bytes, timeoutMs);
+    });
     return unlessAborted(stored, signal);
-  }
-
-  async #startOwnRun(input: unknown, options: EnqueueOptions): Promise<string> {
-    const { runtime, protocol, refOf } = this.#target;
-    const id = newToken(runtime, 16);
-    const call = new RunCall(runtime, { retryMs: options.timeoutMs });
-    try {
-      await new RemoteRunHandle(id, refOf(id), protocol, runtime, { call }).start(input, options);
-      return id;
-    } catch (error) {
-      if (error instanceof WorkflowError || error === options.signal?.reason) throw error;
-      throw describeFailure(error, id, call);
-    }
   }
 
   #add(job: Job, bytes: number, timeoutMs: number): void {
@@ -82,7 +91,7 @@ export class Enqueuer {
 
   #open(timeoutMs: number): OpenBatch {
     const { runtime } = this.#target;
-    const batch = { jobs: [], bytes: 0, timeoutMs, untilMs: runtime.monotonicMs() + timeoutMs };
+    const batch = { jobs: [], bytes: 0, timeoutMs };
     this.#openBatches.set(timeoutMs, batch);
     if (this.#batchesInFlight === 0) runtime.macrotask(() => this.#close(batch));
     else runtime.after(lingerMaxMs, () => this.#close(batch));
@@ -94,25 +103,21 @@ export class Enqueuer {
     if (this.#openBatches.get(batch.timeoutMs) !== batch) return;
     this.#openBatches.delete(batch.timeoutMs);
     this.#batchesInFlight += 1;
-    void (batch.jobs.length === 1 ? this.#startEach(batch) : this.#startTogether(batch)).then(() => {
+    void this.#send(batch.jobs, batch.timeoutMs).then(() => {
       this.#batchesInFlight -= 1;
       // Send the open batches after a macrotask, so that the callers that were just answered can add their next jobs.
       for (const next of this.#openBatches.values()) this.#target.runtime.macrotask(() => this.#close(next));
     });
   }
 
-  async #startEach({ jobs, untilMs }: OpenBatch): Promise<void> {
-    const { runtime, values } = this.#target;
-    const timeoutMs = Math.max(1, Math.ceil(untilMs - runtime.monotonicMs()));
-    const start = async (text: string): Promise<string> =>
-      this.#startOwnRun(values.read(text || undefined), { timeoutMs });
-    await Promise.all(jobs.map(({ text, resolve, reject }) => start(text).then(resolve, reject)));
-  }
-
-  async #startTogether(batch: OpenBatch): Promise<void> {
+  /** Stores the jobs as one batch, and settles their calls. The timeout starts here, so that waiting for other calls doesn't shorten it. */
+  async #send(
+    jobs: readonly Job[],
+    timeoutMs: number,
+    untilMs = this.#target.runtime.monotonicMs() + timeoutMs,
+  ): Promise<void> {
     const { runtime, refOf } = this.#target;
-    const { jobs, timeoutMs, untilMs } = batch;
-    const id = batchId(newToken(runtime, 16), 0);
+    const id = enqueuedBatchId(newToken(runtime, 16));
     const request = { inputs: jobs.map(({ text }) => text), retryMs: timeoutMs };
     const call = new RunCall(runtime, { key: id });
     let mayBeStoredEarlier = false;
@@ -123,12 +128,23 @@ export class Enqueuer {
       });
       for (const [at, job] of jobs.entries()) job.resolve(runIdAt({ batch: id, at }));
     } catch (error) {
+      if (mayBeStoredEarlier || !isInputRejected(error))
+        for (const [at, job] of jobs.entries())
+          job.reject(describeFailure(error, runIdAt({ batch: id, at }), call));
+      else if (jobs.length === 1) jobs[0]?.reject(error);
       // A worker whose schema is stricter than this node's rejects the whole batch for one input.
-      if (isInputRejected(error) && !mayBeStoredEarlier) return this.#startEach(batch);
-      for (const [at, job] of jobs.entries())
-        job.reject(describeFailure(error, runIdAt({ batch: id, at }), call));
+      else await Promise.all(jobs.map((job) => this.#send([job], timeoutMs, untilMs)));
     }
   }
+}
+
+/** @throws ACTOR_CONFIG_INVALID if any of these options is set. */
+function rejectRunOptions(options: Omit<EnqueueOptions, 'timeoutMs' | 'signal'>): void {
+  const message = "can't be stored for a job of a batched workflow. Start this job with get(id).start()";
+  const issues = Object.entries(options).flatMap(([path, value]) =>
+    value === undefined ? [] : { path, message },
+  );
+  if (issues.length > 0) throw optionsError(issues);
 }
 
 const isInputRejected = (error: unknown): boolean =>

@@ -1,15 +1,18 @@
-// Handles external requests for an id that `startAll` created. If the run is still in its batch, the batch
+// Handles external requests for the id of a run of a batch. If the run is still in its batch, the batch
 // answers status requests. Any other request makes the batch hand the run over, and waits for the handover.
+//
+// A caller whose `enqueue` has failed may start the job's id. The batch's entity decides between that start and the batch,
+// which may still be on its way: either the batch is stored and has the job, or it is sealed and never will be.
 
 import { hasEnded } from '../history/history.ts';
 import { type CancelRequest, unwrapReplyError, type BatchRunRequest } from '../messages.ts';
-import { isTransient } from '../retry-ask.ts';
+import { isTransient, makeUnknownMessageRetryable } from '../retry-ask.ts';
 import type { RunContext } from '../runs/journal.ts';
 import { type RecheckState, retryStashedLater } from '../runs/recheck.ts';
 import { replyLater, idTakenError } from '../runs/requests.ts';
 import type { Runner } from '../runs/runner.ts';
 import type { RunStatus } from '../status.ts';
-import { isBatchId, type BatchPosition, batchPositionOf } from '../runs/batch-ids.ts';
+import { isBatchId, isEnqueuedId, type BatchPosition, batchPositionOf } from '../runs/batch-ids.ts';
 
 export interface ExternalRequest {
   readonly name: string;
@@ -27,11 +30,14 @@ type Context = RunContext & { readonly args: HandoverState };
 
 const batchTimeoutMs = 5_000;
 const messageNamesAllowedForBatch = ['workflow-status', 'workflow-history', 'workflow-cancel'];
-const startMessageNames = ['run', 'workflow-start', 'workflow-replace', 'workflow-schedule'];
+const startMessageNames = ['run', 'workflow-start'];
+
+export const reservedIdError = (runner: Runner): Error =>
+  idTakenError(runner, 'is an id that is reserved for a run of a batch. Use a different id');
 
 /**
- * Handles a request to an entity that holds no started run. If the id was created by `startAll`, the run may
- * still be stored in its batch.
+ * Handles a request to an entity that holds no started run. If the id is that of a run of a batch, the run may
+ * still be stored there.
  */
 export function handleRequestForUnstartedRun(
   runner: Runner,
@@ -73,7 +79,7 @@ async function handleBatchedRun(
   }
   const request = name === 'workflow-cancel' ? ((payload ?? {}) as CancelRequest) : undefined;
   // Ignore a cancel request that a parent run has sent to its child (it has a
-  // `parentKey`). A run that `startAll` created is never a child, so the request is not meant for it.
+  // `parentKey`). A run of a batch is never a child, so the request is not meant for it.
   const cancellation = request?.parentKey === undefined ? request : undefined;
   try {
     if ((await askBatch({ leaves: true, cancels: cancellation && (cancellation.why ?? '') })) !== undefined) {
@@ -86,7 +92,11 @@ async function handleBatchedRun(
       return replyLater;
     throw error;
   }
-  if (startMessageNames.includes(name))
-    throw idTakenError(runner, 'is an id that is reserved for startAll(). Use a different id');
-  return handle();
+  if (name === 'workflow-replace' || name === 'workflow-schedule') throw reservedIdError(runner);
+  if (!startMessageNames.includes(name)) return handle();
+  if (!isEnqueuedId(runner.id)) throw reservedIdError(runner);
+  const status = await makeUnknownMessageRetryable(
+    ask['workflow-seal']({ at, leaves: true }, { timeoutMs: batchTimeoutMs }),
+  );
+  return status === undefined ? handle() : replyLater;
 }

@@ -3,7 +3,12 @@
 import { ActorError } from '@actor/core';
 import { buildDeadline } from '../history/deadline.ts';
 import type { BatchStartRecord } from '../history/history.ts';
-import { hashInputs, computeRetryDeadlineMs, withCurrentStartCall } from '../history/starts.ts';
+import {
+  hashInputs,
+  computeRetryDeadlineMs,
+  startRetryMaxMs,
+  withCurrentStartCall,
+} from '../history/starts.ts';
 import {
   type AdoptBatchRunRequest,
   type BatchRequest,
@@ -11,13 +16,14 @@ import {
   validatePayload,
   type BatchRunRequest,
 } from '../messages.ts';
+import { deletedSummary } from '../runs/expired-history.ts';
 import { resolveStartTimeMs, handleCancelRequest, idTakenError } from '../runs/requests.ts';
 import type { Runner } from '../runs/runner.ts';
 import { resetHistory, listLiveTombstones } from '../runs/tombstones.ts';
 import type { RunStatus } from '../status.ts';
 import type { Batch } from './batch.ts';
 import { withoutRun } from './first-steps.ts';
-import { isBatchId, batchPositionOf } from '../runs/batch-ids.ts';
+import { isBatchId, isEnqueuedId, batchPositionOf } from '../runs/batch-ids.ts';
 
 /**
  * The maximum number of unfinished batches of one workflow on one node. Beyond that, `startAll` has to wait.
@@ -52,23 +58,40 @@ export function startBatch(runner: Runner, request: BatchRequest): BatchStartRec
     );
   const beganMs = resolveStartTimeMs(runner, request);
   const { trace } = runner;
+  const isChanged = inputs.some((input, at) => input !== request.inputs[at]);
   const batch = {
     token: host.node.createUniqueToken(),
     beganMs,
     isDelayed: beganMs > runner.nowMs,
     inputs,
+    ...(isChanged &&
+      isEnqueuedId(runner.id) && { digests: request.inputs.map((input) => hashInputs([input])) }),
     ...(trace && { trace }),
     version: host.workflow.version,
     ...(host.workflow.strict === true && { strict: true }),
     ...buildDeadline(host.workflow, beganMs),
   };
-  const isChanged = inputs.some((input, at) => input !== request.inputs[at]);
   const untilMs = computeRetryDeadlineMs(runner.nowMs, request.retryMs);
   const current = { untilMs, ...(isChanged && { digest: hashInputs(request.inputs) }) };
   journal.applyChange({ is: 'batch', batch });
   journal.applyChange({ is: 'starts', starts: { current } });
   runner.setSummary({ state: 'running', step: `a batch of ${inputs.length}` });
   return batch;
+}
+
+/**
+ * Stores an empty batch under an id of `enqueue` that has none. The real batch is then rejected if its message or its write
+ * arrives late, also by an older release of this package. The empty batch is hidden like a tombstone.
+ */
+export function sealUnstoredBatch(runner: Runner): void {
+  const { journal, host, id, nowMs } = runner;
+  if (!isBatchId(id) || !isEnqueuedId(id)) throw idTakenError(runner, 'is not a batch of enqueue()');
+  if (journal.history.batch !== undefined) return;
+  const batch = { token: host.node.createUniqueToken(), beganMs: nowMs, isDelayed: false, inputs: [] };
+  const untilMs = computeRetryDeadlineMs(nowMs, startRetryMaxMs);
+  journal.applyChange({ is: 'batch', batch });
+  journal.applyChange({ is: 'starts', starts: { current: { untilMs } } });
+  runner.setSummary(deletedSummary);
 }
 
 /**
@@ -99,7 +122,7 @@ export function eraseRunInput(runner: Runner, batch: Batch | undefined, at: numb
     batch?.markMovedToOwnEntity(at);
     resetHistory(runner, {
       ...history,
-      batch: { ...started, inputs: started.inputs.with(at, '') },
+      batch: { ...started, inputs: started.inputs.with(at, ''), digests: started.digests?.with(at, '') },
       starts: { ...starts, current: { untilMs, digest } },
       firstSteps: firstSteps && withoutRun(firstSteps, at),
     });
@@ -114,7 +137,7 @@ export function eraseRunInput(runner: Runner, batch: Batch | undefined, at: numb
  */
 export function adoptRunFromBatch(
   runner: Runner,
-  { round, isDelayed, changes }: AdoptBatchRunRequest,
+  { round, isDelayed, changes, digest }: AdoptBatchRunRequest,
   cancellation: CancelRequest | undefined,
 ): Promise<void> {
   const { journal, nowMs } = runner;
@@ -123,7 +146,7 @@ export function adoptRunFromBatch(
     journal.history.round === undefined &&
     !listLiveTombstones(runner).some(({ token }) => token === round.token)
   ) {
-    const current = { untilMs: nowMs, holder: batchPositionOf(runner.id)?.batch };
+    const current = { untilMs: nowMs, holder: batchPositionOf(runner.id)?.batch, ...(digest && { digest }) };
     runner.startRound(round.input, round.beganMs, round);
     journal.applyChange({ is: 'starts', starts: withCurrentStartCall(starts, current, nowMs) });
     if (!isDelayed) runner.setSummary({ state: 'running' });

@@ -1,4 +1,4 @@
-// The ids of batches and their runs. A run's id contains the id of its batch:
+// The ids of batches, their runs and enqueued jobs. The id of a batch's run contains the id of its batch:
 // `digest/batch-3/17` is the run at index 17 of `digest/batch-3`.
 
 /** The batch and the index at which a run is stored until it has its own entity. */
@@ -9,11 +9,20 @@ export interface BatchPosition {
 
 export const batchId = (key: string, number: number): string => `${key}/batch-${number}`;
 
+/** Returns the id of a batch of `enqueue`. Every release reads it as a batch's id, but no key of `startAll` yields it. */
+export const enqueuedBatchId = (token: string): string => `${token}/batch-00`;
+
+/** Returns the id of a job that `enqueue` starts outside a batch. */
+export const enqueuedRunId = (token: string): string => `${token}-enqueued`;
+
+/** Returns true for the id of a job or a batch that `enqueue` has generated. */
+export const isEnqueuedId = (id: string): boolean => /^[\da-f]{32}(-enqueued|\/batch-00(\/\d+)?)$/.test(id);
+
 export const isBatchId = (id: string): boolean => /\/batch-\d+$/.test(id);
 
 export const runIdAt = ({ batch, at }: BatchPosition): string => `${batch}/${at}`;
 
-/** Parses the id of a run that `startAll` created. Returns undefined for any other id. */
+/** Parses the id of a run of a batch. Returns undefined for any other id. */
 export function batchPositionOf(id: string): BatchPosition | undefined {
   const match = /\/batch-\d+\/(0|[1-9]\d{0,5})$/.exec(id)?.[1];
   return match === undefined ? undefined : { batch: id.slice(0, -match.length - 1), at: Number(match) };

@@ -13,6 +13,7 @@ import {
 import type { Serialized } from '../history/values.ts';
 import type { StartReply, StartRequest } from '../messages.ts';
 import { WorkflowError } from '../workflow-error.ts';
+import { isEnqueuedId } from './batch-ids.ts';
 import {
   joinReceiptName,
   keyReusedError,
@@ -57,6 +58,8 @@ export function start(runner: Runner, request: StartRequest): Reply {
         'WORKFLOW_CANCELLED',
         `${describeRun(runner)} was cancelled before it started.`,
       );
+    const job = findExpiredJob(runner, request);
+    if (job !== undefined) return replyFromTombstone(runner, request, job);
     return startNewRun(runner, request, serializePayload(runner, 'run', request.input, request.isChecked));
   }
   if (parent?.onEnd !== undefined)
@@ -127,6 +130,11 @@ function replyToRetry(runner: Runner, request: StartRequest): Reply | undefined 
       : listLiveTombstones(runner).find(({ token }) => token === joined);
   if (tombstone === undefined)
     return joined === undefined ? undefined : outcomeOfTombstone(runner, undefined);
+  return replyFromTombstone(runner, request, tombstone);
+}
+
+function replyFromTombstone(runner: Runner, request: StartRequest, tombstone: Tombstone): Reply {
+  const { key } = request;
   const status = (request.waits === true ? outcomeOfTombstone : statusOfTombstone)(runner, tombstone);
   const started = key !== undefined && key === tombstone.key;
   return runner.flush().then(() => ({ ...status, started, token: tombstone.token }));
@@ -146,6 +154,18 @@ function findTombstoneForRequest(runner: Runner, request: StartRequest): Tombsto
   if (request.subject !== undefined && recent.user !== hashUser(request.subject))
     throw otherUserError(runner);
   return recent;
+}
+
+/**
+ * Returns the tombstone of this job if the id comes from `enqueue`. That call and the `start` that finishes it have
+ * different keys and arrive in either order, and with a short `keepMs` the job may expire between them.
+ */
+function findExpiredJob(runner: Runner, request: StartRequest): Tombstone | undefined {
+  const last = isEnqueuedId(runner.id) ? listLiveTombstones(runner).at(-1) : undefined;
+  if (last === undefined || last.isErased === true || request.parent !== undefined) return undefined;
+  if (last.digest !== hashInputs([serializeRawInput(runner, request)])) return undefined;
+  if (request.subject !== undefined && last.user !== hashUser(request.subject)) throw otherUserError(runner);
+  return last;
 }
 
 function startNewRun(runner: Runner, request: StartRequest, input: Serialized): Reply {

@@ -99,7 +99,8 @@ export class TestNode implements AsyncDisposable {
   }
 
   runsOf<M extends WorkflowMessages>(protocol: Protocol<M>): Workflows<M> {
-    const runs = workflows(this.#cluster, protocol);
+    const { batched } = this.#options.workflows.find((one) => one.protocol.name === protocol.name) ?? {};
+    const runs = workflows(this.#cluster, protocol, { batched });
     return {
       get: (id) => this.#wrapHandle(runs.get(id)) as unknown as RunHandle<M>,
       enqueue: (...given) => this.#simulateUntilSettled(runs.enqueue(...given)),

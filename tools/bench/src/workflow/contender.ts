@@ -22,7 +22,7 @@ export interface Runs {
 
 export interface JobOptions {
   readonly isLimited: boolean;
-  /** False if single jobs need no ids of their own, so that our contender uses `enqueue`. The others ignore it. */
+  /** False if single jobs need no ids of their own, so that our contender uses `enqueue` on a batched workflow. The others ignore it. */
   readonly hasOwnId?: boolean | undefined;
   /** The body of each job. */
   readonly work: (number: number) => void;

@@ -14,13 +14,13 @@ const keepMs = 86_400_000;
 async function host(
   connectionString: string,
   body: (run: Run, input: number) => Promise<number>,
-  runtime?: Runtime,
+  { runtime, batched }: { readonly runtime?: Runtime; readonly batched?: boolean } = {},
 ) {
   const cluster = await startSingleNode(runtime);
   // One connection is reserved for the cluster.
   const { state: store } = postgres({ connectionString, connectionsMax: connectionsMax + 1 });
   return {
-    runs: workflows(cluster, workflow(Count, body), { store, keepMs }),
+    runs: workflows(cluster, workflow(Count, body, { batched }), { store, keepMs }),
     areUnloaded: () => cluster.inspect().entities.find(({ kind }) => kind === Count.name)?.count === 0,
     stop: () => cluster.stop(),
   };
@@ -45,7 +45,10 @@ export async function ourJobs(
     await run.step('work', () => work(number), { limit });
     return number;
   };
-  const { runs, areUnloaded, stop } = await host(database.connectionString, job, runtime);
+  const { runs, areUnloaded, stop } = await host(database.connectionString, job, {
+    runtime,
+    batched: !hasOwnId,
+  });
   return {
     enqueue([first = 0, ...more]) {
       if (more.length > 0) return runs.startAll([first, ...more]);
