@@ -116,6 +116,7 @@ export class ApplicationNode {
               onSendAfterExit(this.name);
               return 'dropped';
             },
+            hasContext: () => false,
           },
         ],
       });
