@@ -15,7 +15,6 @@ import {
   type TellSpec,
 } from '@actor/core';
 import type { Page } from './history/paged.ts';
-import type { RunRef } from './messages.ts';
 
 interface PageState {
   /** The id of the run that the page belongs to. */
@@ -30,6 +29,8 @@ type PageMessages = {
   readonly read: AskSpec<void, Page>;
   readonly delete: TellSpec<void>;
   readonly check: TellSpec<void>;
+  /** Sent by a page to itself, with true if its run doesn't refer to it. */
+  readonly checked: TellSpec<boolean>;
 };
 
 export type PageProtocol = Protocol<PageMessages>;
@@ -42,11 +43,13 @@ export const pageProtocol = (workflow: string): PageProtocol =>
     read: ask<void, Page>(),
     delete: tell(),
     check: tell(),
+    checked: tell<boolean>(),
   });
 
+/** @param isUsed - Asks a run whether it refers to a page. The page's handler must not wait for that, because the run's may be reading the page. */
 export const pageActor = (
   pages: PageProtocol,
-  runOf: (id: string) => RunRef,
+  isUsed: (run: string, page: string) => Promise<boolean>,
 ): Actor<PageMessages, PageState, void> =>
   actor(pages, {
     state: (): PageState => ({ run: '', values: {} }),
@@ -62,7 +65,11 @@ export const pageActor = (
       async check(ctx) {
         // Set the next reminder first, so that a failed check is repeated.
         await ctx.remind('check', { afterMs: usageCheckIntervalMs }, message('check'));
-        const isUnused = !(await runOf(ctx.state.run).ask['workflow-has-page'](ctx.entityId ?? ''));
+        ctx.work(isUsed(ctx.state.run, ctx.entityId ?? '').then((used) => ctx.self.tell.checked(!used)));
+      },
+      async checked(ctx, isUnused) {
+        // The run may have deleted the page during the check.
+        if (ctx.state.run === '') return;
         if (isUnused && ctx.state.wasUnused === true) return ctx.delete();
         if (isUnused === (ctx.state.wasUnused ?? false)) return;
         ctx.state.wasUnused = isUnused;

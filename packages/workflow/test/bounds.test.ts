@@ -44,6 +44,13 @@ describe('a history that is larger than a value of its store', () => {
     expect(await pages()).toBe(0);
   });
 
+  test('a page that checks whether it is used does not block the run that reads it', async () => {
+    const { world, one } = await paged();
+    const pages = world.cluster('a').entities(pageProtocol('job'));
+    for (const { id } of (await world.settle(pages.find({}))).items) pages.get(id).tell.check();
+    expect((await world.settle(one.history(), 500)).entries[0]?.value).toContain(resultOf('first'));
+  });
+
   test("each undo receives its step's result even if that result was moved to a history page", async () => {
     const { world, one, undone } = await paged();
     await world.settle(one.cancel());

@@ -1,7 +1,7 @@
 import { ask, protocol, type StandardSchema } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { type StuckRun, workflow } from '../src/index.ts';
-import { day, Job, World } from './world.ts';
+import { day, ids, Job, World } from './world.ts';
 
 describe('a schedule whose stored input fails validation', () => {
   async function stuckSchedule() {
@@ -66,3 +66,19 @@ test.each([
     expect(started).toHaveLength(count);
   },
 );
+
+test('a daily schedule that skips overlaps does not deadlock with its previous run, which expires at the same time', async () => {
+  const [world, started, stuck] = [new World(), [] as string[], [] as StuckRun[]];
+  const job = workflow(Job, (run) => run.step('send', () => started.push(run.id)), { strict: true });
+  const runs = await world.node('a', job, { onStuck: (run) => stuck.push(run) });
+  world.storeMs = 5;
+  await world.settle(
+    Promise.all(ids(10).map((id) => runs.get(id).every({ cron: '0 3 * * *', overlap: 'skip' }, ''))),
+  );
+  await world.jump(day);
+  await world.jump(day + 60_000);
+  await world.pass(10_000);
+  expect([started.length, stuck]).toEqual([20, []]);
+  await world.jump(600_000);
+  expect(await Promise.all(started.slice(0, 10).map((id) => world.stored(id)))).toEqual(Array(10).fill(''));
+});
