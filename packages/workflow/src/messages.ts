@@ -222,6 +222,8 @@ export type RunMessages = {
   /** The forms for requests with a `label`, for the same reason. */
   readonly 'workflow-start-labelled': AskSpec<StartRequest, StartReply>;
   readonly 'workflow-replace-labelled': AskSpec<StartRequest, StartReply>;
+  /** The form for a job of `enqueue` whose batch may not be stored. An older release would report that its id is taken. */
+  readonly 'workflow-start-enqueued': AskSpec<StartRequest, StartReply>;
   readonly 'workflow-retry': AskSpec<CallIdentity | undefined, RunStatus>;
   readonly 'workflow-cancel': AskSpec<CancelRequest | undefined, CancelReply>;
   readonly 'workflow-schedule': AskSpec<ScheduleRequest, RunStatus>;
@@ -388,6 +390,7 @@ export const runMessages: RunMessages = {
   'workflow-send-as': sendMessageSpec,
   'workflow-start-labelled': startMessageSpec,
   'workflow-replace-labelled': startMessageSpec,
+  'workflow-start-enqueued': startMessageSpec,
   'workflow-retry': ask<CallIdentity | undefined, RunStatus>(objectSchema(identityRules)),
   'workflow-cancel': ask<CancelRequest | undefined, CancelReply>(
     objectSchema({

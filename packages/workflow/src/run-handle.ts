@@ -27,6 +27,8 @@ import {
   type RunRef,
   type SendRequest,
   type StartReply,
+  type StartRequest,
+  unwrapReplyError,
   pendingReply,
   type Poll,
 } from './messages.ts';
@@ -39,6 +41,7 @@ import {
 } from './retry-ask.ts';
 import { RunCall } from './run-call.ts';
 import type { InputOf, MessageName, ProgressOf, ResultOf, StoredResultOf, WorkflowMessages } from './run.ts';
+import { batchPositionOf, isEnqueuedId } from './runs/batch-ids.ts';
 import type { RunHistory, RunStatus, RunView } from './status.ts';
 import { newToken } from './token.ts';
 import { WorkflowError } from './workflow-error.ts';
@@ -461,7 +464,7 @@ export class RemoteRunHandle {
       const request = { ...fields, ...identity, poll };
       poll = undefined;
       if (options.replace !== true && (subject ?? label) === undefined)
-        return ask['workflow-start'](request, askOptions);
+        return this.#askToStart(request, askOptions);
       // A replacement waits for as long as a step of the old run is running.
       return makeUnknownMessageRetryable(
         options.replace === true
@@ -475,6 +478,18 @@ export class RemoteRunHandle {
     return retryStart(runtime, { timeoutMs: retryMs, signal: options.signal }, (askOptions) =>
       call.attempt((identity) => send(identity, askOptions)),
     );
+  }
+
+  #askToStart(request: StartRequest, options: AskOptions): Promise<StartReply> {
+    const { ask } = this.#ref;
+    const reply = ask['workflow-start'](request, options);
+    if (!isEnqueuedId(this.id) || batchPositionOf(this.id) === undefined) return reply;
+    // An older release also says that the id is taken if the job's batch was never stored, so only a newer one is believed.
+    return reply.catch((answer: unknown) => {
+      const error = unwrapReplyError(answer);
+      if (!(error instanceof WorkflowError) || error.code !== 'WORKFLOW_ID_TAKEN') throw answer;
+      return makeUnknownMessageRetryable(ask['workflow-start-enqueued'](request, options));
+    });
   }
 
   async #awaitResult(deadline: RetryDeadline, token: string | undefined): Promise<unknown> {

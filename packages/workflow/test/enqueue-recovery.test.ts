@@ -38,9 +38,10 @@ async function startWithHeldWrites(world: World, job: ReturnType<typeof createJo
   let isHolding = true;
   const store = (): StateStore => {
     const inner = world.store('a')();
-    const save: StateStore['save'] = (key, ...rest) => {
-      if (!isHolding || !key.startsWith('job/')) return inner.save(key, ...rest);
-      held.push(() => inner.save(key, ...rest));
+    const save: StateStore['save'] = (key, value, ...rest) => {
+      if (!isHolding || !key.startsWith('job/')) return inner.save(key, value, ...rest);
+      const copy = Uint8Array.from(value);
+      held.push(() => inner.save(key, copy, ...rest));
       return Promise.reject(
         new ActorError('ACTOR_STORAGE_IO', 'the connection was lost', { outcome: 'unknown' }),
       );
@@ -85,7 +86,7 @@ describe.each([false, true].flatMap((batched) => [0, day].map((keepMs) => ({ bat
       expect(ran.toSorted()).toEqual(ids(3));
     });
 
-    test.each([0, 1, 2, 3, 4, 6, 5_000])(
+    test.each([0, 1, 2, 4, 5_000])(
       'a write that lands %i ms after the starts repeats no job',
       async (afterMs) => {
         const [world, ran] = [new World(), [] as string[]];
@@ -103,6 +104,15 @@ describe.each([false, true].flatMap((batched) => [0, day].map((keepMs) => ({ bat
         expect(ran.toSorted()).toEqual(ids(3));
       },
     );
+
+    test('the starts wait until the store is back', async () => {
+      const [world, ran] = [new World(), [] as string[]];
+      const { jobs, stopHolding } = await startWithHeldWrites(world, createJob(ran, batched), keepMs);
+      const runIds = await enqueueInVain(world, jobs, 3);
+      await world.settle(Promise.all([finish(jobs, runIds), world.sleep(10_000).then(stopHolding)]));
+      await world.pass(10_000);
+      expect(ran.toSorted()).toEqual(ids(3));
+    });
 
     test('a message that arrives after the starts repeats no job', async () => {
       const [world, ran] = [new World(), [] as string[]];

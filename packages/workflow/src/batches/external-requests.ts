@@ -70,8 +70,14 @@ async function handleBatchedRun(
 ): Promise<unknown> {
   const { node, workflow } = runner.host;
   const { ask } = node.getRunRef(workflow.protocol.name, batch);
-  const askBatch = (fields: Omit<BatchRunRequest, 'at'>): Promise<RunStatus | undefined> =>
-    ask['workflow-seat']({ at, ...fields }, { timeoutMs: batchTimeoutMs });
+  const askBatch = (
+    fields: Omit<BatchRunRequest, 'at'>,
+    message: 'workflow-seat' | 'workflow-seal' = 'workflow-seat',
+  ): Promise<RunStatus | undefined> =>
+    ask[message]({ at, ...fields }, { timeoutMs: batchTimeoutMs }).catch((error: unknown) => {
+      // The caller retries only if it can see the batch's own error, such as that of its store.
+      throw unwrapReplyError(error);
+    });
   if (name === 'workflow-status' || name === 'workflow-result') {
     const status = await askBatch({});
     if (status === undefined) return handle();
@@ -88,15 +94,12 @@ async function handleBatchedRun(
     }
   } catch (error) {
     // The sender of a tell does not retry, so the message is stashed until the batch is reachable.
-    if (workflow.protocol.methods.get(name)?.kind === 'tell' && isTransient(unwrapReplyError(error)))
-      return replyLater;
+    if (workflow.protocol.methods.get(name)?.kind === 'tell' && isTransient(error)) return replyLater;
     throw error;
   }
   if (name === 'workflow-replace' || name === 'workflow-schedule') throw reservedIdError(runner);
   if (!startMessageNames.includes(name)) return handle();
   if (!isEnqueuedId(runner.id)) throw reservedIdError(runner);
-  const status = await makeUnknownMessageRetryable(
-    ask['workflow-seal']({ at, leaves: true }, { timeoutMs: batchTimeoutMs }),
-  );
+  const status = await makeUnknownMessageRetryable(askBatch({ leaves: true }, 'workflow-seal'));
   return status === undefined ? handle() : replyLater;
 }
