@@ -65,7 +65,7 @@ export interface Interceptor {
   ): SendResult;
   /**
    * Returns false if `send` would take nothing from the current async context, such as a trace or a tenant. Concurrent
-   * calls of a workflow's `enqueue` may then share one message. Without this method, `send` sees each of those calls.
+   * calls of a batched workflow's `enqueue` may then share one message. Without this method, `send` sees each call.
    */
   hasContext?(): boolean;
   /**
