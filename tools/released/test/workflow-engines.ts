@@ -8,7 +8,7 @@ import { released } from '../programs.mjs';
 
 export type Engine = typeof currentEngine;
 
-async function importEngine(release: string): Promise<Engine> {
+export async function importEngine(release: string): Promise<Engine> {
   const file = new URL(`../.cache/workflow-${release}.mjs`, import.meta.url);
   // Another test file may be importing the same path, so it must never be half written.
   const draft = new URL(`${file.href}.${pid}-${threadId}`);

@@ -7,9 +7,9 @@ import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import * as current from '@actor/workflow';
 import { expect, test } from 'vitest';
-import { type Engine, releasedEngines } from './workflow-engines.ts';
+import { type Engine, importEngine } from './workflow-engines.ts';
 
-const released = releasedEngines.a5a7a689;
+const released = await importEngine('a5a7a689');
 const Job = protocol('job', { run: ask<string, string>() });
 const inputs = ['a', 'b', 'c'];
 
@@ -66,7 +66,7 @@ test.each([
   await deploy(worker);
   const ids = await settle(Promise.all(inputs.map((input) => jobs.enqueue(input))));
   expect(new Set(ids.map((id) => id.split('/')[0])).size).toBe(1);
-  expect(await settle(jobs.get(ids[0]!).start('a'))).toMatchObject({ started: false });
+  expect(await settle(jobs.get(ids[0] ?? '').start('a'))).toMatchObject({ started: false });
   await deploy(caller);
   expect(await settle(Promise.all(ids.map((id) => jobs.get(id).result())))).toEqual(inputs);
   expect(state.ran.toSorted()).toEqual(inputs);
