@@ -1,18 +1,21 @@
 // Deletes the stored data of the entities of one type. Each shard stores the deduplication keys of its
 // recently deleted entities, so that a retried message is acknowledged instead of recreating the entity.
 
-import { ActorError, isActorError, type Timer } from '@actor/core';
-import { type Envelope, isDeletion, isOfPlainAsk } from '@actor/core/internal';
+import { ActorError, isActorError } from '@actor/core';
+import { type Envelope, isDeletion, isOfPlainAsk, yieldIfDue } from '@actor/core/internal';
 import { messageOf, storageError } from '@actor/core/plugin';
 import { Delivery } from '../reminders/delivery.ts';
 import { type EntityLocation, type Shard, ShardKey } from '../shards/shard.ts';
-import { type DeletedKeys, keyRetentionMs } from '../deduplication/deleted-keys.ts';
+import type { DeletedKeys } from '../deduplication/deleted-keys.ts';
+import { SweepTimer } from '../deduplication/sweep-timer.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
 export interface DeletionsOptions extends TypeContext {
   /** Loads the deduplication keys of a shard's deleted entities. */
   readonly load: (shard: Shard) => Promise<DeletedKeys>;
+  /** Resolves with false if the shard has no such keys. Unlike `load`, it writes nothing. */
+  readonly mayHaveKeys: (shard: Shard) => Promise<boolean>;
 }
 
 interface DeletedKeyList {
@@ -35,22 +38,26 @@ const deletedKeysShardKey = new ShardKey<DeletedKeyList>();
  * outdated.
  */
 const ownedElsewhereShardKey = new ShardKey<true>();
+/** Marks a shard that has been checked for keys that an earlier owner or process has left. */
+const checkedShardKey = new ShardKey<true>();
 
 export class Deletions {
   readonly #options: DeletionsOptions;
   /**
    * The loaded lists of deduplication keys that are periodically checked for expired keys, by shard number. A
-   * list stays here after its shard has moved away, because the next owner may never load and clean it.
+   * list stays here after its shard has moved away, because the next owner may run a release that doesn't look for it.
    */
   readonly #keyListsByShard = new Map<number, DeletedKeyList>();
   readonly #resentDeleteCalls = new WeakSet<Envelope>();
-  #sweepTimer: Timer | undefined;
+  readonly #sweepTimer: SweepTimer;
   /** The number of messages that wait for their shard's deduplication keys to load. */
   #waitingMessageCount = 0;
+  #isChecking = false;
   #isStopped = false;
 
   constructor(options: DeletionsOptions) {
     this.#options = options;
+    this.#sweepTimer = new SweepTimer(options.runtime, () => this.#sweep());
   }
 
   /**
@@ -140,15 +147,18 @@ export class Deletions {
   }
 
   /**
-   * Discards the cached deduplication keys of a shard that has returned from another node. Call it for each
-   * shard after a change of ownership.
+   * Schedules a sweep for a shard that this node has acquired, and discards the cached deduplication keys of one
+   * that has returned from another node. Call it for each shard after a change of ownership.
    */
-  handleOwnerChange(shard: Shard, isHere: boolean): void {
-    if (!isHere) shard.set(ownedElsewhereShardKey, true);
-    else if (shard.get(ownedElsewhereShardKey) === true) {
-      shard.delete(ownedElsewhereShardKey);
-      shard.delete(deletedKeysShardKey);
-    }
+  handleOwnerChange(number: number): void {
+    const { ownership, type, shards, isInMaintenance } = this.#options;
+    const shard = shards.latest(number);
+    if (ownership.ownerOf(type, number)?.isHere !== true)
+      return void shard?.set(ownedElsewhereShardKey, true);
+    if (shard?.get(ownedElsewhereShardKey) === true)
+      for (const key of [ownedElsewhereShardKey, deletedKeysShardKey, checkedShardKey]) shard.delete(key);
+    const isChecked = shard?.isClosed === false && shard.get(checkedShardKey) === true;
+    if (!isChecked && !isInMaintenance) this.#sweepTimer.schedule();
   }
 
   /** True while a message waits for the deduplication keys of its shard's deleted entities to load. */
@@ -158,7 +168,7 @@ export class Deletions {
 
   stop(): void {
     this.#isStopped = true;
-    this.#sweepTimer?.cancel();
+    this.#sweepTimer.stop();
   }
 
   async #storeDeduplicationKeys({ id, shard }: EntityLocation, receipts: readonly string[]): Promise<void> {
@@ -168,10 +178,11 @@ export class Deletions {
       try {
         const keys = await list.loading;
         await keys.add(id, receipts, this.#options.runtime.wallMs());
-        this.#scheduleSweep();
+        this.#sweepTimer.schedule();
         return;
       } catch (error) {
         this.#discardKeyList(list);
+        this.#checkAgainLater(shard);
         // The write may have failed only because this node's cached list of deduplication keys is outdated.
         // So load the list again and retry once. The cached list is outdated if the stored list was just
         // deleted because all its keys had expired. It is also outdated if the list was empty, because a
@@ -197,9 +208,12 @@ export class Deletions {
     list.loading.then(
       (keys) => {
         list.keys = keys;
-        if (!keys.isEmpty) this.#scheduleSweep();
+        if (!keys.isEmpty) this.#sweepTimer.schedule();
       },
-      () => this.#discardKeyList(list),
+      () => {
+        this.#discardKeyList(list);
+        this.#checkAgainLater(shard);
+      },
     );
     return list;
   }
@@ -210,12 +224,42 @@ export class Deletions {
     if (list.shard.get(deletedKeysShardKey) === list) list.shard.delete(deletedKeysShardKey);
   }
 
-  #scheduleSweep(): void {
-    if (this.#isStopped) return;
-    this.#sweepTimer ??= this.#options.runtime.after(keyRetentionMs, () => {
-      this.#sweepTimer = undefined;
-      for (const list of this.#keyListsByShard.values()) void this.#removeExpiredKeys(list);
-    });
+  #sweep(): void {
+    for (const list of this.#keyListsByShard.values()) void this.#removeExpiredKeys(list);
+    if (this.#isChecking) this.#sweepTimer.schedule();
+    else if (!this.#options.isInMaintenance) void this.#checkAcquiredShards();
+  }
+
+  /** Sweeps the stored lists that no message has loaded. It reads one at a time, long after the shard has arrived. */
+  async #checkAcquiredShards(): Promise<void> {
+    const { ownership, type, shards, runtime, mayHaveKeys } = this.#options;
+    this.#isChecking = true;
+    for (let number = 0; number < (ownership.shardsOf(type) ?? 0) && !this.#isStopped; number += 1) {
+      await yieldIfDue(runtime);
+      const shard = shards.acquireIfStaying(number);
+      if (!ownership.isHeld) this.#sweepTimer.schedule();
+      if (shard === undefined || shard.get(checkedShardKey) === true) continue;
+      shard.set(checkedShardKey, true);
+      if (shard.get(deletedKeysShardKey) !== undefined) continue;
+      try {
+        if (!(await mayHaveKeys(shard)) || this.#isStopped) continue;
+        if (!shard.isOwned) this.#checkAgainLater(shard);
+        else {
+          const list = this.#getOrLoadKeyList(shard);
+          await list.loading;
+          await this.#removeExpiredKeys(list);
+        }
+      } catch (error) {
+        this.#checkAgainLater(shard);
+        this.#logFailedSweep(shard, error);
+      }
+    }
+    this.#isChecking = false;
+  }
+
+  #checkAgainLater(shard: Shard): void {
+    shard.delete(checkedShardKey);
+    this.#sweepTimer.schedule();
   }
 
   async #removeExpiredKeys(list: DeletedKeyList): Promise<void> {
@@ -223,16 +267,20 @@ export class Deletions {
     if (keys === undefined || keys.isEmpty) return;
     try {
       if (await keys.removeExpired(this.#options.runtime.wallMs())) this.#discardKeyList(list);
-      else this.#scheduleSweep();
+      else this.#sweepTimer.schedule();
     } catch (error) {
-      // Another node owns the shard, or the store is unavailable. The next node to load this key list removes
-      // its expired keys.
+      // Another node owns the shard, or the store is unavailable.
       this.#discardKeyList(list);
-      this.#options.logger.debug(
-        { err: error, shard: list.shard.number },
-        'failed to remove the expired deduplication keys of deleted entities',
-      );
+      this.#checkAgainLater(list.shard);
+      this.#logFailedSweep(list.shard, error);
     }
+  }
+
+  #logFailedSweep({ number }: Shard, error: unknown): void {
+    this.#options.logger.debug(
+      { err: error, shard: number },
+      'failed to remove the expired deduplication keys of deleted entities',
+    );
   }
 }
 

@@ -91,7 +91,12 @@ export class EntityHostFactory {
     const { link, load, router, queries, outbox } = this.#options;
     const { type, config, isInMaintenance } = context;
     const deletions =
-      typeStore && new Deletions({ ...context, load: (shard) => typeStore.loadDeletedKeys(shard) });
+      typeStore &&
+      new Deletions({
+        ...context,
+        load: (shard) => typeStore.loadDeletedKeys(shard),
+        mayHaveKeys: (shard) => typeStore.mayHaveDeletedKeys(shard),
+      });
     const reminders =
       typeStore && !isInMaintenance ? this.#createReminders(context, typeStore, deletions) : undefined;
     const answerQuery = (request: string): Promise<string> => queries.answer(type, request);

@@ -292,9 +292,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
     for (let number = 0; number < total; number += 1) {
       this.releaseShardIfEmpty(number);
       this.#rememberedEntities?.handleOwnerChange(number);
-      const shard = this.#shards.latest(number);
-      if (shard !== undefined)
-        deletions?.handleOwnerChange(shard, ownership.ownerOf(type, number)?.isHere === true);
+      deletions?.handleOwnerChange(number);
       reminders?.handleOwnerChange(number);
     }
     this.#ensureSingleton();

@@ -202,6 +202,14 @@ export class EntityTypeStore {
     return new DeletedKeys(await this.#loadShardList('deleted', shard));
   }
 
+  /** Resolves with false if the shard has no list of deleted keys. A store without `read` can't tell. */
+  async mayHaveDeletedKeys({ number }: Shard): Promise<boolean> {
+    const { read } = this.store;
+    if (read === undefined) return true;
+    const { value, events } = await this.ifOpen(() => read(this.shardList('deleted', number).key));
+    return value !== undefined || events.length > 0;
+  }
+
   /**
    * Opens the reminder store of a shard. Reminders in the older per-shard list are migrated to `index` if
    * that is possible.
