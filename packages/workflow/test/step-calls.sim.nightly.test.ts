@@ -1,6 +1,7 @@
 // Steps that ignore their signal stream numbers to an entity, through timeouts, cancellations and faults. The model:
 // the entity has each execution's acknowledged calls, once and in order, and at most the one call that was on its way
 // when the execution was abandoned. If links only stall, that call is handled before the run's next execution starts.
+// Some executions leave an error unhandled. None of those gives the run its result, and no error reaches the process.
 
 import { env } from 'node:process';
 import { replicatedState } from '@actor/cluster';
@@ -64,6 +65,8 @@ test.each(cases)('an abandoned execution sends nothing more ($mode, seed $seed)'
   };
   const lateSends: Token[] = [];
   let lateCalls = 0;
+  /** The executions that have left an error unhandled before they returned, and those whose result a run has got. */
+  const [careless, succeeded] = [new Set<number>(), new Set<number>()];
   const watchSends: Interceptor = {
     send({ name, payload }, next) {
       if (name === 'append' && isLate(payload as Token)) lateSends.push(payload as Token);
@@ -83,8 +86,8 @@ test.each(cases)('an abandoned execution sends nothing more ($mode, seed $seed)'
       const store = replicatedState();
       const job = workflow(
         Job,
-        (run) =>
-          run.step(
+        async (run) => {
+          const winner = await run.step(
             'stream',
             async ({ entities, signal }) => {
               const own = { runId: run.id, signal, acknowledged: 0, allowed: 0, hasReturned: false };
@@ -99,11 +102,19 @@ test.each(cases)('an abandoned execution sends nothing more ($mode, seed $seed)'
                   await pause(runtime, runtime.random() * 1_000);
                 }
               };
+              if (number % 2 === 0)
+                void pause(runtime, runtime.random() * (number % 4 === 0 ? 2_000 : 15_000)).then(() => {
+                  if (!own.hasReturned) careless.add(number);
+                  throw new Error('unhandled');
+                });
               await Promise.race([stream(), pause(runtime, 3_000 + runtime.random() * 8_000)]);
               own.hasReturned = true;
+              return number;
             },
             { timeoutMs: 7_000, retry: { max: 1, minMs: 1, exhausted: 'throw' } },
-          ),
+          );
+          succeeded.add(winner);
+        },
         { strict: true },
       );
       cluster.entities(text, { store, shards: 3 });
@@ -133,5 +144,7 @@ test.each(cases)('an abandoned execution sends nothing more ($mode, seed $seed)'
   });
   expect(lateSends).toEqual([]);
   expect(lateEffects).toEqual([]);
+  expect([...succeeded].filter((number) => careless.has(number))).toEqual([]);
+  expect(careless.size).toBeGreaterThan(0);
   expect(lateCalls).toBeGreaterThan(0);
 });

@@ -7,15 +7,20 @@ import { strict, Wallet, WalletWorld } from './wallet-world.ts';
 type Refund = (cents: number) => Promise<number>;
 
 /** Cancels a run while the wallet refuses refunds. */
-async function cancelWith(undo: (refund: Refund, world: WalletWorld) => unknown) {
+async function cancelWith(
+  undo: (refund: Refund, world: WalletWorld, voucher: () => Promise<string>) => unknown,
+) {
   const world = new WalletWorld();
-  const warn = vi.fn();
-  world.logger = { ...silentLogger, warn, child: () => world.logger };
+  const [warn, error] = [vi.fn(), vi.fn()];
+  world.logger = { ...silentLogger, warn, error, child: () => world.logger };
   world.faults.isClosed = true;
   const code = strict(async (run) => {
     await run.step('buy', () => {}, {
       retry: { max: 0 },
-      undo: (_, { entities }) => undo(entities(Wallet).get('ann').ask.refund, world),
+      undo(_, { entities }) {
+        const { refund, echo } = entities(Wallet).get('ann').ask;
+        return undo(refund, world, () => echo(1));
+      },
     });
     throw run.cancel('test');
   });
@@ -23,7 +28,7 @@ async function cancelWith(undo: (refund: Refund, world: WalletWorld) => unknown)
   await world.settle(one.start(''));
   const end = () => world.settle(one.result()).catch((error: unknown) => error);
   const retry = () => world.settle(one.retry()).then(end);
-  return { world, end, retry, warn };
+  return { world, end, retry, warn, error };
 }
 
 const [stuck, cancelled] = [{ code: 'WORKFLOW_STUCK' }, { code: 'WORKFLOW_CANCELLED' }];
@@ -103,4 +108,26 @@ test('a call that an undo makes after its end is logged', async () => {
   await end();
   await world.pass(1_000);
   expect(warn).toHaveBeenCalledWith({ step: 'buy' }, expect.stringContaining('was not sent'));
+});
+
+test.each([
+  ['skips a call that took effect', true, 1],
+  ['repeats all its calls', false, 0],
+])('a retried undo that %s logs the right number of errors', async (_, isFallback, count) => {
+  const { world, end, retry, error } = await cancelWith(async (refund, _, voucher) => {
+    if (!isFallback) await voucher();
+    await refund(10).catch(async (cause: unknown) => {
+      if (isFallback) await voucher();
+      throw new Error('no refund', { cause });
+    });
+  });
+  await end();
+  error.mockClear();
+  world.faults.isClosed = false;
+  expect([await retry(), await world.log()]).toMatchObject([cancelled, [1, 10]]);
+  const line = [
+    { step: 'buy', calls: ['wallet.echo ann'], count: 1 },
+    expect.stringContaining('retried undo'),
+  ];
+  expect(error.mock.calls).toEqual(Array.from({ length: count }, () => line));
 });

@@ -15,6 +15,7 @@ import type { MessageKind, Method } from '../contract/method.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { AskOptions, ReliableOptions, SendResult, StreamOptions } from '../contract/ref.ts';
 import { ResumedStream } from './resumed-stream.ts';
+import { bindRejection } from '../runtime/system-rejections.ts';
 import { keepShape } from '../shapes.ts';
 import { StreamCall } from './stream-call.ts';
 
@@ -74,7 +75,15 @@ export class MethodTable {
         const admitted = admit(caller, payload);
         return new Promise((resolve, reject) => {
           const cause = caller?.cause();
-          const call = new PendingAsk(kernel, recipient, method, timeoutMs, cause, resolve, reject);
+          const call = new PendingAsk(
+            kernel,
+            recipient,
+            method,
+            timeoutMs,
+            cause,
+            resolve,
+            bindRejection(reject),
+          );
           if (options?.longPoll === true) call.isLongPoll = true;
           if (options?.[askIdOption] !== undefined) Object.assign(call, options[askIdOption]);
           if (cause?.startupAsks !== undefined) cause.startupAsks.add(call);

@@ -2,6 +2,7 @@
 // body settles, when it times out, or when it is abandoned.
 
 import type { Runtime, Timer } from '@actor/core';
+import { isError } from '@actor/core/plugin';
 import type { Outcome } from '../history/scheduler-types.ts';
 import { WorkflowError } from '../workflow-error.ts';
 
@@ -13,12 +14,14 @@ export class Attempt {
   /** Resolves when the body has ended, which may be long after the outcome. Never rejects. */
   readonly ended: Promise<void>;
   isRunning = true;
+  hasOutcome = false;
   readonly #controller = new AbortController();
   readonly #runtime: Runtime;
   readonly #startMs: number;
   readonly #name: string;
   readonly #timeoutMs: number;
   #callController: AbortController | undefined;
+  #endedError: WorkflowError | undefined;
   #isTimeoutSuspended = false;
   #timer: Timer | undefined;
   #resolve: (outcome: Outcome) => void = () => {};
@@ -27,7 +30,7 @@ export class Attempt {
   constructor(
     runtime: Runtime,
     { name, timeoutMs }: { readonly name: string; readonly timeoutMs: number },
-    body: (signals: AttemptSignals) => unknown,
+    body: (attempt: Attempt) => unknown,
   ) {
     this.#runtime = runtime;
     this.#name = name;
@@ -36,7 +39,7 @@ export class Attempt {
     this.outcome = new Promise((resolve) => (this.#resolve = resolve));
     const end = (outcome: Outcome): void => {
       this.isRunning = false;
-      this.#callController?.abort(this.#endedError());
+      this.#callController?.abort(this.#getEndedError());
       this.#end(outcome);
     };
     this.ended = new Promise((resolve) => {
@@ -57,8 +60,15 @@ export class Attempt {
   /** A signal that aborts just before `signal` does, and also when the body has ended. */
   get callSignal(): AbortSignal {
     if (this.signal.aborted) return this.signal;
-    if (!this.isRunning) return AbortSignal.abort(this.#endedError());
+    if (!this.isRunning) return AbortSignal.abort(this.#getEndedError());
     return (this.#callController ??= new AbortController()).signal;
+  }
+
+  /** Returns true if the error, or its `cause`, is the reason with which one of the signals has aborted. */
+  isAbortError(error: unknown): boolean {
+    const reasons: unknown[] = [this.#endedError, this.signal.reason];
+    const parts = isError(error) ? [error, error.cause] : [error];
+    return reasons.some((reason) => reason !== undefined && parts.includes(reason));
   }
 
   /** Aborts the body's signal, but still waits for the body's outcome. */
@@ -88,14 +98,17 @@ export class Attempt {
     const [name, timeoutMs] = [this.#name, this.#timeoutMs];
     if (timeoutMs === Infinity) return;
     const leftMs = Math.max(0, timeoutMs - usedMs);
-    this.#timer = this.#runtime.after(leftMs, () =>
-      this.abandon(new WorkflowError('WORKFLOW_STEP_TIMEOUT', `"${name}" timed out after ${timeoutMs} ms.`)),
-    );
+    const expire = (): void => {
+      if (this.hasOutcome) return;
+      this.abandon(new WorkflowError('WORKFLOW_STEP_TIMEOUT', `"${name}" timed out after ${timeoutMs} ms.`));
+    };
+    // A step whose code has returned may need one more macrotask to end: see unawaited-calls.ts.
+    this.#timer = this.#runtime.after(leftMs, () => this.#runtime.macrotask(expire));
   }
 
-  #endedError(): WorkflowError {
+  #getEndedError(): WorkflowError {
     const why = `The step "${this.#name}" has ended, so it can't call entities. Await each call inside the step.`;
-    return new WorkflowError('WORKFLOW_ENDED', why);
+    return (this.#endedError ??= new WorkflowError('WORKFLOW_ENDED', why));
   }
 
   get #elapsedMs(): number {
@@ -103,6 +116,7 @@ export class Attempt {
   }
 
   #end(outcome: Outcome): void {
+    this.hasOutcome = true;
     this.#isTimeoutSuspended = false;
     this.#timer?.cancel();
     this.#resolve(outcome);

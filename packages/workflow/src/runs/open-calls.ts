@@ -13,7 +13,7 @@ export class OpenCalls {
   }
 
   has(attempt: AttemptSignals): boolean {
-    return [...(this.#attempts?.values() ?? [])].includes(attempt);
+    return this.#attempts !== undefined && [...this.#attempts.values()].includes(attempt);
   }
 
   /** Returns a promise for the end of one attempt's open calls, or of all. Returns undefined if there are none. */

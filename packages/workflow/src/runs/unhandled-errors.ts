@@ -1,0 +1,59 @@
+// Receives the errors that the code of one attempt leaves unhandled, so that they don't end the process. Each such
+// error either fails the attempt or is logged. A rejection counts only when the code has ended, because the code may
+// still await its promise.
+
+import type { Logger } from '@actor/core';
+import type { UnhandledErrorListener } from '@actor/core/internal';
+import type { Attempt } from './attempt.ts';
+
+export class UnhandledErrors implements UnhandledErrorListener {
+  readonly #owner: { readonly log: Logger };
+  readonly #attempt: Attempt;
+  readonly #step: string;
+  readonly #isStrict: boolean;
+  /** The reason of each rejected promise that has no handler, oldest first. */
+  #reasons: Map<unknown, unknown> | undefined;
+
+  /** @param isStrict - False to only log the errors, so that a run from an earlier release keeps its step's outcome. */
+  constructor(owner: { readonly log: Logger }, attempt: Attempt, step: string, isStrict: boolean) {
+    this.#owner = owner;
+    this.#attempt = attempt;
+    this.#step = step;
+    this.#isStrict = isStrict;
+  }
+
+  onRejection(reason: unknown, promise: unknown): void {
+    if (this.#attempt.hasOutcome) return this.#log(reason);
+    if (this.#reasons === undefined) void this.#attempt.outcome.then(() => this.#logRejections());
+    (this.#reasons ??= new Map()).set(promise, reason);
+  }
+
+  onRejectionHandled(promise: unknown): void {
+    this.#reasons?.delete(promise);
+  }
+
+  /** Ends the attempt at once, because its code may be waiting for the callback that has thrown. */
+  onException(error: unknown): void {
+    if (this.#isStrict && !this.#attempt.hasOutcome) this.#attempt.abandon(error);
+    else this.#log(error);
+  }
+
+  /** Throws the oldest reason. Call it one macrotask after the code has ended, when Node.js has reported them all. */
+  throwIfAny(): void {
+    const [first] = this.#attempt.hasOutcome ? [] : (this.#reasons ?? []);
+    if (first === undefined) return;
+    const [promise, reason] = first;
+    this.#reasons?.delete(promise);
+    throw reason;
+  }
+
+  #logRejections(): void {
+    for (const reason of new Set(this.#reasons?.values())) this.#log(reason);
+    this.#reasons = undefined;
+  }
+
+  #log(err: unknown): void {
+    if (this.#attempt.isAbortError(err)) return;
+    this.#owner.log.warn({ err, step: this.#step }, 'unhandled error in a step or an undo');
+  }
+}
