@@ -72,7 +72,8 @@ export interface RunStatus<R = unknown> {
   readonly droppedChildren?: number | undefined;
   /**
    * The last 20 calls to entities that failed for good after the workflow function had returned or called `run.again`,
-   * or whose promise it never used. They had no effect. Absent if there are none.
+   * or whose promise it never used. The code `WORKFLOW_ENDED` marks a call that a branch made too late to be sent.
+   * None of them had an effect. Absent if there are none.
    */
   readonly failedCalls?: readonly FailedCall[] | undefined;
 }

@@ -103,3 +103,21 @@ test('cancelling a step whose fake obeys the signal is not an error', () =>
       await t.app.get('a').delete({ cancel: true });
     },
   ));
+
+test('a run that returns while a branch still makes calls fails the test', async () => {
+  const purchase = workflow(
+    Purchase,
+    async (run, cents) => {
+      const pay = (id: string): Promise<number> => run.entities(Wallet).get(id).ask.pay(cents);
+      void pay('ada').then(() => pay('shop'));
+      return 'done';
+    },
+    { strict: true },
+  );
+  const host = (cluster: ClusterManager, store: StateStoreFactory) => {
+    cluster.entities(wallet, { store });
+    return workflows(cluster, purchase, { store });
+  };
+  const run = testCluster({ host }, (t) => t.app.get('7').run(100));
+  await expect(run).rejects.toThrow('purchase/7: the workflow function ended while its branches');
+});

@@ -22,6 +22,8 @@ export interface DetachedCallsUpdate {
   readonly calls: readonly DetachedCall[];
   /** The calls that have just failed permanently. */
   readonly failures: readonly FailedCall[];
+  /** The names of the calls that were requested after the function had ended. They are never sent. */
+  readonly dropped?: readonly string[];
   /** The calls to send with the write that stores the update. */
   readonly unsent?: readonly DetachedCall[];
   /** The calls whose replies the run no longer awaits. */
@@ -50,6 +52,7 @@ export function detachCalls(
   { nowMs, values, keyOf }: { nowMs: number; values: ValueCodec; keyOf: (step: StepIdentity) => string },
 ): DetachedCallsUpdate {
   const [calls, failures] = [[...detachedCalls], [] as FailedCall[]];
+  const dropped: string[] = [];
   for (const step of steps.values()) {
     const { name, request, settledAt = -1, callPromise } = step;
     if (request.call === undefined) continue;
@@ -58,6 +61,7 @@ export function detachCalls(
     if (entry?.is === 'failed')
       failures.push({ name, error: toRunError(values.readError(entry.value), errorMaxChars) });
     const wait = waits[step.id];
+    if (wait === undefined && settledAt < 0) dropped.push(name);
     if (wait === undefined) continue;
     const { to, method, payload, retry } = request.call;
     const { max, minMs, maxMs, when } = retryOptions.read(retry);
@@ -77,7 +81,7 @@ export function detachCalls(
     if (wait.fault === undefined && measure([...calls, call]) <= callsMaxBytes) calls.push(call);
     else if (record === undefined) failures.push({ name, error: wait.fault ?? wait.error ?? noRoomError });
   }
-  return { calls, failures };
+  return { calls, failures, dropped };
 }
 
 /** Records the reply to a detached call. Returns undefined if no such call awaits it. */

@@ -10,7 +10,7 @@ import { restoreError } from '../history/values.ts';
 import type { Journal } from './journal.ts';
 import type { WorkflowHost } from './workflow-node.ts';
 
-interface CallingRun {
+export interface CallingRun {
   readonly host: WorkflowHost;
   readonly journal: Journal;
   readonly log: Logger;
@@ -18,15 +18,29 @@ interface CallingRun {
 
 const failedCallsMax = 20;
 
+const droppedCallError = {
+  name: 'WorkflowError',
+  code: 'WORKFLOW_ENDED',
+  message:
+    'A branch made this call after the function had ended, so it was not sent. Await every branch, for example with Promise.allSettled.',
+};
+
 export function updateDetachedCalls(run: CallingRun, update: DetachedCallsUpdate): void {
   const { journal } = run;
-  const { detachedCalls, failedCalls = [] } = journal.history;
-  const { calls, failures, unsent = [], expired = [] } = update;
-  if (detachedCalls === undefined && calls.length + failures.length === 0) return;
+  const { round, detachedCalls, failedCalls = [] } = journal.history;
+  const { calls, failures, dropped = [], unsent = [], expired = [] } = update;
+  if (dropped.length > 0)
+    run.log.error(
+      { calls: dropped.slice(0, failedCallsMax), count: dropped.length },
+      'the workflow function ended while its branches were still making calls, which were not sent; status() lists them in failedCalls. Await every branch, for example with Promise.allSettled',
+    );
+  const failed = [...failures, ...dropped.map((name) => ({ name, error: droppedCallError }))];
+  // A run that has been deleted must not be stored again.
+  if (detachedCalls === undefined && (round === undefined || calls.length + failed.length === 0)) return;
   journal.applyChange({
     is: 'detached-calls',
     calls,
-    failedCalls: [...failedCalls, ...failures].slice(-failedCallsMax),
+    failedCalls: [...failedCalls, ...failed].slice(-failedCallsMax),
   });
   for (const call of unsent) journal.sendWithPendingChanges(call.id, call);
   for (const { name: step, error } of failures)
