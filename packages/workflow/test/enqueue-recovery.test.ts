@@ -105,6 +105,21 @@ describe.each([false, true].flatMap((batched) => [0, day].map((keepMs) => ({ bat
       },
     );
 
+    test('jobs whose writes land before the starts are not started again', async () => {
+      const [world, ran] = [new World(), [] as string[]];
+      const { jobs, release, stopHolding } = await startWithHeldWrites(
+        world,
+        createJob(ran, batched),
+        keepMs,
+      );
+      const runIds = await enqueueInVain(world, jobs, 3);
+      await world.settle(release());
+      stopHolding();
+      expect(await world.settle(finish(jobs, runIds))).toEqual([false, false, false]);
+      await world.pass(60_000);
+      expect(ran.toSorted()).toEqual(ids(3));
+    });
+
     test('the starts wait until the store is back', async () => {
       const [world, ran] = [new World(), [] as string[]];
       const { jobs, stopHolding } = await startWithHeldWrites(world, createJob(ran, batched), keepMs);
