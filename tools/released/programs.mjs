@@ -35,7 +35,7 @@ const compilerOptions = {
  * Each entry is a regular expression for a test name. The current versions of these tests cover their other assertions.
  * Don't skip a test because of the wording of a message: add an entry to `wording/phrases.json` instead.
  */
-const outdatedTests = Object.values({
+const outdatedTests = {
   'a handler that refuses without a change discards the messages of background work': [
     'the save of background work .?fails if a rollback has discarded its',
   ],
@@ -167,7 +167,27 @@ const outdatedTests = Object.values({
   'a particular incarnation of a node receives an ask right after a partition': [
     'two lives of a node whose clock went back are told apart',
   ],
-}).flat();
+};
+
+/** The groups of `outdatedTests` whose tests a release has corrected under the same names. They run from that release on. */
+const correctedGroups = {
+  a5a7a689: [
+    'rewriting an unchanged state adds its whole size to the Raft log',
+    'a child has no user',
+    'a stall of a disk costs a node its locks at once, and more time whenever it recurs',
+    'the first event of a durable() entity is stored without a snapshot',
+    'the first event of an entity() is stored without a snapshot',
+    'a function in a local payload causes no warning',
+    'reading a committed state throws after its handler has ended',
+    "the fetch client takes any server's 200 for a reply",
+  ],
+};
+
+function outdatedTestsOf(release) {
+  const untilRelease = releases().slice(0, releases().indexOf(release) + 1);
+  const corrected = untilRelease.flatMap((one) => correctedGroups[one] ?? []);
+  return Object.entries(outdatedTests).flatMap(([group, names]) => (corrected.includes(group) ? [] : names));
+}
 
 /** Returns the names of all releases that have fixtures, oldest first. */
 export const releases = () => readFileSync(join(folder, 'releases.txt'), 'utf8').trim().split(/\s+/);
@@ -206,15 +226,30 @@ export const releasesWith = (file) =>
 
 const programsOf = (release) => JSON.parse(released(release, 'programs.json.br'));
 
+function writeFiles(directory, files) {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, path)), { recursive: true });
+    writeFileSync(join(directory, path), text);
+  }
+}
+
+/**
+ * Unpacks a project that the release's generator has created, and returns its folder, in which imports resolve to the current
+ * packages. `generate-projects.mjs` names the variants.
+ */
+export function unpackProject(release, variant) {
+  const target = join(folder, '.cache', 'projects', release, variant);
+  rmSync(target, { recursive: true, force: true });
+  writeFiles(target, JSON.parse(released(release, 'projects.json.br'))[variant]);
+  return target;
+}
+
 /** Unpacks the programs of a release, with a `tsconfig*.json` for each project, and returns their folder. */
 export function unpack(release) {
   const target = join(folder, '.cache', release);
   rmSync(target, { recursive: true, force: true });
   const programs = programsOf(release);
-  for (const [path, text] of Object.entries(programs)) {
-    mkdirSync(dirname(join(target, 'src', path)), { recursive: true });
-    writeFileSync(join(target, 'src', path), text);
-  }
+  writeFiles(join(target, 'src'), programs);
   // The types of the DOM and those of React conflict with other programs, so each gets a project of its own.
   const pathsWhere = (isWanted) =>
     Object.keys(programs)
@@ -251,7 +286,7 @@ if (argv[1] === fileURLToPath(import.meta.url)) {
     const repeated = filters.length === 0 ? repeatedTests(programs, newerPrograms) : [];
     newerPrograms = programs;
     const args = ['run', '--config', join(folder, 'vitest.programs.config.ts'), '--dir', target];
-    args.push('--testNamePattern', `^(?!.*(${outdatedTests.join('|')}))`);
+    args.push('--testNamePattern', `^(?!.*(${outdatedTestsOf(release).join('|')}))`);
     for (const path of repeated) rmSync(join(target, 'src', path));
     if (repeated.length > 0) args.push('--passWithNoTests');
     console.log(`Release ${release}, without ${repeated.length} test files that a later release repeats`);

@@ -6,7 +6,7 @@ import patches from './wording/patches.json' with { type: 'json' };
 
 /** The tests that read sources or fixtures of their release, which users don't have. */
 const testsThatReadSources =
-  '**/{browser,cluster-manager-reference,page-script,recipes,released,size}{,.slow}.test.ts';
+  '**/{browser,bundle,cluster-manager-reference,page-script,recipes,released,size}{,.slow}.test.ts';
 
 const patchesByFile: Readonly<Record<string, Patches>> = patches;
 const ignoreWording: Plugin = {
