@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { ClusterManager, replicatedState } from '@actor/cluster';
-import { isActorError, type Runtime, silentLogger, systemRuntime } from '@actor/core';
+import { isActorError, type Runtime, silentLogger, type StateStoreFactory, systemRuntime } from '@actor/core';
 import { postgres } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
 import { lmdbReplica, lmdbStateStore, lmdbStorage } from '@actor/storage-lmdb';
@@ -43,6 +43,8 @@ export interface DeploymentOptions {
   readonly hasTravel: boolean;
   /** Whether the nodes also host halls, bookings and mails, which the data before release a5a7a689 lacks. */
   readonly hasTheater: boolean;
+  /** Replaces the backend's store of entity states. */
+  readonly store?: StateStoreFactory | undefined;
 }
 
 export type AppNode = Awaited<ReturnType<Deployment['start']>>;
@@ -94,7 +96,8 @@ export class Deployment {
   }
 
   async start(nodeName: string) {
-    const { db, store, ...plugins } = this.#plugins(nodeName);
+    const { db, store: ownStore, ...plugins } = this.#plugins(nodeName);
+    const store = this.#options.store ?? ownStore;
     const runtime: Runtime = {
       ...systemRuntime(),
       wallMs: () => Date.now() + this.#clockOffsetMs,

@@ -155,7 +155,9 @@ export function testClientKeys(copy: OpenCopy, { clientCalls }: ObservedTheater)
   );
 
   test('a plain ask whose request arrives again is rejected', async () => {
-    expect(await repeat(callsTo('plain'))).toMatchObject([{ body: expect.stringContaining('"code"') }]);
+    expect(await repeat(callsTo('plain'))).toMatchObject([
+      { body: expect.stringContaining('ACTOR_REPLY_EXPIRED') },
+    ]);
     expect(callsOf('plain')).toEqual([]);
   });
 }

@@ -3,6 +3,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { StateStoreFactory } from '@actor/core';
+import { postgres } from '@actor/postgres';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, vi } from 'vitest';
 import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
@@ -22,6 +24,7 @@ let databases = 0;
 export function describeFixtures(
   title: string,
   tests: (fixture: Fixture, backend: Backend, release: string) => void,
+  isWanted: (release: string, backend: Backend) => boolean = () => true,
 ): void {
   beforeAll(async () => {
     root = mkdtempSync(join(tmpdir(), 'released-data-'));
@@ -35,7 +38,7 @@ export function describeFixtures(
   for (const backend of backends) {
     // The copies run at the same time, because most of their time is spent waiting for leases and elections.
     const options = { concurrent: true, skip: backend === 'postgres' && !hasPostgres };
-    for (const release of releasesWithData(backend))
+    for (const release of releasesWithData(backend).filter((one) => isWanted(one, backend)))
       describe(`data of release ${release} on ${backend}`, options, () => {
         describe(title, { concurrent: false }, () => {
           tests(readFixture(release, backend), backend, release);
@@ -74,13 +77,19 @@ async function restore(fixture: Fixture, isSameServer: boolean): Promise<string>
   return location;
 }
 
+/** Returns a store in a new schema of the test server. */
+function createEmptyStore(): StateStoreFactory {
+  const { connectionString } = server ?? expect.unreachable();
+  return postgres({ connectionString, schema: `empty_${(databases += 1)}` }).state;
+}
+
 export type OpenCopy = ReturnType<typeof open>;
 
 /** Runs today's nodes on a copy of the fixture for the enclosing suite. */
 export function open(
   fixture: Fixture,
   backend: Backend,
-  options: { afterMs: number; isSameServer: boolean },
+  options: { afterMs: number; isSameServer: boolean; hasWrongStore?: true },
 ) {
   let deployment: Deployment;
   let node: AppNode;
@@ -95,6 +104,7 @@ export function open(
       hasPurchases: fixture.observed.purchases !== undefined,
       hasTravel: fixture.observed.travel !== undefined,
       hasTheater: fixture.observed.theater !== undefined,
+      store: options.hasWrongStore && createEmptyStore(),
     });
     node = await deployment.startAll();
   });
