@@ -30,7 +30,7 @@ export interface Observed {
 }
 
 export interface ObservedTheater {
-  /** The ids that `enqueue` returned, by input. */
+  /** The ids of the mails, by input. */
   readonly mails: Readonly<Record<string, string>>;
   readonly bookings: Observed['jobs'];
   /** The calls of the release's fetch client, by the receiver's id and the last segment of the path. */

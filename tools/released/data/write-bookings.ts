@@ -1,4 +1,4 @@
-// Writes enqueued batches, runs that have read a view or left calls behind, the keys of a client's calls, and patches.
+// Writes batches of mails, runs that have read a view or left calls behind, the keys of a client's calls, and patches.
 
 import { ok } from 'node:assert/strict';
 import { fetchClient } from '@actor/client/fetch';
@@ -14,7 +14,10 @@ export const patchedBuyers = ['ann', 'bob', 'größer 🙂', 'the last buyer'];
 const waitFor = (run: { status(): Promise<RunStatus> }, state: RunState, what: string): Promise<void> =>
   waitUntil(`${what} is ${state}`, async () => (await run.status()).state === state);
 
-/** Returns the ids of the runs by their inputs. */
+/**
+ * Returns the ids of the runs by their inputs. In the data of a5a7a689, each group was concurrent calls of `enqueue`. Later
+ * releases batch runs with a limit or a message only in `startAll`.
+ */
 async function writeMails({ mails }: TheaterNode): Promise<ObservedTheater['mails']> {
   const groups: Record<string, RunState>[] = [
     { 'quick 1': 'done', 'quick 2': 'done', 'quick 3': 'done' },
@@ -25,13 +28,10 @@ async function writeMails({ mails }: TheaterNode): Promise<ObservedTheater['mail
   ];
   const ids: Record<string, string> = {};
   for (const group of groups) {
-    const enqueue = async ([input, state]: [string, RunState]): Promise<string> => {
-      const id = (ids[input] = await mails.enqueue(input));
-      await waitFor(mails.get(id), state, input);
-      return id.replace(/\/\d+$/, '');
-    };
-    const batches = new Set(await Promise.all(Object.entries(group).map(enqueue)));
-    ok(batches.size === 1, `The mails ${Object.keys(group).join()} don't share a batch.`);
+    const inputs = Object.keys(group);
+    const started = await mails.startAll(inputs, { key: inputs.join() });
+    for (const [at, [input, state]] of Object.entries(group).entries())
+      await waitFor(mails.get((ids[input] = started[at] ?? '')), state, input);
   }
   return ids;
 }
