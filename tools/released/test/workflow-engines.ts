@@ -24,4 +24,5 @@ export const releasedEngines = {
   da64e3d6: await importEngine('da64e3d6'),
   e2d6e482: await importEngine('e2d6e482'),
   '0b41224a': await importEngine('0b41224a'),
+  a5a7a689: await importEngine('a5a7a689'),
 };
