@@ -3,6 +3,7 @@
 import type { ConsensusContext } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
 
+import { startCluster } from './default-cluster.ts';
 import { startLargeCluster } from './large-cluster.ts';
 
 test('an idle follower does as little among 16 nodes as among 4', async () => {
@@ -66,4 +67,11 @@ test('a node of a release that knows no steady state hears from all nodes every 
   heard.clear();
   await simulation.advance(1_100);
   expect([...heard].sort()).toEqual(['n0', 'n1', 'n2', 'n4']);
+});
+
+test.each([0, 250, 500, 750])('the leader stays when a follower is killed %i ms later', async (delayMs) => {
+  const { simulation, leader, follower, crash, measure } = await startCluster();
+  await simulation.advance(delayMs);
+  crash(follower.name);
+  expect(await measure(() => leader.cluster.role() !== 'leader')).toBeGreaterThanOrEqual(30_000);
 });
