@@ -102,7 +102,9 @@ function assertUnused(names: readonly string[], { fileName, subdirectory }: Data
   if (foreignName !== undefined)
     throw storageForeign(`it contains ${JSON.stringify(foreignName)} but no ${fileName}`);
   if (others.length > 0)
-    throw storageCorrupt(`${fileName} is missing. Restore it, or empty the directory to start without data`);
+    throw storageCorrupt(
+      `${fileName} is missing. Check the directory's path and its volume. If they are right, restore the file, or empty the directory to start without data`,
+    );
 }
 
 /** Checks and returns the file's identity record. Returns undefined for a new file. */

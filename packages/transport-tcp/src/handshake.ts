@@ -146,7 +146,7 @@ const refusalExplanations: Readonly<Record<RefusalReason, string>> = {
   version: 'the two nodes have no protocol version in common',
   'foreign-cluster': 'the node belongs to a cluster with a different name',
   'foreign-cluster-id':
-    'the node belongs to a cluster with the same name that was bootstrapped separately; delete the data of one of the two so that it joins the other. To form one cluster, start the nodes with joinAddresses or bootstrapExpect',
+    'the node belongs to a cluster with the same name that was bootstrapped separately. Check that both nodes have the right addresses of their peers and their database, and the right data directory. To form one cluster, start the nodes with joinAddresses or bootstrapExpect',
   self: 'the node dialed its own address',
   'node-id-taken': 'both nodes have the same id',
   'old-incarnation': 'a newer incarnation of the node is known',

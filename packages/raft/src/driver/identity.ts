@@ -69,7 +69,7 @@ export function readIdentity(log: LogStorage): IdentityRecord | undefined {
     if (log.groups().length === 0) return undefined;
     throw new ActorError(
       'ACTOR_STORAGE_FOREIGN',
-      'The log contains Raft groups but no identity record, so it was not written by this plugin. Use an empty directory.',
+      "The log contains Raft groups but no identity record, so it was not written by this plugin. Check the directory's path, or choose a new directory.",
     );
   }
   const record = JSON.parse(new TextDecoder().decode(snapshot.data)) as Omit<IdentityRecord, 'version'>;
