@@ -76,6 +76,22 @@ describe.skipIf(!hasPostgres)('a server that hides functions', () => {
     ]);
   });
 
+  test.each([
+    [['pg_current_wal_lsn'], ['string', 'string']],
+    [['pg_postmaster_start_time'], ['string', 'undefined']],
+    [
+      ['pg_current_wal_lsn', 'pg_postmaster_start_time'],
+      ['undefined', 'undefined'],
+    ],
+  ])('without %j, a store still has an identity', async (hidden, types) => {
+    const { db, host } = await start(...hidden);
+    const store = db.state({ ...host.context, replicate: () => Promise.reject(new Error('unused')) });
+    await store.start();
+    onTestFinished(() => store.stop());
+    const { id, history, instance } = await store.identify!();
+    expect([id, typeof history, typeof instance]).toEqual([expect.stringMatching(/^\d{8}T/), ...types]);
+  });
+
   test('without pg_backend_pid, states are still loaded', async () => {
     const { db, host, warnings } = await start('pg_backend_pid');
     const store = db.state({ ...host.context, replicate: () => Promise.reject(new Error('unused')) });

@@ -334,7 +334,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
    * @param endpoint - Where this process listens, if a restarted process can probe that port.
    */
   startIncarnation(
-    hostInfo: Omit<Host, 'id' | 'kinds' | 'knows' | 'seat' | 'tellsLoad' | 'leaseMs'>,
+    hostInfo: Omit<Host, 'id' | 'kinds' | 'knows' | 'seat' | 'tellsLoad' | 'reportsStores' | 'leaseMs'>,
     endpoint: Omit<ProcessEndpoint, 'process'> | undefined,
     { load, onReplaced, onIncarnationTaken, ...recoveryOptions }: IncarnationServices,
   ): void {
@@ -369,7 +369,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       leaseTable: this.#leaseTable,
       channel: this.#channel,
       runtime: this.#runtime,
-      host: { ...host, knows: tableVersion, leaseMs: this.#configuredLeaseMs },
+      host: { ...host, knows: tableVersion, reportsStores: true, leaseMs: this.#configuredLeaseMs },
       logger: this.#logger,
       lostLeases: this.#lostLeases,
       locks: this.locks,

@@ -39,6 +39,8 @@ export interface Host {
    * True if the node reports its load to the leader. Earlier releases don't set this field, but preserve it.
    */
   readonly tellsLoad?: boolean | undefined;
+  /** True if the node tells others which copy of a store it has. Earlier releases don't set this field, but preserve it. */
+  readonly reportsStores?: boolean | undefined;
   /** The node's configured `leaseMs`. Earlier releases don't set this field, but preserve it. */
   readonly leaseMs?: number | undefined;
   /**

@@ -2,9 +2,9 @@
 // node of an earlier release, or one whose store has no identity, can't tell where the data is, and so removes the
 // binding when it first registers the type. Otherwise earlier releases preserve it.
 
-import type { Member } from '@actor/core';
 import type { StoreIdentity } from '@actor/core/plugin';
 import { replicatedIdentity } from '../../primitives/replicated-identity.ts';
+import type { Host } from './host.ts';
 
 /** This is a stored format. */
 export interface StoreBinding {
@@ -56,8 +56,8 @@ export interface StoreBindings {
    * Proposes the binding whenever this node registers. If it is newer, and the node has the type, registers again now.
    */
   offer(type: string, binding: StoreBinding): Promise<void>;
-  /** Returns the hosts of other nodes that accept shards of the type. Their processes may have ended. */
-  servingHosts(type: string): readonly Pick<Member, 'nodeId' | 'incarnation'>[];
+  /** Returns the hosts of other nodes that accept shards of the type, oldest first. Their processes may have ended. */
+  servingHosts(type: string): readonly Pick<Host, 'nodeId' | 'incarnation' | 'reportsStores'>[];
   /** Returns true if the cluster may have run a release that stored no shard counts. */
   mayLackShardCounts(): boolean;
 }

@@ -28,6 +28,9 @@ import { EntityState } from '../persistence/entity-state.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
 import type { LinkSettings } from './local-payloads.ts';
 import { StoreStarter, type StoreStarterOptions } from './store-starter.ts';
+import { StoreIdentities } from './store-identities.ts';
+import type { StoreReport } from '../persistence/store-copy.ts';
+import { StoreReports } from '../persistence/store-reports.ts';
 import { initialBinding } from './store-proof.ts';
 import { stateVersionOf } from './state-version.ts';
 import { RetentionClock } from '../deduplication/retention-clock.ts';
@@ -64,6 +67,8 @@ export class Entities implements OutboxReceivers {
   readonly #ownerships = new Set<Ownership>();
   readonly #subscriptions: readonly ((() => void) | undefined)[];
   readonly #storeStarter: StoreStarter;
+  readonly #storeIdentities: StoreIdentities;
+  readonly #storeReports: StoreReports;
   readonly #queries: EntityQueries;
   /** The stores, by entity type. Types without a store have no entry. */
   readonly #typeStores = new Map<string, EntityTypeStore>();
@@ -76,7 +81,18 @@ export class Entities implements OutboxReceivers {
   constructor(options: EntitiesOptions) {
     const { nodeId, ownerships, runtime, localSystem, openChannel } = options;
     this.#options = options;
-    this.#storeStarter = new StoreStarter(options, (type) => this.#departure.drains(type));
+    this.#storeIdentities = new StoreIdentities(options, (...read) => this.#storeStarter.onIdentity(...read));
+    this.#storeReports = new StoreReports({
+      ...options,
+      channel: openChannel('store-reports', 'user'),
+      report: (type) => this.#reportStore(type),
+    });
+    this.#storeStarter = new StoreStarter({
+      ...options,
+      identities: this.#storeIdentities,
+      isDraining: (type) => this.#departure.drains(type),
+      discard: (type) => this.#discardLoadedData(type),
+    });
     this.#queries = new EntityQueries(options);
     this.#router = new EntityRouter({
       ...options,
@@ -122,6 +138,8 @@ export class Entities implements OutboxReceivers {
       handovers: this.#handovers,
       departure: this.#departure,
       hosts: this.#hosts,
+      identities: this.#storeIdentities,
+      reports: this.#storeReports,
     });
     localSystem.register(new EntityResolver(this.#router));
     this.#subscriptions = [
@@ -304,6 +322,8 @@ export class Entities implements OutboxReceivers {
     this.#handovers.stop();
     this.#departure.stop();
     this.#storeStarter.stop();
+    this.#storeIdentities.stop();
+    this.#storeReports.stop();
     this.#queries.stop();
     for (const unsubscribe of this.#subscriptions) unsubscribe?.();
     // Stop the router first, because its waiting messages would activate entities again.
@@ -361,6 +381,19 @@ export class Entities implements OutboxReceivers {
 
   hostOf(type: string): EntityHost | undefined {
     return this.#hosts.get(type);
+  }
+
+  async #reportStore(type: string): Promise<StoreReport> {
+    const { store, proof } = this.#typeStores.get(type) ?? {};
+    return { store: store && (await this.#storeIdentities.read(store)), isProven: proof?.isProven };
+  }
+
+  /** Discards what this node has loaded from a type's store. Whatever is still needed is loaded again. */
+  #discardLoadedData(type: string): void {
+    this.#typeStores.get(type)?.importMarker.forget();
+    this.outbox.forgetScans(type);
+    this.#hosts.get(type)?.discardShards();
+    this.#handleOwnerChange(new Set([type]));
   }
 
   #handleOwnerChange(types: ChangedTypes): void {

@@ -24,12 +24,14 @@ import type { EntityQueries } from './entity-queries.ts';
 import type { EntityRouter } from './entity-router.ts';
 import { EntityTypeStore } from './entity-type-store.ts';
 import { createLocalPayloads, type LinkSettings } from './local-payloads.ts';
+import type { StoreProofOptions } from './store-proof.ts';
 import { createSystemRequestHandlers } from './system-requests.ts';
 import type { TypeContext } from '../context/type-context.ts';
 import type { EngineContext } from '../context/engine-context.ts';
 import type { EntityTypeConfig } from '../context/entity-options.ts';
 
-export interface EntityHostFactoryOptions extends EngineContext {
+export interface EntityHostFactoryOptions
+  extends EngineContext, Pick<StoreProofOptions, 'identities' | 'reports'> {
   readonly link: LinkSettings;
   readonly load?: NodeLoad | undefined;
   readonly router: EntityRouter;

@@ -298,6 +298,11 @@ export class EntityHost implements LocalEntities, ActivationHost {
     this.#ensureSingleton();
   }
 
+  /** Discards the data of all shards. The next `handleOwnerChange` stops their entities, and loads their records again. */
+  discardShards(): void {
+    this.#shards.discard();
+  }
+
   /**
    * Aborts the `ctx.stopping` signal of all entities, including those that start later. The entities keep
    * handling messages.

@@ -34,7 +34,7 @@ export interface EntityTypeStoreOptions
   extends
     EngineContext,
     Pick<TypeContext, 'type' | 'config' | 'ownership'>,
-    Pick<StoreProofOptions, 'registration'> {
+    Pick<StoreProofOptions, 'registration' | 'identities' | 'reports'> {
   readonly store: StoreAdapter;
 }
 
@@ -169,6 +169,7 @@ export class EntityTypeStore {
       format: this.#stateFormat,
       runtime,
       key: `${type}/${id}`,
+      shard,
       row: index && ((decoder) => new StateRow({ index, id, ...decoder })),
       missingFields: this.#missingFields,
       holder,
@@ -275,6 +276,7 @@ export class EntityTypeStore {
       format,
       runtime,
       key,
+      shard,
       isList: true,
       holder: onLost && { onLost },
     });

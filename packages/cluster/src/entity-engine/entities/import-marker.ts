@@ -11,13 +11,19 @@ export class ImportMarker {
   readonly key: string;
   readonly #type: string;
   readonly #store: StoreAdapter;
+  readonly #isInMaintenance: boolean;
   #isOpen: boolean;
 
   constructor(type: string, store: StoreAdapter, isInMaintenance: boolean) {
     this.key = `${type}:importing`;
     this.#type = type;
     this.#store = store;
-    this.#isOpen = isInMaintenance;
+    this.#isOpen = this.#isInMaintenance = isInMaintenance;
+  }
+
+  /** Makes the next `ifOpen` read the record again, because the store may have lost its deletion. */
+  forget(): void {
+    this.#isOpen = this.#isInMaintenance;
   }
 
   /** Resolves with the stored value, or with undefined if no import is unfinished. */

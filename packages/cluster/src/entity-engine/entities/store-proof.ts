@@ -3,6 +3,7 @@
 // because another store would answer as if the entities were empty.
 //
 // The first node that starts a type binds it. It can be bound to another store only after all its nodes have stopped.
+// It is bound to another copy of the same store, as after a failover, if no node still reaches the bound one.
 
 import { ActorError } from '@actor/core';
 import type { StoreIdentity } from '@actor/core/plugin';
@@ -15,6 +16,9 @@ import {
 } from '../../clustering/ownership/store-binding.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import { isReplicated, replicatedIdentity } from '../../primitives/replicated-identity.ts';
+import { type CopyReport, judgeCopy, namesCopy } from '../persistence/store-copy.ts';
+import type { StoreIdentities } from './store-identities.ts';
+import type { StoreReports } from '../persistence/store-reports.ts';
 import type { EngineContext } from '../context/engine-context.ts';
 
 export interface StoreProofOptions extends EngineContext {
@@ -22,11 +26,18 @@ export interface StoreProofOptions extends EngineContext {
   readonly store: Pick<StoreAdapter, 'identify' | 'group'>;
   /** Undefined if no consensus decides the owners of the type. */
   readonly bindings: StoreBindings | undefined;
+  readonly identities: Pick<StoreIdentities, 'read'>;
+  readonly reports: Pick<StoreReports, 'ask'>;
   /** Resolves with true if a node has ever started the type on this store. */
   readonly hasShardCount: () => Promise<boolean>;
   /** Resolves when this node's first attempt to register the type has ended. */
   readonly registration: () => Promise<void>;
 }
+
+type Refusal = 'other-store' | 'copy' | 'unconfirmed';
+
+/** The number of nodes that are asked for their copy. All nodes ask at once after a failover. */
+const askedNodesMax = 5;
 
 /** Returns the binding with which a node registers a type before it has read the store. */
 export function initialBinding(store: StoreAdapter | undefined): StoreBinding | undefined {
@@ -40,7 +51,9 @@ export class StoreProof {
   #identity: StoreIdentity | undefined;
   /** The result of the last comparison. It still holds if a node of an earlier release removes the binding. */
   #isProven: boolean;
-  #isRefused = false;
+  /** The last bound store that this node's address has led to, unless the node has been refused since. */
+  #servedStore: StoreIdentity | undefined;
+  #refusal: Refusal | undefined;
   #hasSeenOtherStoreServed = false;
   #pendingProof: Promise<void> | undefined;
 
@@ -51,17 +64,37 @@ export class StoreProof {
     this.#isProven = bindings === undefined || (store.group ?? store.identify) === undefined;
   }
 
-  /** True if the store is the bound one, or if this node has no means to check that. */
+  /**
+   * True if the store is the bound one, or if this node has no means to check that. It stays true while `review`
+   * judges a copy that has taken the bound one's place, so that a restart of the store's server delays no load.
+   */
   get isProven(): boolean {
-    const { type, bindings } = this.#options;
-    const bound = this.#identity && bindings?.of(type).store;
-    if (bound) this.#isProven = bound.id === this.#identity?.id;
-    return this.#isProven;
+    const [own, bound] = [this.#identity, this.#boundStore];
+    if (own === undefined || bound === undefined) return this.#isProven;
+    if (namesCopy(bound, own)) [this.#servedStore, this.#refusal] = [bound, undefined];
+    return (this.#isProven = bound.id === own.id && this.#hasServed(bound));
   }
 
-  /** True if the store is known to be the wrong one. */
+  /** True if the store is proven, and the binding needs no change. */
+  get isSettled(): boolean {
+    const [own, bound] = [this.#identity, this.#boundStore];
+    return this.isProven && (own === undefined || bound === undefined || namesCopy(bound, own));
+  }
+
+  /** Why the last comparison has refused the store, if it has. */
+  get refusal(): Refusal | undefined {
+    return this.isProven ? undefined : this.#refusal;
+  }
+
   get isRefused(): boolean {
-    return this.#isRefused && !this.isProven;
+    return this.refusal !== undefined;
+  }
+
+  /** Records the identity that the store has now. The first identity is read by `offer`. */
+  update(identity: StoreIdentity): void {
+    if (this.#identity === undefined || this.#options.store.group !== undefined) return;
+    if (identity.id !== this.#identity.id) this.#isProven = false;
+    this.#identity = identity;
   }
 
   /** Runs `body` once the store is proven. @throws as {@link StoreProof.prove} does. */
@@ -71,7 +104,12 @@ export class StoreProof {
 
   /** @throws {@link ActorError} ACTOR_STORAGE_UNAVAILABLE for the wrong store; any error of the store or the consensus. */
   prove(): Promise<void> {
-    if (this.isProven) return Promise.resolve();
+    return this.isProven ? Promise.resolve() : this.review();
+  }
+
+  /** Like `prove`, but also judges a new copy at this node's address. Call it when the store or the binding changes. */
+  review(): Promise<void> {
+    if (this.isSettled) return Promise.resolve();
     return (this.#pendingProof ??= this.#prove().finally(() => (this.#pendingProof = undefined)));
   }
 
@@ -81,26 +119,80 @@ export class StoreProof {
    * @throws as {@link StoreProof.prove} does.
    */
   async offer(): Promise<void> {
-    const { type, store, bindings, isInMaintenance, logger } = this.#options;
-    if (bindings === undefined || this.isProven) return;
-    const identity = (this.#identity = (await store.identify?.()) ?? this.#identity);
-    if (identity === undefined) return;
+    const { type, store, bindings, identities, isInMaintenance, logger } = this.#options;
+    if (bindings === undefined || this.isSettled) return;
     await bindings.catchUp();
+    // Read the store after the binding, so that a binding is never replaced by an older identity.
     const binding = bindings.of(type);
+    const identity = (this.#identity = (await identities.read(store)) ?? this.#identity);
+    if (identity === undefined) return;
     const bound = binding.store;
-    if (bound?.id === identity.id) return bindings.offer(type, binding);
+    if (bound !== undefined && namesCopy(bound, identity)) {
+      this.#servedStore = bound;
+      return bindings.offer(type, binding);
+    }
+    if (bound?.id === identity.id) {
+      if (await this.#mayBindCopy(bound, identity))
+        await bindings.offer(type, nextBinding(binding, identity));
+      return;
+    }
     // A change from one replicated store to another counts as deliberate. Their groups are named in the application's
     // code, so the cause can't be a mistyped address.
     const isDeliberate = isInMaintenance || (isReplicated(bound) && isReplicated(identity));
     const mayReplace = isDeliberate && this.#haveAllStopped(bindings.servingHosts(type));
-    if (!mayReplace && !(await this.#mayBind(binding))) {
-      this.#isRefused = true;
-      await bindings.offer(type, unknownBinding);
-      throw wrongStoreError(type, identity, bound);
-    }
+    if (!mayReplace && !(await this.#mayBind(binding))) await this.#refuse('other-store', identity, bound);
     if (bound !== undefined)
       logger.warn({ entities: type, from: bound, to: identity }, 'binding an entity type to another store');
     await bindings.offer(type, nextBinding(binding, identity));
+  }
+
+  get #boundStore(): StoreIdentity | undefined {
+    const { type, bindings } = this.#options;
+    return bindings?.of(type).store;
+  }
+
+  #hasServed(bound: StoreIdentity): boolean {
+    return this.#servedStore !== undefined && namesCopy(bound, this.#servedStore);
+  }
+
+  /** Resolves with false if the store has changed again meanwhile. @throws {@link ActorError} if it is refused. */
+  async #mayBindCopy(bound: StoreIdentity, own: StoreIdentity): Promise<boolean> {
+    const { type, store, identities, logger } = this.#options;
+    const reports = await this.#collectReports();
+    if (!namesCopy(own, (await identities.read(store)) ?? own)) return false;
+    const [hasServedBound, wasCopy] = [this.#hasServed(bound), this.#refusal === 'copy'];
+    const verdict = judgeCopy({ bound, own, reports, hasServedBound, wasCopy });
+    if (verdict === 'copy' || verdict === 'unconfirmed') await this.#refuse(verdict, own, bound);
+    if (verdict === 'unopposed' && bound.history !== undefined && bound.history !== own.history)
+      logger.warn(
+        { entities: type, from: bound, to: own },
+        'binding an entity type to a restored or replaced store',
+      );
+    return true;
+  }
+
+  /**
+   * Asks the oldest hosts of the type, and then other members, which may be leaving or not registered yet. Hosts of
+   * an earlier release can't reply and don't count, or a failover while they run would block the next deploy.
+   */
+  #collectReports(): Promise<readonly CopyReport[]> {
+    const { type, bindings, peers, reports } = this.#options;
+    const hosts = bindings?.servingHosts(type).filter(({ reportsStores }) => reportsStores === true) ?? [];
+    const serving = new Set(hosts.map(({ nodeId }) => nodeId));
+    const asked = [...new Set([...serving, ...peers()])].slice(0, askedNodesMax);
+    return Promise.all(
+      asked.map(async (nodeId) => ({
+        isServing: serving.has(nodeId),
+        ...(await reports.ask(nodeId, type)),
+      })),
+    );
+  }
+
+  async #refuse(refusal: Refusal, own: StoreIdentity, bound: StoreIdentity | undefined): Promise<never> {
+    const { type, bindings } = this.#options;
+    [this.#servedStore, this.#refusal] = [undefined, refusal];
+    await bindings?.offer(type, unknownBinding);
+    throw refusalError(refusal, type, own, bound);
   }
 
   async #prove(): Promise<void> {
@@ -140,10 +232,20 @@ export class StoreProof {
 }
 
 /** The error is retryable, so that outbox messages and reliable calls wait for a node with the right store. */
-function wrongStoreError(type: string, own: StoreIdentity, bound: StoreIdentity | undefined): ActorError {
+function refusalError(
+  refusal: Refusal,
+  type: string,
+  own: StoreIdentity,
+  bound: StoreIdentity | undefined,
+): ActorError {
   const describe = ({ description, id }: StoreIdentity): string => `${description} (id ${id})`;
   const expected = bound ? `is bound to ${describe(bound)}` : 'has run on another store before';
-  const why = `The entity type "${type}" ${expected}, but this node has ${describe(own)}. Correct the store's address on this node. To change the store on purpose, stop all nodes, and start them once with ACTOR_MAINTENANCE=1.`;
+  const problem = {
+    'other-store': `this node has ${describe(own)}. Correct the store's address on this node. To change the store on purpose, stop all nodes, and start them once with ACTOR_MAINTENANCE=1`,
+    copy: `this node has a copy of it: ${own.description}. Writes to the copy would be lost. Correct the store's address on this node, and restart it. To use the copy on purpose, as in a restore, first stop all nodes`,
+    unconfirmed: `this node may have a copy of it: ${own.description}. The node waits until one that serves the type confirms the store, or all of those have stopped. If that lasts, check the store's address on all nodes`,
+  }[refusal];
+  const why = `The entity type "${type}" ${expected}, but ${problem}.`;
   return new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, {
     outcome: 'none',
     details: { kind: type, store: own, boundStore: bound },

@@ -1,12 +1,14 @@
 // Starts the stores of entity types. Until this node has read a type's store and found it to be the right one, it is not
 // ready and leaves the type's shards to other nodes. A replica must be read again whenever it may have fallen far behind.
+// A started store is reviewed whenever its identity or its binding changes.
 //
 // The start also ensures that each type keeps its shard count. The lists of reminders, remembered entities and deleted
 // keys are stored per shard, and would not be found with a different count.
 
 import { type ActorError, type GroupInspection, isActorError, type Timer } from '@actor/core';
-import { pause, storageError } from '@actor/core/plugin';
+import { pause, storageError, type StoreIdentity } from '@actor/core/plugin';
 import type { Check } from '../../clustering/impairment/check.ts';
+import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import { noProgress } from '../../primitives/progress.ts';
 import { shardCountError } from '../../clustering/ownership/observed-ownership.ts';
 import type { ChangedTypes } from '../../clustering/ownership/entity-type-spec.ts';
@@ -14,10 +16,17 @@ import type { Ownership } from '../../clustering/ownership/ownership.ts';
 import { findReplicaProblem, findWaitForPeers } from '../persistence/replica-problem.ts';
 import { completesWithin } from '../../primitives/shutdown.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
+import type { IdentifiedStore, StoreIdentities } from './store-identities.ts';
+import type { StoreProof } from './store-proof.ts';
 import type { EngineContext } from '../context/engine-context.ts';
 
 export interface StoreStarterOptions extends EngineContext {
   readonly inspectGroups: () => readonly GroupInspection[];
+  readonly identities: Pick<StoreIdentities, 'poll'>;
+  /** Returns true if this node declines the type's shards, whether or not it can read the store. */
+  readonly isDraining: (name: string) => boolean;
+  /** Discards everything that this node has loaded from the type's store. */
+  readonly discard: (name: string) => void;
 }
 
 interface StoredType {
@@ -27,10 +36,11 @@ interface StoredType {
   shards: number;
   isReadable: boolean;
   isStarted: boolean;
+  isInReview?: boolean;
   /** The error of the last attempt, until the store has started. */
   error?: ActorError | undefined;
-  /** True if the store was known to be the wrong one at the last failure. */
-  wasRefused?: boolean;
+  /** Why the store was refused at the last failure, if it was. */
+  refusal?: StoreProof['refusal'];
   /** Set if the last attempt failed because too few nodes have opened the store. */
   waitForPeers?: ActorError | undefined;
 }
@@ -50,15 +60,12 @@ const replicaCheckIntervalMs = 250;
 
 export class StoreStarter {
   readonly #options: StoreStarterOptions;
-  readonly #isDraining: (name: string) => boolean;
   readonly #types = new Map<string, StoredType>();
   #checkTimer: Timer | undefined;
   #isStopped = false;
 
-  /** @param isDraining - returns true if this node declines the type's shards, whether or not it can read the store */
-  constructor(options: StoreStarterOptions, isDraining: (name: string) => boolean) {
+  constructor(options: StoreStarterOptions) {
     this.#options = options;
-    this.#isDraining = isDraining;
   }
 
   /**
@@ -172,12 +179,36 @@ export class StoreStarter {
       if (type.typeStore.store.replications.length > 0) this.#restart(type);
   }
 
-  /** Stops serving the types that were bound to another store while this node was cut off. */
+  /** Stops serving the types that were bound to another store, or another copy, while this node was cut off. */
   reviewBindings(types: ChangedTypes): void {
     for (const name of types ?? this.#types.keys()) {
       const type = this.#types.get(name);
-      if (type?.typeStore.proof.isProven === false) this.#restart(type);
+      if (type !== undefined) this.#review(type);
     }
+  }
+
+  /** Reviews the types of a store whose identity has just been read. */
+  onIdentity(store: IdentifiedStore, identity: StoreIdentity, mayHaveLostWrites: boolean): void {
+    const types = [...this.#types.values()].filter(({ typeStore }) => typeStore.store === store);
+    for (const { typeStore } of types) typeStore.proof.update(identity);
+    for (const type of types) {
+      if (mayHaveLostWrites) this.#options.discard(type.name);
+      this.#review(type);
+    }
+  }
+
+  /** A review that fails although the store is still proven is repeated after the next poll. */
+  #review(type: StoredType): void {
+    const { proof } = type.typeStore;
+    if (!type.isStarted || type.isInReview === true || proof.isSettled) return;
+    type.isInReview = true;
+    void outsideAsyncContext(this.#options.runtime, async () => {
+      await proof.review().catch(() => {});
+      type.isInReview = false;
+      if (proof.isProven || this.#isStopped) return;
+      this.#restart(type);
+      this.#options.discard(type.name);
+    });
   }
 
   async #tryStart(type: StoredType, reads: number): Promise<void> {
@@ -202,6 +233,9 @@ export class StoreStarter {
     type.error = undefined;
     type.waitForPeers = undefined;
     type.isStarted = true;
+    if (typeStore.store.group === undefined) void this.#options.identities.poll(typeStore.store);
+    // The binding may have changed since the proof.
+    this.#review(type);
     // Refresh the store's upgrade status, which the node's `inspect()` reports. A failure is harmless,
     // because code that depends on the status asks the store again.
     await typeStore.store.index?.isUpgraded().catch(() => {});
@@ -238,7 +272,7 @@ export class StoreStarter {
 
   #setReadable(type: StoredType, isReadable: boolean): void {
     type.isReadable = isReadable;
-    if (this.#isDraining(type.name)) return;
+    if (this.#options.isDraining(type.name)) return;
     // The `Ownership` outlives this incarnation. After a stop, a late result must not override what the next
     // incarnation has set.
     if (!this.#isStopped) type.ownership.setAcceptsShards(type.name, isReadable);
@@ -249,10 +283,10 @@ export class StoreStarter {
     type.waitForPeers = findWaitForPeers(type.typeStore.store, inspectGroups());
     // While a replica is copied, its reads time out as if the group had no quorum.
     const error = this.#replicaProblemOf(type) ?? type.waitForPeers ?? failure;
-    const { isRefused } = type.typeStore.proof;
-    if (type.error === undefined || isRefused !== type.wasRefused)
+    const { refusal } = type.typeStore.proof;
+    if (type.error === undefined || refusal !== type.refusal)
       logger.warn({ err: error, entities: type.name }, 'failed to start a state store; retrying');
-    type.wasRefused = isRefused;
+    type.refusal = refusal;
     type.error = storageError(error, `starting the store of "${type.name}"`);
   }
 }

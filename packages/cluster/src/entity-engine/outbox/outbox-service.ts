@@ -129,6 +129,12 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
     void outsideAsyncContext(runtime, () => scanner.run());
   }
 
+  /** See {@link QueueScanner.forget}. */
+  forgetScans(type: string): void {
+    const store = this.#stores.get(type);
+    if (store !== undefined) this.#workers.get(store)?.scanner.forget();
+  }
+
   /** Returns the queue of a source for the console, with a function that tells a receiver to read that queue. */
   openQueue(source: string): { readonly queue: SourceQueue; readonly notify: (receiver: string) => void } {
     return { queue: this.queueOf(source), notify: (receiver) => void this.notify(receiver, source) };

@@ -107,6 +107,13 @@ export class QueueScanner {
     this.#cleanups = new CleanupRunner(options);
   }
 
+  /** Makes the next scan treat all messages as new, because the store may have gone back to an earlier queue. */
+  forget(): void {
+    this.#scanStatesByReceiver.clear();
+    this.#deadLetterCheck = {};
+    this.#fullCounts.atMs = -Infinity;
+  }
+
   /** Scans until the signal aborts. */
   async run(): Promise<void> {
     const { runtime, logger, signal } = this.#options;

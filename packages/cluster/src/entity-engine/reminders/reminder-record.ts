@@ -8,6 +8,7 @@ import { isActorError, type Runtime } from '@actor/core';
 import type { StateIndex, StateTimes, Wake } from '@actor/core/plugin';
 import { type WriteWithReminders, remindersMaxFraction } from '../persistence/contributors.ts';
 import { isOutcomeUnknown, retryStoreCall } from '../../primitives/store-calls.ts';
+import { unlessDiscarded } from '../persistence/fenced-writer.ts';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
 import { resolveReminderChange } from './occurrence.ts';
 import {
@@ -250,7 +251,10 @@ export class ReminderRecord implements EntityLocation {
     const epoch = fence ?? this.#claimEpoch;
     await this.#write(changes, async (times) => {
       if (times !== undefined)
-        await retryStoreCall(runtime, () => store.index.putTimes(`${store.type}/${this.id}`, times, epoch));
+        await retryStoreCall(
+          runtime,
+          () => unlessDiscarded(this.shard) ?? store.index.putTimes(`${store.type}/${this.id}`, times, epoch),
+        );
     });
   }
 

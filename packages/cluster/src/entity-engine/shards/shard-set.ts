@@ -62,6 +62,14 @@ export class ShardSet<A = unknown> {
     return shard;
   }
 
+  /** Closes all shards, so that their data is loaded again, even in the same epoch. */
+  discard(): void {
+    for (const shard of this.#latestByNumber.values()) {
+      shard.isDiscarded = true;
+      shard.close();
+    }
+  }
+
   /** Closes the shards whose epoch has ended. Call it after each change of ownership. */
   refresh(): void {
     for (const shard of this.#latestByNumber.values()) if (!shard.isClosed) shard.refresh();

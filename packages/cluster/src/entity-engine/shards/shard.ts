@@ -2,8 +2,8 @@
 // object. So code outside this folder doesn't compare epochs; it compares
 // `Shard` objects and checks `isClosed`.
 //
-// A `Shard` is closed when its epoch ends, and is never reopened. If the node's lease expires, the object is
-// only suspended (`isOwned` is false). The lease may be renewed in the same epoch, and new writes must then
+// A `Shard` is closed when its epoch ends or its data is discarded, and is never reopened. If the node's lease
+// expires, the object is only suspended (`isOwned` is false). The lease may be renewed in the same epoch, and new writes must then
 // stay ordered after the earlier ones. Without a consensus there are no epochs, so a shard that moves away
 // and back is suspended in the same way.
 
@@ -56,6 +56,11 @@ export class Shard<A = unknown> {
   readonly activations: Map<string, A>;
   /** True once this node has released the shard to its next owner. */
   isReleased = false;
+  /**
+   * True if the object was closed because the store may have lost writes. What was loaded through it must not be
+   * written anymore. The store can't reject that: the epoch is unchanged, and a lost version number is used again.
+   */
+  isDiscarded = false;
   /**
    * The ownership status at the time when the entity host last checked all activations of this shard. The
    * host skips the shard while the status is unchanged. Undefined forces a check.

@@ -414,13 +414,15 @@ const lifecycleCases: readonly CaseDefinition<StateStoreHarness, keyof StateStor
     run: async (harness) => {
       const first = await harness.start();
       if (first.identify === undefined) return;
-      const { id, description } = await harness.settle(first.identify());
+      const { id, description, history, instance } = await harness.settle(first.identify());
       assert.match(id, /^.{1,200}$/);
       assert.match(description, /./);
       await harness.load(first, 'k', 1);
       await harness.save(first, 'k', 'value', 1, 1);
-      for (const store of [first, await harness.start()])
-        assert.equal((await harness.settle(Promise.resolve(store.identify?.())))?.id, id);
+      for (const store of [first, await harness.start()]) {
+        const later = await harness.settle(Promise.resolve(store.identify?.()));
+        assert.deepEqual([later?.id, later?.history, later?.instance], [id, history, instance]);
+      }
     },
   },
   {
