@@ -30,6 +30,7 @@ const usage = `Usage:
   pnpm sim lasting --fault f             ${faultNames.join(', ')}
   pnpm sim lasting --victim v            ${roles.join(', ')}, all
   pnpm sim lasting --seconds s           the length of the fault (default: 300)
+  pnpm sim lasting --copies              instead, a store fails over, restarts, is copied and is restored, between deploys and crashes
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
   pnpm sim ledger --strict               only strict workflows (default: half of the seeds)
   pnpm sim ledger --release 0b41224a     the workers start on that release, are upgraded, and are rolled back
@@ -75,6 +76,7 @@ const options = {
   fault: { type: 'string' },
   victim: { type: 'string' },
   seconds: { type: 'string' },
+  copies: { type: 'boolean' },
   grid: { type: 'boolean' },
   shrink: { type: 'boolean' },
   story: { type: 'boolean' },
@@ -130,7 +132,7 @@ async function main(): Promise<boolean> {
   for (const flag of ['fast-failover', 'pgbouncer'] as const)
     if (values[flag] === true && (simulation !== 'postgres' || values.duplicates === true))
       throw new TypeError(`--${flag} applies only to "pnpm sim postgres", without --duplicates.`);
-  for (const flag of ['backend', 'fault', 'victim', 'seconds'] as const)
+  for (const flag of ['backend', 'fault', 'victim', 'seconds', 'copies'] as const)
     if (values[flag] !== undefined && simulation !== 'lasting')
       throw new TypeError(`--${flag} applies only to "pnpm sim lasting".`);
   const seconds = number('seconds', undefined);
@@ -181,6 +183,7 @@ const sizeOf = (
     backend,
     fault,
     victim,
+    copies,
   }: Omit<Size, 'nodes' | 'without'> & {
     readonly without?: string;
   },
@@ -205,6 +208,7 @@ const sizeOf = (
   ...(backend === undefined ? {} : { backend }),
   ...(fault === undefined ? {} : { fault }),
   ...(victim === undefined ? {} : { victim }),
+  ...(copies === undefined ? {} : { copies }),
 });
 
 function* generateJobs(first: Job, seeds: number, minutes = Infinity): Generator<Job> {

@@ -23,3 +23,13 @@ test.each([
   expect(failure).toBeUndefined();
   expect(counts?.['acknowledged calls']).toBeGreaterThan(100);
 });
+
+test('nodes follow their store through a failover, a deploy and a copy', async () => {
+  const { failure, counts } = await simulateLasting({
+    simulation: 'lasting',
+    seed: 5,
+    size: { copies: true },
+  });
+  expect(failure).toBeUndefined();
+  expect(counts).toMatchObject({ failover: 1, copy: 1 });
+});

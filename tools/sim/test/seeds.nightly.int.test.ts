@@ -51,6 +51,16 @@ test(
 );
 
 test(
+  'only the writes that a standby or backup lacks are lost, and no copy is written, for 20 seeds',
+  () => {
+    const { status, stdout } = sim('lasting', '--copies', '--seeds', '20');
+    expect(stdout).toMatch(/^20 seeds, 0 failed\./m);
+    expect(status).toBe(0);
+  },
+  timeoutMs,
+);
+
+test(
   'no node gives up when every Raft log takes ten seconds for each sync',
   () => {
     expect(sim('lasting', '--seeds', '1', '--first-seed', '258803995311').status).toBe(0);

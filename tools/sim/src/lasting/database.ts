@@ -45,7 +45,8 @@ export class LinkedDatabase {
       ) as T;
     const { index, queue, items } = store;
     const calls = overLink({
-      ...(store.identify !== undefined && { identify: store.identify }),
+      // With a history, the nodes keep checking the store during the fault.
+      identify: async () => ({ id: 'main', description: 'the database', history: 'first' }),
       load: store.load.bind(store),
       ...(store.read !== undefined && { read: store.read.bind(store) }),
       save: store.save.bind(store),

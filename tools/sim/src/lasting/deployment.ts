@@ -140,7 +140,7 @@ function mount(root: FileSystem, replica: FileSystem): FileSystem {
   };
 }
 
-function createLogger(node: string, write: (line: string) => void, bindings: object = {}): Logger {
+export function createLogger(node: string, write: (line: string) => void, bindings: object = {}): Logger {
   const show = (_: string, value: unknown): unknown =>
     value instanceof Error || typeof value === 'bigint' ? messageOf(value) : value;
   const at = (level: string) => (first: object | string, text?: string) => {

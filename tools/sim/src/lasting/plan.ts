@@ -64,6 +64,8 @@ export const hasStoreGroup = (backend: Backend): boolean => backend !== 'databas
 
 /** @throws TypeError if the fixed parameters are unknown, or don't fit together. */
 export function drawPlan(random: RandomStream, size: Size = {}): Plan {
+  if (size.copies === true && Object.keys(size).length > 1)
+    throw new TypeError('--copies takes no other flag.');
   const fixedVictim = choices('victim', [...roles, 'all'] as const, size.victim);
   const victim = size.victim === undefined ? undefined : fixedVictim[0];
   const backendsOf = (fault: FaultName): readonly Backend[] =>

@@ -2,6 +2,7 @@
 import { messageOf } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { type Job, type Outcome, replayCommand } from '../job.ts';
+import { simulateCopies } from './copies/simulate.ts';
 import { Deployment, shardCount, shardsOf } from './deployment.ts';
 import { drawFault } from './faults.ts';
 import { drawPlan, type Plan } from './plan.ts';
@@ -14,6 +15,7 @@ const sampleEveryMs = 500;
 const runMaxMs = 1_800_000;
 
 export async function simulateLasting(job: Job): Promise<Outcome> {
+  if (job.size?.copies === true) return simulateCopies(job);
   const run = new LastingRun(job);
   const { simulation, plan, problems } = run;
   await simulation
