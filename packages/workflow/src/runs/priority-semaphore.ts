@@ -1,4 +1,5 @@
-// A semaphore for one node whose waiters are admitted by priority, and in order of arrival within a priority.
+// A semaphore for one node whose waiters are admitted by priority. Within a priority, the next permit goes to the holder
+// that has the fewest, so that one holder's many requests don't delay the others. Equal holders take turns.
 
 /** A permit of the semaphore, or a position in its queue. */
 export interface Permit {
@@ -13,8 +14,9 @@ export interface Permit {
 
 export class PrioritySemaphore {
   readonly permitsMax: number;
-  /** The callbacks that admit the waiters, by priority. Empty sets are removed. */
-  readonly #queues = new Map<number, Set<() => void>>();
+  /** The callbacks that admit the waiters, by priority and holder, in order of arrival. Empty entries are removed. */
+  readonly #queues = new Map<number, Map<string, Set<() => void>>>();
+  readonly #heldCountByHolder = new Map<string, number>();
   #heldCount = 0;
   #waitingCount = 0;
   #admittedCount = 0;
@@ -37,45 +39,73 @@ export class PrioritySemaphore {
     return this.#admittedCount;
   }
 
-  acquire(priority = 0): Permit {
+  /** @param holder - identifies the requests that share a turn, such as the steps of one run */
+  acquire(priority = 0, holder = ''): Permit {
     let isHeld = this.#heldCount < this.permitsMax;
     let notify = (): void => {};
     const granted = isHeld ? undefined : new Promise<void>((resolve) => (notify = resolve));
     const admit = (): void => {
       isHeld = true;
-      this.#heldCount += 1;
+      this.#countHeld(holder, 1);
       this.#admittedCount += 1;
       notify();
     };
     if (isHeld) admit();
     else {
-      this.#queues.set(priority, (this.#queues.get(priority) ?? new Set()).add(admit));
+      const holders = this.#queues.get(priority) ?? new Map<string, Set<() => void>>();
+      this.#queues.set(priority, holders.set(holder, (holders.get(holder) ?? new Set()).add(admit)));
       this.#waitingCount += 1;
     }
     const release = (): void => {
       if (isHeld) {
         isHeld = false;
-        this.#heldCount -= 1;
+        this.#countHeld(holder, -1);
         this.#admitNext();
-      } else this.#removeWaiter(priority, admit);
+      } else this.#removeWaiter(priority, holder, admit);
       notify();
     };
     return { granted, release };
   }
 
+  #countHeld(holder: string, change: number): void {
+    const count = (this.#heldCountByHolder.get(holder) ?? 0) + change;
+    this.#heldCount += change;
+    if (count === 0) this.#heldCountByHolder.delete(holder);
+    else this.#heldCountByHolder.set(holder, count);
+  }
+
   #admitNext(): void {
-    if (this.#waitingCount === 0) return;
     const priority = Math.max(...this.#queues.keys());
-    const [admit] = this.#queues.get(priority) ?? [];
+    const holders = this.#queues.get(priority);
+    if (holders === undefined) return;
+    const holder = this.#findHolderWithFewest(holders.keys());
+    const waiters = holders.get(holder) ?? new Set();
+    const [admit] = waiters;
     if (admit === undefined) return;
-    this.#removeWaiter(priority, admit);
+    // Move the holder behind the others.
+    holders.delete(holder);
+    holders.set(holder, waiters);
+    this.#removeWaiter(priority, holder, admit);
     admit();
   }
 
-  #removeWaiter(priority: number, admit: () => void): void {
-    const queue = this.#queues.get(priority);
-    if (queue?.delete(admit) !== true) return;
+  /** At most `permitsMax` holders have a permit, so the search ends early however many are waiting. */
+  #findHolderWithFewest(holders: Iterable<string>): string {
+    let [found, fewest] = ['', Infinity];
+    for (const holder of holders) {
+      const count = this.#heldCountByHolder.get(holder) ?? 0;
+      if (count === 0) return holder;
+      if (count < fewest) [found, fewest] = [holder, count];
+    }
+    return found;
+  }
+
+  #removeWaiter(priority: number, holder: string, admit: () => void): void {
+    const holders = this.#queues.get(priority);
+    const waiters = holders?.get(holder);
+    if (holders === undefined || waiters?.delete(admit) !== true) return;
     this.#waitingCount -= 1;
-    if (queue.size === 0) this.#queues.delete(priority);
+    if (waiters.size === 0) holders.delete(holder);
+    if (holders.size === 0) this.#queues.delete(priority);
   }
 }

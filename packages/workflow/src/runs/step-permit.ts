@@ -6,15 +6,17 @@ import type { Permit, PrioritySemaphore } from './priority-semaphore.ts';
 
 export class StepPermit {
   readonly #semaphore: PrioritySemaphore;
+  readonly #runId: string;
   #permit: Permit | undefined;
 
-  constructor(semaphore: PrioritySemaphore) {
+  constructor(semaphore: PrioritySemaphore, runId: string) {
+    this.#runId = runId;
     this.#semaphore = semaphore;
   }
 
   /** Requests the permit unless it is already held or requested. Returns undefined if it was free. */
   acquire(priority: number): Promise<void> | undefined {
-    return (this.#permit ??= this.#semaphore.acquire(priority)).granted;
+    return (this.#permit ??= this.#semaphore.acquire(priority, this.#runId)).granted;
   }
 
   release(): void {
