@@ -7,7 +7,7 @@ import { blockedSendersMax } from './blocked-senders.ts';
 export const backlogMax: number = queueCountMax;
 
 export interface BacklogSurvey {
-  /** The senders whose oldest message has failed and waits for a retry. */
+  /** The senders whose oldest message has failed and waits for a retry, or waits for a newer application version. */
   readonly failingSenders: ReadonlySet<string>;
   /** The number of messages that the other senders may add. */
   readonly freeCount: number;

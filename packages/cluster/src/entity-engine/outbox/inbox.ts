@@ -353,8 +353,8 @@ export class Inbox {
   }
 
   /**
-   * Passes a message to the actor. Resolves with false if the later messages of its sender must wait. Returns false,
-   * without an attempt, if the message needs a newer application version.
+   * Passes a message to the actor. The result is false if the later messages of its sender must wait, which includes
+   * a message that needs a newer application version.
    */
   #deliver(delivery: QueuedDelivery): Promise<boolean> | false {
     const { codec, versions, finalErrors } = this.#context;
@@ -380,12 +380,25 @@ export class Inbox {
     }
     if (decoded === undefined) {
       this.#blockedSendersOf(delivery.source).block(delivery.message.sender, Infinity);
-      return false;
+      return delivery.message.dueMs === 0 && this.#markAsWaiting(delivery);
     }
     const untrack = this.#track(delivery);
     this.#owner.deliver(decoded, delivery);
     this.#onDeliveryOrIdle?.();
     return delivery.handlerReleased.then((error) => this.#onHandlerReleased(delivery, error, untrack));
+  }
+
+  /**
+   * Gives a message a due time that has already passed. That delays nothing, but a full backlog then counts the
+   * messages of its sender against that sender only: see backlog-survey.ts.
+   */
+  async #markAsWaiting({ source, message }: QueuedDelivery): Promise<false> {
+    const { sequence, id, receiver, attempts } = message;
+    const dueMs = Math.min(message.sentMs, Math.floor(this.#context.runtime.wallMs()));
+    await this.#context
+      .queueOf(source)
+      .update(receiver, [{ kind: 'postpone', sequence, id, attempts, dueMs }]);
+    return false;
   }
 
   /** Tracks a delivery that is passed to the actor, until the returned function is called. */
