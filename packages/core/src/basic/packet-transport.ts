@@ -9,7 +9,7 @@ import type { Transport, TransportContext, TransportFeatures } from '../plugin/t
 import type { CapacityUsage } from '../runtime/capacity.ts';
 import type { NodeAddress, PeerIdentity } from '../runtime/node.ts';
 import type { StartOptions, StopOptions, Unsubscribe } from '../runtime/startable.ts';
-import type { Carrier } from './carrier.ts';
+import type { RenewingCarrier } from './renewing-carrier.ts';
 import { Router } from './router.ts';
 import type { BasicTransportSettings } from './transport-options.ts';
 
@@ -20,7 +20,7 @@ type DialFailedListener = (to: NodeAddress, error: ActorError) => void;
 export class PacketTransport implements Transport {
   readonly kind: string;
   readonly supports: TransportFeatures;
-  readonly #carrier: Carrier;
+  readonly #carrier: RenewingCarrier;
   readonly #context: TransportContext;
   readonly #settings: BasicTransportSettings;
   readonly #receivers: ListenerList<ReceiveListener>;
@@ -31,7 +31,7 @@ export class PacketTransport implements Transport {
   #startPromise: Promise<void> | undefined;
   #stopPromise: Promise<void> | undefined;
 
-  constructor(carrier: Carrier, context: TransportContext, settings: BasicTransportSettings) {
+  constructor(carrier: RenewingCarrier, context: TransportContext, settings: BasicTransportSettings) {
     const { kind, frameMaxBytes, authenticated } = settings;
     const onThrown = (err: unknown): void => carrier.warn('a listener threw', { err });
     this.kind = kind;
@@ -85,6 +85,10 @@ export class PacketTransport implements Transport {
 
   onDialFailed(listener: DialFailedListener): Unsubscribe {
     return this.#dialFailedListeners.add(listener);
+  }
+
+  get warnings(): readonly string[] {
+    return this.#carrier.warnings;
   }
 
   capacity(): readonly CapacityUsage[] {

@@ -10,17 +10,17 @@ import { aboutPeer } from '../runtime/logger.ts';
 import { formatAddress, type NodeAddress, type PeerIdentity } from '../runtime/node.ts';
 import type { Timer } from '../runtime/runtime.ts';
 import { messageOf } from '../thrown.ts';
-import type { Carrier } from './carrier.ts';
 import { Dialer } from './dialer.ts';
 import type { Link } from './link.ts';
 import { LinkDriver } from './link-driver.ts';
 import { LinkTable } from './link-table.ts';
 import type { Data, Hello, Packet } from './packets.ts';
+import type { RenewingCarrier } from './renewing-carrier.ts';
 import type { BasicTransportSettings } from './transport-options.ts';
 
 export interface RouterOptions {
   readonly address: NodeAddress;
-  readonly carrier: Carrier;
+  readonly carrier: RenewingCarrier;
   readonly context: TransportContext;
   readonly settings: BasicTransportSettings;
   onFrame(from: PeerIdentity, frame: Uint8Array, lane: Lane): void;

@@ -16,7 +16,10 @@ export interface BasicTransport {
   stop(): unknown;
   /** Sends a packet. The node doesn't wait for it, and treats an error as a lost packet. */
   send(address: string, packet: Uint8Array): unknown;
-  /** Sets the function to call with each packet that arrives. It is called once, before `start`. */
+  /**
+   * Sets the function to call with each packet that arrives. It is first called before `start`. It may instead wait for
+   * the next packet and resolve with it. It is called again after it has resolved with a packet, or has rejected.
+   */
   receive(listener: (packet: Uint8Array | ArrayBuffer) => void): unknown;
   /** The node never calls this method, because each link numbers its packets separately. */
   broadcast?(packet: Uint8Array): unknown;

@@ -98,6 +98,11 @@ export interface Transport extends Startable, Reconfigurable, CapacitySource {
    * @defaultValue unknown, so the other nodes wait for the lease of a crashed node to expire
    */
   isRefused?(address: NodeAddress): Promise<boolean>;
+  /**
+   * Sentences about problems that last, which `cluster.health()` lists among its warnings.
+   * @defaultValue none
+   */
+  readonly warnings?: readonly string[] | undefined;
 }
 
 /**

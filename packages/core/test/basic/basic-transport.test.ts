@@ -22,6 +22,101 @@ async function linkedPair(options?: NodeOptions) {
   return { network, a, b, pass: (ms: number) => network.simulation.advance(ms) };
 }
 
+describe('a receive that returns the next packet', () => {
+  /** Makes `receive` return packets, and reject until the carrier has started. */
+  const override: NodeOptions['override'] = (carrier) => {
+    const packets: unknown[] = [];
+    let [isStarted, wake] = [false, (): void => {}];
+    carrier.receive((packet) => (packets.push(packet), wake()));
+    return {
+      start: (options) => ((isStarted = true), carrier.start(options)),
+      async receive() {
+        if (!isStarted) throw new Error('not started');
+        while (packets.length === 0) await new Promise<void>((resolve) => (wake = resolve));
+        return packets.shift();
+      },
+    };
+  };
+
+  test('gets every frame in order', async () => {
+    const { a, b, pass } = await linkedPair({ override });
+    a.send('b', 'second');
+    await pass(3_000);
+    expect(b.frames).toEqual(['first', 'second']);
+  });
+});
+
+describe('a send that keeps failing', () => {
+  /** Links `a`, whose client stays closed once `close` has been called, with `b`. */
+  async function linkWithClient(listen = { host: 'a', port: 1 }) {
+    const network = new PacketNetwork();
+    const clients: { isClosed: boolean }[] = [];
+    const broker = { isDown: false, close: () => void (clients.at(-1)!.isClosed = true) };
+    const a = await network.start('a', {
+      listen,
+      override(carrier) {
+        const client = clients[clients.push({ isClosed: false }) - 1]!;
+        return {
+          start: (options) => (broker.isDown ? Promise.reject(new Error('REFUSED')) : carrier.start(options)),
+          send: (to, packet) => (client.isClosed || to === 'gone:1' ? fail() : carrier.send(to, packet)),
+          receive: (listener) => carrier.receive((packet) => client.isClosed || listener(packet)),
+        };
+      },
+    });
+    const b = await network.start('b');
+    /** Lets time pass while `a` sends to these hosts every second. */
+    const sendFor = async (seconds: number, ...hosts: string[]): Promise<void> => {
+      for (let left = seconds; left > 0; left -= 1) {
+        for (const host of hosts) a.send(host, 'ping');
+        await network.simulation.advance(1_000);
+      }
+    };
+    await sendFor(1, 'b');
+    return { network, a, b, clients, broker, sendFor };
+  }
+
+  test.each([1, 0])(
+    'makes the node create the transport again at the same address (port %i)',
+    async (port) => {
+      const { a, b, clients, broker, sendFor } = await linkWithClient({ host: 'a', port });
+      broker.close();
+      await sendFor(30, 'b');
+      b.transport.send(a.transport.address(), new TextEncoder().encode('back'), 'user');
+      await sendFor(3, 'b');
+      expect([clients.length, a.frames, a.transport.warnings]).toEqual([2, ['back'], []]);
+    },
+  );
+
+  test('is named in the warnings until a replacement has started and sent', async () => {
+    const { a, b, broker, sendFor } = await linkWithClient();
+    broker.isDown = true;
+    broker.close();
+    await sendFor(100, 'b');
+    expect(a.transport.warnings).toEqual([expect.stringContaining('REFUSED')]);
+    broker.isDown = false;
+    b.frames.length = 0;
+    await sendFor(40, 'b');
+    expect([a.transport.warnings, b.frames.at(-1)]).toEqual([[], 'ping']);
+  });
+
+  test('for one peer alone replaces nothing', async () => {
+    const { a, clients, sendFor } = await linkWithClient();
+    await sendFor(60, 'b', 'gone');
+    expect([clients.length, a.transport.warnings]).toEqual([1, []]);
+  });
+
+  test('creates no transport after the node has stopped', async () => {
+    const { network, a, clients, broker, sendFor } = await linkWithClient();
+    broker.isDown = true;
+    broker.close();
+    await sendFor(30, 'b');
+    await network.simulation.settle(a.transport.stop());
+    const count = clients.length;
+    await network.simulation.advance(120_000);
+    expect([count > 1, clients.length]).toEqual([true, count]);
+  });
+});
+
 describe('the configuration', () => {
   const methods = { start() {}, stop() {}, send() {}, receive() {}, broadcast() {}, address: () => 'a:1' };
   const host = (transport: unknown) => () =>
