@@ -1,6 +1,6 @@
 // Tests that no step runs twice while the store fails the writes of its run, whatever those writes contain.
 
-import { ActorError } from '@actor/core';
+import { ActorError, type StateStore } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { FeedWorld } from './feed-world.ts';
 import { pay, strict, WalletWorld } from './wallet-world.ts';
@@ -23,6 +23,7 @@ const faults: Record<string, Fault> = {
   'is full': (world, isActive) => void (world.isStoreFull = isActive),
   'loses its replies': (world, isActive) => void (world.losesReplies = isActive),
   'throws the errors of its driver': failWrites(new Error('ECONNREFUSED')),
+  'refuses the login': failWrites(new ActorError('ACTOR_UNAUTHENTICATED', 'wrong password')),
   'has no quorum': failWrites(new ActorError('ACTOR_NO_QUORUM', 'no quorum')),
 };
 
@@ -125,7 +126,7 @@ describe.each([1, 2])('with %i stores', (stores) => {
   });
 });
 
-test('a step runs once through an outage of five minutes in which every call has an unknown outcome', async () => {
+test('a step runs once through an outage of four minutes in which every call has an unknown outcome', async () => {
   const world = new World();
   const counts = { steps: 0 };
   const code = strict((run) => run.step('render', countedStep(world, counts, 200_000)));
@@ -134,7 +135,7 @@ test('a step runs once through an outage of five minutes in which every call has
   world.failsCall = () => {
     throw new Error('ECONNRESET');
   };
-  await world.pass(300_000);
+  await world.pass(240_000);
   world.failsCall = () => false;
   await world.settle(run.result({ timeoutMs: 300_000 }));
   expect(counts.steps).toBe(1);
@@ -165,4 +166,91 @@ test('a node stops within stopTimeoutMs although it is repeating a write, and wr
   world.isStoreFull = false;
   await world.pass(60_000);
   expect(world.writes).toHaveLength(writes);
+});
+
+/** Starts a node whose store calls `beforeWrite` with each key that it writes, and its size. */
+function startWithWrites(
+  world: World,
+  code: ReturnType<typeof strict>,
+  beforeWrite: (key: string, bytes: number) => void,
+  options: { stepsMax?: number } = {},
+) {
+  return world.start('a', () => {
+    const inner = world.store('a')();
+    const store: StateStore = {
+      ...inner,
+      save: async (key, value, ...rest) => (beforeWrite(key, value.length), inner.save(key, value, ...rest)),
+      append: async (key, event, ...rest) => (
+        beforeWrite(key, event.length),
+        inner.append(key, event, ...rest)
+      ),
+    };
+    return world.host('a', code, { store: () => store, ...options });
+  });
+}
+
+const down = new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'away', { outcome: 'none' });
+
+test('the waiting steps of a run whose write is repeated hold no permits', async () => {
+  const world = new World();
+  const counts = { steps: 0 };
+  let isLocked = false;
+  const code = strict((run, count) =>
+    Promise.all(ids(Number(count)).map((id) => run.step(id, countedStep(world, counts, 3_000)))),
+  );
+  const failIfLocked = (key: string): void => {
+    if (isLocked && key === 'job/large') throw down;
+  };
+  const runs = await startWithWrites(world, code, failIfLocked, { stepsMax: 5 });
+  await world.settle(runs.get('large').start('20'));
+  await world.pass(2_000);
+  isLocked = true;
+  await world.pass(3_000);
+  await world.settle(runs.get('small').run('1'), 15_000);
+  isLocked = false;
+  await world.settle(runs.get('large').result());
+  expect(counts.steps).toBe(21);
+});
+
+test('a step that ends while a history page waits for the store runs once', async () => {
+  const world = new World();
+  const counts = { steps: 0 };
+  let untilMs: number | undefined;
+  const code = strict(async (run) => {
+    const fetchAll = async (): Promise<void> => {
+      for (const id of ids(6)) await run.step(id, () => world.sleep(100).then(() => 'x'.repeat(90_000)));
+    };
+    await Promise.all([
+      run.step('charge', countedStep(world, counts, 5_000)),
+      fetchAll(),
+      run.sleep('a moment', 8_000),
+    ]);
+  });
+  const runs = await startWithWrites(world, code, (key) => {
+    const isPage = key.startsWith('workflow-pages-job/');
+    if (isPage) untilMs ??= world.nowMs + 20_000;
+    const fromMs = isPage ? 0 : (untilMs ?? 0) - 19_900;
+    if (world.nowMs > fromMs && world.nowMs < (untilMs ?? 0)) throw down;
+  });
+  await world.settle(runs.get('1').start(''));
+  await world.pass(7_000);
+  runs
+    .get('1')
+    .tell.note('hi')
+    .catch(() => {});
+  await world.pass(120_000);
+  await world.settle(runs.get('1').result());
+  expect([untilMs !== undefined, counts.steps]).toEqual([true, 1]);
+});
+
+test('a run becomes stuck if a custom store always rejects its value with an error of its own', async () => {
+  const world = new World();
+  const code = strict((run) => run.step('render', () => 'x'.repeat(50_000)));
+  const runs = await startWithWrites(world, code, (_, bytes) => {
+    if (bytes > 40_000) throw new Error('the item is too large');
+  });
+  await world.settle(runs.get('1').start(''));
+  await world.pass(3_600_000);
+  const status = await world.settle(runs.get('1').status());
+  expect(status).toMatchObject({ state: 'stuck', error: { code: 'WORKFLOW_CRASHES' } });
 });

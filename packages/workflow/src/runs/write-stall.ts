@@ -17,6 +17,8 @@ interface WritingRun {
   readonly isWriting: boolean;
   /** True if the run is about to move or stop. */
   readonly isStopping: boolean;
+  /** Makes the steps that have not started release their permits and slots. They start after the write. */
+  withdrawWaitingSteps(): void;
 }
 
 export class WriteStall implements WriteRepeater {
@@ -54,6 +56,8 @@ export class WriteStall implements WriteRepeater {
     if (!run.isWriting) return mustRepeat;
     this.#isReloadDue = !mustRepeat;
     if (!mustRepeat) return false;
+    // Other runs must not wait for this write.
+    run.withdrawWaitingSteps();
     const nowMs = this.#runtime.monotonicMs();
     if (this.#failingSinceMs === undefined)
       run.log.warn({ err: error }, 'failed to store a run; the write is repeated so that no step runs twice');

@@ -20,6 +20,8 @@ export interface RepeatingHolder {
 }
 
 const backoff: Backoff = { minMs: 250, maxMs: 4_000 };
+/** How long a write is repeated after errors that don't say whether they will pass. They may be caused by the value. */
+const unexplainedFailureMaxMs = 300_000;
 
 /**
  * Calls the store, and repeats a failed call for as long as the entity needs it, but not after the entity has stopped.
@@ -43,11 +45,16 @@ async function repeat<T>(
   mayRepeat: () => boolean,
 ): Promise<T> {
   let mayBeApplied = false;
+  let unexplainedSinceMs: number | undefined;
   for (let failures = 1; ; failures += 1) {
     try {
       return await call();
     } catch (error) {
-      const isRepeated = mayRepeat() && mayPass(error) && repeater.mustRepeat(error);
+      const [failure, nowMs] = [classify(error), runtime.monotonicMs()];
+      unexplainedSinceMs = failure === 'unexplained' ? (unexplainedSinceMs ?? nowMs) : undefined;
+      const mayPass =
+        failure !== 'permanent' && nowMs - (unexplainedSinceMs ?? nowMs) < unexplainedFailureMaxMs;
+      const isRepeated = mayPass && mayRepeat() && repeater.mustRepeat(error);
       if (isRepeated) await pause(runtime, backoffMs(backoff, failures), repeater.stopped);
       if (!isRepeated || repeater.stopped.aborted || !mayRepeat())
         throw mayBeApplied && isActorError(error) ? withUnknownOutcome(error) : error;
@@ -56,8 +63,12 @@ async function repeat<T>(
   }
 }
 
-/** Returns true for an outage, and for a full store, in which an operator can free space. A value that is too large never fits. */
-function mayPass(error: unknown): boolean {
+/** An outage is `transient`, and so are a full store and a refused login, which an operator can repair. */
+function classify(error: unknown): 'transient' | 'unexplained' | 'permanent' {
+  if (!isActorError(error)) return 'unexplained';
   const { store, isStoreOutage, isValueTooLarge } = storeDetails(error);
-  return isStoreOutage === true || (store === 'full' && isValueTooLarge !== true);
+  if (isValueTooLarge === true) return 'permanent';
+  if (isStoreOutage === true || store === 'full' || error.code === 'ACTOR_UNAUTHENTICATED')
+    return 'transient';
+  return store === 'unavailable' ? 'unexplained' : 'permanent';
 }
