@@ -50,8 +50,8 @@ const feed = durable(Feed, {
 export class FeedWorld extends World {
   readonly #stores: number;
 
-  constructor(stores = 1) {
-    super({ hasOutbox: true });
+  constructor(stores = 1, { hasRaft = false } = {}) {
+    super({ hasOutbox: true, hasRaft });
     this.#stores = stores;
   }
 

@@ -141,6 +141,57 @@ test('a step runs once through an outage of four minutes in which every call has
   expect(counts.steps).toBe(1);
 });
 
+test('a run gets an outbox message although the store applies its write after its timeout', async () => {
+  // Without a consensus, each load has a new epoch, which fences the write.
+  const world = new FeedWorld(1, { hasRaft: true });
+  const run = (await world.boot(strict((one) => one.until('note').then(() => 'read'))))!;
+  await world.settle(run.start(''));
+  await world.pass(1_000);
+  const late = new Promise<() => unknown>((resolve) => {
+    world.replacesNextWrite = (write) => new Promise(() => resolve(write));
+  });
+  await world.send({ empty: 1 });
+  const write = await world.settle(late);
+  const loads = world.loads.length;
+  // If the run is reloaded, the write arrives before the run has read its queue again.
+  world.failsCall = () => {
+    if (world.loads.length > loads) void Promise.allSettled([write()]);
+    return false;
+  };
+  // The calls keep the run in memory.
+  for (let left = 3; left > 0; left -= 1) {
+    await world.settle(run.status({ timeoutMs: 60_000 }));
+    await world.pass(5_000);
+  }
+  expect(await world.settle(run.status())).toMatchObject({ state: 'done' });
+});
+
+test("a run doesn't become stuck while the store loses the replies to the start of its step", async () => {
+  const world = new World();
+  const counts = { steps: 0 };
+  const code = strict((run) => run.step('render', countedStep(world, counts, 10)));
+  const run = (await world.node('a', code)).get('1');
+  world.losesReplies = true;
+  const result = run.run('', { timeoutMs: Infinity });
+  await world.pass(120_000);
+  world.losesReplies = false;
+  await world.settle(result);
+  expect(counts.steps).toBe(1);
+});
+
+test("a step runs once after a write whose outcome is unknown, although the store's error is not retryable", async () => {
+  const world = new World();
+  const counts = { steps: 0 };
+  const code = strict((run) => run.step('render', countedStep(world, counts, 2_000)));
+  const run = (await world.node('a', code)).get('1');
+  await world.settle(run.start(''));
+  await world.pass(1_000);
+  world.replacesNextWrite = () =>
+    Promise.reject(new ActorError('ACTOR_STORAGE_IO', 'reset', { outcome: 'unknown' }));
+  await world.settle(run.result({ timeoutMs: 300_000 }));
+  expect(counts.steps).toBe(1);
+});
+
 test('a run without a step in progress fails a call at once instead of repeating its write', async () => {
   const world = new World();
   const run = (

@@ -50,6 +50,8 @@ export class World {
   isStoreFull = false;
   /** While true, the store applies the writes of runs, but their replies are lost. */
   losesReplies = false;
+  /** If set, it is called instead of the next write of a run, which it can perform. */
+  replacesNextWrite: ((write: () => unknown) => Promise<unknown>) | undefined;
   /** The maximum random latency that is added to the base latency of 1 ms for each store call. */
   storeMs = 0;
   readonly #nodes = new Map<string, { cluster: ClusterManager; runtime: SimulatedRuntime; port: number }>();
@@ -267,6 +269,11 @@ export class World {
             const call = () =>
               (Reflect.get(target, name) as (...all: unknown[]) => unknown).apply(target, given);
             const isChange = ['save', 'append', 'update'].includes(name) && isWatched;
+            const replacement = isChange ? this.replacesNextWrite : undefined;
+            if (replacement !== undefined) {
+              this.replacesNextWrite = undefined;
+              return replacement(call);
+            }
             if (isChange && this.losesReplies) {
               await call();
               throw new ActorError('ACTOR_STORAGE_IO', 'cut', { outcome: 'unknown', retryable: true });

@@ -1,6 +1,7 @@
 // Decides what a run does while the store fails its writes. The cluster repeats a failed write for as long as a reload
-// would repeat a step. A request that waited for that write would block the mailbox, and its caller would get a timeout
-// instead of the store's error. So once the outage looks lasting, the run is stalled, and such requests fail at once.
+// would repeat a step, or could miss the write because the store applies it late. A request that waited for that write
+// would block the mailbox, and its caller would get a timeout instead of the store's error. So once the outage looks
+// lasting, the run is stalled, and such requests fail at once.
 
 import { ActorError, isActorError, type Logger, type Runtime, storeFailureOf } from '@actor/core';
 import { storeDetails, type WriteRepeater } from '@actor/core/internal';
@@ -21,6 +22,9 @@ interface WritingRun {
   withdrawWaitingSteps(): void;
 }
 
+const isUnconfirmed = (error: unknown): boolean =>
+  storeDetails(error).isStoreOutage === true && (!isActorError(error) || error.outcome === 'unknown');
+
 export class WriteStall implements WriteRepeater {
   readonly #run: WritingRun;
   readonly #runtime: Runtime;
@@ -31,6 +35,8 @@ export class WriteStall implements WriteRepeater {
   #abortController: AbortController | undefined;
   #isClosed = false;
   #isReloadDue = false;
+  /** True if an outage has left the outcome of an attempt of the current write unknown. */
+  #mayBeApplied = false;
 
   constructor(run: WritingRun, runtime: Runtime) {
     this.#run = run;
@@ -52,7 +58,11 @@ export class WriteStall implements WriteRepeater {
 
   mustRepeat(error: unknown): boolean {
     const run = this.#run;
-    const mustRepeat = !this.#isClosed && run.wouldRepeatStep;
+    this.#mayBeApplied ||= run.isWriting && isUnconfirmed(error);
+    // A reload on this node has the same epoch, so it doesn't fence a late write. The run would never see the messages
+    // that the write consumes. A run that moves gets a new epoch.
+    const mayMissWrite = this.#mayBeApplied && !run.isStopping;
+    const mustRepeat = !this.#isClosed && (run.wouldRepeatStep || mayMissWrite);
     if (!run.isWriting) return mustRepeat;
     this.#isReloadDue = !mustRepeat;
     if (!mustRepeat) return false;
@@ -70,7 +80,7 @@ export class WriteStall implements WriteRepeater {
   /** Records that the run's write has succeeded. */
   end(): void {
     this.#error = this.#failingSinceMs = undefined;
-    this.#isReloadDue = false;
+    this.#isReloadDue = this.#mayBeApplied = false;
   }
 
   /** Ends the repeats, because the run has stopped. */
