@@ -7,6 +7,9 @@ const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 /** Ends a command that hangs. Vitest can't interrupt a synchronous test, so its own timeout must not be shorter. */
 export const timeoutMs = 20 * 60_000;
 
+/** Features of the ledger simulation that are newer than its pinned seeds, and would change what those seeds do. */
+export const newerLedgerFeatures = 'outages,interceptors,job-queues';
+
 interface CommandResult {
   readonly status: number | null;
   readonly stdout: string;

@@ -5,7 +5,7 @@ import { type Execution, Ledger, type RunRecord } from '../src/ledger/ledger.ts'
 import { completionsOf } from '../src/ledger/model.ts';
 import type { Block, Release, Step } from '../src/ledger/program.ts';
 import { checkRun } from '../src/ledger/verdict.ts';
-import { sim, timeoutMs } from './command.int.ts';
+import { newerLedgerFeatures, sim, timeoutMs } from './command.int.ts';
 
 const ledgerSim = (...args: readonly string[]): ReturnType<typeof sim> =>
   sim('ledger', '--workers', '1', ...args);
@@ -14,7 +14,7 @@ const release: Release = { version: 1, isStrict: false, hasRenames: false, hasRe
 
 describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
   test('the ledger simulation passes and prints a count for each kind of event', () => {
-    const { status, stdout } = ledgerSim('--seeds', '6');
+    const { status, stdout } = ledgerSim('--seeds', '6', '--without', newerLedgerFeatures);
     expect(stdout).toMatch(/^6 seeds, 0 failed\./m);
     for (const what of [
       'effects',
@@ -44,6 +44,8 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
       '8',
       '--seeds',
       '5',
+      '--without',
+      newerLedgerFeatures,
     );
     expect(stdout).toMatch(/^5 seeds, 0 failed\./m);
     for (const what of [
@@ -52,6 +54,25 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
       'steps that do not await their calls',
       'calls that the function does not await',
       'undos whose refusals are caught',
+    ])
+      expect(stdout).toMatch(new RegExp(`^ +[1-9]\\d* ${what}$`, 'm'));
+    expect(status).toBe(0);
+  });
+
+  test.each([
+    ["today's code", []],
+    ['a deploy from a5a7a689 and its rollback', ['--release', 'a5a7a689']],
+  ])('with %s, the ledger simulation passes outages, rejected messages and queued jobs', (_, args) => {
+    const { status, stdout } = ledgerSim('--first-seed', '7', '--seeds', '6', ...args);
+    expect(stdout).toMatch(/^6 seeds, 0 failed\./m);
+    for (const what of [
+      'long store outages',
+      'steps during which a write of their node failed',
+      'rejected outbox messages, by an async interceptor',
+      'rejected plain messages, by an async interceptor',
+      'batched jobs with the outcome unknown',
+      'unbatched jobs with the outcome stored',
+      'calls of a bystander that succeeded during a fault',
     ])
       expect(stdout).toMatch(new RegExp(`^ +[1-9]\\d* ${what}$`, 'm'));
     expect(status).toBe(0);

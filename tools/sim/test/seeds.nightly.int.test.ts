@@ -1,7 +1,7 @@
 // Simulation tests that need many runs or long ones.
 import { describe, expect, test } from 'vitest';
 import type { Outcome } from '../src/job.ts';
-import { sim, timeoutMs } from './command.int.ts';
+import { newerLedgerFeatures, sim, timeoutMs } from './command.int.ts';
 
 const outcomes = (stdout: string): readonly Outcome[] =>
   stdout
@@ -82,7 +82,7 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
           '--first-seed',
           seed,
           '--without',
-          'strict,deadlines,outbox-cancels,end-notices',
+          `strict,deadlines,outbox-cancels,end-notices,${newerLedgerFeatures}`,
         ).stdout,
       ).toMatch(/^1 seeds, 0 failed\./m);
     },

@@ -6,6 +6,7 @@ import type { Workflows } from '@actor/workflow';
 import type { Messages } from './interpreter.ts';
 import { deadlineReason, type Ledger, type RunRecord } from './ledger.ts';
 import { recoveryMs } from './provider.ts';
+import { untilStored } from './store-outages.ts';
 
 interface DeadlineWatchOptions {
   readonly ledger: Ledger;
@@ -52,8 +53,13 @@ async function checkEnforced(
   const page = await runs.find({ limit: 1_000 }).catch(() => undefined);
   const row = page?.items.find(({ id }) => id === run.id);
   const wasIdle = row !== undefined && row.state !== 'running' && row.since.getTime() < earliestMs;
-  const { state, sinceMs, cancelled } = await runs.get(run.id ?? run.path).status({ timeoutMs: Infinity });
-  if (state === 'done' ? sinceMs > latestMs : state !== 'new' && cancelled === undefined)
+  const askedMs = ledger.nowMs;
+  const { state, sinceMs, cancelled } = await untilStored({ ledger, runtime }, () =>
+    runs.get(run.id ?? run.path).status({ timeoutMs: Infinity }),
+  );
+  // A run that can't write reports its stored status.
+  const mustBeCancelled = state !== 'new' && !ledger.wasDisruptedSince(askedMs, 'store');
+  if (state === 'done' ? sinceMs > latestMs : mustBeCancelled && cancelled === undefined)
     ledger.violate('deadline', run, `The run is ${state}, although it has missed its deadline.`);
   if (cancelled !== deadlineReason) return;
   ledger.count('runs cancelled by their deadline');

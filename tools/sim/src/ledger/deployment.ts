@@ -1,7 +1,13 @@
 // The simulated nodes: a gateway that never fails and only calls runs, and the workers that execute them.
 // Workers are crashed, restarted and redeployed, one action at a time.
 import type { ClusterManager, EntityHandle } from '@actor/cluster';
-import { type Logger, silentLogger, type StateStore, type TransportFactory } from '@actor/core';
+import {
+  type Logger,
+  silentLogger,
+  type StateStore,
+  type StateStoreFactory,
+  type TransportFactory,
+} from '@actor/core';
 import {
   FaultNetwork,
   type RandomStream,
@@ -12,23 +18,30 @@ import {
 import { memory, memoryFabric } from '@actor/transport-memory';
 import type { StuckRun, Workflows } from '@actor/workflow';
 import { ReplicaCheck } from '../replica-check.ts';
+import { Errand, hostErrands, runErrands } from './bystander.ts';
 import { CallSites } from './call-sites.ts';
 import { Database } from './database.ts';
 import { currentEngine, type Engine } from './engine.ts';
 import { endsOnRelease } from './features.ts';
 import { Feed, hostFeeds } from './feeds.ts';
 import { type Messages, Payment, paymentWorkflow } from './interpreter.ts';
-import type { Ledger } from './ledger.ts';
+import { JobProducer } from './job-producer.ts';
+import { hostJobs, openJobQueues } from './job-workflows.ts';
+import type { Ledger, RunRecord } from './ledger.ts';
 import { Clerk, createClerk, OutboxSender } from './outbox-sender.ts';
 import type { Release } from './program.ts';
 import { Provider } from './provider.ts';
 import { createPurse } from './purse.ts';
-import type { Action, NodeAction, Settings } from './scenario.ts';
+import { RepeatCheck, type Worker } from './repeat-check.ts';
+import { type Action, longKeepMs, type NodeAction, type Settings } from './scenario.ts';
+import { Screening } from './screening.ts';
+import { StoreOutages } from './store-outages.ts';
 import { createTeller } from './teller.ts';
 
 interface Process {
   readonly cluster: ClusterManager;
   readonly runtime: SimulatedRuntime;
+  readonly worker: Worker;
 }
 
 /**
@@ -48,7 +61,11 @@ export class Deployment {
     readonly outbox: OutboxSender | undefined;
     readonly feeds: EntityHandle<typeof Feed> | undefined;
   };
+  readonly jobs: JobProducer | undefined;
+  readonly screening: Screening | undefined;
   readonly #simulation: Simulation;
+  readonly #outages: StoreOutages;
+  readonly #repeats: RepeatCheck;
   readonly #addressRandom: RandomStream;
   readonly #ledger: Ledger;
   readonly #settings: Settings;
@@ -88,6 +105,8 @@ export class Deployment {
     this.#settings = settings;
     this.#release = this.#newest = settings.firstRelease;
     this.#onStuck = onStuck;
+    this.#outages = new StoreOutages(simulation, ledger);
+    this.#repeats = new RepeatCheck(ledger);
     this.#provider = new Provider(ledger);
     const conditions = { delayMinMs: 0.1, delayMeanMs: simulation.random('network').pick([0.2, 2, 10]) };
     const network = new FaultNetwork({ seed: simulation.seed, conditions });
@@ -104,6 +123,15 @@ export class Deployment {
         : new OutboxSender(cluster.entities(Clerk), [clerkDatabase, this.#database], runtime);
     const feeds = settings.hasFeeds ? cluster.entities(Feed) : undefined;
     this.gateway = { runs: engine.workflow.workflows(cluster, Payment), runtime, outbox, feeds };
+    const queues = settings.hasJobs ? openJobQueues(cluster, engine) : undefined;
+    const [random, hasShortKeep] = [simulation.random('jobs'), settings.keepMs < longKeepMs];
+    this.jobs = queues && new JobProducer({ queues, engine, ledger, runtime, random, hasShortKeep });
+    if (settings.hasInterceptors)
+      this.screening = new Screening({ ...this.gateway, simulation, ledger, repeats: this.#repeats });
+    if (settings.hasBystander) {
+      const isFaulty = (): boolean => this.#outages.isActive || this.screening?.isActive === true;
+      void runErrands({ errands: engine.workflow.workflows(cluster, Errand), ledger, runtime, isFaulty });
+    }
     this.#queue = Promise.all([cluster.start(), ...this.#workers.map((node) => this.#startWorker(node))]);
   }
 
@@ -114,12 +142,14 @@ export class Deployment {
 
   act(action: Action & NodeAction): void {
     if (action.kind === 'lost-write') this.#losesWrite = true;
+    else if (action.kind === 'outage') this.#outages.start(action);
     else this.#queue = this.#queue.then(() => this.#perform(action));
   }
 
   /** Stops injecting faults, and redeploys the newest version if it was rolled back. */
   async heal(): Promise<void> {
     await this.#queue;
+    if (this.#outages.isActive) await this.#outages.untilEnded();
     this.#losesWrite = false;
     if (this.#engine.isReleased && !endsOnRelease(this.#simulation.seed))
       await this.#switchTo(currentEngine, 10);
@@ -134,7 +164,7 @@ export class Deployment {
     for (const name of Object.keys(counts)) this.#ledger.count(`seeds with ${name}`);
   }
 
-  async #perform(action: Action & Exclude<NodeAction, { kind: 'lost-write' }>): Promise<void> {
+  async #perform(action: Action & Exclude<NodeAction, { kind: 'lost-write' | 'outage' }>): Promise<void> {
     if (action.kind === 'deploy') return this.#deploy(action.release, action.forMs);
     if (!('node' in action))
       return this.#switchTo(action.kind === 'upgrade' ? currentEngine : this.#firstEngine, action.forMs);
@@ -147,7 +177,7 @@ export class Deployment {
         this.#ledger.note(undefined, `${node} crashes`);
         this.#ledger.count('crashes');
         this.#kill(node);
-        resolve(this.#ledger.disrupt());
+        resolve(this.#ledger.disrupt('node'));
       };
       const timer = this.#simulation.after(action.atWrite ? writeWaitMs : 0, crash);
       this.#crashAtWrite = { node, crash };
@@ -181,7 +211,7 @@ export class Deployment {
   }
 
   async #restart(node: string, downMs: number): Promise<void> {
-    const recovered = this.#ledger.disrupt();
+    const recovered = this.#ledger.disrupt('node');
     this.#ledger.note(undefined, `${node} begins to stop`);
     this.#ledger.count('restarts');
     const hasBoundStores =
@@ -199,7 +229,9 @@ export class Deployment {
   }
 
   async #stop(node: string): Promise<void> {
-    await this.#processes.get(node)?.cluster.stop();
+    const process = this.#processes.get(node);
+    if (process !== undefined) process.worker.isStopping = true;
+    await process?.cluster.stop();
     this.#ledger.note(undefined, `${node} has stopped`);
     this.#kill(node);
   }
@@ -210,7 +242,9 @@ export class Deployment {
     this.#losesWrite = false;
     this.#ledger.note(undefined, `${node} loses the response to a write`);
     this.#ledger.count('lost writes');
-    this.#ledger.disrupt()();
+    const worker = this.#processes.get(node)?.worker;
+    if (worker !== undefined) worker.failedWriteMs = this.#ledger.nowMs;
+    this.#ledger.disrupt('store')();
     return 'lost';
   }
 
@@ -222,7 +256,7 @@ export class Deployment {
   async #startWorker(node: string, afterMs = 0, main = this.#database): Promise<void> {
     await new Promise<void>((resolve) => this.#simulation.after(afterMs, resolve));
     const engine = this.#engine;
-    const { cluster, runtime } = this.#spawn(node, engine);
+    const { cluster, runtime, worker } = this.#spawn(node, engine);
     const { store, outbox, teller, keepMs, stepsMax, stopTimeoutMs } = this.#settings;
     const environment = {
       engine,
@@ -231,12 +265,19 @@ export class Deployment {
       provider: this.#provider,
       sites: this.#sites,
       runtime,
+      worker,
+      repeats: this.#repeats,
+      onStep: (run: RunRecord, stepMs: number) => this.screening?.onStep(run, stepMs),
       release: this.#release,
     };
     this.#ledger.recordRelease(node, this.#release);
-    const database = (): StateStore => main.connect(node, runtime, outbox !== 'none' || teller !== 'none');
+    const watched = (one: StateStore): StateStore =>
+      this.#outages.inject(this.#settings.hasRaft ? this.#repeats.observe(one, worker) : one, worker);
+    const database = (): StateStore =>
+      watched(main.connect(node, runtime, outbox !== 'none' || teller !== 'none'));
+    const replicated: StateStoreFactory = (context) => watched(engine.cluster.replicatedState()(context));
     const otherDatabase = (): StateStore => this.#otherDatabase.connect(node, runtime, true);
-    const runStore = store === 'replicated' ? engine.cluster.replicatedState() : database;
+    const runStore = store === 'replicated' ? replicated : database;
     engine.workflow.workflows(cluster, paymentWorkflow(environment, this.#settings.deadlineMs), {
       store: runStore,
       keepMs,
@@ -254,6 +295,8 @@ export class Deployment {
       cluster.entities(createTeller(engine, this.#ledger), options);
       cluster.entities(createPurse(engine, this.#ledger), options);
     }
+    if (this.#settings.hasJobs) hostJobs(cluster, environment, { store: runStore, keepMs, stopTimeoutMs });
+    if (this.#settings.hasBystander) hostErrands(cluster, engine, otherDatabase);
     await cluster.start();
     this.#ledger.note(undefined, `${node} has started`);
   }
@@ -264,6 +307,7 @@ export class Deployment {
     const runtime = simulation.runtime(node);
     const disk = this.#disks.get(node) ?? new SimulatedFiles({ simulation, node });
     this.#disks.set(node, disk);
+    const worker = { runtime, engine };
     const cluster = new engine.cluster.ClusterManager({
       clusterName: 'ledger',
       nodeName: node,
@@ -274,12 +318,13 @@ export class Deployment {
       transport: this.#transport,
       joinAddresses: ['gateway', ...this.#workers].map((host) => ({ host, port: 1 })),
       logger: this.#logger({}),
+      ...(this.screening && { interceptors: [this.screening.createInterceptor(worker)] }),
       ...(this.#settings.hasRaft && {
         consensus: this.#replicas.observe(raft({ storage: fileStorage({ dir: 'data', segmentBytes }) })),
       }),
     });
-    this.#processes.set(node, { cluster, runtime });
-    return { cluster, runtime };
+    this.#processes.set(node, { cluster, runtime, worker });
+    return { cluster, runtime, worker };
   }
 
   /** Returns a logger that notices when a run reports messages that it never consumed. */

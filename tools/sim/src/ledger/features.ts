@@ -31,6 +31,7 @@ export const features = [
   'asks',
   'batches',
   'enqueues',
+  'job-queues',
   'retries',
   'cancels',
   'short-keep',
@@ -48,6 +49,8 @@ export const features = [
   'restarts',
   'crashes',
   'lost-writes',
+  'outages',
+  'interceptors',
   'raft',
 ] as const;
 
@@ -74,6 +77,9 @@ const shares: Partial<Record<Feature, number>> = {
   unawaited: 0.8,
   refusals: 0.8,
   deadlines: 0.3,
+  'job-queues': 0.5,
+  outages: 0.5,
+  interceptors: 0.4,
   raft: 0.2,
 };
 
@@ -91,7 +97,7 @@ export function parseFeatures(list: string): readonly Feature[] {
 export const endsOnRelease = (seed: number): boolean =>
   new RandomStream(seed).fork('last engine').chance(0.5);
 
-/** Returns the features of a seed. Leaving one out doesn't change whether the seed has the others. */
+/** Returns the features of a seed. Leaving one out changes only those that depend on it. */
 export function drawFeatures(seed: number, { without = [], strict = false, release }: Size): Features {
   const random = new RandomStream(seed).fork('features');
   // Some bugs need six or more features together, which a probability of one half per feature would rarely
@@ -100,6 +106,8 @@ export function drawFeatures(seed: number, { without = [], strict = false, relea
   const isDrawn = (feature: Feature): boolean =>
     (strict && feature === 'strict') || random.fork(feature).chance(shares[feature] ?? share);
   const drawn = new Set(features.filter((feature) => isDrawn(feature) && !without.includes(feature)));
+  // The rejection of an outbox message is the hardest case for a run.
+  if (drawn.has('interceptors') && !without.includes('outbox')) drawn.add('outbox');
   if (!drawn.has('strict')) drawn.delete('adds-strict');
   // Only a strict run can call entities.
   if (!drawn.has('strict') || drawn.has('adds-strict')) drawn.delete('calls');

@@ -10,6 +10,7 @@ import type {
   Run,
   RunStepContext,
   RunUndoContext,
+  StepContext,
   StepOptions,
   UndoContext,
   Workflow,
@@ -40,6 +41,7 @@ import { racesMax, retriesOf, slowTimeoutMs, type Statement, statementsOf } from
 import { type Step, type Try, turnsOf } from './program.ts';
 import { declinedCode, injected, loopErrors, type Provider, receiptOf, recoveryMs } from './provider.ts';
 import { checkCredits, creditAfter, meetRefusals, type Payer, tip } from './purse.ts';
+import type { RepeatCheck, Worker } from './repeat-check.ts';
 import { Teller } from './teller.ts';
 
 /** The state that one round passes to the next. */
@@ -48,8 +50,8 @@ interface Carried extends Pick<Execution, 'results' | 'messages' | 'lateMessages
 }
 
 /**
- * The protocol of the simulated workflow. The input is the run's path in the ledger, followed in the second
- * round by a line with `Carried` as JSON.
+ * The protocol of the simulated workflow. The input is the run's path in the ledger, followed by any number
+ * of spaces or, in the second round, by a line with `Carried` as JSON.
  */
 export const Payment = protocol('payment', {
   run: ask<string, string>(),
@@ -66,6 +68,8 @@ type Received =
       reply(text: string): void;
     };
 
+export const storeKeyOf = ({ id, path }: RunRecord): string => `${Payment.name}/${id ?? path}`;
+
 export const replyTo = (id: string, replyBytes: number): string => id.padEnd(replyBytes);
 
 export interface Environment {
@@ -74,6 +78,10 @@ export interface Environment {
   readonly provider: Provider;
   readonly sites: CallSites;
   readonly runtime: SimulatedRuntime;
+  readonly worker: Worker;
+  readonly repeats: RepeatCheck;
+  /** Called when the body of a step starts, with the time that it will take. */
+  readonly onStep: (run: RunRecord, stepMs: number) => void;
   readonly release: Release;
   /** True if each round begins and ends with reads of the tellers. */
   readonly hasReads: boolean;
@@ -124,7 +132,7 @@ class Interpreter {
 
   constructor(environment: Environment, run: Run<Messages>, input: string) {
     const { ledger, release } = environment;
-    const [path = '', json] = input.split('\n');
+    const [path = '', json] = input.trimEnd().split('\n');
     const carried = json === undefined ? undefined : (JSON.parse(json) as Carried);
     const record = ledger.runs.get(path);
     if (record === undefined) throw new Error(`The ledger has no run ${path}.`);
@@ -322,13 +330,24 @@ class Interpreter {
       for (const one of earlier) one.isRecorded = true;
       operation.name = name;
       const work = provider.perform(call, step, context);
+      this.#watch(operation.id, context, work, {
+        isDoomed: failure === 'unstorable' || (failure === 'slow' && run.isRepaired !== true),
+        hasCalls: hasCredits(step),
+      });
+      this.#environment.onStep(run, step.ms);
       return hasCredits(step) ? creditAfter(work, call, context) : work;
     };
     const options: StepOptions<unknown> = {
       retry: retryOptionsOf(step),
       timeoutMs: failure === 'slow' ? slowTimeoutMs : undefined,
       limit: step.isLimited ? limit : undefined,
-      undo: step.undo && ((value, context) => provider.undo(call, step, value, context)),
+      undo:
+        step.undo &&
+        ((value, context) => {
+          const work = provider.undo(call, step, value, context);
+          this.#watch(`${operation.id}/undo`, context, work);
+          return work;
+        }),
     };
     const site = sites.of(step.line);
     const request = (): Promise<unknown> =>
@@ -364,6 +383,27 @@ class Interpreter {
     }
     if (hasCredits(step)) checkCredits(call);
     if (step.unawaited === 'tip') this.#tip(call);
+  }
+
+  /**
+   * Reports an attempt of a step or an undo to the check for repeats.
+   * @param isDoomed - True if the attempt fails although its body returns.
+   */
+  #watch(
+    id: string,
+    context: StepContext,
+    work: Promise<unknown>,
+    { isDoomed = false, hasCalls = false } = {},
+  ): void {
+    const { repeats, worker } = this.#environment;
+    const run = this.#record;
+    const attempt = { step: receiptOf(run, id), worker, storeKey: storeKeyOf(run), context, run, hasCalls };
+    const end = repeats.start(attempt);
+    if (isDoomed) return end('failed');
+    work.then(
+      () => end('succeeded'),
+      () => end('failed'),
+    );
   }
 
   #tip(payer: Payer): void {

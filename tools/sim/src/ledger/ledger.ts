@@ -11,6 +11,7 @@ import type { Block, Failure, MessageName, Release } from './program.ts';
 /** The invariants that a run can violate. tools/sim/README.md describes each one. */
 export type Rule =
   | 'key'
+  | 'repeat'
   | 'result'
   | 'undo'
   | 'calls'
@@ -24,6 +25,8 @@ export type Rule =
   | 'limit'
   | 'deadline'
   | 'notice'
+  | 'job'
+  | 'bystander'
   | 'progress'
   | 'replicas'
   | 'process';
@@ -165,6 +168,10 @@ export interface RunRecord {
   /** The latest status that the operator polled in the final phase. */
   status?: RunStatus;
   wasRetried?: boolean;
+  /** The operator's calls of `retry()`. */
+  readonly retries: { returnedMs?: number }[];
+  /** True if the run's input is so large that its history is stored as events. */
+  isPadded?: boolean;
   /** True until `start(replace)` returns. Until then, a call may still reach the replaced run. */
   isReplacing?: boolean;
   /** All jobs of the run's batch. It is only set if the seed can crash the batch. */
@@ -189,14 +196,35 @@ export interface RunRecord {
   isReused?: boolean;
 }
 
+export type JobForm = 'batched' | 'unbatched';
+
+/** A job of job-workflows.ts. */
+export interface QueuedJob {
+  /** The job's name, which is also its input and its result. */
+  readonly name: string;
+  readonly form: JobForm;
+  /** Only a `quick` job stays in its batch. A `limited` one is never batched. */
+  readonly shape: 'quick' | 'large' | 'flaky' | 'two-steps' | 'limited';
+  readonly stepMs: number;
+  /** The ids under which the job has run, and the keys of its first step. */
+  readonly ids: Set<string>;
+  readonly keys: Set<string>;
+  startedMs?: number;
+  hasReturned?: boolean;
+}
+
 /** The prefix of a violation's line in the event log (`story`). */
 export const violationMark = '!!!';
 
 /** The reason with which the engine cancels a run at its deadline. */
 export const deadlineReason = 'its deadline has passed';
 
+/** What is disrupted: a node is down, or a store fails writes. */
+type Cause = 'node' | 'store';
+
 export class Ledger {
   readonly runs: Map<string, RunRecord> = new Map();
+  readonly jobs: Map<string, QueuedJob> = new Map();
   readonly violations: Violation[] = [];
   /** Counters of events, by name. */
   readonly counts: Record<string, number> = {};
@@ -208,8 +236,7 @@ export class Ledger {
   readonly #clock: () => number;
   /** The release of each worker. */
   readonly #releases = new Map<string, Release>();
-  #disruptions = 0;
-  #disruptedUntilMs = -Infinity;
+  readonly #disruptions: { readonly cause: Cause; untilMs: number }[] = [];
 
   constructor(clock: () => number) {
     this.#clock = clock;
@@ -231,6 +258,7 @@ export class Ledger {
       operations: new Map(),
       executions: [],
       messages: [],
+      retries: [],
       waits: new Map(),
       renames: new Set(),
       cancels: new Set(),
@@ -279,16 +307,14 @@ export class Ledger {
   }
 
   /** Records that a node is down or a write has failed, until the returned function is called. */
-  disrupt(): () => void {
-    this.#disruptions += 1;
-    return () => {
-      this.#disruptions -= 1;
-      this.#disruptedUntilMs = this.nowMs;
-    };
+  disrupt(cause: Cause): () => void {
+    const disruption = { cause, untilMs: Infinity };
+    this.#disruptions.push(disruption);
+    return () => void (disruption.untilMs = this.nowMs);
   }
 
-  wasDisruptedSince(ms: number): boolean {
-    return this.#disruptions > 0 || this.#disruptedUntilMs >= ms;
+  wasDisruptedSince(ms: number, by?: Cause): boolean {
+    return this.#disruptions.some(({ cause, untilMs }) => untilMs >= ms && cause === (by ?? cause));
   }
 }
 

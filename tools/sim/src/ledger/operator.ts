@@ -19,6 +19,7 @@ import {
 import type { OutboxSender } from './outbox-sender.ts';
 import type { Block } from './program.ts';
 import type { RunAction } from './scenario.ts';
+import { isFullStore, untilStored } from './store-outages.ts';
 import { findRemedy } from './strict-verdict.ts';
 import { classifyStuckError, isBlocked, isUnfinished } from './verdict.ts';
 
@@ -40,6 +41,8 @@ const pollMs = 2_000;
  * this many.
  */
 const retriesMax = 20;
+/** A history above 2 kB is written as events, and a smaller one as a whole. */
+const paddedInputBytes = 3_000;
 const noTimeout = { timeoutMs: Infinity };
 
 /** Returns true if the final phase retries stuck runs. */
@@ -185,7 +188,7 @@ export class Operator {
   }
 
   async #poll(run: RunRecord): Promise<void> {
-    const status = await this.#handle(run).status({ timeoutMs: 60_000 });
+    const status = await untilStored(this.#options, () => this.#handle(run).status({ timeoutMs: 60_000 }));
     const hasChanged = status.state !== run.status?.state;
     if (hasChanged) this.#ledger.note(run, `status() says ${status.state}`);
     run.status = status;
@@ -197,7 +200,11 @@ export class Operator {
     if (!this.#options.features.has('strict') || this.#historyReads.has(run)) return;
     this.#historyReads.add(run);
     try {
-      checkHistory(this.#ledger, run, await this.#handle(run).history(noTimeout));
+      checkHistory(
+        this.#ledger,
+        run,
+        await untilStored(this.#options, () => this.#handle(run).history(noTimeout)),
+      );
     } catch (error) {
       this.#ledger.violate('progress', run, `history() failed: ${errorHead(error).message}`);
     }
@@ -207,18 +214,23 @@ export class Operator {
   #start(root: string, how: 'start' | 'run'): void {
     const run = this.#ledger.open(root, root, this.#options.programOf(root));
     run.id = root;
+    const { features, random } = this.#options;
+    const mayPad = features.has('outages') || features.has('interceptors');
+    run.isPadded = mayPad && random.fork(`padding/${root}`).chance(0.5);
+    const input = run.isPadded ? root.padEnd(paddedInputBytes) : root;
     const outbox = how === 'start' ? this.#pickOutbox(root) : undefined;
     if (outbox !== undefined)
       return this.#call(run, 'the start through the outbox', async () => {
-        const onEnd = this.#options.features.has('end-notices') ? 'ended' : undefined;
-        const failure = await outbox.send(root, { start: root, onEnd });
+        const onEnd = features.has('end-notices') ? 'ended' : undefined;
+        const failure = await outbox.send(root, { start: input, onEnd });
         if (failure !== undefined) throw new Error(failure);
         this.#ledger.count('starts through the outbox');
       });
-    this.#call(run, `${how}()`, async (handle) => {
-      if (how === 'start') return handle.start(root, noTimeout).then(() => (run.isStartStored = true));
+    this.#call(run, `${how}()`, async (handle, isRepeat) => {
+      if (isRepeat) this.#allowSecondRun(run);
+      if (how === 'start') return handle.start(input, noTimeout).then(() => (run.isStartStored = true));
       try {
-        this.#observe(run, { state: 'done', result: await handle.run(root, noTimeout) });
+        this.#observe(run, { state: 'done', result: await handle.run(input, noTimeout) });
       } catch (error) {
         const { code } = errorHead(error);
         const { cause } = error as Error;
@@ -239,8 +251,14 @@ export class Operator {
     this.#ledger.count('replacements');
     run.isReplacing = true;
     this.#call(run, 'start(replace)', async (handle) => {
-      await handle.start('replaced', { afterMs: finishMaxMs, ...noTimeout });
-      const { started } = await handle.start(root, { replace: true, ...noTimeout });
+      await untilStored(this.#options, () =>
+        handle.start('replaced', { afterMs: finishMaxMs, ...noTimeout }),
+      );
+      const { started } = await untilStored(this.#options, (isRepeat) => {
+        // A repeated call may replace the run that the failed one has started.
+        run.isReused ||= isRepeat;
+        return handle.start(root, { replace: true, ...noTimeout });
+      });
       run.id = root;
       run.isReplacing = false;
       if (!started)
@@ -265,6 +283,12 @@ export class Operator {
     });
   }
 
+  /** Records that a start is repeated. It starts a second run if the first one is deleted before it arrives. */
+  #allowSecondRun(run: RunRecord): void {
+    const { features } = this.#options;
+    run.isReused ||= features.has('short-keep') || features.has('deletes');
+  }
+
   #mayBeDeleted(run: RunRecord): boolean {
     return run.mayBeErased === true || (this.#options.features.has('short-keep') && mayHaveEnded(run));
   }
@@ -282,14 +306,16 @@ export class Operator {
     // A batch records the starts of a group of jobs in one write. After a crash, a renamed step can make them
     // all stuck, because each may have started.
     const { features } = this.#options;
-    if (features.has('crashes') || features.has('lost-writes')) for (const job of jobs) job.batch = jobs;
+    if (features.has('crashes') || features.has('lost-writes') || features.has('outages'))
+      for (const job of jobs) job.batch = jobs;
     const [first] = jobs;
     if (first === undefined || (isRepeat && jobs.some((job) => this.#mayBeDeleted(job)))) return;
-    // The callers may run a release that lacks `enqueue`.
-    if (features.has('enqueues') && root === 'jobs-2' && Object.hasOwn(runs, 'enqueue'))
-      return isRepeat ? undefined : this.#enqueue(jobs);
+    // The callers may run a release that lacks `enqueue`. job-producer.ts covers the calls that an outage fails.
+    const mayEnqueue = features.has('enqueues') && !features.has('outages') && Object.hasOwn(runs, 'enqueue');
+    if (mayEnqueue && root === 'jobs-2') return isRepeat ? undefined : this.#enqueue(jobs);
     ledger.count(isRepeat ? 'repeated batches' : 'batches');
-    this.#call(first, 'startAll()', async () => {
+    this.#call(first, 'startAll()', async (_, isRetry) => {
+      if (isRetry) for (const job of jobs) this.#allowSecondRun(job);
       const paths = jobs.map(({ path }) => path);
       const ids = await runs.startAll(paths, { key: root, ...noTimeout });
       const mayBeNew = isRepeat && jobs.some((job) => this.#mayBeDeleted(job));
@@ -301,7 +327,7 @@ export class Operator {
     });
   }
 
-  /** Enqueues the jobs concurrently, so that they share a batch. */
+  /** Enqueues the jobs concurrently. Only a release up to a5a7a689 lets them share a batch. */
   #enqueue(jobs: readonly RunRecord[]): void {
     const { ledger, runs } = this.#options;
     for (const job of jobs)
@@ -331,7 +357,7 @@ export class Operator {
     this.#call(run, 'the cancellation through the outbox', async (handle) => {
       await outbox.send(handle.id, { cancel: 'the clerk said so' });
       this.#ledger.count('cancels through the outbox');
-      const status = await handle.status(noTimeout);
+      const status = await untilStored(this.#options, () => handle.status(noTimeout));
       if (isStartStored && status.cancelled === undefined && !['new', 'done'].includes(status.state))
         this.#ledger.violate('cancel', run, `The run has consumed a cancellation, but is ${status.state}.`);
       this.#observe(run, status);
@@ -341,7 +367,12 @@ export class Operator {
   #retry(run: RunRecord): void {
     run.wasRetried = true;
     this.#ledger.count('retries');
-    this.#call(run, 'retry()', async (handle) => this.#observe(run, await handle.retry(noTimeout)));
+    const retry: RunRecord['retries'][number] = {};
+    run.retries.push(retry);
+    this.#call(run, 'retry()', async (handle) => {
+      this.#observe(run, await handle.retry(noTimeout));
+      retry.returnedMs = this.#ledger.nowMs;
+    });
   }
 
   #send(run: RunRecord, name: Message['name'], replyBytes: number): void {
@@ -371,6 +402,8 @@ export class Operator {
           this.#ledger.violate('message', run, `${id} got the reply to another ask.`);
         message.acknowledgedMs = this.#ledger.nowMs;
       } catch (error) {
+        // The message may have been stored or not, and a second call would have another key.
+        if (isFullStore(this.#ledger, error)) return this.#ledger.note(run, `${id} finds the store full`);
         const { code } = errorHead(error);
         // A run stores only 150 kB of replies. A fault can lose the remaining ones, whose callers then get
         // WORKFLOW_DELETED.
@@ -401,11 +434,15 @@ export class Operator {
     if (state === 'cancelled') (run.cancelledBy ??= new Set()).add(error?.message);
   }
 
-  #call(run: RunRecord, call: string, send: (handle: RunHandle<Messages>) => Promise<unknown>): void {
+  #call(
+    run: RunRecord,
+    call: string,
+    send: (handle: RunHandle<Messages>, isRepeat: boolean) => Promise<unknown>,
+  ): void {
     const [ledger, pending] = [this.#ledger, { run, call }];
     ledger.note(run, `${call} begins`);
     this.#pending.add(pending);
-    void send(this.#handle(run))
+    void untilStored(this.#options, (isRepeat) => send(this.#handle(run), isRepeat))
       .then(
         () => ledger.note(run, `${call} returns`),
         (error: unknown) => ledger.violate('progress', run, `${call} failed: ${errorHead(error).message}`),

@@ -5,6 +5,7 @@ import { RandomStream, type TimedFault } from '@actor/core/testkit';
 import type { Feature, Features } from './features.ts';
 import { generateJob, generateProgram } from './generator.ts';
 import { type Block, type MessageName, type Release, statementsOf } from './program.ts';
+import { type Outage, writeFaults } from './store-outages.ts';
 
 /** `pick` chooses the target among the runs that belong to `root` at that moment: 0 is the root itself, or the first job of a batch. */
 export type RunAction = { readonly root: string } & (
@@ -32,9 +33,15 @@ export type NodeAction =
    */
   | { readonly kind: 'crash'; readonly node: number; readonly atWrite: boolean }
   /** The next write is stored, but reports an unknown outcome. */
-  | { readonly kind: 'lost-write' };
+  | { readonly kind: 'lost-write' }
+  | ({ readonly kind: 'outage' } & Outage);
 
-export type Action = TimedFault & (RunAction | NodeAction);
+/** Enqueues a few concurrent jobs: see job-producer.ts. */
+interface WaveAction {
+  readonly kind: 'wave';
+}
+
+export type Action = TimedFault & (RunAction | NodeAction | WaveAction);
 
 export interface Settings {
   /** With Raft there are two workers, and otherwise one. */
@@ -47,6 +54,9 @@ export interface Settings {
   readonly hasReads: boolean;
   /** True if the entities of feeds.ts run in the database of `outbox`. */
   readonly hasFeeds: boolean;
+  readonly hasJobs: boolean;
+  readonly hasInterceptors: boolean;
+  readonly hasBystander: boolean;
   readonly keepMs: number;
   readonly deadlineMs: number | undefined;
   readonly stepsMax: number;
@@ -60,6 +70,7 @@ const faultsMs = 7_000;
 /** About how long a worker needs to restart. A release that is replaced sooner hardly runs. */
 const deployMs = 3_000;
 const orders = 10;
+export const longKeepMs = 86_400_000;
 
 export function drawSettings(seed: number, features: Features): Settings {
   const random = new RandomStream(seed).fork('settings');
@@ -75,7 +86,10 @@ export function drawSettings(seed: number, features: Features): Settings {
       ? new RandomStream(seed).fork('teller').pick(['same-store', 'other-store'] as const)
       : 'none',
     hasFeeds: features.has('feeds') && features.has('outbox') && store === 'database',
-    keepMs: features.has('short-keep') ? keepMs : 86_400_000,
+    hasJobs: features.has('job-queues'),
+    hasInterceptors: features.has('interceptors'),
+    hasBystander: features.has('outages') || features.has('interceptors'),
+    keepMs: features.has('short-keep') ? keepMs : longKeepMs,
     deadlineMs: features.has('deadlines')
       ? new RandomStream(seed).fork('deadline').pick([300, 1_500, 4_000, 12_000])
       : undefined,
@@ -101,10 +115,11 @@ export function drawActions(seed: number, features: Features, hasRelease: boolea
   const deploys = [...drawDeploys(seed, features), ...switches];
   const roots = Array.from({ length: orders }, (_, at) => `order-${at + 1}`);
   if (features.has('batches')) roots.push('jobs-1', 'jobs-2');
+  const faults = [...switches, ...nodeActions(seed, features), ...drawOutages(seed, features, switches)];
   const actions = [
     ...roots.flatMap((root) => runActions(seed, features, root, deploys)),
-    ...switches,
-    ...nodeActions(seed, features),
+    ...faults,
+    ...drawWaves(seed, features, faults),
   ];
   return actions.toSorted((a, b) => a.atMs - b.atMs);
 }
@@ -201,6 +216,30 @@ function drawEngineSwitches(seed: number): readonly Action[] {
     { atMs, forMs: 10, kind: 'upgrade' },
     { atMs: atMs + deployMs + random.below(2 * faultsMs), forMs: 10, kind: 'downgrade' },
   ];
+}
+
+/** In a seed with a release, most outages hit today's code, which runs between the two switches. */
+function drawOutages(seed: number, features: Features, [upgrade]: readonly Action[]): readonly Action[] {
+  const random = new RandomStream(seed).fork('outages');
+  return Array.from({ length: features.has('outages') ? 1 + random.below(2) : 0 }, () => ({
+    kind: 'outage',
+    atMs:
+      (upgrade !== undefined && random.chance(0.7) ? upgrade.atMs + 1_000 : 0) + random.below(faultsMs / 2),
+    forMs: random.chance(0.1) ? 70_000 : random.pick([300, 2_000, 5_000, 12_000]),
+    fault: random.pick(writeFaults),
+    share: random.pick([1, 1, 0.5]),
+  }));
+}
+
+/** Most waves start shortly before or after a fault. */
+function drawWaves(seed: number, features: Features, faults: readonly Action[]): readonly Action[] {
+  const random = new RandomStream(seed).fork('waves');
+  const outages = faults.filter(({ kind }) => kind === 'outage');
+  return Array.from({ length: features.has('job-queues') ? 5 : 0 }, () => {
+    const near = outages.length > 0 && random.chance(0.6) ? outages : faults;
+    const faultMs = near.length > 0 ? random.pick(near).atMs : random.below(faultsMs);
+    return { kind: 'wave', atMs: Math.max(0, faultMs + random.pick([-1_500, -200, -5, 100])), forMs: 0 };
+  });
 }
 
 function nodeActions(seed: number, features: Features): readonly Action[] {

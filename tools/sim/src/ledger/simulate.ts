@@ -5,7 +5,7 @@ import { type Job, type Outcome, replayCommand } from '../job.ts';
 import { watchDeadlines } from './deadline-watch.ts';
 import { Deployment } from './deployment.ts';
 import { currentEngine, loadReleasedEngine } from './engine.ts';
-import { drawFeatures } from './features.ts';
+import { drawFeatures, type Feature } from './features.ts';
 import { driveFeeds } from './feeds.ts';
 import { Ledger, violationMark } from './ledger.ts';
 import { finishMaxMs, hasFinalRetries, Operator } from './operator.ts';
@@ -19,6 +19,21 @@ const aftermathMs = 5_000;
 const lastCallsMs = 20_000;
 const violationsMax = 20;
 const storyMax = 300;
+/** The situations that twenty seeds with a feature are all but certain to produce. */
+const expectedCounts: Partial<Record<Feature, readonly string[]>> = {
+  outages: [
+    'short store outages',
+    'long store outages',
+    'steps during which a write of their node failed',
+    'calls of a bystander that succeeded during a fault',
+  ],
+  interceptors: ['outbox', 'plain'].flatMap((kind) => [
+    `rejected ${kind} messages, by a sync interceptor`,
+    `rejected ${kind} messages, by an async interceptor`,
+    `rejected ${kind} messages, while a step was running`,
+    `rejected ${kind} messages, to a run above 2 kB`,
+  ]),
+};
 
 export async function simulateLedger(job: Job): Promise<Outcome> {
   const { seed } = job;
@@ -51,18 +66,15 @@ export async function simulateLedger(job: Job): Promise<Outcome> {
     if (deadlineMs !== undefined) void watchDeadlines({ ...deployment.gateway, ledger, deadlineMs });
     const { feeds, runtime } = deployment.gateway;
     const fed = feeds && driveFeeds({ feeds, ledger, runtime, random: simulation.random('feeds') });
-    for (const action of actions)
-      simulation.after(action.atMs, () => ('root' in action ? operator.act(action) : deployment.act(action)));
+    for (const action of actions) simulation.after(action.atMs, () => perform(action, operator, deployment));
     await simulation.advance((actions.at(-1)?.atMs ?? 0) + aftermathMs);
     await simulation.settle(deployment.heal(), { withinMs: finishMaxMs });
+    const jobsChecked = deployment.jobs?.finish();
     await simulation.settle(operator.finish(), { withinMs: 10 * finishMaxMs });
     await simulation.settle(operator.checkEndNotices(), { withinMs: finishMaxMs });
-    if (fed !== undefined)
-      await simulation
-        .settle(fed, { withinMs: finishMaxMs })
-        .catch((error: unknown) =>
-          ledger.violate('progress', undefined, `A flooded run never ended: ${messageOf(error)}`),
-        );
+    await expectToEnd(simulation, ledger, fed, 'A flooded run never ended');
+    await expectToEnd(simulation, ledger, jobsChecked, 'A call for a job never returned');
+    await expectToEnd(simulation, ledger, deployment.screening?.idle(), 'A rejected message never failed');
     if (features.has('unawaited')) await simulation.advance(lastCallsMs);
     for (const run of ledger.runs.values()) checkRun(ledger, run, hasFinalRetries(features));
     await simulation.settle(deployment.compareReplicas(), { withinMs: finishMaxMs });
@@ -78,15 +90,34 @@ export async function simulateLedger(job: Job): Promise<Outcome> {
   for (const line of story) simulation.note(line);
   const setup = `Features: ${[...features].join(', ')}. Settings: ${JSON.stringify(settings)}`;
   const { counts } = ledger;
-  const faults = actions.filter((action) => !('root' in action)).length;
+  const faults = actions.filter((action) => !('root' in action) && action.kind !== 'wave').length;
   return {
     job: { ...job, schedule: { faults: actions } },
     traceHash: simulation.traceHash(),
     stats: { virtualMs: Math.round(simulation.nowMs), events: simulation.events, messages: 0, faults },
     counts,
+    expected: [...features].flatMap((feature) => expectedCounts[feature] ?? []),
     failure: describeFailure(job, ledger, setup),
     ...(job.isTold === true && { story }),
   };
+}
+
+function perform(action: Action, operator: Operator, deployment: Deployment): void {
+  if (action.kind === 'wave') deployment.jobs?.enqueueWave();
+  else if ('root' in action) operator.act(action);
+  else deployment.act(action);
+}
+
+async function expectToEnd(
+  simulation: Simulation,
+  ledger: Ledger,
+  work: Promise<void> | undefined,
+  failure: string,
+): Promise<void> {
+  if (work === undefined) return;
+  await simulation
+    .settle(work, { withinMs: finishMaxMs })
+    .catch((error: unknown) => ledger.violate('progress', undefined, `${failure}: ${messageOf(error)}`));
 }
 
 /**
