@@ -338,6 +338,8 @@ export class Activation implements Tenure, MailReceiver {
   async #deleteIfExpired(reply: Delivery, receipts: Iterable<string>, hasStash: boolean): Promise<void> {
     const state = this.keeper;
     if (state === undefined) return;
+    // A repeated write can store a deadline that has passed meanwhile. The entity's next write postpones it.
+    if (this.#actor?.writeRepeater !== undefined && this.#actor.hasBackgroundWork === true) return;
     const isDeleted = await this.#expiryGate?.runExpiryCheck(reply, hasStash, (condition) =>
       this.#host.deleteIf(this, state, receipts, condition),
     );
