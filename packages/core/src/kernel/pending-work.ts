@@ -72,6 +72,12 @@ export class PendingWork {
     waiters.add(waiter);
   }
 
+  /** Drops the calls of `whenDone` and their timers, because the actor has stopped. */
+  cancelWaiters(): void {
+    for (const { timer } of this.#waiters ?? []) timer?.cancel();
+    this.#waiters = undefined;
+  }
+
   #notifyWaiters(): void {
     for (const waiter of this.#waiters ?? []) {
       if (!waiter.isDone()) continue;
