@@ -176,11 +176,16 @@ export interface BatchRunRequest {
   /** The reason for the cancellation, if the caller is cancelling the run. */
   readonly cancels?: string | undefined;
   readonly withView?: boolean | undefined;
+  readonly withStart?: boolean | undefined;
 }
 
 export interface BatchRunReply extends RunStatus {
   /** The run's view, if the request has `withView`. */
   readonly view?: RunView | undefined;
+  /** What the run was started with, if the request has `withStart`. An older release omits it. */
+  readonly start?:
+    | (Pick<WorkflowRunRound, 'token' | 'input'> & Pick<AdoptBatchRunRequest, 'digest'>)
+    | undefined;
 }
 
 export interface AdoptBatchRunRequest {

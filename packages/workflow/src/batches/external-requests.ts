@@ -1,17 +1,23 @@
 // Handles external requests for the id of a run of a batch. If the run is still in its batch, the batch
-// answers status requests. Any other request makes the batch hand the run over, and waits for the handover.
+// answers status requests and a repeated start. Any other request makes the batch hand the run over, and waits for the handover.
 //
 // A caller whose `enqueue` has failed may start the job's id. The batch's entity decides between that start and the batch,
 // which may still be on its way: either the batch is stored and has the job, or it is sealed and never will be.
 
 import { hasEnded } from '../history/history.ts';
-import { type CancelRequest, unwrapReplyError, type BatchRunRequest } from '../messages.ts';
+import {
+  type CancelRequest,
+  unwrapReplyError,
+  type BatchRunReply,
+  type BatchRunRequest,
+  type StartRequest,
+} from '../messages.ts';
 import { isTransient, makeUnknownMessageRetryable } from '../retry-ask.ts';
 import type { RunContext } from '../runs/journal.ts';
 import { type RecheckState, retryStashedLater } from '../runs/recheck.ts';
 import { replyLater, idTakenError } from '../runs/requests.ts';
 import type { Runner } from '../runs/runner.ts';
-import type { RunStatus } from '../status.ts';
+import { requireSameInput } from '../runs/start.ts';
 import { isBatchId, isEnqueuedId, type BatchPosition, batchPositionOf } from '../runs/batch-ids.ts';
 
 export interface ExternalRequest {
@@ -62,6 +68,10 @@ async function retryLaterIfStashed(ctx: Context, handling: Promise<unknown>): Pr
   return answer === replyLater ? retryStashedLater(ctx) : answer;
 }
 
+/** Returns false for a start that waits for the result, stores its key, or is checked against the run's user or parent. */
+const needsOnlyStatus = ({ waits, recordsJoin, subject, parent }: StartRequest): boolean =>
+  waits !== true && recordsJoin !== true && (subject ?? parent) === undefined;
+
 async function handleBatchedRun(
   runner: Runner,
   entity: HandoverState,
@@ -73,7 +83,7 @@ async function handleBatchedRun(
   const askBatch = (
     fields: Omit<BatchRunRequest, 'at'>,
     message: 'workflow-seat' | 'workflow-seal' = 'workflow-seat',
-  ): Promise<RunStatus | undefined> =>
+  ): Promise<BatchRunReply | undefined> =>
     ask[message]({ at, ...fields }, { timeoutMs: batchTimeoutMs }).catch((error: unknown) => {
       // The caller retries only if it can see the batch's own error, such as that of its store.
       throw unwrapReplyError(error);
@@ -82,6 +92,13 @@ async function handleBatchedRun(
     const status = await askBatch({});
     if (status === undefined) return handle();
     if (name === 'workflow-status' || hasEnded(status)) return status;
+  }
+  if (name === 'workflow-start' && isEnqueuedId(runner.id) && needsOnlyStatus(payload as StartRequest)) {
+    const { start, ...status } = (await askBatch({ withStart: true })) ?? {};
+    if (start !== undefined) {
+      requireSameInput(runner, payload as StartRequest, start.input, start.digest);
+      return { ...status, started: false, token: start.token };
+    }
   }
   const request = name === 'workflow-cancel' ? ((payload ?? {}) as CancelRequest) : undefined;
   // Ignore a cancel request that a parent run has sent to its child (it has a

@@ -69,14 +69,7 @@ export function start(runner: Runner, request: StartRequest): Reply {
   // The parent's key identifies its child, even if a deploy has changed the input since the first attempt.
   if (parent !== undefined) return buildStartReply(runner, request, false);
   requireSameUser(runner, request);
-  const digest = history.starts?.current?.digest;
-  const isSame =
-    (digest !== undefined && digest === hashInputs([serializeRawInput(runner, request)])) ||
-    runner.host.node.values.areSame(
-      serializePayload(runner, 'run', request.input, request.isChecked),
-      first.input,
-    );
-  if (!isSame) throw idTakenError(runner, 'was already started with a different input. Use a different id');
+  requireSameInput(runner, request, first.input, history.starts?.current?.digest);
   const { key, recordsJoin = false } = request;
   if (key === undefined || !recordsJoin) return buildStartReply(runner, request, false);
   recordKey(runner, request, { name: joinReceiptName, key, token: first.token });
@@ -104,6 +97,22 @@ export function replaceExistingRun(runner: Runner, request: StartRequest): Reply
   if (isDelayed || summary.state === 'running' || hasEnded(summary)) return replyLater;
   const why = `${describeRun(runner)} has started and is ${summary.state}, so it can't be replaced. Cancel it first.`;
   throw new WorkflowError('WORKFLOW_ACTIVE', why);
+}
+
+/**
+ * Rejects a request for an existing run that was started with another input.
+ * @param digest - The hash of the run's input as its caller passed it, if validation changed that input.
+ */
+export function requireSameInput(
+  runner: Runner,
+  request: StartRequest,
+  input: Serialized,
+  digest: string | undefined,
+): void {
+  const isSame =
+    (digest !== undefined && digest === hashInputs([serializeRawInput(runner, request)])) ||
+    runner.host.node.values.areSame(serializePayload(runner, 'run', request.input, request.isChecked), input);
+  if (!isSame) throw idTakenError(runner, 'was already started with a different input. Use a different id');
 }
 
 /** Rejects a user's request for an existing run that this user did not start. */
