@@ -12,6 +12,7 @@ import {
   hasReturned,
   isStrict,
   type Ledger,
+  mayCancel,
   mayHaveEnded,
   type Message,
   type RunRecord,
@@ -132,11 +133,25 @@ export class Operator {
       for (const run of open.filter(({ status }) => status?.state === 'stuck')) this.#resolveStuck(run);
       const isSettled = (run: RunRecord): boolean =>
         isOver(run) || (!isStrict(run) && isBlocked(run, hasFinalRetries(features)));
-      const isAwaited = [...this.#pending].some(({ run }) => !isUnfinished(run));
+      const isAwaited = [...this.#pending].some(({ run }) => this.#mustReply(run));
       if (open.every(isSettled) && !isAwaited && ledger.story.length === before) return;
     }
     for (const { run, call } of this.#pending)
-      if (!isUnfinished(run)) ledger.violate('progress', run, `${call} never returned.`);
+      if (this.#mustReply(run)) ledger.violate('progress', run, `${call} never returned.`);
+  }
+
+  /**
+   * Returns true if all calls to the run must have returned. A child's function starts before its start is stored. If that
+   * write fails and the parent is cancelled, the child never exists, and an ask waits for the next run with its id.
+   */
+  #mustReply(run: RunRecord): boolean {
+    const { parent, isStartStored, end, openedMs } = run;
+    const mayBeUnstarted = isStartStored !== true && end === undefined && !hasReturned(run);
+    const isAbandoned = parent !== undefined && (mayCancel(parent, true) || mayCancel(parent, false));
+    return (
+      !isUnfinished(run) &&
+      !(mayBeUnstarted && isAbandoned && this.#ledger.wasDisruptedSince(openedMs, 'store'))
+    );
   }
 
   /** Checks that each run with `onEnd` has reported its end once. The verdict then checks the reported outcome. */
