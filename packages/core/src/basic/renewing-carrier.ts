@@ -1,6 +1,7 @@
 // Replaces the user's `BasicTransport` when it has stopped working, as a broker's client does once it gives up
 // reconnecting. A transport counts as broken if every send has failed, and no packet has arrived, for as long as a link
-// survives without progress. So one unreachable peer doesn't count, and a replacement closes no link that still works.
+// survives without progress, and a send to the node's own address then fails too. So unreachable peers don't count, and
+// a replacement closes no link that still works.
 
 import { backoffMs } from '../async/backoff.ts';
 import { pause } from '../async/pause.ts';
@@ -15,6 +16,9 @@ import type { BasicTransport, BasicTransportSettings } from './transport-options
 
 /** The delay between attempts to start a replacement. */
 const restartBackoff = { minMs: 1_000, maxMs: 30_000 };
+
+/** A packet that belongs to no link, so the node ignores it. */
+const probe: Packet = { kind: 'close', from: 0, to: 0 };
 
 interface Listening {
   readonly address: NodeAddress;
@@ -83,7 +87,7 @@ export class RenewingCarrier {
     requireMethods('transport', user, ['start', 'stop', 'send', 'receive', 'address']);
     return new Carrier(user, context, this.#settings, {
       succeeded: () => this.#noteSuccess(),
-      failed: (error) => this.#noteFailure(error),
+      failed: (error, to) => this.#noteFailure(error, to),
     });
   }
 
@@ -91,11 +95,13 @@ export class RenewingCarrier {
     this.#failingSinceMs = this.#lastingFailure = undefined;
   }
 
-  #noteFailure(error: unknown): void {
+  #noteFailure(error: unknown, to: string): void {
     if (this.#listening === undefined || this.#isRenewing) return;
     const nowMs = this.#context.runtime.monotonicMs();
     const { keepAliveMs, keepAliveMissesMax } = this.#settings;
     if (nowMs - (this.#failingSinceMs ??= nowMs) < keepAliveMs * keepAliveMissesMax) return;
+    const { address } = this.#listening;
+    if (to !== formatAddress(address)) return this.#carrier.send(address, probe);
     this.#lastingFailure = { error };
     void this.#renew(this.#listening);
   }

@@ -18,7 +18,7 @@ export interface BasicTransport {
   send(address: string, packet: Uint8Array): unknown;
   /**
    * Sets the function to call with each packet that arrives. It is first called before `start`. It may instead wait for
-   * the next packet and resolve with it. It is called again after it has resolved with a packet, or has rejected.
+   * the next packet and resolve with it, or with null after a timeout. It is then called again, as it is after it has rejected.
    */
   receive(listener: (packet: Uint8Array | ArrayBuffer) => void): unknown;
   /** The node never calls this method, because each link numbers its packets separately. */

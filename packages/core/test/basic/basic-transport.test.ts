@@ -26,14 +26,15 @@ describe('a receive that returns the next packet', () => {
   /** Makes `receive` return packets, and reject until the carrier has started. */
   const override: NodeOptions['override'] = (carrier) => {
     const packets: unknown[] = [];
-    let [isStarted, wake] = [false, (): void => {}];
+    let [isStarted, isIdle, wake] = [false, false, (): void => {}];
     carrier.receive((packet) => (packets.push(packet), wake()));
     return {
       start: (options) => ((isStarted = true), carrier.start(options)),
       async receive() {
         if (!isStarted) throw new Error('not started');
-        while (packets.length === 0) await new Promise<void>((resolve) => (wake = resolve));
-        return packets.shift();
+        if (packets.length === 0) await new Promise<void>((resolve) => (wake = resolve));
+        // Like a poll that has timed out, every other call yields nothing.
+        return (isIdle = !isIdle) ? null : packets.shift();
       },
     };
   };
@@ -99,9 +100,10 @@ describe('a send that keeps failing', () => {
     expect([a.transport.warnings, b.frames.at(-1)]).toEqual([[], 'ping']);
   });
 
-  test('for one peer alone replaces nothing', async () => {
-    const { a, clients, sendFor } = await linkWithClient();
-    await sendFor(60, 'b', 'gone');
+  test('for the only peer replaces nothing', async () => {
+    const { network, a, b, clients, sendFor } = await linkWithClient();
+    await network.simulation.settle(b.transport.stop());
+    await sendFor(60, 'gone');
     expect([clients.length, a.transport.warnings]).toEqual([1, []]);
   });
 
