@@ -53,6 +53,22 @@ describe('a copy', () => {
     expect([unready(), staging.counts.write]).toEqual([['d'], 0]);
   });
 
+  test.each(['hung', 'down'] as const)(
+    'is not confirmed by another node that has it too, while the original is %s',
+    async (status) => {
+      const { simulation, address, start, crash, add, unready } = await startWallets();
+      const staging = address.server.copy('staging');
+      await add('a', 50);
+      for (const name of ['b', 'c']) crash(name);
+      address.server.status = status;
+      await start({ b: { server: () => staging }, c: { server: () => staging } });
+      await simulation.advance(4_000);
+      address.server.status = 'up';
+      await simulation.advance(60_000);
+      expect([unready(), await add('a', 1), staging.counts.write]).toEqual([['b', 'c'], [151], 0]);
+    },
+  );
+
   test('is refused when the address of one running node starts to lead to it', async () => {
     const { simulation, address, start, add, balances, unready, reasonsOf } = await startWallets();
     const staging = address.server.copy('staging');
@@ -232,6 +248,22 @@ test('a restart of the server refuses no node and reloads no entity', async () =
   await start({ d: {} });
   await simulation.advance(3_000);
   expect([unready(), warnings]).toEqual([[], []]);
+});
+
+test('a restart of the server reloads no entity on a node that reconnects late', async () => {
+  const { simulation, address, start, callAll } = await startWallets();
+  const unreachable = Object.assign(address.server.copy('unreachable'), { status: 'down' });
+  let isCut = false;
+  await start({ c: { server: () => (isCut ? unreachable : address.server) } });
+  await simulation.advance(10_000);
+  const activations = () => callAll('a', (ref) => ref.ask.activation());
+  const before = await activations();
+  isCut = true;
+  address.server.restart();
+  await simulation.advance(3_000);
+  isCut = false;
+  await simulation.advance(10_000);
+  expect(await activations()).toEqual(before);
 });
 
 test('a node refuses another store that appears at its address', async () => {

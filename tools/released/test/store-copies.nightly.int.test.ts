@@ -24,6 +24,7 @@ test.skipIf(!hasPostgres).for([false, true])(
     const [main, further] = [new PostgresServer(), new PostgresServer(undefined, { isBehindBouncer })];
     const servers = [main, further];
     const nodes = new Map<string, { cluster: ClusterManager; add: (cents: number) => Promise<number[]> }>();
+    const warnings: string[] = [];
     const stopAll = () => Promise.all([...nodes.values()].map(({ cluster }) => cluster.stop()));
     onTestFinished(async () => {
       await stopAll();
@@ -41,13 +42,15 @@ test.skipIf(!hasPostgres).for([false, true])(
       await nodes.get(nodeName)?.cluster.stop();
       const { ask, durable, protocol, reliable, silentLogger } = packages.core;
       const db = packages.postgres.postgres({ connectionString: main.connectionString, connectionsMax: 4 });
+      const warn = (...given: unknown[]) => void warnings.push(String(given.at(-1)));
+      const logger: typeof silentLogger = { ...silentLogger, warn, child: () => logger };
       const cluster = new packages.cluster.ClusterManager({
         clusterName: 'shop',
         nodeName,
         host: '127.0.0.1',
         port: 0,
         transport: packages.transportTcp.tcp({ secret: 'a secret of at least thirty-two characters' }),
-        logger: silentLogger,
+        logger,
         discovery: db.discovery,
         consensus: db.consensus,
         askTimeoutMs: 30_000,
@@ -115,9 +118,13 @@ test.skipIf(!hasPostgres).for([false, true])(
     await failOver();
     await expect.poll(() => add(0), patiently).toEqual([102]);
 
+    const suspicion = 'check that it is not a copy';
+    expect(warnings.join()).not.toContain(suspicion);
     await stopAll();
     expect(await deploy('b', released, clone)).toBeUndefined();
     expect(await deploy('a', current, clone)).toBeUndefined();
     expect(await add(1)).toEqual([101]);
+    // The released node can't say which copy it has, so the new address is reported.
+    expect(warnings.join()).toContain(suspicion);
   },
 );

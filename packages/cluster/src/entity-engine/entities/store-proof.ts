@@ -157,17 +157,22 @@ export class StoreProof {
 
   /** Resolves with false if the store has changed again meanwhile. @throws {@link ActorError} if it is refused. */
   async #mayBindCopy(bound: StoreIdentity, own: StoreIdentity): Promise<boolean> {
-    const { type, store, identities, logger } = this.#options;
+    const { type, store, bindings, identities, logger } = this.#options;
     const reports = await this.#collectReports();
     if (!namesCopy(own, (await identities.read(store)) ?? own)) return false;
     const [hasServedBound, wasCopy] = [this.#hasServed(bound), this.#refusal === 'copy'];
     const verdict = judgeCopy({ bound, own, reports, hasServedBound, wasCopy });
     if (verdict === 'copy' || verdict === 'unconfirmed') await this.#refuse(verdict, own, bound);
-    if (verdict === 'unopposed' && bound.history !== undefined && bound.history !== own.history)
+    if (verdict !== 'unopposed') return true;
+    const fields = { entities: type, from: bound, to: own };
+    // Any host that still serves the type runs an earlier release.
+    if (bindings?.servingHosts(type).length && bound.description !== own.description)
       logger.warn(
-        { entities: type, from: bound, to: own },
-        'binding an entity type to a restored or replaced store',
+        fields,
+        "a store has a new address, which nodes of an earlier release can't confirm; check that it is not a copy",
       );
+    else if (bound.history !== undefined && bound.history !== own.history)
+      logger.warn(fields, 'binding an entity type to a restored or replaced store');
     return true;
   }
 
@@ -242,7 +247,7 @@ function refusalError(
   const expected = bound ? `is bound to ${describe(bound)}` : 'has run on another store before';
   const problem = {
     'other-store': `this node has ${describe(own)}. Correct the store's address on this node. To change the store on purpose, stop all nodes, and start them once with ACTOR_MAINTENANCE=1`,
-    copy: `this node has a copy of it: ${own.description}. Writes to the copy would be lost. Correct the store's address on this node, and restart it. To use the copy on purpose, as in a restore, first stop all nodes`,
+    copy: `this node has a copy of it: ${own.description}. Writes to the copy would be lost. Correct the store's address on this node, and restart it. If the address is right, check those of the other nodes, or restart this node once the original is gone. To use the copy on purpose, as in a restore, first stop all nodes`,
     unconfirmed: `this node may have a copy of it: ${own.description}. The node waits until one that serves the type confirms the store, or all of those have stopped. If that lasts, check the store's address on all nodes`,
   }[refusal];
   const why = `The entity type "${type}" ${expected}, but ${problem}.`;

@@ -197,7 +197,7 @@ export class StoreStarter {
     }
   }
 
-  /** A review that fails although the store is still proven is repeated after the next poll. */
+  /** A review that fails without a refusal, as while the store is unreachable, is repeated after the next poll. */
   #review(type: StoredType): void {
     const { proof } = type.typeStore;
     if (!type.isStarted || type.isInReview === true || proof.isSettled) return;
@@ -205,7 +205,7 @@ export class StoreStarter {
     void outsideAsyncContext(this.#options.runtime, async () => {
       await proof.review().catch(() => {});
       type.isInReview = false;
-      if (proof.isProven || this.#isStopped) return;
+      if (!proof.isRefused || this.#isStopped) return;
       this.#restart(type);
       this.#options.discard(type.name);
     });

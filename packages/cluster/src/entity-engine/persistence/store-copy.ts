@@ -58,7 +58,10 @@ export function judgeCopy({ bound, own, reports, hasServedBound, wasCopy }: Copy
     (mayBeSameCopy(store, bound) || (isProven === true && !hasServedBound));
   if (reports.some(isOriginal)) return 'copy';
   const serving = reports.filter(({ isServing }) => isServing);
-  if (hasServedBound || serving.some(({ store }) => store && mayBeSameCopy(store, own))) return 'successor';
+  // A new process may answer for a host that has died, so only a node that uses its store can confirm this one.
+  const confirms = ({ store, isProven }: CopyReport): boolean =>
+    isProven === true && store !== undefined && mayBeSameCopy(store, own);
+  if (hasServedBound || serving.some(confirms)) return 'successor';
   if (wasCopy) return 'copy';
   return serving.length === 0 ? 'unopposed' : 'unconfirmed';
 }
