@@ -1,7 +1,8 @@
 // Tests that no step runs twice while the store fails the writes of its run, whatever those writes contain.
 
-import { ActorError, type StateStore } from '@actor/core';
+import { ActorError, ask, protocol, type StateStore } from '@actor/core';
 import { describe, expect, test } from 'vitest';
+import { workflow } from '../src/index.ts';
 import { FeedWorld } from './feed-world.ts';
 import { pay, strict, WalletWorld } from './wallet-world.ts';
 import { ids, World } from './world.ts';
@@ -61,19 +62,24 @@ describe.each(Object.entries(faults))('while the store %s', (_, fault) => {
     expect([counts.steps, await world.log(), await world.queuedInAll()]).toEqual([1, [-30], 0]);
   });
 
-  test('the jobs of a batch run once', async () => {
+  test.each(['startAll', 'enqueue', 'a batched enqueue'])('the jobs of %s run once', async (how) => {
     const world = new World();
     const counts = { steps: 0 };
-    const jobs = await world.node(
-      'a',
-      strict((run) => run.step('export', countedStep(world, counts, 30_000))),
+    const code = workflow(
+      protocol('job', { run: ask<string, void>() }),
+      (run) => run.step('export', countedStep(world, counts, 30_000)),
+      { strict: true, batched: how === 'a batched enqueue' },
     );
-    const started = await world.settle(jobs.startAll(ids(50)));
+    const jobs = await world.node('a', code);
+    const inputs = ids(how === 'enqueue' ? 10 : 50);
+    const started = await world.settle(
+      how === 'startAll' ? jobs.startAll(inputs) : Promise.all(inputs.map((input) => jobs.enqueue(input))),
+    );
     await world.pass(2_000);
     await outage(world, 10_000);
     await world.pass(30_000);
     await world.settle(Promise.all(started.map((id) => jobs.get(id).result({ timeoutMs: 300_000 }))));
-    expect(counts.steps).toBe(50);
+    expect(counts.steps).toBe(inputs.length);
   });
 
   test('a failed attempt counts towards the limit of its retries', async () => {
