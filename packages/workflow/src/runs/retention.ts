@@ -32,17 +32,16 @@ export function computeTimes(
  * Returns the change that retains an ended run, a batch or a tombstone for `retryGraceMs` after a slow write. The
  * write's deletion time was computed before the delay, and may have passed while callers were waiting for the store.
  */
-export function renewAfterSlowWrite(history: History, startedMs: number, nowMs: number): Change | undefined {
+export function renewAfterSlowWrite(history: History, tookMs: number, nowMs: number): Change | undefined {
   const { summary, starts, round, batch } = history;
-  if (nowMs - startedMs <= retryGraceMs / 2 || (summary.state !== 'new' && !hasEnded(summary)))
-    return undefined;
+  if (tookMs <= retryGraceMs / 2 || (summary.state !== 'new' && !hasEnded(summary))) return undefined;
   const renew = <T extends StartCall>(call: T): T => ({
     ...call,
     untilMs: Math.max(call.untilMs, nowMs + retryGraceMs),
   });
   if ((round ?? batch) !== undefined)
     return { is: 'starts', starts: { ...starts, current: renew(starts?.current ?? { untilMs: 0 }) } };
-  const tombstones = liveTombstones(starts, startedMs).map(renew);
+  const tombstones = liveTombstones(starts, nowMs - tookMs).map(renew);
   return tombstones.length === 0 ? undefined : { is: 'starts', starts: { ...starts, tombstones } };
 }
 
