@@ -77,7 +77,7 @@ export class StoreOutages {
       <A extends [key: string, ...rest: unknown[]]>(write: (...given: A) => Promise<void>) =>
       (...given: A): Promise<void> => {
         const outage = [...this.#current].find(({ share }) => this.#random.chance(share));
-        if (outage === undefined) return write(...given);
+        if (outage === undefined || isReleasedProbe(worker, given[0])) return write(...given);
         const fault = faultOn(worker, outage);
         this.#ledger.count(`writes that are ${fault}`);
         if (store.replication !== undefined) this.#ledger.count('failed writes to replicatedState()');
@@ -108,6 +108,13 @@ const faultOn = ({ engine }: Worker, { fault, forMs }: Outage): Outage['fault'] 
   engine.isReleased && forMs > releasedOutageMaxMs && ['unconfirmed', 'late', 'hanging'].includes(fault)
     ? 'lost'
     : fault;
+
+/**
+ * A release up to a5a7a689 doesn't retry the writes that test a store before its first outbox message. It reloads the run
+ * at once each time, so that the run becomes stuck within seconds.
+ */
+const isReleasedProbe = ({ engine }: Worker, key: string): boolean =>
+  engine.isReleased && key.startsWith('$probe:');
 
 /** Returns true if the error reports a full store, and the store has been full. Calls wait for the end of any other outage. */
 export const isFullStore = (ledger: Ledger, error: unknown): boolean =>
