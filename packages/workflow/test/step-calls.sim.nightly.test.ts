@@ -35,6 +35,8 @@ interface Execution {
   /** The number of calls that were made before the execution was abandoned. */
   allowed: number;
   hasReturned: boolean;
+  /** True one macrotask after the return. Until then a call is an open one, for which the step waits. */
+  isPastReturn: boolean;
 }
 
 const runIds = ids(4);
@@ -53,7 +55,7 @@ test.each(cases)('an abandoned execution sends nothing more ($mode, seed $seed)'
   const executions: Execution[] = [];
   const isReplaced = (one: Execution): boolean =>
     one !== executions.findLast(({ runId }) => runId === one.runId);
-  const isAbandoned = (one: Execution): boolean => one.signal.aborted || one.hasReturned || isReplaced(one);
+  const isAbandoned = (one: Execution): boolean => one.signal.aborted || one.isPastReturn || isReplaced(one);
   const lateEffects: Token[] = [];
   const text = createText((token) => {
     if (mode === 'stalls' && isReplaced(executions[token[0]]!)) lateEffects.push(token);
@@ -90,7 +92,14 @@ test.each(cases)('an abandoned execution sends nothing more ($mode, seed $seed)'
           const winner = await run.step(
             'stream',
             async ({ entities, signal }) => {
-              const own = { runId: run.id, signal, acknowledged: 0, allowed: 0, hasReturned: false };
+              const own = {
+                runId: run.id,
+                signal,
+                acknowledged: 0,
+                allowed: 0,
+                hasReturned: false,
+                isPastReturn: false,
+              };
               const number = executions.push(own) - 1;
               const { append } = entities(Text).get(run.id).ask;
               const stream = async (): Promise<void> => {
@@ -109,6 +118,7 @@ test.each(cases)('an abandoned execution sends nothing more ($mode, seed $seed)'
                 });
               await Promise.race([stream(), pause(runtime, 3_000 + runtime.random() * 8_000)]);
               own.hasReturned = true;
+              runtime.macrotask(() => (own.isPastReturn = true));
               return number;
             },
             { timeoutMs: 7_000, retry: { max: 1, minMs: 1, exhausted: 'throw' } },
