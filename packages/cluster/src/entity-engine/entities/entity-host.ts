@@ -5,6 +5,7 @@
 import {
   ActorError,
   type CapacityUsage,
+  isActorError,
   type Protocol,
   type StopReason,
   type Timer,
@@ -504,7 +505,11 @@ export class EntityHost implements LocalEntities, ActivationHost {
     try {
       actor = this.#options.localSystem.settle(definition, args(activation.entityId), activation);
     } catch (error) {
-      this.#discardActivation(activation, this.#createMessageRejecter(activation.entityId, error));
+      // The actor system throws ACTOR_TERMINATED while it stops. A retry then reaches the entity's next owner.
+      const why = isActorError(error, 'ACTOR_TERMINATED')
+        ? new ActorError('ACTOR_SHARD_MOVING', error.message, { cause: error, outcome: 'none' })
+        : error;
+      this.#discardActivation(activation, this.#createMessageRejecter(activation.entityId, why));
       return;
     }
     if (this.#isStopAnnounced) actor.announceStop?.();
