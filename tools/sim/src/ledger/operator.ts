@@ -1,6 +1,6 @@
 // Simulates the callers and the operator. They use the public API from a node that never fails, and record
 // the replies in the ledger.
-import type { Runtime } from '@actor/core';
+import { isActorError, type Runtime } from '@actor/core';
 import { errorHead, pause } from '@actor/core/plugin';
 import type { RandomStream } from '@actor/core/testkit';
 import type { RunError, RunHandle, RunStatus, StuckRun, Workflows } from '@actor/workflow';
@@ -460,7 +460,13 @@ export class Operator {
     void untilStored(this.#options, (isRepeat) => send(this.#handle(run), isRepeat))
       .then(
         () => ledger.note(run, `${call} returns`),
-        (error: unknown) => ledger.violate('progress', run, `${call} failed: ${errorHead(error).message}`),
+        (error: unknown) => {
+          // On a release up to a5a7a689, an entity that is loaded while its node stops fails its calls for good.
+          const isUnstarted = isActorError(error, 'ACTOR_REMOTE') && error.outcome === 'none';
+          if (isUnstarted && ledger.releasedUntilMs === Infinity && ledger.wasDisruptedSince(ledger.nowMs))
+            ledger.count('calls that a stopping node of the release failed');
+          else ledger.violate('progress', run, `${call} failed: ${errorHead(error).message}`);
+        },
       )
       .finally(() => this.#pending.delete(pending));
   }
