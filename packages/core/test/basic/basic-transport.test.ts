@@ -34,7 +34,8 @@ describe('a receive that returns the next packet', () => {
         if (!isStarted) throw new Error('not started');
         if (packets.length === 0) await new Promise<void>((resolve) => (wake = resolve));
         // Like a poll that has timed out, every other call yields nothing.
-        return (isIdle = !isIdle) ? null : packets.shift();
+        isIdle = !isIdle;
+        return isIdle ? null : packets.shift();
       },
     };
   };
