@@ -107,7 +107,7 @@ export class StoreStarter {
       // Probe several times in a row. Packet loss delays only some calls, but those by seconds, so one probe could
       // miss it.
       isProbedInSeries: true,
-      probe: () => importMarker.read(),
+      probe: () => store.ping?.() ?? importMarker.read(),
     }));
   }
 

@@ -27,6 +27,7 @@ import {
 } from '@actor/core/plugin';
 import { CallProgress, type Progress } from '../../primitives/progress.ts';
 import { readCapacity } from '../../primitives/capacity.ts';
+import { completesWithin } from '../../primitives/shutdown.ts';
 import { type CallObserver, queueFullError } from '../../primitives/store-calls.ts';
 import { OutboxSupportCheck } from './change-check.ts';
 import { openSnapshotStore, openVerifiableStore } from './snapshot-store.ts';
@@ -211,12 +212,28 @@ export class StoreAdapter implements StateStore {
 
   /** Undefined if the store has no identity. */
   get identify(): StateStore['identify'] {
-    // A wrapper may take the identity of the store inside it, but only if there is just one. With several, it may be
-    // moving the data from one to another.
-    const stores = this.backends.length === 1 ? [this.#store, ...this.backends] : [this.#store];
-    const store = stores.find(({ identify }) => typeof identify === 'function');
+    const store = this.#storeWith('identify');
     const identify = this.scope === 'node' ? undefined : store?.identify?.bind(store);
     return identify && (() => this.#startAndCall('identify', 'none', identify));
+  }
+
+  /** Undefined if the store has no ping. A ping waits in no queue, and doesn't count in `progress`. */
+  get ping(): StateStore['ping'] {
+    const store = this.#storeWith('ping');
+    const ping = store?.ping?.bind(store);
+    if (ping === undefined) return undefined;
+    return async () => {
+      if (!(await completesWithin(this.#runtime, callTimeoutMs, ping))) throw timeoutError('ping', 'none');
+    };
+  }
+
+  /**
+   * Returns the store that implements a member. A wrapper may take it from the store inside it, but only if there is
+   * just one. With several, it may be moving the data from one to another.
+   */
+  #storeWith(member: 'identify' | 'ping'): StateStore | undefined {
+    const stores = this.backends.length === 1 ? [this.#store, ...this.backends] : [this.#store];
+    return stores.find((store) => typeof store[member] === 'function');
   }
 
   get saveWithin(): StateStore['saveWithin'] {
