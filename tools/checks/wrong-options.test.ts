@@ -1,6 +1,6 @@
 // Checks that all factories and calls reject invalid options in the same way.
 import { afterAll, describe, expect, test, vi } from 'vitest';
-import { ClusterManager, heartbeats, replicatedState } from '../../packages/cluster/src/index.ts';
+import { ClusterManager, defineApp, heartbeats, replicatedState } from '../../packages/cluster/src/index.ts';
 import {
   actor,
   type ActorError,
@@ -143,6 +143,7 @@ const factories: readonly Case[] = [
   ['ClusterManager', (o) => new ClusterManager(o), node, 'askTimeoutMs'],
   ['remoting', (remoting) => new ClusterManager({ ...node, remoting }), {}, 'depthMax'],
   ['reconfigure', (o) => cluster.reconfigure(o), {}, 'maxRetries'],
+  ['defineApp', (o) => defineApp(o, () => {}), { edition: 2027 }, 'edition'],
   ['entities', (o) => cluster.entities(worker, o), {}, 'passivateAfterMs'],
   ['singleton', (o) => cluster.singleton(worker, o), { name: 's' }, 'exclusive'],
   ['router', (o) => cluster.router(P, o), { service: 's', policy: 'random' }, 'policy'],

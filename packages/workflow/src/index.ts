@@ -22,4 +22,4 @@ export { type RunControls, runProtocol, type RunProtocolMessages, type RunRefusa
 export type * from './status.ts';
 export { workflow, type Workflow, type WorkflowOptions } from './workflow.ts';
 export { WorkflowError, type WorkflowErrorCode } from './workflow-error.ts';
-export { workflows, type Workflows, type WorkflowsOptions } from './workflows.ts';
+export { workflows, type Workflows, type AppWorkflowsOptions, type WorkflowsOptions } from './workflows.ts';

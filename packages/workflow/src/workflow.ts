@@ -15,7 +15,7 @@ export interface WorkflowOptions {
    * Makes new runs strict, which is recommended. A step that keeps failing then makes the run stuck at that
    * step, and `retry()` resumes it there. The function sees only final failures, such as a {@link FinalError},
    * and one that it doesn't catch cancels the run. Runs that have already started don't change.
-   * @defaultValue false
+   * @defaultValue false. In an application of `defineApp`, the option is required.
    */
   readonly strict?: boolean | undefined;
   /**
@@ -35,10 +35,10 @@ export interface WorkflowOptions {
   readonly batched?: boolean | undefined;
 }
 
-export const workflowOptions: OptionTable<WorkflowOptions, 'deadlineMs'> = new OptionTable(
+export const workflowOptions: OptionTable<WorkflowOptions, 'strict' | 'deadlineMs'> = new OptionTable(
   {
     version: { rule: rules.whole(1), default: 1 },
-    strict: { rule: rules.flag, default: false },
+    strict: { rule: rules.flag },
     deadlineMs: { rule: rules.duration(1) },
     batched: { rule: rules.flag, default: false },
   },
@@ -59,7 +59,7 @@ export const workflowOptions: OptionTable<WorkflowOptions, 'deadlineMs'> = new O
 export interface Workflow<M extends WorkflowMessages = WorkflowMessages, A = never> {
   readonly protocol: Protocol<M>;
   readonly version: number;
-  /** True if new runs are strict. */
+  /** True if new runs are strict. It is undefined if the definition omits the option. */
   readonly strict?: boolean | undefined;
   /** The time after which new runs are cancelled, in milliseconds. */
   readonly deadlineMs?: number | undefined;

@@ -8,6 +8,7 @@ export const contents = {
     'client/client.ts SubscribeOptions': '`client.subscribe()`',
     'client/react/use-view.ts UseViewOptions': '`useView()`',
 
+    'cluster/app.ts appOptions': '`defineApp()`',
     'cluster/config/config-check.ts configOptions': '`new ClusterManager()`',
     'cluster/config/config-check.ts remotingLimitOptions': '`remoting` of `new ClusterManager()`',
     'cluster/entity-engine/context/entity-options.ts entityOptions': '`cluster.entities()`',
@@ -165,6 +166,7 @@ export const contents = {
   },
   omitted: [
     // These tables validate positional arguments.
+    'cluster/app.ts storageArguments',
     'cluster/config/config-check.ts table',
     'postgres/once.ts keyRules',
     'postgres/outbox.ts argumentRules',

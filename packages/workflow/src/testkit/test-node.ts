@@ -1,7 +1,7 @@
 // A simulated node for application tests. Time only advances while the test is waiting. If nothing is due for
 // a while, the node's clock jumps ahead, so simulating a week costs no more than simulating a minute.
 
-import { ClusterManager, type FindableEntities } from '@actor/cluster';
+import { ClusterManager, defineApp, type Edition, type FindableEntities } from '@actor/cluster';
 import {
   type Actor,
   ActorError,
@@ -30,6 +30,7 @@ interface TestNodeOptions {
     readonly actor: Actor;
     readonly args: ((id: string) => unknown) | undefined;
   }[];
+  readonly edition: Edition | undefined;
   readonly patienceMs: number;
   readonly crashAt: number;
 }
@@ -81,17 +82,24 @@ export class TestNode implements AsyncDisposable {
   static async start(options: TestNodeOptions): Promise<TestNode> {
     const node = new TestNode(options);
     await node.#simulation.settle(node.#cluster.start());
+    const { edition } = options;
     const store = (): StateStore => node.#wrapStoreWithCrashInjection(memoryStateStore()());
-    for (const workflow of options.workflows)
-      workflows(node.#cluster, workflow, { store, stateLoss: 'accepted', shards: 1 });
-    for (const { actor, args } of options.entities)
-      node.#cluster.entities(actor, {
+    const host = (): void => node.#host(store);
+    if (edition === undefined) host();
+    else defineApp({ edition }, host)(node.#cluster, store);
+    return node;
+  }
+
+  #host(store: () => StateStore): void {
+    for (const workflow of this.#options.workflows)
+      workflows(this.#cluster, workflow, { store, stateLoss: 'accepted', shards: 1 });
+    for (const { actor, args } of this.#options.entities)
+      this.#cluster.entities(actor, {
         store: memoryStateStore(),
         stateLoss: 'accepted',
         shards: 1,
         args,
       } as never);
-    return node;
   }
 
   get nowMs(): number {

@@ -1,6 +1,7 @@
 // Tests a workflow with the real engine on a simulated node: once without faults, and optionally once with a
 // crash at each write.
 
+import type { Edition } from '@actor/cluster';
 import { messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import type { Actor, Asks, Messages, Protocol } from '@actor/core';
 import { type ArgsOption, withArgs } from '../args.ts';
@@ -54,6 +55,11 @@ export interface TestOptions {
    */
   readonly entities?: readonly TestEntity[] | undefined;
   /**
+   * The edition of your application. The workflows and `entities` are then hosted as `defineApp` hosts them.
+   * @defaultValue none: they are hosted as outside an application
+   */
+  readonly edition?: Edition | undefined;
+  /**
    * How much real time a step gets before the simulated time advances, in milliseconds. A hanging step then
    * reaches its `timeoutMs`.
    * @defaultValue 1000
@@ -77,10 +83,11 @@ const testOptions: OptionTable<
     /** Returns the dependencies of the workflow, as for `workflows`. */
     readonly args?: Args | undefined;
   },
-  'args'
+  'args' | 'edition'
 > = new OptionTable({
   args: { rule: rules.callable },
   crashes: { rule: rules.flag, default: false },
+  edition: { rule: rules.whole(1) },
   entities: {
     rule: rules.listOf(rules.that(isEntity, 'an entity type, or { entity, args }')),
     default: [],
@@ -107,7 +114,7 @@ export async function testWorkflow<M extends WorkflowMessages, A = void>(
   scenario: Scenario<M>,
   ...[options]: [A] extends [void] ? [options?: TestOptions] : [options: TestOptions & ArgsOption<NoInfer<A>>]
 ): Promise<{ readonly crashes: number }> {
-  const { crashes, others, entities, patienceMs, args } = testOptions.read(options);
+  const { crashes, others, entities, edition, patienceMs, args } = testOptions.read(options);
   const workflows = [
     withArgs(workflow as Workflow<M>, args),
     ...others.map((other) => ('body' in other ? other : withArgs(other.workflow, other.args))),
@@ -118,7 +125,13 @@ export async function testWorkflow<M extends WorkflowMessages, A = void>(
       : { actor: one as Actor, args: undefined },
   );
   const runScenario = async (crashAt: number): Promise<number> => {
-    await using node = await TestNode.start({ workflows, entities: entityTypes, patienceMs, crashAt });
+    await using node = await TestNode.start({
+      workflows,
+      entities: entityTypes,
+      edition,
+      patienceMs,
+      crashAt,
+    });
     await scenario(node.runsOf(workflow.protocol), {
       sleep: (ms) => node.sleep(ms),
       now: () => node.nowMs,

@@ -44,14 +44,15 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
   /**
    * How long an asynchronous handler may take before it fails, in milliseconds. A `handlerTimeoutMs` in the definition
    * takes precedence, so all entity types can share one options object.
-   * @defaultValue none: a handler that hangs blocks its entity
+   * @defaultValue none: a handler that hangs blocks its entity. In `defineApp`, the edition sets it for `durable()`.
    */
   readonly handlerTimeoutMs?: number | undefined;
   /**
    * Passes each payload from this node through the serializer, as if it came from another node. A handler then gets the
    * same payload whichever node owns the entity, and a payload that can't be sent is rejected everywhere. With `false`,
    * a local caller's class instances and functions reach the handler as they are.
-   * @defaultValue like false, but the node warns once for each message whose local payload is not plain data
+   * @defaultValue like false, but the node warns once for each message whose local payload is not plain data. In
+   * `defineApp`, the edition sets it for `durable()`.
    */
   readonly serializePayloads?: boolean | undefined;
   /**
@@ -60,7 +61,8 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
    */
   readonly where?: Metadata | undefined;
   /**
-   * The store that holds the states, such as `replicatedState()`. `durable()` requires one.
+   * The store that holds the states, such as `replicatedState()`. `durable()` requires one, unless it inherits the
+   * store of `defineApp`.
    * @defaultValue none: the state is lost when the entity moves or is passivated
    */
   readonly store?: StateStoreFactory | undefined;
@@ -80,7 +82,7 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
    * With `'time'`, a key that a caller passes expires after `deduplicateForMs`, so steady traffic needs steady space.
    * With `'time-and-count'`, it also stays while it is among the entity's last 1,000. A change applies only to new
    * keys. An actor's `receiptsMax` takes precedence.
-   * @defaultValue 'time-and-count'
+   * @defaultValue 'time-and-count'. In `defineApp`, the edition sets it for `durable()`.
    */
   readonly deduplicateBy?: 'time' | 'time-and-count' | undefined;
   /**

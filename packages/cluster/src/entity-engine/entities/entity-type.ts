@@ -2,6 +2,7 @@
 
 import type { Actor, Messages, OptionIssue, StateStoreFactory } from '@actor/core';
 import { optionsError, unchangeable } from '@actor/core/plugin';
+import { type AppDefaults, withAppDefaults } from '../context/app-defaults.ts';
 import {
   type AnyEntityOptions,
   type EntityOptions,
@@ -21,8 +22,9 @@ export function createEntityType<M extends Messages, S, A>(
   actor: Actor<M, S, A>,
   options: Partial<EntityOptions<A>>,
   open: (factory: StateStoreFactory, mayLose: boolean) => StoreAdapter,
+  app?: AppDefaults,
 ): EntityTypeConfig {
-  const checked = entityOptions.read(options as AnyEntityOptions);
+  const checked = entityOptions.read(withAppDefaults(actor, options as AnyEntityOptions, app));
   const { args, store, index, stateLoss, balanceBy } = checked;
   const { name } = actor.protocol;
   if (checked.deduplicateForMs !== undefined && actor.definition.receiptsMax !== undefined) {
@@ -30,7 +32,8 @@ export function createEntityType<M extends Messages, S, A>(
     throw optionsError([{ path: 'deduplicateForMs', message, hint: 'remove receiptsMax' }]);
   }
   if (store === undefined && 'isDurable' in actor) {
-    const hint = 'use replicatedState() or postgres().state, or memoryStateStore() in a test';
+    const hint =
+      'host it in defineApp(), or use replicatedState() or postgres().state, or memoryStateStore() in a test';
     throw optionsError([
       { path: 'store', message: `is required, because "${name}" is defined with durable()`, hint },
     ]);

@@ -1,8 +1,9 @@
 // Singletons. A singleton is an entity type with one id, which is always active and needs no message to
 // start.
 
-import type { Actor, Protocol } from '@actor/core';
+import type { Actor, Logger, Protocol } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import type { AppDefaults } from '../context/app-defaults.ts';
 import { entityAddress, type EntityName } from '../context/entity-address.ts';
 import { type EntityOptions, entityOptions, type EntityTypeConfig } from '../context/entity-options.ts';
 import { createEntityType } from './entity-type.ts';
@@ -16,6 +17,10 @@ export type SingletonOptions<A, Ordered extends boolean = boolean, S = unknown> 
    * it from `ctx.entityId`.
    */
   readonly name: string;
+  /** As for `entities()`. It takes effect only in an application of `defineApp`. */
+  readonly deduplicateBy?: 'time' | 'time-and-count' | undefined;
+  /** As for `entities()`. It takes effect only in an application of `defineApp`. */
+  readonly deduplicateForMs?: number | undefined;
 } & ([A] extends [void]
     ? { readonly args?: undefined }
     : undefined extends A
@@ -29,7 +34,15 @@ const { exclusive, where, store, stateLoss, inspect, handlerTimeoutMs, serialize
 
 const singletonOptions = new OptionTable<
   SingletonOptions<unknown>,
-  'args' | 'store' | 'stateLoss' | 'exclusive' | 'inspect' | 'handlerTimeoutMs' | 'serializePayloads'
+  | 'args'
+  | 'store'
+  | 'stateLoss'
+  | 'exclusive'
+  | 'inspect'
+  | 'handlerTimeoutMs'
+  | 'serializePayloads'
+  | 'deduplicateBy'
+  | 'deduplicateForMs'
 >(
   {
     name: {
@@ -44,6 +57,8 @@ const singletonOptions = new OptionTable<
     inspect,
     handlerTimeoutMs,
     serializePayloads,
+    deduplicateBy: { rule: entityOptions.rows.deduplicateBy.rule },
+    deduplicateForMs: { rule: entityOptions.rows.deduplicateForMs.rule },
   },
   // Entity options are tolerated, so that one options object can serve both entities and singletons.
   { others: Object.keys(entityOptions.rows) },
@@ -66,6 +81,12 @@ export function singletonAddress(protocol: Protocol, options: SingletonOptions<u
   return entityAddress(singletonEntityName(protocol, singletonOptions.read(options).name));
 }
 
+interface SingletonHost {
+  readonly open: Parameters<typeof createEntityType>[2];
+  readonly logger: Logger;
+  readonly app: AppDefaults | undefined;
+}
+
 /**
  * Validates the options, and returns the configuration of the singleton's entity type.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the invalid options.
@@ -73,10 +94,18 @@ export function singletonAddress(protocol: Protocol, options: SingletonOptions<u
 export function createSingletonType(
   actor: Actor,
   given: SingletonOptions<unknown>,
-  open: Parameters<typeof createEntityType>[2],
+  { open, logger, app }: SingletonHost,
 ): EntityTypeConfig {
-  const { name, args, ...options } = singletonOptions.read(given);
+  const { name, args, deduplicateBy, deduplicateForMs, ...options } = singletonOptions.read(given);
   const { type, id } = singletonEntityName(actor.protocol, name);
-  const shared = { ...options, shards: 1, passivateAfterMs: Infinity, args: () => args };
-  return { ...createEntityType(actor, shared, open), name: type, singletonId: id };
+  // Released programs share these options with their singletons, where they have no effect. Applying them would shorten
+  // the life of those singletons' keys.
+  const retention = app && { deduplicateBy, deduplicateForMs };
+  if (app === undefined && (deduplicateBy ?? deduplicateForMs) !== undefined)
+    logger.warn(
+      { entities: type },
+      'a singleton ignores deduplicateBy and deduplicateForMs, unless it is hosted in defineApp()',
+    );
+  const shared = { ...options, ...retention, shards: 1, passivateAfterMs: Infinity, args: () => args };
+  return { ...createEntityType(actor, shared, open, app), name: type, singletonId: id };
 }
