@@ -4,6 +4,7 @@
 import { ActorError, type ConsensusFactory, type Runtime } from '@actor/core';
 import type { RandomStream, SimulatedRuntime, Simulation } from '@actor/core/testkit';
 
+import { databaseError, standbyError } from '../src/connection/database-error.ts';
 import type { ClusterStore } from '../src/log/cluster-tables.ts';
 import { PostgresConsensus, type PostgresGuarantees } from '../src/log/consensus.ts';
 import { decodeEntries } from '../src/log/entries.ts';
@@ -30,6 +31,9 @@ const giveUpMs = 3_000;
 /** The time after which no more responses are lost, so that the cluster must recover. */
 const calmMs = 13_000;
 
+/** Creates the error with which a write fails on a read-only database. */
+export const readOnlyError = (): ActorError => databaseError(standbyError(), 'writing', 'unknown');
+
 export class SimulatedDatabase {
   #simulation: Simulation | undefined;
   #random: RandomStream | undefined;
@@ -48,6 +52,8 @@ export class SimulatedDatabase {
   #aheadMs = 0;
   /** The nodes that can't reach the database. */
   readonly disconnected = new Set<string>();
+  /** The nodes whose writes the database rejects, even those that would change no row. Their reads succeed. */
+  readonly readOnlyNodes = new Set<string>();
   /** Decides for each process whether it may use the table of leases. */
   hasLeaseTable = (_nodeId: string): boolean => true;
   /** Decides for each process whether it has the option `fastFailover`. */
@@ -190,9 +196,14 @@ export class SimulatedDatabase {
 
   #storeOf(client: Client): ClusterStore {
     const queue = new StatementQueue();
+    const write = <T>(body: () => T, delayMs?: number): Promise<T> =>
+      this.readOnlyNodes.has(client.nodeId)
+        ? this.#run(client, () => {}).then(() => Promise.reject(readOnlyError()))
+        : this.#run(client, body, delayMs);
+    const read = <T>(body: () => T): Promise<T> => queue.run(() => this.#run(client, body), false);
     const run = <T>(body: () => T, delayMs?: number): Promise<T> =>
-      queue.run(() => this.#run(client, body, delayMs), false);
-    const runFirst = <T>(body: () => T): Promise<T> => queue.run(() => this.#run(client, body), true);
+      queue.run(() => write(body, delayMs), false);
+    const runFirst = <T>(body: () => T): Promise<T> => queue.run(() => write(body), true);
     const nowMs = (): number => this.#world.nowMs + this.#aheadMs;
     const rowOf = (log: string): LogRow | undefined => this.#content.logs.get(log);
     const isWritable = (row: LogRow | undefined): row is LogRow =>
@@ -211,7 +222,7 @@ export class SimulatedDatabase {
       close: async () => {},
       logs: {
         read: async (log, after, maxBytes) => {
-          const view = await run(() => {
+          const view = await read(() => {
             const row = rowOf(log);
             if (row === undefined) return undefined;
             const head: LogHead = {
@@ -271,7 +282,9 @@ export class SimulatedDatabase {
             return placed;
           }, this.appendDelays.get(client.runtime)?.(entries)),
         confirm: (log, id, lastIndex) =>
-          run(() => rowOf(log)?.batches.some((one) => one.id === id && one.lastIndex === lastIndex) === true),
+          read(
+            () => rowOf(log)?.batches.some((one) => one.id === id && one.lastIndex === lastIndex) === true,
+          ),
         resume: (floor) =>
           run(() => {
             for (const [log, row] of this.#content.logs)
@@ -304,8 +317,8 @@ export class SimulatedDatabase {
             this.#content = { ...this.#content, chunks };
           }),
         loadChunk: (log, snapshot, chunk) =>
-          run(() => this.#content.chunks.get(`${log} ${snapshot} ${chunk}`)),
-        snapshots: (log) => run(() => [...new Set(chunksOf(log).map(([, id = '']) => id))]),
+          read(() => this.#content.chunks.get(`${log} ${snapshot} ${chunk}`)),
+        snapshots: (log) => read(() => [...new Set(chunksOf(log).map(([, id = '']) => id))]),
         useSnapshot: (log, snapshot, before, floor) =>
           run(() => {
             const row = rowOf(log);
@@ -352,14 +365,14 @@ export class SimulatedDatabase {
           }),
       },
       ...simulatedLeases(this, client, {
-        ...{ run, runFirst, nowMs, isWritable, setMembers },
+        ...{ read, run, runFirst, nowMs, isWritable, setMembers },
         content: () => this.#content,
         changeHead: (change) => this.#change('', () => change),
         storeLeases: (leases) => (this.#content = { ...this.#content, leases }),
       }),
       members: {
         list: () =>
-          run(() =>
+          read(() =>
             [...this.#content.members.values()]
               .map((member) => ({
                 ...member,

@@ -17,6 +17,8 @@ interface Server {
 
 /** One client's access to the simulated tables. */
 interface Tables {
+  /** Runs a statement that doesn't write. */
+  readonly read: <T>(body: () => T) => Promise<T>;
   readonly run: <T>(body: () => T) => Promise<T>;
   readonly runFirst: <T>(body: () => T) => Promise<T>;
   readonly nowMs: () => number;
@@ -30,7 +32,7 @@ interface Tables {
 export function simulatedLeases(
   database: Server,
   client: Client,
-  { run, runFirst, nowMs, content, isWritable, changeHead, setMembers, storeLeases }: Tables,
+  { read, run, runFirst, nowMs, content, isWritable, changeHead, setMembers, storeLeases }: Tables,
 ): Pick<ClusterStore, 'leases' | 'processes'> {
   const readHead = (): LogRow | undefined => content().logs.get('');
   const setLeases = (change: (leases: Map<number, SimulatedLease>) => void): void => {
@@ -49,7 +51,7 @@ export function simulatedLeases(
   return {
     leases: {
       checkSupport: () =>
-        run(() => ({
+        read(() => ({
           hasTable: database.hasLeaseTable(client.nodeId),
           detectsFailover: true,
           hiddenFunctions: [],
@@ -79,7 +81,7 @@ export function simulatedLeases(
           return { term, leaderKey, hearsLeader, ...effects };
         }),
       list: (host) =>
-        run(() => [...content().leases.values()].filter((row) => row.host === (host ?? row.host))),
+        read(() => [...content().leases.values()].filter((row) => row.host === (host ?? row.host))),
       close: (host, beat) =>
         run(() => {
           const known = content().leases.get(host);
@@ -91,7 +93,7 @@ export function simulatedLeases(
       delete: (hosts) => run(() => setLeases((leases) => hosts.forEach((host) => leases.delete(host)))),
     },
     processes: {
-      isDirect: () => run(() => !isPooled),
+      isDirect: () => read(() => !isPooled),
       withdrawPredecessors: (nodeId, address) =>
         run(() =>
           setLeases((leases) => {
@@ -100,7 +102,7 @@ export function simulatedLeases(
                 leases.set(row.host, { ...row, process: undefined });
           }),
         ),
-      list: (addresses) => run(() => recordedLeases().filter(({ address }) => addresses.includes(address))),
+      list: (addresses) => read(() => recordedLeases().filter(({ address }) => addresses.includes(address))),
       end: ({ host, beat, seenAt }, address) =>
         run(() => {
           const row = content().leases.get(host);

@@ -73,6 +73,8 @@ export interface Size {
   readonly fault?: string;
   /** The role of the faulty node in `pnpm sim lasting`, or `all`. */
   readonly victim?: string;
+  /** True if `pnpm sim lasting` draws a load, and replaces all nodes under it. */
+  readonly deploy?: boolean;
   /** True if `pnpm sim lasting` copies a store and makes it fail over, instead of holding one fault. */
   readonly copies?: boolean;
   /** The duration of the fault phase, in virtual milliseconds. */
@@ -125,8 +127,9 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const lasting = (['backend', 'fault', 'victim'] as const)
     .map((flag) => (size?.[flag] === undefined ? '' : ` --${flag} ${size[flag]}`))
     .join('');
+  const deploy = size?.deploy === true ? ' --deploy' : '';
   const copies = size?.copies === true ? ' --copies' : '';
   const seconds =
     simulation === 'lasting' && size?.faultsMs !== undefined ? ` --seconds ${size.faultsMs / 1_000}` : '';
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${calls}${disk}${duplicates}${fastFailover}${pgbouncer}${strict}${release}${without}${lasting}${copies}${seconds}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${calls}${disk}${duplicates}${fastFailover}${pgbouncer}${strict}${release}${without}${lasting}${deploy}${copies}${seconds}`;
 }

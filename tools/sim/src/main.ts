@@ -25,11 +25,12 @@ const usage = `Usage:
   pnpm sim cluster --calls               only calls of the fetch client, through a gateway on each node (default: some runs)
   pnpm sim cluster --disk                tickets, subscriptions or transfers on replicatedState({ storage }), and compares the replicas
   pnpm sim containment [--seeds N] [--first-seed S | --fresh] [--minutes m]   healthy users beside a troublemaker
-  pnpm sim lasting [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   one fault that lasts for five minutes
+  pnpm sim lasting [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   one fault that lasts for five minutes, or a load
   pnpm sim lasting --backend b           ${backends.join(', ')}
   pnpm sim lasting --fault f             ${faultNames.join(', ')}
   pnpm sim lasting --victim v            ${roles.join(', ')}, all
-  pnpm sim lasting --seconds s           the length of the fault (default: 300)
+  pnpm sim lasting --seconds s           the length of the fault (default: 300, and 60 for a load)
+  pnpm sim lasting --deploy              a load, with a rolling deploy (default: a third of the loads)
   pnpm sim lasting --copies              instead, a store fails over, restarts, is copied and is restored, between deploys and crashes
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
   pnpm sim ledger --strict               only strict workflows (default: half of the seeds)
@@ -76,6 +77,7 @@ const options = {
   fault: { type: 'string' },
   victim: { type: 'string' },
   seconds: { type: 'string' },
+  deploy: { type: 'boolean' },
   copies: { type: 'boolean' },
   grid: { type: 'boolean' },
   shrink: { type: 'boolean' },
@@ -132,7 +134,7 @@ async function main(): Promise<boolean> {
   for (const flag of ['fast-failover', 'pgbouncer'] as const)
     if (values[flag] === true && (simulation !== 'postgres' || values.duplicates === true))
       throw new TypeError(`--${flag} applies only to "pnpm sim postgres", without --duplicates.`);
-  for (const flag of ['backend', 'fault', 'victim', 'seconds', 'copies'] as const)
+  for (const flag of ['backend', 'fault', 'victim', 'seconds', 'deploy', 'copies'] as const)
     if (values[flag] !== undefined && simulation !== 'lasting')
       throw new TypeError(`--${flag} applies only to "pnpm sim lasting".`);
   const seconds = number('seconds', undefined);
@@ -140,6 +142,7 @@ async function main(): Promise<boolean> {
     ...sizeOf(number('nodes', undefined), values),
     ...(values['fast-failover'] === true && { fastFailover: true }),
     ...(values.pgbouncer === true && { pgbouncer: true }),
+    ...(values.deploy === true && { deploy: true }),
     ...(seconds !== undefined && { faultsMs: seconds * 1_000 }),
   };
   // Drawing a plan rejects flags that don't fit together, before any worker starts.

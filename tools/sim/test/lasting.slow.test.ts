@@ -1,8 +1,10 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { LinkedDatabase } from '../src/lasting/database.ts';
 import { simulateLasting } from '../src/lasting/simulate.ts';
 
 test('a gossip node behind a very slow link makes no healthy node restart', async () => {
-  const job = { simulation: 'lasting', seed: 710_178_740_493, size: { faultsMs: 90_000 } } as const;
+  const size = { fault: 'slow-peers', nodes: 3, faultsMs: 90_000 };
+  const job = { simulation: 'lasting', seed: 710_178_740_493, size } as const;
   expect((await simulateLasting(job)).failure).toBeUndefined();
 });
 
@@ -17,11 +19,32 @@ test.each([
   { backend: 'disk', fault: 'stalled-replica', victim: 'store-leader' },
   { backend: 'database', fault: 'no-receive-database', victim: 'control-leader' },
   { backend: 'database', fault: 'broken-database', victim: 'all' },
+  { backend: 'mixed', fault: 'read-only-database', victim: 'follower' },
 ])('ready nodes serve during the fault $fault on $victim with the backend $backend', async (choices) => {
   const size = { ...choices, nodes: 3, faultsMs: 45_000 };
   const { failure, counts } = await simulateLasting({ simulation: 'lasting', seed: 1, size });
   expect(failure).toBeUndefined();
   expect(counts?.['acknowledged calls']).toBeGreaterThan(100);
+});
+
+test('no node gives up in a deploy while a row is locked', async () => {
+  const size = { backend: 'database', fault: 'locked-row', nodes: 3, deploy: true };
+  const { failure, counts } = await simulateLasting({ simulation: 'lasting', seed: 2, size });
+  expect(failure).toBeUndefined();
+  expect(counts?.['runs without the protection']).toBeGreaterThan(0);
+});
+
+test('a locked row spreads to healthy nodes if their probes wait in the pool', async () => {
+  const connect = Reflect.get(LinkedDatabase.prototype, 'connect');
+  const spy = vi.spyOn(LinkedDatabase.prototype, 'connect');
+  spy.mockImplementation(function (this: LinkedDatabase, ...given) {
+    return { ...connect.apply(this, given), ping: undefined };
+  });
+  onTestFinished(() => spy.mockRestore());
+  const size = { backend: 'database', fault: 'locked-row', victim: 'follower', nodes: 3 };
+  const { failure } = await simulateLasting({ simulation: 'lasting', seed: 1, size });
+  expect(failure).toContain('nobody gives up');
+  expect(failure).toContain('bystanders fare no worse');
 });
 
 test('nodes follow their store through a failover, a deploy and a copy', async () => {

@@ -4,8 +4,9 @@ import { pause } from '@actor/core/plugin';
 import type { Simulation } from '@actor/core/testkit';
 import { postgres } from '@actor/postgres';
 // `tsconfig.database.json` compiles this class from the tests of the PostgreSQL plugin.
-import { SimulatedDatabase } from '../../dist/simulated-postgres/test/simulated-database.js';
+import { readOnlyError, SimulatedDatabase } from '../../dist/simulated-postgres/test/simulated-database.js';
 import { Database } from '../ledger/database.ts';
+import type { ConnectionPool } from './connection-pool.ts';
 
 /** The time that one request and its response spend on a link. `Infinity` means that it never arrives. */
 interface Trip {
@@ -15,11 +16,31 @@ interface Trip {
 
 /** The time after which the PostgreSQL store gives up on a statement. */
 const storeTimeoutMs = 8_000;
+/** The time after which the server cancels a statement of a generated project. */
+const statementTimeoutMs = 7_000;
+const lockPollMs = 250;
+/** The calls that a read-only database rejects. A load writes the owner's epoch. */
+const writes = new Set([
+  'load',
+  'save',
+  'append',
+  'delete',
+  'putRow',
+  'putTimes',
+  'upgrade',
+  'update',
+  'enable',
+  'clear',
+]);
 
 export class LinkedDatabase {
   readonly consensus: ConsensusFactory;
   /** The nodes whose link is faulty, each with a function that draws its next trip. */
   readonly faultyLinks = new Map<string, () => Trip>();
+  /** The nodes for which the database is read-only. */
+  readonly readOnlyNodes: Set<string>;
+  /** The keys whose saves wait for a row lock, and hold their connection meanwhile. */
+  readonly lockedKeys = new Set<unknown>();
   readonly #simulation: Simulation;
   readonly #states = new Database('main', () => undefined);
 
@@ -27,19 +48,32 @@ export class LinkedDatabase {
     this.#simulation = simulation;
     const tables = new SimulatedDatabase();
     tables.begin(simulation);
+    this.readOnlyNodes = tables.readOnlyNodes;
     tables.tripOf = (node) => this.#tripOf(node);
     // The real factory's properties include the default length of a lease.
     this.consensus = Object.assign(tables.consensus, postgres().consensus);
   }
 
-  connect(node: string, runtime: Runtime): StateStore {
+  /** @param pool - the connections that all calls but `ping` wait for. Without it, there is no limit. */
+  connect(node: string, runtime: Runtime, pool: ConnectionPool | undefined): StateStore {
     const store = this.#states.connect(node, runtime, true);
+    const send = (isWrite: boolean, call: () => unknown): Promise<unknown> =>
+      this.#send(node, runtime, async () => {
+        if (!isWrite || !this.readOnlyNodes.has(node)) return call();
+        await pause(runtime, 1);
+        throw readOnlyError();
+      });
+    const run = (name: string, key: unknown, call: () => unknown): Promise<unknown> =>
+      pool?.use(async () => {
+        if (name === 'save' || name === 'append') await this.#waitForRow(runtime, key);
+        return send(writes.has(name), call);
+      }) ?? send(writes.has(name), call);
     const overLink = <T extends object>(calls: T): T =>
       Object.fromEntries(
         Object.entries(calls).map(([name, call]: [string, unknown]) => [
           name,
           typeof call === 'function'
-            ? (...given: unknown[]) => this.#send(node, runtime, () => call.apply(calls, given))
+            ? (...given: unknown[]) => run(name, given[0], () => call.apply(calls, given))
             : call,
         ]),
       ) as T;
@@ -56,10 +90,21 @@ export class LinkedDatabase {
     return {
       ...store,
       ...calls,
+      ping: async () => void (await send(true, () => store.identify?.())),
       ...(index !== undefined && { index: overLink(index) }),
       ...(queue !== undefined && { queue: overLink(queue) }),
       ...(items !== undefined && { items: overLink(items) }),
     };
+  }
+
+  async #waitForRow(runtime: Runtime, key: unknown): Promise<void> {
+    for (let waitedMs = 0; this.lockedKeys.has(key); waitedMs += lockPollMs) {
+      if (waitedMs >= statementTimeoutMs)
+        throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'The statement was cancelled.', {
+          outcome: 'none',
+        });
+      await pause(runtime, lockPollMs);
+    }
   }
 
   #tripOf(node: string): Trip {

@@ -7,9 +7,10 @@ import { gossip } from '@actor/gossip';
 import { fileStorage, memoryStorage, raft } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
+import { ConnectionPool } from './connection-pool.ts';
 import { LinkedDatabase } from './database.ts';
-import { createChief, journal } from './entities.ts';
-import { hasStoreGroup, type Plan, type Role } from './plan.ts';
+import { createChief, createJournal } from './entities.ts';
+import { hasStoreGroup, isLoad, type Plan, type Role } from './plan.ts';
 
 export const shardCount = 30;
 /** A healthy link has no delay, which saves one simulated event per frame. */
@@ -17,50 +18,96 @@ export const healthyLink = { delayMinMs: 0, delayMeanMs: 0, lossRate: 0 };
 /** Far below the default, so that a stalled replica blocks within seconds of a light load. */
 const pendingMaxBytes = 16_384;
 const replicaDir = 'states';
+/** The time between a node's last call and its shutdown, in which its calls end. */
+const drainMs = 6_000;
+const readyWithinMs = 120_000;
 
 interface Observer {
   onSingletonAct(node: string, epoch: number | undefined): void;
+  /** Called when a deploy has replaced a node, and the new one is ready. */
+  onReplaced(node: Node): void;
   /** Receives the nodes' log lines. If it is undefined, the nodes don't log. */
   readonly onLog: ((line: string) => void) | undefined;
 }
 
 export type Node = ReturnType<Deployment['createNode']>;
 
+type Disks = Readonly<Record<'log' | 'replica', SimulatedFiles>>;
+
 export class Deployment {
   readonly simulation: Simulation;
   readonly network: FaultNetwork;
   readonly database: LinkedDatabase;
-  readonly nodes: readonly Node[];
   readonly #plan: Plan;
+  readonly #observer: Observer;
   readonly #fabric = memoryFabric();
+  #nodes: readonly Node[];
+  #protection: { readonly probeTimeoutMs?: number } = {};
 
   constructor(simulation: Simulation, plan: Plan, observer: Observer) {
     this.simulation = simulation;
     this.#plan = plan;
+    this.#observer = observer;
     const noticeMs = simulation.random('network').pick([0, 5_000]);
     this.network = new FaultNetwork({ seed: simulation.seed, noticeMs });
     this.network.set(healthyLink);
     this.database = new LinkedDatabase(simulation);
-    this.nodes = Array.from({ length: plan.nodes }, (_, at) => this.createNode(`n${at}`, observer));
+    this.#nodes = Array.from({ length: plan.nodes }, (_, at) => this.createNode(`n${at}`));
+  }
+
+  /** The nodes that get calls, which are all but the one that a deploy is replacing. */
+  get nodes(): readonly Node[] {
+    return this.#nodes;
   }
 
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => this.simulation.after(ms, resolve));
   }
 
-  /** Resolves when all nodes are ready, and the control group and the store's group have different leaders. */
+  /** Resolves when all nodes are ready, and with three or more, the control group and the store's group have different leaders. */
   async start(): Promise<void> {
     await Promise.all(this.nodes.map(({ cluster }) => cluster.start()));
     for (let attempt = 0; attempt < 20; attempt += 1) {
       await this.#waitUntilReady();
       const [control, store] = this.leaders();
       if (control === undefined) continue;
-      if (!hasStoreGroup(this.#plan.backend) || (store !== undefined && store !== control)) return;
+      if (!hasStoreGroup(this.#plan.backend)) return;
+      // One of two voters can't elect itself while the other is isolated.
+      if (store !== undefined && (store !== control || this.#plan.nodes === 2)) return;
       const mend = this.network.isolate(control);
       await this.sleep(4_000);
       mend();
     }
     throw new Error('The groups never got different leaders.');
+  }
+
+  /** Restarts one node after another, each when the one before is ready. */
+  async deploy(): Promise<void> {
+    for (const [at, old] of this.#nodes.entries()) {
+      this.#nodes = this.#nodes.toSpliced(at, 1);
+      await this.sleep(drainMs);
+      await old.cluster.stop();
+      await this.sleep(0);
+      this.simulation.kill(old.name);
+      await this.sleep(1_000);
+      const node = this.createNode(old.name, old.disks);
+      await node.cluster.start();
+      for (let waitedMs = 0; !node.cluster.health().ready; waitedMs += 500) {
+        if (waitedMs >= readyWithinMs)
+          throw new Error(
+            `${node.name} did not get ready in the deploy: ${node.cluster.health().reasons.join(' ')}`,
+          );
+        await this.sleep(500);
+      }
+      this.#nodes = this.#nodes.toSpliced(at, 0, node);
+      this.#observer.onReplaced(node);
+    }
+  }
+
+  /** Keeps the nodes, and those that replace them, from giving up. */
+  turnProtectionOff(): void {
+    this.#protection = { probeTimeoutMs: 600_000 };
+    for (const { cluster } of this.#nodes) cluster.reconfigure(this.#protection);
   }
 
   /** Returns the leader of the control group, and that of the store's group if there is one. */
@@ -77,14 +124,11 @@ export class Deployment {
     return cluster.role() === 'observer' ? 'observer' : 'follower';
   }
 
-  createNode(name: string, observer: Observer) {
+  createNode(name: string, disks = this.#createDisks(name)) {
     const { simulation, database } = this;
-    const { backend, hasGossip } = this.#plan;
+    const { backend, nodes, hasGossip } = this.#plan;
+    const observer = this.#observer;
     const runtime = simulation.runtime(name);
-    const disks = {
-      log: new SimulatedFiles({ simulation, node: name }),
-      replica: new SimulatedFiles({ simulation, node: `${name}/${replicaDir}` }),
-    };
     const storage =
       backend === 'memory' ? memoryStorage() : fileStorage({ dir: 'raft', segmentBytes: 1_048_576 });
     const cluster = new ClusterManager({
@@ -95,27 +139,39 @@ export class Deployment {
       runtime,
       files: mount(disks.log.of(runtime), disks.replica.of(runtime)),
       transport: this.network.wrap(memory({ fabric: this.#fabric })),
-      joinAddresses: ['n0', 'n1', 'n2'].map((host) => ({ host, port: 1 })),
+      joinAddresses: ['n0', 'n1', 'n2'].slice(0, nodes).map((host) => ({ host, port: 1 })),
       consensus: backend === 'database' ? database.consensus : raft({ storage }),
       ...(hasGossip && { gossip: gossip() }),
+      ...this.#protection,
       logger: observer.onLog === undefined ? silentLogger : createLogger(name, observer.onLog),
     });
-    const store = this.#createStore(name, runtime);
-    const journals = cluster.entities(journal, { store, shards: shardCount });
+    const pool = new ConnectionPool(runtime);
+    const store = this.#createStore(name, runtime, pool);
+    const journals = cluster.entities(createJournal(runtime), { store, shards: shardCount });
     const singleton = createChief((epoch) => observer.onSingletonAct(name, epoch));
     const chief = cluster.singleton(singleton, { name: 'chief', store });
-    return { name, runtime, disks, cluster, journals, chief };
+    return { name, runtime, disks, pool, cluster, journals, chief };
   }
 
-  #createStore(name: string, runtime: SimulatedRuntime): StateStoreFactory {
-    const { backend } = this.#plan;
-    if (!hasStoreGroup(backend)) return () => this.database.connect(name, runtime);
+  #createDisks(name: string): Disks {
+    const { simulation } = this;
+    return {
+      log: new SimulatedFiles({ simulation, node: name }),
+      replica: new SimulatedFiles({ simulation, node: `${name}/${replicaDir}` }),
+    };
+  }
+
+  #createStore(name: string, runtime: SimulatedRuntime, pool: ConnectionPool): StateStoreFactory {
+    const { backend, fault } = this.#plan;
+    // Behind a slow link, the real store batches its calls. This one doesn't, so it would fill the pool too soon.
+    if (!hasStoreGroup(backend))
+      return () => this.database.connect(name, runtime, isLoad(fault) ? pool : undefined);
     if (backend !== 'disk') return replicatedState();
     return replicatedState({ storage: simulatedReplica({ dir: replicaDir, pendingMaxBytes }) });
   }
 
   async #waitUntilReady(): Promise<void> {
-    for (let waitedMs = 0; waitedMs < 120_000; waitedMs += 3_000) {
+    for (let waitedMs = 0; waitedMs < readyWithinMs; waitedMs += 3_000) {
       await this.sleep(3_000);
       if (this.nodes.every(({ cluster }) => cluster.health().ready)) return;
     }

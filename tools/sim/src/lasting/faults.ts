@@ -1,7 +1,9 @@
 // Draws the nodes and the severity of a fault of `pnpm sim lasting`, and injects it.
 import type { LinkConditions, RandomStream } from '@actor/core/testkit';
 import { type Deployment, healthyLink, type Node } from './deployment.ts';
-import type { Plan } from './plan.ts';
+import type { Hiccups, Injection, Target } from './injection.ts';
+import { drawLoad } from './loads.ts';
+import { isLoad, type Plan } from './plan.ts';
 
 export interface Fault {
   readonly description: string;
@@ -10,24 +12,6 @@ export interface Fault {
   readonly hiccups: Hiccups | undefined;
   /** Injects the fault, and resolves when it has ended. */
   hold(): Promise<void>;
-}
-
-interface Hiccups {
-  readonly forMs: number;
-  readonly everyMs: number;
-}
-
-interface Injection {
-  readonly severity?: string;
-  readonly hiccups?: Hiccups;
-  readonly hold: () => Promise<unknown>;
-}
-
-interface Target {
-  readonly deployment: Deployment;
-  readonly plan: Plan;
-  readonly random: RandomStream;
-  readonly victims: readonly Node[];
 }
 
 const delaysMs = [20, 100, 300, 750, 2_000, 5_000];
@@ -46,8 +30,9 @@ export function drawFault(deployment: Deployment, plan: Plan, random: RandomStre
   const others = nodes.filter((node) => !victims.includes(node));
   const peers = plan.part === 'peer' ? [pickByRole(others)] : [];
   const target = { deployment, plan, random, victims };
-  const { severity, hiccups, hold } =
-    plan.part === 'log' || plan.part === 'replica'
+  const { severity, hiccups, hold } = isLoad(plan.fault)
+    ? drawLoad(target)
+    : plan.part === 'log' || plan.part === 'replica'
       ? diskFault(target, plan.part)
       : plan.part === 'database'
         ? databaseFault(target)
@@ -102,7 +87,12 @@ function linkFault(target: Target, peers: readonly Node[]): Injection {
 
 function databaseFault(target: Target): Injection {
   const { deployment, plan, random, victims } = target;
-  const { faultyLinks } = deployment.database;
+  const { faultyLinks, readOnlyNodes } = deployment.database;
+  if (plan.fault === 'read-only-database')
+    return steady(target, () => {
+      for (const { name } of victims) readOnlyNodes.add(name);
+      return () => readOnlyNodes.clear();
+    });
   const travel = (request: () => number, response = request): Injection =>
     steady(target, () => {
       for (const { name } of victims)

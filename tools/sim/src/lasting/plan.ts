@@ -2,7 +2,7 @@
 import type { RandomStream } from '@actor/core/testkit';
 import type { Size } from '../job.ts';
 
-/** The parts that can fail in each backend, besides the links between nodes. */
+/** The parts that can fail in each backend, besides the links between nodes and the entities. */
 const partsByBackend = {
   /** Raft, with the log and the states in memory. */
   memory: [],
@@ -11,12 +11,15 @@ const partsByBackend = {
   /** Raft, with the log and the states on two disks. */
   disk: ['log', 'replica'],
   /** Consensus and states in the database. */
-  database: ['database'],
+  database: ['database', 'pool'],
   /** Raft with the log on disk, and the states in the database. */
-  mixed: ['log', 'database'],
+  mixed: ['log', 'database', 'pool'],
 } as const;
 
-/** The part that each fault hits. `peer` is the link to one other node, and `peers` the links to all of them. */
+/**
+ * The part that each fault hits. `peer` is the link to one other node, and `peers` the links to all of them. A load breaks
+ * nothing, but keeps the `pool` of database connections or an `entity` busy.
+ */
 const partByFault = {
   'broken-peer': 'peer',
   'no-send-peer': 'peer',
@@ -36,6 +39,11 @@ const partByFault = {
   'slow-replica': 'replica',
   'stalled-replica': 'replica',
   'hiccuping-replica': 'replica',
+  'read-only-database': 'database',
+  'full-pool': 'pool',
+  'locked-row': 'pool',
+  'slow-handler': 'entity',
+  'hot-entity': 'entity',
 } as const;
 
 export type Backend = keyof typeof partsByBackend;
@@ -51,6 +59,8 @@ export interface Plan {
   readonly hasGossip: boolean;
   /** Whether the nodes hold locks. A node without a lock gives up sooner, and so is more easily misjudged. */
   readonly hasLocks: boolean;
+  /** Whether all nodes are replaced during the load, one after another. */
+  readonly hasDeploy: boolean;
   readonly fault: FaultName;
   readonly faultMs: number;
   readonly part: (typeof partByFault)[FaultName];
@@ -60,42 +70,81 @@ export interface Plan {
 
 const isLink = (fault: FaultName): boolean => ['peer', 'peers'].includes(partByFault[fault]);
 
+export const isLoad = (fault: FaultName): boolean => ['pool', 'entity'].includes(partByFault[fault]);
+
 export const hasStoreGroup = (backend: Backend): boolean => backend !== 'database' && backend !== 'mixed';
+
+const hasPart = (backend: Backend, fault: FaultName): boolean =>
+  isLink(fault) || [...partsByBackend[backend], 'entity'].includes(partByFault[fault]);
+
+/**
+ * Both of two Raft nodes vote, so a fault of their link or of a log costs the quorum, and so does a deploy. A fault of the
+ * links to all peers is the same as that of one link.
+ */
+const fitsTwoNodes = (backend: Backend, fault: FaultName): boolean =>
+  backend === 'database'
+    ? partByFault[fault] !== 'peers'
+    : ['database', 'replica'].includes(partByFault[fault]);
 
 /** @throws TypeError if the fixed parameters are unknown, or don't fit together. */
 export function drawPlan(random: RandomStream, size: Size = {}): Plan {
   if (size.copies === true && Object.keys(size).length > 1)
     throw new TypeError('--copies takes no other flag.');
+  if (size.nodes !== undefined && size.nodes < 2) throw new TypeError('--nodes must be at least 2.');
   const fixedVictim = choices('victim', [...roles, 'all'] as const, size.victim);
   const victim = size.victim === undefined ? undefined : fixedVictim[0];
-  const backendsOf = (fault: FaultName): readonly Backend[] =>
+  const backendsOf = (fault: FaultName, isPair: boolean): readonly Backend[] =>
     choices('backend', backends, size.backend).filter(
       (backend) =>
-        (isLink(fault) || partsByBackend[backend].some((part) => part === partByFault[fault])) &&
+        hasPart(backend, fault) &&
+        (!isPair || fitsTwoNodes(backend, fault)) &&
         (victim !== 'store-leader' || hasStoreGroup(backend)) &&
-        (victim !== 'observer' || backend !== 'database'),
+        // Of two nodes, one may or may not lead both groups, so neither role is sure to exist.
+        !(isPair && hasStoreGroup(backend) && (victim === 'follower' || victim === 'store-leader')) &&
+        (victim !== 'observer' || (backend !== 'database' && !isPair)),
     );
-  const possible = choices('fault', faultNames, size.fault).filter(
-    (fault) => backendsOf(fault).length > 0 && !(victim === 'all' && isLink(fault)),
-  );
-  if (possible.length === 0) throw new TypeError("--fault, --backend and --victim don't fit together.");
-  if (size.nodes !== undefined && size.nodes < 3) throw new TypeError('--nodes must be at least 3.');
-  const fault = random.pick(possible);
-  const backend = random.pick(backendsOf(fault));
+  const faultsOf = (isPair: boolean): readonly FaultName[] =>
+    choices('fault', faultNames, size.fault).filter(
+      (fault) =>
+        backendsOf(fault, isPair).length > 0 &&
+        !(victim === 'all' && isLink(fault)) &&
+        (size.deploy !== true || isLoad(fault)),
+    );
+  // The rarer scenarios come from a stream of their own, so that adding one leaves the other seeds as they are.
+  const rare = random.fork('scenario');
+  const drawsPair = rare.chance(0.12) && faultsOf(true).length > 0;
+  const isPair = size.nodes === undefined ? drawsPair : size.nodes === 2;
+  const possible = faultsOf(isPair);
+  if (possible.length === 0)
+    throw new TypeError("--fault, --backend, --victim, --nodes and --deploy don't fit together.");
+  const fault = random.pick(drawFamily(rare, possible));
+  const backend = random.pick(backendsOf(fault, isPair));
   const nodes = random.pick([3, 4, 5]);
   const hasGossip = random.chance(0.3);
   const hitsAll = random.chance(1 / 6) && !isLink(fault);
   return {
     backend,
     // Of four nodes, three vote.
-    nodes: size.nodes ?? (victim === 'observer' ? 4 : nodes),
+    nodes: size.nodes ?? (isPair ? 2 : victim === 'observer' ? 4 : nodes),
     hasGossip,
     hasLocks: random.chance(0.6),
+    hasDeploy: size.deploy ?? (rare.chance(1 / 3) && isLoad(fault)),
     fault,
-    faultMs: size.faultsMs ?? 300_000,
+    // A load may need a second run, and shows its effect within a few leases.
+    faultMs: size.faultsMs ?? (isLoad(fault) ? 60_000 : 300_000),
     part: partByFault[fault],
     victim: victim ?? (hitsAll ? 'all' : undefined),
   };
+}
+
+/** Narrows the possible faults down to the loads, the read-only database, or all others. */
+function drawFamily(random: RandomStream, possible: readonly FaultName[]): readonly FaultName[] {
+  const loads = possible.filter(isLoad);
+  const readOnly = possible.filter((fault) => fault === 'read-only-database');
+  const others = possible.filter((fault) => ![...loads, ...readOnly].includes(fault));
+  const drawn = random.next();
+  const family = drawn < 0.16 ? loads : drawn < 0.21 ? readOnly : others;
+  return [family, others].find(({ length }) => length > 0) ?? possible;
 }
 
 function choices<T extends string>(flag: string, all: readonly T[], fixed: string | undefined): readonly T[] {

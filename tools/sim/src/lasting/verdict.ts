@@ -1,6 +1,7 @@
 // Judges the availability in one run of `pnpm sim lasting`, from its calls and its samples of the nodes' health.
 import type { Health } from '@actor/cluster';
 import type { Fault } from './faults.ts';
+import { type FaultName, isLoad, type Plan } from './plan.ts';
 import type { Call, Workload } from './workload.ts';
 
 /** The time after the start of a fault within which the cluster must have adapted. */
@@ -11,6 +12,16 @@ const readinessChangesMax = 4;
 const shortHiccupMs = 2_500;
 /** The time after the start of a short hiccup within which the node must be ready again. */
 const hiccupCostMs = 20_000;
+const brokenLinks: readonly FaultName[] = ['broken-peer', 'no-send-peer', 'no-receive-peer'];
+/** The faults under which no probe succeeds, so that a node never has evidence of its recovery. */
+const totalFaults: readonly FaultName[] = [
+  ...brokenLinks,
+  'broken-database',
+  'no-send-database',
+  'no-receive-database',
+  'read-only-database',
+  'stalled-replica',
+];
 
 export interface Sample {
   readonly atMs: number;
@@ -27,20 +38,23 @@ export interface Problem {
 interface History extends Pick<Workload, 'calls' | 'lockAborts'> {
   readonly startMs: number;
   readonly faultMs: number;
-  readonly fault: Fault;
-  readonly hitsAll: boolean;
+  readonly fault: Pick<Fault, 'hiccups'> & { readonly ends: readonly { readonly name: string }[] };
+  readonly plan: Plan;
   readonly samples: readonly Sample[];
 }
+
+/** Records a problem, unless `found` is empty. */
+type Report = (check: string, found: readonly { readonly atMs: number }[], text: string) => void;
 
 /** Formats a time relative to the start of the fault. */
 export const showTime = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
 export function judge(history: History): readonly Problem[] {
-  const { startMs, faultMs, fault, hitsAll, samples, calls, lockAborts } = history;
+  const { startMs, faultMs, fault, plan, samples, calls, lockAborts } = history;
   const problems: Problem[] = [];
   const between = <T extends { readonly atMs: number }>(all: readonly T[], fromMs: number, toMs = Infinity) =>
     all.filter(({ atMs }) => atMs >= startMs + fromMs && atMs < startMs + toMs);
-  const report = (check: string, found: readonly { readonly atMs: number }[], text: string): void => {
+  const report: Report = (check, found, text) => {
     const [first, last] = [found[0], found.at(-1)];
     if (first === undefined || last === undefined) return;
     const when = `from ${showTime(first.atMs - startMs)} to ${showTime(last.atMs - startMs)}`;
@@ -73,7 +87,7 @@ export function judge(history: History): readonly Problem[] {
   requireSuccess('calls before the fault', between(calls, -Infinity, -5_000));
   requireSuccess('calls after recovery', between(calls, recoveredMs));
   requireReady('ready after recovery', between(samples, recoveredMs));
-  if (hitsAll) {
+  if (plan.victim === 'all' || isLoad(plan.fault)) {
     requireReady('nobody gives up', between(samples, 0, recoveredMs));
     return problems;
   }
@@ -85,6 +99,7 @@ export function judge(history: History): readonly Problem[] {
   report('half are ready', depleted, 'most nodes were not ready');
   const ends = fault.ends.map(({ name }) => name);
   requireReady('bystanders stay ready', adapted, ends);
+  if (plan.nodes === 2) judgePair(plan.fault, between(samples, adaptMs, faultMs), report);
 
   const during = between(samples, 0, faultMs);
   const { hiccups } = fault;
@@ -103,6 +118,24 @@ export function judge(history: History): readonly Problem[] {
       report('one hiccup aborts no lock', between(lockAborts, 0, hiccups.everyMs), 'locks were aborted');
   }
   return problems;
+}
+
+/** Judges a cluster of two nodes by its samples from when it must have adapted until the fault ends. */
+function judgePair(fault: FaultName, samples: readonly Sample[], report: Report): void {
+  if (brokenLinks.includes(fault)) {
+    const undecided = samples.filter((sample) => unready(sample).length !== 1);
+    report(
+      'exactly one gives up',
+      undecided,
+      `both nodes or neither were ready in ${undecided.length} samples`,
+    );
+  }
+  if (totalFaults.includes(fault)) {
+    const returns = samples.filter(({ nodes }, index) =>
+      nodes.some(({ ready }, at) => ready && samples[index - 1]?.nodes[at]?.ready === false),
+    );
+    report('a broken node stays away', returns, `a node got ready again ${returns.length} times`);
+  }
 }
 
 const unready = ({ nodes }: Sample): string[] => nodes.flatMap(({ name, ready }) => (ready ? [] : name));

@@ -5,20 +5,21 @@ import { isActorError, reliable } from '@actor/core';
 import { messageOf, pause } from '@actor/core/plugin';
 import type { Deployment, Node } from './deployment.ts';
 
-const callsPerSecond = 4;
+export const callsPerSecond = 4;
 const singleton = 'singleton';
 const targets = [singleton, singleton, singleton, ...Array.from({ length: 45 }, (_, at) => `e${at}`)];
 
 /** The default timeout of a plain ask. A reliable one would wait for a minute, and so hide a slow reaction. */
-const callTimeoutMs = 5_000;
+export const callTimeoutMs = 5_000;
 
 export interface Call {
   readonly atMs: number;
   readonly node: string;
   readonly target: string;
-  readonly wasReady: boolean;
+  wasReady: boolean;
   /** The position in the target's list that the reply named. */
   position?: number;
+  tookMs?: number;
   error?: { readonly code: string; readonly message: string };
 }
 
@@ -34,19 +35,17 @@ export class Workload {
     this.#deployment = deployment;
   }
 
-  /** Makes every node take locks until `stop`. */
-  holdLocks(): void {
-    for (const node of this.#deployment.nodes)
-      for (const name of ['shared', node.name]) void this.#holdLock(node, name);
+  /** Makes the node take locks until `stop`. */
+  holdLocks(node: Node): void {
+    for (const name of ['shared', node.name]) void this.#holdLock(node, name);
   }
 
   /** Resolves after `stop`, when all calls have ended. */
   async run(): Promise<void> {
-    const { simulation, nodes } = this.#deployment;
-    const random = simulation.random('load');
+    const random = this.#deployment.simulation.random('load');
     const pending: Promise<void>[] = [];
     while (!this.#isStopped) {
-      pending.push(this.#call(random.pick(nodes), random.pick(targets)));
+      pending.push(this.#call(random.pick(this.#deployment.nodes), random.pick(targets)));
       await this.#deployment.sleep(random.exponential(1_000 / callsPerSecond));
     }
     await Promise.all(pending);
@@ -72,10 +71,12 @@ export class Workload {
   }
 
   async #call(node: Node, target: string): Promise<void> {
-    await new Promise<void>((resolve) => node.runtime.input(0, resolve));
-    const atMs = this.#deployment.simulation.nowMs;
-    const call: Call = { atMs, node: node.name, target, wasReady: node.cluster.health().ready };
+    const { simulation } = this.#deployment;
+    // The call is listed before a busy node gets to it, so that all runs of a seed list their calls in the same order.
+    const call: Call = { atMs: simulation.nowMs, node: node.name, target, wasReady: false };
     const id = this.calls.push(call) - 1;
+    await new Promise<void>((resolve) => node.runtime.input(0, resolve));
+    call.wasReady = node.cluster.health().ready;
     try {
       call.position = await reliable(refOf(node, target)).ask.add(id, {
         key: `call-${id}`,
@@ -85,6 +86,7 @@ export class Workload {
       const codes = [error, (error as Error).cause].flatMap((one) => (isActorError(one) ? one.code : []));
       call.error = { code: codes.join('/') || 'no code', message: messageOf(error) };
     }
+    call.tookMs = simulation.nowMs - call.atMs;
   }
 
   /** Takes the lock again and again. All nodes compete for the shared one, and each keeps its own. */
@@ -111,5 +113,5 @@ export class Workload {
   }
 }
 
-const refOf = ({ chief, journals }: Node, target: string): Node['chief'] =>
+const refOf = ({ chief, journals }: Node, target: string) =>
   target === singleton ? chief : journals.get(target);
