@@ -9,6 +9,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} is not responding to scrapes.'
+      - alert: ActorNodeWithdrawn
+        # The range also covers a node that keeps returning and giving up again.
+        expr: max_over_time(actor_withdrawn[5m]) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} gave up its entities, because its link, disk or database connection failed. Run "actor-ops status" or read its log.'
       - alert: ActorNoLeader
         expr: actor_raft_leader_known == 0
         for: 30s

@@ -12,7 +12,16 @@ tests:
       - { series: 'actor_members{job="actor", instance="b", status="alive"}', values: '1+0x60' }
       - { series: 'actor_raft_leader_known{job="actor", instance="a"}', values: '1+0x60' }
       - { series: 'actor_raft_leader_known{job="actor", instance="b"}', values: '1 1 1 1 0+0x56' }
+      - { series: 'actor_withdrawn{job="actor", instance="a"}', values: '0 0 1 0+0x57' }
+      - { series: 'actor_withdrawn{job="actor", instance="b"}', values: '0+0x60' }
     alert_rule_test:
+      - eval_time: 2m
+        alertname: ActorNodeWithdrawn
+        exp_alerts:
+          - exp_labels: { severity: warning, job: actor, instance: a }
+            exp_annotations:
+              summary: 'a gave up its entities, because its link, disk or database connection failed. Run "actor-ops status" or read its log.'
+      - { eval_time: 7m, alertname: ActorNodeWithdrawn, exp_alerts: [] }
       - { eval_time: 1m, alertname: ActorNodeDown, exp_alerts: [] }
       - eval_time: 3m
         alertname: ActorNodeDown

@@ -57,6 +57,11 @@ export const remotingLimitOptions: OptionTable<Overrides<RemotingLimits>> = new 
 /** The rule for durations. The minimum is one millisecond, because a shorter timer would starve the event loop. */
 const durationRule = rules.duration(1);
 
+const probeTimeoutRule = rules.that(
+  (value) => typeof value === 'number' && value >= 100,
+  'a number of at least 100 milliseconds, or Infinity',
+);
+
 const rebalanceMinLoadRule = rules.that(
   (value) => value === Infinity || (typeof value === 'number' && value > 0 && value < 1),
   'a number between 0 and 1, or Infinity',
@@ -124,7 +129,7 @@ export const configOptions: OptionTable<ClusterConfig, OptionsWithoutFixedDefaul
     suspectTimeoutMs: { rule: durationRule, change: 'node' },
     stallTimeoutMs: { rule: durationRule, change: 'node' },
     phiThreshold: { rule: rules.positive, default: 8, change: 'node' },
-    probeTimeoutMs: { rule: rules.duration(100), default: 500, change: 'node' },
+    probeTimeoutMs: { rule: probeTimeoutRule, default: 500, change: 'node' },
     maxRetries: { rule: rules.whole(0, 1_000_000), default: 10, change: 'node' },
     retryDelayMs: { rule: durationRule, default: 200, change: 'node' },
     maintenance: {

@@ -4,9 +4,8 @@
 import { ActorError, type Consensus, type NodeId } from '@actor/core';
 import type { PluginContext } from '@actor/core/plugin';
 import type { CompleteConfig } from '../config/config.ts';
-import type { Check, Problem } from '../clustering/impairment/check.ts';
-import { SelfCheck } from '../clustering/impairment/self-check.ts';
-import type { PeerHost } from '../clustering/impairment/witness-choice.ts';
+import type { Check } from '../clustering/impairment/check.ts';
+import { type PeerHost, type Problem, SelfCheck } from '../clustering/impairment/self-check.ts';
 import { witnessFeature } from '../clustering/impairment/witnesses.ts';
 import type { AgreedOwnership } from '../clustering/ownership/agreed-ownership.ts';
 import type { PeerReleases } from '../clustering/ownership/peer-releases.ts';
@@ -40,9 +39,9 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
     probe: () => consensus.read({ level: 'linearizable' }),
   });
   let hasJoined = false;
+  features?.offer(witnessFeature);
   return new SelfCheck({
     runtime,
-    features,
     channel: context.channel('witness', 'control'),
     timeoutMs: () => config().probeTimeoutMs,
     leaseMs: () => config().leaseMs,
@@ -57,16 +56,15 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
         ? leader
         : undefined;
     },
-    isHost: () => ownership.hostId !== undefined,
     isReplaceable: () => ownership.isReplaceable,
     holdsLock: () => ownership.locks.isAnyHeld,
     logWaitMs: () => consensus.logWaitMs?.() ?? 0,
-    onImpaired: ({ code, description }) => {
+    onImpaired: ({ code, description, evidence }) => {
       consensus.setImpaired?.(true);
-      const why = `The node ${nodeId} runs no entities, because ${description}, unlike on other nodes. It resumes once that has ended.`;
+      const why = `The node ${nodeId} runs no entities, because ${description}, unlike on other nodes. ${evidence} It resumes once that has ended.`;
       if (ownership.withdraw(new ActorError(code, why, { outcome: 'none' })))
         logger.warn(
-          {},
+          { evidence },
           `this node's entities move to other nodes and its locks abort, because ${description}`,
         );
     },
@@ -78,8 +76,8 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
 }
 
 /** Returns the health warning of an impaired node that has not withdrawn. */
-export const impairmentWarning = ({ description }: Problem): string =>
-  `This node is impaired, because ${description}. It keeps any entities, because too few other nodes can run them.`;
+export const impairmentWarning = ({ description, evidence }: Problem): string =>
+  `This node is impaired, because ${description}. ${evidence} It keeps any entities, because too few other nodes can run them.`;
 
 export const sharedOutageWarning = (cause: ActorError | undefined): string =>
   `No node can run entities, singletons or locks, because the database of the consensus is unavailable.${cause ? ` ${cause.message}` : ''}`;

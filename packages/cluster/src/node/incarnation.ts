@@ -154,10 +154,11 @@ export class Incarnation {
   reconfigure(): void {
     const { currentConfig, timing, types } = this.options;
     const { gossip, suspectTimeoutMs, stallTimeoutMs, phiThreshold, remoting: limits } = currentConfig();
-    const { membership, remoting, entities } = this.components;
+    const { membership, remoting, entities, coordination } = this.components;
     const options = { suspectTimeoutMs, stallTimeoutMs, phiThreshold };
     if (gossip === undefined) membership?.prepareChange?.({ options, timing, agreed: {} })();
     remoting?.setFlowLimits(limits);
+    coordination?.reconfigure();
     for (const entityType of types()) entities?.applyOptions(entityType);
   }
 

@@ -5,6 +5,7 @@ import {
   ActorError,
   ask,
   memoryStateStore,
+  type Metrics,
   protocol,
   type StateStore,
   type StateStoreFactory,
@@ -13,7 +14,7 @@ import { pause } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';
 import { counter, failuresOfCalls, startCounters } from '../replicated-store/counters.ts';
-import { World } from '../world.ts';
+import { LogRecorder, World } from '../world.ts';
 
 const printer = actor(protocol('printer', { ping: ask<void, string>() }), { on: { ping: () => 'pong' } });
 
@@ -198,6 +199,146 @@ test('a node that alone can’t reach the database gives up, and names the store
     expect.stringContaining('its calls to the store of "counter" fail or are late'),
   ]);
   expect(await failuresOfCalls(world, 'ac', 2_000)).toEqual([]);
+});
+
+test('health and the log give the probe’s error or time, and the times of the witnesses', async () => {
+  let travel = (): Promise<void> | void => {};
+  const log = new LogRecorder();
+  const storeOf = sharedDatabase((name) => (name === 'b' ? travel() : undefined));
+  await startCounters(world, 'abc', () => ({ logger: log.logger }), storeOf);
+  travel = refuse;
+  await unreadyUnderLoad('abc', 8);
+  const evidence = (result: string): unknown =>
+    expect.stringMatching(
+      `Its probe of "store counter" ${result}, while [ac] took \\d+ ms, [ac] took \\d+ ms`,
+    );
+  expect(world.node('b').health().reasons).toEqual([evidence('failed with ".*refused the connection."')]);
+  expect(log.lines.map(({ fields }) => fields)).toContainEqual(
+    expect.objectContaining({ evidence: evidence('failed with ".*refused the connection."') }),
+  );
+  travel = () => pause(world.seat('b').runtime, 700);
+  await world.simulation.advance(2_000);
+  expect(world.node('b').health().reasons).toEqual([evidence('got no reply in 500 ms')]);
+});
+
+test('a gauge is 1 while the node has given up', async () => {
+  let [cutOff, withdrawn, update] = ['', NaN, (): void => {}];
+  const metrics: Metrics = {
+    counter: () => ({ add() {} }),
+    histogram: () => ({ record() {} }),
+    gauge: (name) => ({ set: (value) => void (name === 'actor_withdrawn' && (withdrawn = value)) }),
+    beforeRead(listener) {
+      const before = update;
+      update = () => [before, listener].forEach((one) => one());
+      return () => {};
+    },
+  };
+  const read = (): number => (update(), withdrawn);
+  const storeOf = sharedDatabase((name) => (name === cutOff ? refuse() : undefined));
+  await startCounters(world, 'abc', (name) => (name === 'b' ? { metrics } : {}), storeOf);
+  expect(read()).toBe(0);
+  cutOff = 'b';
+  await unreadyUnderLoad('abc', 6);
+  expect(read()).toBe(1);
+});
+
+test('probeTimeoutMs: Infinity brings a node back at once, and keeps it until the option is set back', async () => {
+  let cutOff = '';
+  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
+  cutOff = 'b';
+  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
+  world.node('b').reconfigure({ probeTimeoutMs: Infinity });
+  expect(unready()).toBe('');
+  expect(await unreadyUnderLoad('abc', 10)).toBe('');
+  expect(world.node('b').inspect().shards[0]?.owned).toBe(2);
+  world.node('b').reconfigure({ probeTimeoutMs: 500 });
+  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
+});
+
+test('a long probeTimeoutMs has no effect once it is set back', async () => {
+  let cutOff = '';
+  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
+  for (const probeTimeoutMs of [600_000, 500]) {
+    world.node('b').reconfigure({ probeTimeoutMs });
+    await world.simulation.advance(1_000);
+  }
+  cutOff = 'b';
+  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
+});
+
+test('nodes that never give up are still the witnesses of others', async () => {
+  let cutOff = '';
+  const storeOf = sharedDatabase((name) => (name === cutOff ? refuse() : undefined));
+  await startCounters(world, 'abc', (name) => (name === 'b' ? {} : { probeTimeoutMs: Infinity }), storeOf);
+  cutOff = 'b';
+  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
+});
+
+/** Starts the nodes `a` and `b`, which share a database. */
+async function startTwo(travel: (name: string) => Promise<void> | void = () => {}): Promise<void> {
+  const config = { joinAddresses: ['a.test:1', 'b.test:1'], bootstrapExpect: 2 };
+  await startCounters(world, 'ab', () => config, sharedDatabase(travel));
+}
+
+test('the broken one of two nodes stays away until its own probes pass', async () => {
+  let cutOff = '';
+  await startTwo((name) => (name === cutOff ? refuse() : undefined));
+  cutOff = 'b';
+  expect(await unreadyUnderLoad('ab', 6)).toBe('b');
+  for (let second = 0; second < 45; second += 1) {
+    await world.simulation.advance(1_000);
+    expect(unready()).toBe('b');
+  }
+  cutOff = '';
+  await world.simulation.advance(31_000);
+  expect(unready()).toBe('');
+});
+
+test('a node that has given up stays away while its witnesses have nothing to say', async () => {
+  let cutOff = '';
+  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
+  cutOff = 'b';
+  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
+  await world.simulation.advance(12_000);
+  // With such long rounds, the witnesses have no recent probes.
+  for (const name of 'ac') world.node(name).reconfigure({ probeTimeoutMs: 600_000 });
+  await world.simulation.advance(45_000);
+  expect(unready()).toBe('b');
+});
+
+test('a node that has given up returns if the database fails for all nodes', async () => {
+  let cutOff = '';
+  await startWithDatabase((name) => (cutOff.includes(name) ? refuse() : undefined));
+  cutOff = 'b';
+  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
+  cutOff = 'abc';
+  await world.simulation.advance(32_000);
+  expect(unready()).toBe('');
+  cutOff = '';
+});
+
+test('the follower of two nodes keeps its entities while the leader’s event loop is busy', async () => {
+  const config = {
+    joinAddresses: ['a.test:1', 'b.test:1'],
+    bootstrapExpect: 2,
+    leaseMs: 10_000,
+    electionTimeoutMs: 2_000,
+  };
+  await startCounters(
+    world,
+    'ab',
+    () => config,
+    sharedDatabase(() => {}),
+  );
+  let busy = groupsSeenBy('a')[0]?.leader ?? '';
+  const block = (): void => {
+    if (busy === '') return;
+    world.simulation.pause(busy, 700);
+    world.simulation.after(701, block);
+  };
+  block();
+  expect(await unreadyUnderLoad('ab', 30)).toBe('');
+  busy = '';
 });
 
 test('a node that alone can’t reach the database gives up although all Raft logs are slow', async () => {

@@ -1,19 +1,16 @@
 // A check is one kind of work that a node must complete on time, such as its calls to one store. Once that work falls
-// behind, the node watches the check: it runs small probes in each round.
+// behind, the node watches the check: it runs small probes in each round, and abandons any that exceeds its limit.
 
 import type { ActorErrorCode, NodeId, Runtime } from '@actor/core';
+import { messageOf } from '@actor/core/plugin';
 import type { Progress } from '../../primitives/progress.ts';
 
-/** The work at which an impaired node fails. */
-export interface Problem {
-  readonly code: ActorErrorCode;
-  /** A clause about the node, such as "its disk has stalled". */
-  readonly description: string;
-}
-
-export interface Check extends Problem {
+export interface Check {
   /** The name of the check, which is the same on every node. */
   readonly name: string;
+  readonly code: ActorErrorCode;
+  /** A clause about a node that fails the check, such as "its disk has stalled". */
+  readonly description: string;
   /** The node at the other end, if the check is of a link. */
   readonly peer?: NodeId;
   /** The entity type whose hosts have this check, if the others don't. */
@@ -21,114 +18,89 @@ export interface Check extends Problem {
   /** Whether the work waits for a consensus log. */
   readonly usesLog?: boolean;
   readonly progress: Progress;
-  /** Whether each round runs a series of probes, which also finds a fault that delays only some operations. */
+  /** Whether each round runs a long series of probes, which also finds a fault that delays only some operations. */
   readonly isProbedInSeries?: boolean;
-  /** Does one small operation that changes nothing. It must settle eventually. */
+  /** Does one small operation that changes nothing, and that waits behind none of the node's work. */
   probe(): Promise<unknown>;
 }
 
-/** The number of rounds for which a result counts as recent. */
-export const recentRounds = 6;
-/** The number of rounds for which a late probe discredits a witness. A node that shares a rare fault often passes a few probes. */
+/** The number of rounds for which a slow probe discredits a witness. A node that shares a rare fault often passes a few probes. */
 export const rememberedRounds = 20;
+const probesPerRound = 2;
 const probesPerSeries = 8;
 
-interface Probe {
-  readonly round: number;
-  readonly startMs: number;
-  /** Whether the previous probe was still running when this one started. */
-  readonly isReplacement: boolean;
+/** The durations that were measured in recent rounds, one for each. */
+export class RecentDurations {
+  readonly #roundsMs: number[] = [];
+
+  /** The longest duration, or undefined before the first one. */
+  get longestMs(): number | undefined {
+    return this.#roundsMs.length === 0 ? undefined : Math.max(...this.#roundsMs);
+  }
+
+  add(ms: number): void {
+    if (this.#roundsMs.push(ms) > rememberedRounds) this.#roundsMs.shift();
+  }
 }
 
-/** The probes of one check. A probe normally waits for the previous one, so that probes don't pile up in a store that hangs. */
-export class WatchedCheck {
-  /** The round after which the check is dropped, unless something prolongs it. */
-  watchedUntilRound = 0;
-  /** The last round in which this node's own work or probe was late. */
-  lateAtRound: number = -Infinity;
+/** The probes of one check, which run one after another, and the last rounds in which something happened to it. */
+export class Watch {
+  untilRound = 0;
+  /** The last round in which the work was late, or a probe failed. */
+  lateRound: number = -Infinity;
+  /** The latest period in which this node was behind, including interruptions of a few rounds. */
+  behind: { readonly fromRound: number; readonly untilRound: number } | undefined;
+  /** What went wrong in the last round that had a result, such as "took 620 ms". It is undefined if all probes passed. */
+  failure: string | undefined;
+  /** The slowest probe of each round. A probe that has failed counts as infinitely long. */
+  readonly durations: RecentDurations = new RecentDurations();
   readonly #runtime: Pick<Runtime, 'monotonicMs'>;
-  /** The duration of the slowest probe in each recent round, oldest first. A probe that has failed counts as infinitely long. */
-  readonly #recentMs: number[] = [];
-  /** The probe that is running. */
-  #probe: Probe | undefined;
-  /** The probes that may still start in the current round, and the durations of those that have ended in it. */
-  #round = { number: 0, probesLeft: 0, endedMs: [] as number[] };
-  /** The latest period in which other nodes did better, including interruptions of a few rounds. */
-  readonly #behind = { fromRound: -Infinity, untilRound: -Infinity };
+  #running: { readonly startMs: number } | undefined;
+  #probesLeft = 0;
+  /** The slowest probe that has ended in the current round. */
+  #ended: { readonly ms: number; readonly error?: string } | undefined;
 
   constructor(runtime: Pick<Runtime, 'monotonicMs'>) {
     this.#runtime = runtime;
   }
 
-  /** The duration of the slowest recent probe, or infinity before the first result. */
-  get slowestMs(): number {
-    return this.#recentMs.length === 0 ? Infinity : Math.max(...this.#recentMs);
+  startRound(check: Check, isSeries: boolean): void {
+    this.#probesLeft = isSeries ? probesPerSeries : probesPerRound;
+    if (this.#running === undefined) this.#startProbe(check);
   }
 
-  /** Starts the probes of a round. A probe that is still running counts as the first of them, unless it is replaced. */
-  startRound(check: Check, round: number, hasGivenUp: boolean): void {
-    // Returning must be harder than staying, or a fault near the threshold would make the node flap.
-    const isSeries = check.isProbedInSeries === true || (hasGivenUp && this.#behind.untilRound > -Infinity);
-    this.#round = { number: round, probesLeft: isSeries ? probesPerSeries : 1, endedMs: [] };
-    if (this.#probe === undefined || this.#shouldReplace(this.#probe, hasGivenUp)) this.#startProbe(check);
-    else this.#round.probesLeft -= 1;
+  endRound(limitMs: number): void {
+    const [running, ended] = [this.#running, this.#ended];
+    if (running === undefined && ended === undefined) return;
+    const waitedMs = running === undefined ? 0 : this.#runtime.monotonicMs() - running.startMs;
+    this.#probesLeft = 0;
+    this.#ended = undefined;
+    if (waitedMs > limitMs) {
+      this.#running = undefined;
+      this.failure = `got no reply in ${Math.round(waitedMs)} ms`;
+    } else if (ended?.error !== undefined) this.failure = `failed with "${ended.error}"`;
+    else if (ended !== undefined)
+      this.failure = ended.ms > limitMs ? `took ${Math.round(ended.ms)} ms` : undefined;
+    this.durations.add(this.failure === undefined ? Math.max(waitedMs, ended?.ms ?? 0) : Infinity);
   }
 
-  /** Ends a round. Returns how long its slowest probe took, or has taken so far, and undefined if there is none. */
-  endRound(): number | undefined {
-    this.stop();
-    const durationsMs = this.#round.endedMs.splice(0);
-    if (this.#probe !== undefined) durationsMs.push(this.#runtime.monotonicMs() - this.#probe.startMs);
-    if (durationsMs.length === 0) return undefined;
-    const ms = Math.max(...durationsMs);
-    if (this.#recentMs.push(ms) > rememberedRounds) this.#recentMs.shift();
-    return ms;
-  }
-
-  /** Records that another node did much better in this round. Returns for how many rounds that has been going on. */
-  markBehind(round: number): number {
-    if (!this.isBehind(round)) this.#behind.fromRound = round;
-    this.#behind.untilRound = round;
-    return round - this.#behind.fromRound;
-  }
-
-  /** Returns whether another node has recently done much better. */
-  isBehind(round: number): boolean {
-    return round - this.#behind.untilRound <= recentRounds;
-  }
-
-  /** Starts no further probe before the next round. */
+  /** Abandons the probe that is running, and so starts no other. */
   stop(): void {
-    this.#round.probesLeft = 0;
-  }
-
-  /** Returns whether to stop waiting for a probe of an earlier round. */
-  #shouldReplace(probe: Probe, hasGivenUp: boolean): boolean {
-    const round = this.#round.number;
-    // A lost probe would hang beyond the end of the fault, so it is replaced after a few rounds.
-    if (hasGivenUp || !this.isBehind(round)) return round - probe.round >= recentRounds - 1;
-    // Healthy nodes also lose a probe now and then, so one late probe counts against the node for only one round. If its
-    // replacement is late too, the fault is confirmed, and the replacement counts for as long as it runs.
-    return !probe.isReplacement && this.#behind.untilRound === round;
+    this.#running = undefined;
   }
 
   #startProbe(check: Check): void {
-    const probe: Probe = {
-      round: this.#round.number,
-      startMs: this.#runtime.monotonicMs(),
-      isReplacement: this.#probe !== undefined,
-    };
-    this.#probe = probe;
-    this.#round.probesLeft -= 1;
-    const end = (tookMs: number): void => {
-      if (this.#probe !== probe) return;
-      this.#probe = undefined;
-      this.#round.endedMs.push(tookMs);
-      if (this.#round.probesLeft > 0 && tookMs < Infinity) this.#startProbe(check);
+    const probe = (this.#running = { startMs: this.#runtime.monotonicMs() });
+    this.#probesLeft -= 1;
+    const end = (result: { readonly ms: number; readonly error?: string }): void => {
+      if (this.#running !== probe) return;
+      this.#running = undefined;
+      if (result.ms >= (this.#ended?.ms ?? 0)) this.#ended = result;
+      if (this.#probesLeft > 0 && result.error === undefined) this.#startProbe(check);
     };
     check.probe().then(
-      () => end(this.#runtime.monotonicMs() - probe.startMs),
-      () => end(Infinity),
+      () => end({ ms: this.#runtime.monotonicMs() - probe.startMs }),
+      (error: unknown) => end({ ms: Infinity, error: messageOf(error) }),
     );
   }
 }

@@ -1,27 +1,46 @@
-// The one place where a node decides that it is impaired: that it keeps failing at work which another node completes.
-// In each round, the node probes the checks whose work is late, and compares its results with those of witnesses. A
-// fault that the witnesses share, such as an outage of the database, therefore impairs no node.
+// The one place where a node decides that it is impaired: that it keeps failing at work which other nodes complete.
+// 1. A node probes the checks whose work is late, and asks a few witnesses to probe them too.
+// 2. It is behind on a check if its own probe fails while most witnesses are quick. A shared fault thus impairs no node.
+// 3. Of the nodes that are behind, only the one that is behind on most checks gives up, or else the newest.
 
-import type { NodeId, Runtime, Timer } from '@actor/core';
-import { isLate } from '../../primitives/progress.ts';
-import { type Check, type Problem, recentRounds, rememberedRounds, WatchedCheck } from './check.ts';
-import { type Patience, Verdict } from './verdict.ts';
-import { chooseWitnesses, type PeerHost } from './witness-choice.ts';
-import { type ReceivedTestimony, type Testimony, Witnesses, type WitnessesOptions } from './witnesses.ts';
+import type { ActorErrorCode, NodeId, Runtime, Timer } from '@actor/core';
+import type { Channel } from '@actor/core/plugin';
+import { isLate, noProgress, type Progress } from '../../primitives/progress.ts';
+import { type Check, RecentDurations, rememberedRounds, Watch } from './check.ts';
+import { Verdict } from './verdict.ts';
+import { type ReceivedTestimony, type Testimony, Witnesses } from './witnesses.ts';
 
-export interface SelfCheckOptions extends Pick<WitnessesOptions, 'channel' | 'features'> {
+/** Another node that may own entities. */
+export interface PeerHost {
+  readonly nodeId: NodeId;
+  /** True if it registered in the shard table before this node did. */
+  readonly isOlder: boolean;
+  readonly types: readonly string[];
+  /** The messages that this node has sent to it, and those that it has acknowledged. */
+  readonly progress: Progress;
+}
+
+/** The work at which an impaired node fails. */
+export interface Problem {
+  readonly code: ActorErrorCode;
+  /** A clause about the node, such as "its disk has stalled". */
+  readonly description: string;
+  /** Sentences that give the results of this node's probes and of the witnesses'. */
+  readonly evidence: string;
+}
+
+export interface SelfCheckOptions {
   readonly runtime: Runtime;
-  /** Returns how long a probe may take. It is also the length of a round. */
+  readonly channel: Channel;
+  /** Returns how long a probe may take, which is also the length of a round. With infinity, the node is never impaired. */
   readonly timeoutMs: () => number;
   readonly leaseMs: () => number;
-  /** Returns the checks other than those of links. */
+  /** Returns the checks other than those of links and the log. */
   readonly checks: () => readonly Check[];
-  /** Returns the other hosts, or none while this node is still joining the cluster. */
+  /** Returns the other hosts in the order of their registration, or none while this node is still joining the cluster. */
   readonly peers: () => readonly PeerHost[];
   /** Returns the leader, if it is another node that can be a witness. */
   readonly leader: () => NodeId | undefined;
-  /** Returns whether this node is registered in the shard table. */
-  readonly isHost: () => boolean;
   /** Returns whether other nodes could take over this node's entities. */
   readonly isReplaceable: () => boolean;
   readonly holdsLock: () => boolean;
@@ -32,29 +51,31 @@ export interface SelfCheckOptions extends Pick<WitnessesOptions, 'channel' | 'fe
   readonly onRecovered: () => void;
 }
 
-/** A witness does better if its probes are this many times as fast. A follower's reads take twice as long as a leader's. */
-const betterFactor = 3;
-/** The number of event loop turns that a probe may need, for example to take a connection and run a transaction. */
-const turnsPerProbeMax = 10;
+/** The length of a round on a node that never gives up. It still probes, because other nodes need it as a witness. */
+const defaultRoundMs = 500;
+/** The number of rounds for which a result counts as recent. */
+const recentRounds = 6;
 /** The number of rounds that a message needs to reach the other end of a broken link through a witness, and return. */
 const relayRounds = 4;
 const roundsPerIdleProbe = 2;
+const witnessesMax = 4;
+/** The number of event loop turns that a probe may need, for example to take a connection and run a transaction. */
+const turnsPerProbeMax = 10;
 /** The part of its lease for which a node is promised to survive an outage. */
 const survivedLeaseFraction = 0.8;
-const stalledDisk: Problem = { code: 'ACTOR_STORAGE_UNAVAILABLE', description: 'its disk has stalled' };
 
 export class SelfCheck {
   readonly #options: SelfCheckOptions;
-  readonly #verdict = new Verdict();
   readonly #witnesses: Witnesses;
-  readonly #watched = new Map<string, WatchedCheck>();
+  readonly #watches = new Map<string, Watch>();
+  readonly #logWaits = new RecentDurations();
+  #verdict = new Verdict();
   /** The checks of the current round, by name. */
   #checks = new Map<string, Check>();
-  #askedWitnesses: readonly NodeId[] = [];
+  #timeoutMs: number;
   #round = 0;
   /** The longest wait for the event loop, which halves with each round. */
   #turnMs = 0;
-  #logSlowAtRound = -Infinity;
   #isDiskStalled = false;
   #isStopped = false;
   #problem: Problem | undefined;
@@ -62,11 +83,14 @@ export class SelfCheck {
 
   constructor(options: SelfCheckOptions) {
     this.#options = options;
+    this.#timeoutMs = options.timeoutMs();
     this.#witnesses = new Witnesses({
       ...options,
-      // A node that must keep its entities reports no failures, so that the other end of a broken link gives up.
-      behindCount: () => (this.#behindCount > 0 && options.isReplaceable() ? this.#behindCount : 0),
-      isLogSlow: () => this.#isLogSlow,
+      condition: () => ({
+        behindCount: this.#reportedCount,
+        turnMs: Math.round(this.#turnMs),
+        isLogSlow: !this.#isQuick(this.#logWaits.longestMs ?? 0),
+      }),
       testify: (name) => this.#testify(name),
     });
   }
@@ -76,21 +100,19 @@ export class SelfCheck {
     return this.#problem;
   }
 
-  /** True if this node has witnesses, and none of them has recently done much better. */
+  /** True if this node has witnesses, and they have not recently done better. */
   get isAsGoodAsOthers(): boolean {
-    return this.#checks.size > 0 && this.#behindCount === 0 && !this.#verdict.isImpaired;
+    return this.#options.peers().length > 0 && this.#behindCount === 0 && !this.#verdict.isImpaired;
   }
 
   start(): void {
     if (this.#isStopped) return;
-    const roundMs = this.#options.timeoutMs();
+    this.#timer?.cancel();
     // The short wait measures a whole turn of the event loop, and the long one any pause that spans its end.
     this.#wait(1, () =>
-      this.#wait(roundMs - 1, () => {
-        this.#round += 1;
+      this.#wait(this.#roundMs - 1, () => {
         this.start();
-        this.#runRound(roundMs);
-        this.#turnMs /= 2;
+        this.#runRound();
       }),
     );
   }
@@ -98,41 +120,41 @@ export class SelfCheck {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
-    for (const watched of this.#watched.values()) watched.stop();
+    for (const watch of this.#watches.values()) watch.stop();
     this.#witnesses.stop();
+  }
+
+  /** Applies a new timeout. The verdict was reached under the old one, so the node starts afresh. */
+  reconfigure(): void {
+    if (this.#timeoutMs === this.#options.timeoutMs()) return;
+    this.#timeoutMs = this.#options.timeoutMs();
+    this.#verdict = new Verdict();
+    for (const watch of this.#watches.values()) watch.behind = undefined;
+    this.#report([]);
+    if (this.#timer !== undefined) this.start();
   }
 
   /** Takes the consensus's report that this node's disk has stalled while a quorum goes on, or that it has recovered. */
   setDiskStalled(isStalled: boolean): void {
     this.#isDiskStalled = isStalled;
-    if (!this.#isOnlyStalledDisk() || this.#isStopped) return;
-    this.#verdict.recordLastingFault(this.#patience);
-    this.#report([stalledDisk]);
+    this.#watches.get(logName)?.startRound(this.#logCheck(), false);
   }
 
-  get #patience(): Patience {
-    const { leaseMs, timeoutMs, holdsLock } = this.#options;
-    // Witnesses need a few rounds to notice an outage that they share.
-    const patienceMs = Math.max(survivedLeaseFraction * leaseMs(), relayRounds * timeoutMs());
-    return { patienceMs, holdsLock: holdsLock() };
+  get #isOn(): boolean {
+    return this.#timeoutMs < Infinity;
   }
 
-  get #isLogSlow(): boolean {
-    return this.#round - this.#logSlowAtRound <= rememberedRounds;
-  }
-
-  /** If all logs are slow, a node that receives entries late also sees a quorum go on without it. */
-  #isOnlyStalledDisk(): boolean {
-    const areAllSlow = this.#witnesses.areAllLogsSlow(rememberedRounds * this.#options.timeoutMs());
-    return this.#isDiskStalled && !areAllSlow;
+  get #roundMs(): number {
+    return this.#isOn ? this.#timeoutMs : defaultRoundMs;
   }
 
   get #behindCount(): number {
-    return [...this.#watched.values()].filter((watched) => watched.isBehind(this.#round)).length;
+    return [...this.#watches.values()].filter(({ behind }) => this.#isRecent(behind?.untilRound)).length;
   }
 
-  #behindCountOf(nodeId: NodeId): number {
-    return this.#witnesses.behindCountOf(nodeId, recentRounds * this.#options.timeoutMs());
+  /** A node that won't give up reports no failures, so that the other end of a broken link gives up. */
+  get #reportedCount(): number {
+    return this.#behindCount > 0 && this.#isOn && this.#options.isReplaceable() ? this.#behindCount : 0;
   }
 
   #wait(ms: number, then: () => void): void {
@@ -144,156 +166,202 @@ export class SelfCheck {
     });
   }
 
-  #runRound(roundMs: number): void {
-    const peers = this.#options.peers();
-    if (this.#options.logWaitMs() > roundMs / 2) this.#logSlowAtRound = this.#round;
-    const before = this.#checks;
-    const links = peers.map((peer) => this.#linkCheck(peer, roundMs));
-    const checks = peers.length === 0 ? [] : [...this.#options.checks(), ...links];
+  #runRound(): void {
+    const [peers, before] = [this.#options.peers(), this.#checks];
+    this.#round += 1;
+    this.#logWaits.add(this.#options.logWaitMs());
+    const links = peers.map((peer) => this.#linkCheck(peer));
+    const checks = [this.#logCheck(), ...this.#options.checks(), ...links];
     this.#checks = new Map(checks.map((check) => [check.name, check]));
-    const failed = checks.filter((check) => this.#isFailing(check, before.get(check.name), peers, roundMs));
-    // A host that is further behind may be what makes this node late, for example as its leader, so it gives up first.
-    const ownCount = this.#behindCount;
-    const waitsForOther =
-      !this.#verdict.isImpaired && peers.some(({ nodeId }) => this.#behindCountOf(nodeId) > ownCount);
-    const problems = [...(this.#isOnlyStalledDisk() ? [stalledDisk] : []), ...(waitsForOther ? [] : failed)];
-    if (problems.length > 0) this.#verdict.recordBehind(roundMs, this.#patience);
-    // A lossy link lets some probes through, which is no recovery.
-    else if (ownCount === 0 || waitsForOther || this.#verdict.isImpaired)
-      this.#verdict.recordKeptUp(roundMs, this.#patience);
-    this.#report(problems);
+    this.#witnesses.expire(recentRounds * this.#roundMs, (nodeId) => this.#checks.has(linkName(nodeId)));
+    const failed = checks.filter((check) => this.#endRound(check, before.get(check.name)));
+    if (this.#isOn) this.#judge(failed, peers);
     // A node that is behind probes all its links, so that it has the higher count if it is the end of several broken ones.
-    if (ownCount > 0) for (const { name } of links) this.#watch(name);
-    // A link without traffic is probed in turn, or the first call over it would be the one to find a fault.
-    const due = links[Math.floor(this.#round / roundsPerIdleProbe) % links.length];
-    if (due !== undefined && this.#round % roundsPerIdleProbe === 0) this.#watch(due.name, 0);
+    // Otherwise it probes one link in turn, or the first call over an idle link would be the one to find a fault.
+    const [isBehind, due] = [this.#behindCount > 0, (this.#round / roundsPerIdleProbe) % links.length];
+    for (const [at, { name }] of links.entries()) if (isBehind || at === due) this.#watch(name, 0);
     this.#startProbes(peers);
+    this.#turnMs /= 2;
   }
 
-  /** Ends the round of a check. Returns true if this node has failed it, and is the one that should give up for that. */
-  #isFailing(check: Check, before: Check | undefined, peers: readonly PeerHost[], roundMs: number): boolean {
-    const { name, peer, progress } = check;
-    const ms = this.#watched.get(name)?.endRound() ?? 0;
-    const isProbeLate = isTooSlow(ms, roundMs);
-    const isWorkLate = before !== undefined && isLate(progress, before.progress);
-    if (isProbeLate || isWorkLate) this.#watch(name, rememberedRounds).lateAtRound = this.#round;
-    // A busy event loop makes every probe late. That is load, which would overwhelm the next owner too.
-    if (!isTooSlow(ms - turnsPerProbeMax * this.#turnMs, roundMs)) return false;
-    const testimonies = this.#usableTestimonies(check, roundMs);
-    const better = testimonies.find(({ slowestMs }) => slowestMs * betterFactor < ms);
-    if (better === undefined) return false;
-    const isOnTime = (witness: NodeId): boolean => testimonies.some(({ nodeId }) => nodeId === witness);
-    if (!this.#requiredWitnesses(check, peers).every(isOnTime)) return false;
-    const roundsBehind = this.#watch(name).markBehind(this.#round);
-    if (peer === undefined) return true;
-    // Both ends of a link fail its check. The end that fails more checks gives up, or else the newer host.
-    const surplus = this.#behindCount - better.peerBehindCount;
-    const isNewer = peers.some(({ nodeId, isOlder }) => nodeId === peer && isOlder);
-    return (
-      roundsBehind >= relayRounds && (!this.#options.isHost() || surplus > 0 || (surplus === 0 && isNewer))
+  /** Ends the round of a check, and records whether this node is late or behind on it. Returns true if its probe has failed. */
+  #endRound(check: Check, before: Check | undefined): boolean {
+    this.#watches.get(check.name)?.endRound(this.#limitMsOf(check));
+    const hasFailed = this.#watches.get(check.name)?.failure !== undefined;
+    if (!hasFailed && (before === undefined || !isLate(check.progress, before.progress))) return false;
+    const watch = this.#watch(check.name, rememberedRounds);
+    const testimonies = this.#witnesses.testimoniesOn(check.name);
+    // The link between the only two nodes has no witness. But a leader that is dead loses its office within a lease.
+    const isLeaderUnreachable =
+      testimonies.length === 0 &&
+      this.#isRecent(watch.lateRound) &&
+      check.peer !== undefined &&
+      check.peer === this.#options.leader();
+    if (
+      hasFailed &&
+      (isLeaderUnreachable || isMost(testimonies, ({ slowestMs }) => this.#isQuick(slowestMs)))
+    ) {
+      const period = this.#isRecent(watch.behind?.untilRound) ? watch.behind : undefined;
+      watch.behind = { fromRound: period?.fromRound ?? this.#round, untilRound: this.#round };
+    }
+    watch.lateRound = this.#round;
+    return hasFailed;
+  }
+
+  /** Returns how long a probe may take. A busy event loop adds to that, because its load would move with the entities. */
+  #limitMsOf({ name, peer, usesLog }: Check): number {
+    const witnesses = usesLog === true ? this.#witnesses.testimoniesOn(name).map(({ nodeId }) => nodeId) : [];
+    const othersMs = (peer === undefined ? witnesses : [peer]).map(
+      (id) => this.#witnesses.conditionOf(id).turnMs,
     );
+    // A probe that is still running at the end of a round has taken slightly less than the round.
+    return 0.95 * this.#roundMs + turnsPerProbeMax * Math.max(this.#turnMs, ...othersMs);
   }
 
-  /**
-   * Returns the witnesses that must all pass a check before it counts against this node. A consensus group's leader reads
-   * quickly even if its bad links make all followers late, so one good witness proves nothing about work that uses a group.
-   */
-  #requiredWitnesses({ usesLog, type }: Check, peers: readonly PeerHost[]): readonly NodeId[] {
-    if (usesLog !== true) return [];
-    return peers
-      .filter(({ types }) => type === undefined || types.includes(type))
-      .map(({ nodeId }) => nodeId)
-      .filter((nodeId) => this.#askedWitnesses.includes(nodeId) && !this.#hasLateLinkTo(nodeId));
-  }
-
-  #usableTestimonies({ name, peer }: Check, roundMs: number): readonly ReceivedTestimony[] {
-    return this.#witnesses.testimoniesOn(name).filter(({ nodeId, ageMs }) => {
-      // The late link may be what delays the work. The check of that link decides which of its ends gives up.
-      if (peer === undefined && this.#hasLateLinkTo(nodeId)) return false;
-      // Replies get lost on a bad link. But a former witness would not correct its reply, which therefore expires at once.
-      return ageMs <= (this.#askedWitnesses.includes(nodeId) ? 2 * relayRounds : 1) * roundMs;
+  #judge(failed: readonly Check[], peers: readonly PeerHost[]): void {
+    const [verdict, roundMs] = [this.#verdict, this.#roundMs];
+    const behind = failed.filter(({ name, peer }) => {
+      const { fromRound = 0, untilRound } = this.#watches.get(name)?.behind ?? {};
+      // Both ends of a link fail its check, so each waits until it has heard the other's count.
+      const mustWait = peer !== undefined && !verdict.isImpaired && this.#round - fromRound < relayRounds;
+      return untilRound === this.#round && !mustWait;
     });
+    // Witnesses need a few rounds to notice an outage that they share.
+    const patienceMs = Math.max(survivedLeaseFraction * this.#options.leaseMs(), relayRounds * roundMs);
+    const patience = { patienceMs, holdsLock: this.#options.holdsLock() };
+    // An impaired node recovers only if its probes pass, or if the witnesses say that theirs fail too.
+    const isShared = ({ name }: Check): boolean =>
+      isMost(this.#witnesses.testimoniesOn(name), ({ isFailing }) => isFailing === true);
+    if (behind.length > 0 && (verdict.isImpaired || !peers.some((peer) => this.#isWorseOff(peer)))) {
+      // The consensus reports a stall only once it has lasted.
+      if (behind[0]?.name === logName) verdict.recordLastingFault(patience);
+      verdict.recordBehind(roundMs, patience);
+    } else if (!verdict.isImpaired || failed.every(isShared)) verdict.recordKeptUp(roundMs, patience);
+    this.#report(behind);
+  }
+
+  /** Returns true if a host should give up before this node. It may be what makes this node late, for example as its leader. */
+  #isWorseOff({ nodeId, isOlder }: PeerHost): boolean {
+    const relayed = this.#witnesses.testimoniesOn(linkName(nodeId)).map((one) => one.peerBehindCount ?? 0);
+    const count = Math.max(this.#witnesses.conditionOf(nodeId).behindCount, ...relayed);
+    return count > 0 && (count === this.#reportedCount ? !isOlder : count > this.#reportedCount);
   }
 
   #startProbes(peers: readonly PeerHost[]): void {
-    const lateChecks: Check[] = [];
-    for (const [name, watched] of this.#watched) {
+    const late: Check[] = [];
+    for (const [name, watch] of this.#watches) {
       const check = this.#checks.get(name);
-      // An impaired node has no work that would show the fault, so it keeps probing.
-      if (check === undefined || (this.#round > watched.watchedUntilRound && !this.#verdict.isImpaired)) {
-        this.#watched.delete(name);
+      // An impaired node has no work that would show its fault, so it keeps probing. It does so in series, because
+      // returning must be harder than staying, or a fault near the threshold would make the node flap.
+      const isOnProbation = this.#verdict.isImpaired && watch.behind !== undefined;
+      if (check === undefined || (this.#round > watch.untilRound && !isOnProbation)) {
+        this.#watches.delete(name);
         continue;
       }
-      watched.startRound(check, this.#round, this.#verdict.isImpaired);
-      if (this.#wasLate(name, recentRounds)) lateChecks.push(check);
+      watch.startRound(check, isOnProbation || check.isProbedInSeries === true);
+      if (this.#round - watch.lateRound <= rememberedRounds) late.push(check);
     }
-    if (this.#watched.size === 0) this.#witnesses.clear();
-    const choice = { peers, lateChecks, leader: this.#options.leader(), round: this.#round };
-    this.#askedWitnesses = lateChecks.length === 0 ? [] : chooseWitnesses(choice);
-    for (const nodeId of this.#askedWitnesses) {
-      this.#witnesses.ask(
-        nodeId,
-        lateChecks.map(({ name }) => name),
-      );
-      // A leader whose links are all slow makes every node late, and only the checks of its links show which one it is.
-      this.#watch(linkName(nodeId));
-    }
-  }
-
-  #hasLateLinkTo(nodeId: NodeId): boolean {
-    return this.#wasLate(linkName(nodeId), rememberedRounds);
-  }
-
-  #wasLate(name: string, withinRounds: number): boolean {
-    return this.#round - (this.#watched.get(name)?.lateAtRound ?? -Infinity) <= withinRounds;
-  }
-
-  #linkCheck({ nodeId, progress }: PeerHost, roundMs: number): Check {
-    return {
-      name: linkName(nodeId),
-      peer: nodeId,
-      code: 'ACTOR_NO_ROUTE',
-      description: `its messages to the node ${nodeId} are lost or late`,
-      progress,
-      probe: () => this.#witnesses.ping(nodeId, relayRounds * roundMs),
-    };
-  }
-
-  #watch(name: string, rounds: number = recentRounds): WatchedCheck {
-    const watched = this.#watched.get(name) ?? new WatchedCheck(this.#options.runtime);
-    this.#watched.set(name, watched);
-    watched.watchedUntilRound = Math.max(watched.watchedUntilRound, this.#round + rounds);
-    return watched;
+    if (late.length === 0) return;
+    const names = late.map(({ name }) => name);
+    for (const nodeId of chooseWitnesses(peers, this.#options.leader(), late))
+      this.#witnesses.ask(nodeId, names);
   }
 
   #testify(name: string): Testimony | undefined {
     const check = this.#checks.get(name);
     if (check === undefined) return undefined;
-    const { slowestMs } = this.#watch(name);
-    if (isTooSlow(slowestMs, this.#options.timeoutMs())) return undefined;
+    const probeMs = this.#watch(name, recentRounds).durations.longestMs;
     // If all logs are slow, reads are quick on the nodes whose write happens to end first, although they do no better.
-    if (check.usesLog === true && this.#isLogSlow) return undefined;
-    const peerBehindCount = check.peer === undefined ? 0 : this.#behindCountOf(check.peer);
-    return { slowestMs, peerBehindCount };
+    const logMs = check.usesLog === true ? (this.#logWaits.longestMs ?? 0) : 0;
+    const slowestMs = Math.ceil(Math.max(probeMs ?? Infinity, logMs));
+    return {
+      check: name,
+      ...(this.#isQuick(slowestMs) && { slowestMs }),
+      ...(probeMs === Infinity && { isFailing: true }),
+      peerBehindCount: check.peer === undefined ? 0 : this.#witnesses.conditionOf(check.peer).behindCount,
+    };
   }
 
-  #report(problems: readonly Problem[]): void {
-    const [first] = problems;
-    if (this.#verdict.isImpaired && first !== undefined) {
-      const description = problems
-        .slice(0, 3)
-        .map((problem) => problem.description)
-        .join(', and ');
-      this.#problem = { code: first.code, description };
+  #report(behind: readonly Check[]): void {
+    const shown = behind.slice(0, 3);
+    if (this.#verdict.isImpaired && shown[0] !== undefined) {
+      const explain = ({ name }: Check): string =>
+        `Its probe of "${name}" ${this.#watches.get(name)?.failure}, ${describe(this.#witnesses.testimoniesOn(name))}.`;
+      const description = shown.map((check) => check.description).join(', and ');
+      this.#problem = { code: shown[0].code, description, evidence: shown.map(explain).join(' ') };
       this.#options.onImpaired(this.#problem);
     } else if (!this.#verdict.isImpaired && this.#problem !== undefined) {
       this.#problem = undefined;
       this.#options.onRecovered();
     }
   }
+
+  /** A witness is quick at half of the limit, so that nodes which are all close to the limit don't accuse each other. */
+  #isQuick(ms: number = Infinity): boolean {
+    return ms <= this.#roundMs / 2;
+  }
+
+  #isRecent(round: number = -Infinity): boolean {
+    return this.#round - round <= recentRounds;
+  }
+
+  #watch(name: string, rounds: number): Watch {
+    const watch = this.#watches.get(name) ?? new Watch(this.#options.runtime);
+    this.#watches.set(name, watch);
+    watch.untilRound = Math.max(watch.untilRound, this.#round + rounds);
+    return watch;
+  }
+
+  #linkCheck({ nodeId, progress }: PeerHost): Check {
+    return {
+      name: linkName(nodeId),
+      peer: nodeId,
+      code: 'ACTOR_NO_ROUTE',
+      description: `its messages to the node ${nodeId} are lost or late`,
+      progress,
+      probe: () => this.#witnesses.ping(nodeId),
+    };
+  }
+
+  #logCheck(): Check {
+    const isSlow = this.#isDiskStalled || !this.#isQuick(this.#options.logWaitMs());
+    return {
+      name: logName,
+      usesLog: true,
+      code: 'ACTOR_STORAGE_UNAVAILABLE',
+      description: 'its disk has stalled',
+      progress: { ...noProgress, failed: isSlow ? this.#round : 0 },
+      probe: async () => {
+        if (this.#isDiskStalled)
+          throw new Error('The other nodes have committed entries that this one has not stored.');
+      },
+    };
+  }
 }
 
+const logName = 'log';
 const linkName = (nodeId: NodeId): string => `link ${nodeId}`;
 
-/** A probe that is still running at the end of a round has taken slightly less than the round. */
-const isTooSlow = (probeMs: number, timeoutMs: number): boolean => probeMs > 0.95 * timeoutMs;
+const isMost = <T>(all: readonly T[], test: (one: T) => boolean): boolean =>
+  2 * all.filter(test).length > all.length;
+
+/** Returns the leader and a few hosts, preferably those that have the stores in question. */
+function chooseWitnesses(
+  peers: readonly PeerHost[],
+  leader: NodeId | undefined,
+  late: readonly Check[],
+): Set<NodeId> {
+  // Hosts that registered just before this node come first, so that each host is the witness of few others.
+  const rank = ({ types, isOlder }: PeerHost): number =>
+    2 * Number(late.some(({ type }) => type !== undefined && types.includes(type))) + Number(isOlder);
+  const hosts = peers.toSorted((a, b) => rank(a) - rank(b)).slice(-witnessesMax);
+  // If there are only two hosts, a leader without entities can be the witness of their link.
+  return new Set([...hosts.map(({ nodeId }) => nodeId), ...(leader === undefined ? [] : [leader])]);
+}
+
+function describe(testimonies: readonly ReceivedTestimony[]): string {
+  const times = testimonies.map(({ nodeId, slowestMs }) =>
+    slowestMs === undefined ? `${nodeId} was late` : `${nodeId} took ${slowestMs} ms`,
+  );
+  return times.length === 0 ? 'although that node still leads the cluster' : `while ${times.join(', ')}`;
+}

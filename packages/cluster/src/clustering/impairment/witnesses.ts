@@ -3,34 +3,41 @@
 //
 // This is a wire format. Each message is a JSON object, and unknown fields are ignored.
 
-import { ActorError, type NodeId, type Runtime } from '@actor/core';
-import type { Channel, Features } from '@actor/core/plugin';
+import type { NodeId, Runtime } from '@actor/core';
+import type { Channel } from '@actor/core/plugin';
 import { decodeJson, encodeJson } from '../remoting/node-rpc.ts';
 
 export const witnessFeature = 'witness';
 
-/** How a witness does on one check. A witness that has recently failed a check says nothing about it. */
+/** What every message says about its sender. */
+export interface Condition {
+  /** The number of checks on which the node is behind. */
+  readonly behindCount: number;
+  /** The longest recent wait for its event loop. */
+  readonly turnMs: number;
+}
+
+/** How a witness does on one check. */
 export interface Testimony {
-  /** The duration of its slowest recent probe. */
-  readonly slowestMs: number;
+  readonly check: string;
+  /** The duration of its slowest recent probe, if all of them were quick. */
+  readonly slowestMs?: number | undefined;
+  /** True if one of its recent probes has failed. */
+  readonly isFailing?: boolean;
   /** For a link: the number of checks on which the node at its other end is behind. */
-  readonly peerBehindCount: number;
+  readonly peerBehindCount?: number;
 }
 
 export interface ReceivedTestimony extends Testimony {
   readonly nodeId: NodeId;
-  readonly ageMs: number;
 }
 
 export interface WitnessesOptions {
   readonly runtime: Runtime;
   readonly channel: Channel;
-  readonly features: Features | undefined;
-  /** Returns the number of checks on which this node is behind. Every message carries it. */
-  readonly behindCount: () => number;
-  /** Returns whether a write to this node's consensus log has recently been slow. Every message carries it. */
-  readonly isLogSlow: () => boolean;
-  /** Starts to watch a check for another node, and returns how this node does on it. */
+  /** Returns this node's condition. Only nodes of an earlier release read `isLogSlow`. */
+  readonly condition: () => Condition & { readonly isLogSlow: boolean };
+  /** Starts to probe a check for another node. Returns how this node does on it, or nothing if it has no such check. */
   readonly testify: (check: string) => Testimony | undefined;
 }
 
@@ -40,103 +47,79 @@ const checksPerRequestMax = 16;
 export class Witnesses {
   readonly #options: WitnessesOptions;
   readonly #unsubscribe: () => void;
-  readonly #behindCounts = new Map<NodeId, { readonly count: number; readonly atMs: number }>();
-  readonly #logReports = new Map<NodeId, { readonly isSlow: boolean; readonly atMs: number }>();
+  readonly #conditions = new Map<NodeId, Condition & { readonly atMs: number }>();
   /** The latest reply of each witness. */
-  readonly #replies = new Map<NodeId, { readonly atMs: number; readonly checks: Map<string, Testimony> }>();
-  readonly #pings = new Map<
+  readonly #replies = new Map<
     NodeId,
-    { readonly id: number; readonly settle: (isAnswered: boolean) => void }
+    { readonly atMs: number; readonly testimonies: readonly Testimony[] }
   >();
+  readonly #pings = new Map<NodeId, { readonly id: number; readonly resolve: () => void }>();
   #lastId = 0;
 
   constructor(options: WitnessesOptions) {
     this.#options = options;
-    options.features?.offer(witnessFeature);
     this.#unsubscribe = options.channel.receive(({ nodeId }, bytes) => this.#receive(nodeId, bytes));
   }
 
-  /** Asks a node about checks. `testimoniesOn` has the reply once it has arrived. Returns the id of the request. */
-  ask(nodeId: NodeId, checks: readonly string[]): number {
+  /** Asks a node about checks. `testimoniesOn` has the reply once it has arrived. */
+  ask(nodeId: NodeId, checks: readonly string[]): void {
     this.#send(nodeId, { id: (this.#lastId += 1), ask: checks.slice(0, checksPerRequestMax) });
-    return this.#lastId;
   }
 
-  /** Resolves after one round trip to a node. @throws {@link ActorError} ACTOR_NO_ROUTE after the timeout. */
-  ping(nodeId: NodeId, timeoutMs: number): Promise<void> {
-    this.#pings.get(nodeId)?.settle(false);
-    return new Promise((resolve, reject) => {
-      const timer = this.#options.runtime.after(timeoutMs, () => settle(false));
-      const settle = (isAnswered: boolean): void => {
-        timer.cancel();
-        this.#pings.delete(nodeId);
-        if (isAnswered) resolve();
-        else reject(new ActorError('ACTOR_NO_ROUTE', `The node ${nodeId} did not reply in time.`));
-      };
-      this.#pings.set(nodeId, { id: this.#lastId + 1, settle });
+  /** Resolves after one round trip to a node. It never settles if the reply is lost, or comes after the next ping. */
+  ping(nodeId: NodeId): Promise<void> {
+    return new Promise((resolve) => {
+      this.#pings.set(nodeId, { id: this.#lastId + 1, resolve });
       this.ask(nodeId, []);
     });
   }
 
-  /** Returns what each witness has said about a check in its latest reply, and how long ago that arrived. */
-  testimoniesOn(check: string): readonly ReceivedTestimony[] {
-    const nowMs = this.#options.runtime.monotonicMs();
-    return [...this.#replies].flatMap(([nodeId, { atMs, checks }]) => {
-      const testimony = checks.get(check);
-      return testimony === undefined ? [] : { ...testimony, nodeId, ageMs: nowMs - atMs };
+  testimoniesOn(name: string): readonly ReceivedTestimony[] {
+    return [...this.#replies].flatMap(([nodeId, { testimonies }]) => {
+      const testimony = testimonies.find(({ check }) => check === name);
+      return testimony === undefined ? [] : { ...testimony, nodeId };
     });
   }
 
-  /** Returns the number of checks on which a node was behind, if it has sent a message within the given time. */
-  behindCountOf(nodeId: NodeId, ageMaxMs: number): number {
-    const { count = 0, atMs = -Infinity } = this.#behindCounts.get(nodeId) ?? {};
-    return this.#options.runtime.monotonicMs() - atMs <= ageMaxMs ? count : 0;
+  conditionOf(nodeId: NodeId): Condition {
+    return this.#conditions.get(nodeId) ?? { behindCount: 0, turnMs: 0 };
   }
 
-  /** Returns true if some nodes have sent a message within the given time, and all of them have a slow log. */
-  areAllLogsSlow(ageMaxMs: number): boolean {
+  /** Forgets the messages that are older than the given time, and the pings to nodes that have left. */
+  expire(ageMaxMs: number, isPeer: (nodeId: NodeId) => boolean): void {
     const sinceMs = this.#options.runtime.monotonicMs() - ageMaxMs;
-    for (const [nodeId, { atMs }] of this.#logReports) if (atMs < sinceMs) this.#logReports.delete(nodeId);
-    return this.#logReports.size > 0 && [...this.#logReports.values()].every(({ isSlow }) => isSlow);
-  }
-
-  /** Forgets what the other nodes have said about checks. */
-  clear(): void {
-    this.#behindCounts.clear();
-    this.#replies.clear();
+    for (const messages of [this.#conditions, this.#replies])
+      for (const [nodeId, { atMs }] of messages) if (atMs < sinceMs) messages.delete(nodeId);
+    for (const nodeId of this.#pings.keys()) if (!isPeer(nodeId)) this.#pings.delete(nodeId);
   }
 
   stop(): void {
     this.#unsubscribe();
-    for (const { settle } of [...this.#pings.values()]) settle(false);
   }
 
   #send(nodeId: NodeId, message: object): void {
-    const { channel, behindCount, isLogSlow } = this.#options;
-    channel.send(nodeId, encodeJson({ ...message, behindCount: behindCount(), isLogSlow: isLogSlow() }));
+    const { channel, condition } = this.#options;
+    channel.send(nodeId, encodeJson({ ...message, ...condition() }));
   }
 
   #receive(from: NodeId, bytes: Uint8Array): void {
     const { runtime, testify } = this.#options;
-    const { id, ask, reply, behindCount, isLogSlow } = decodeJson(bytes);
+    const { id, ask, reply, behindCount, turnMs } = decodeJson(bytes);
     if (typeof id !== 'number' || typeof behindCount !== 'number') return;
-    this.#behindCounts.set(from, { count: behindCount, atMs: runtime.monotonicMs() });
-    this.#logReports.set(from, { isSlow: isLogSlow === true, atMs: runtime.monotonicMs() });
+    const atMs = runtime.monotonicMs();
+    this.#conditions.set(from, { behindCount, turnMs: typeof turnMs === 'number' ? turnMs : 0, atMs });
     if (Array.isArray(ask)) {
       const checks = ask.slice(0, checksPerRequestMax).filter((name) => typeof name === 'string');
-      const testimonies = checks.map((check) => ({ check, ...testify(check) }));
-      this.#send(from, { id, reply: testimonies });
+      this.#send(from, { id, reply: checks.flatMap((check) => testify(check) ?? []) });
     } else if (Array.isArray(reply)) {
       const ping = this.#pings.get(from);
-      if (ping?.id === id) ping.settle(true);
-      if (reply.length === 0) return;
-      const checks = new Map(reply.filter(isTestimony).map((one) => [one.check, one]));
-      this.#replies.set(from, { atMs: runtime.monotonicMs(), checks });
+      if (ping?.id === id) ping.resolve();
+      if (reply.length > 0) this.#replies.set(from, { atMs, testimonies: reply.filter(isTestimony) });
     }
   }
 }
 
-function isTestimony(value: unknown): value is Testimony & { readonly check: string } {
-  const { check, slowestMs, peerBehindCount } = (value ?? {}) as Record<string, unknown>;
+function isTestimony(value: unknown): value is Testimony {
+  const { check, slowestMs = 0, peerBehindCount = 0 } = (value ?? {}) as Record<string, unknown>;
   return typeof check === 'string' && typeof slowestMs === 'number' && typeof peerBehindCount === 'number';
 }

@@ -19,6 +19,7 @@ export interface NodeMetricsSource {
   wallMs(): number;
   load(): number | undefined;
   isPaused(): boolean;
+  isWithdrawn(): boolean;
   capacity(): readonly CapacityUsage[];
   /** Returns the health warnings, except those about capacity limits. */
   warnings(): readonly string[];
@@ -61,11 +62,16 @@ export function registerNodeMetrics(metrics: Metrics, node: NodeMetricsSource): 
     'Number of health warnings, excluding capacity warnings.',
   );
   const paused = metrics.gauge('actor_paused', '1 if this node is paused, otherwise 0.');
+  const withdrawn = metrics.gauge(
+    'actor_withdrawn',
+    '1 if this node has given up its entities because it is impaired, otherwise 0.',
+  );
   const setIndexGauges = registerIndexGauges(metrics);
   const outbox = new OutboxGauges(metrics);
   return metrics.beforeRead?.(() => {
     capacity.set(node.capacity());
     paused.set(node.isPaused() ? 1 : 0);
+    withdrawn.set(node.isWithdrawn() ? 1 : 0);
     warnings.set(node.warnings().length);
     const currentMembers = node.members();
     for (const status of memberStatuses)
