@@ -80,12 +80,13 @@ test('the documented frame kinds, envelope kinds and header flags match the code
 test('the session header fields are at their documented offsets', () => {
   const bytes = Buffer.alloc(frameHeaderBytes);
   bytes.writeUInt8(1, 0);
-  bytes.writeUInt8(1, 1);
+  bytes.writeUInt8(1 + 2 + 16, 1);
   bytes.writeUInt32BE(9, 2);
   for (const [index, at] of [6, 14, 22, 30].entries()) bytes.writeDoubleBE(10 + index, at);
   expect(readHeader(bytes)).toEqual({
     type: 'actor',
     greeting: true,
+    probeBits: 1 + 8,
     session: 9,
     from: 10,
     to: 11,

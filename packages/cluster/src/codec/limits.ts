@@ -23,7 +23,7 @@ export interface RemotingLimits {
   readonly ackDelayMs: number;
   /**
    * The initial retransmission timeout for an unacknowledged frame, in milliseconds. It doubles up to
-   * `retransmitMaxMs`.
+   * `retransmitMaxMs`. A frame above 1 KiB is sent again only if the link loses frames, not if it is slow.
    */
   readonly retransmitMinMs: number;
   /** The longest retransmission timeout, in milliseconds. */

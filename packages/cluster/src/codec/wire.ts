@@ -28,6 +28,8 @@ export const addressMaxBytes = 2_048;
  * bytes.
  */
 export const longAddressesFeature = 'long-addresses';
+/** The feature flag by which a node tells its peers that it reads and sets the header's `probeBits`. */
+export const lossProbesFeature = 'loss-probes';
 /** The maximum number of envelopes in one batch. */
 export const envelopesPerBatchMax = 65_536;
 export const headersMax = 64;
@@ -52,6 +54,8 @@ export interface ActorMessage {
   readonly ack: number;
   /** True if the sender has just created the session and is waiting for the receiver's handshake. */
   readonly greeting: boolean;
+  /** Four bits by which the session tells lost batches from late ones. @defaultValue 0 */
+  readonly probeBits?: number | undefined;
 }
 
 /**
@@ -109,7 +113,7 @@ export function asBuffer(bytes: Uint8Array): Buffer {
 /** Writes a frame header at the offset `at`. */
 export function writeHeader(target: Buffer, at: number, header: ActorMessage): void {
   target[at] = wireVersion;
-  target[at + 1] = header.greeting ? 1 : 0;
+  target[at + 1] = (header.greeting ? 1 : 0) | ((header.probeBits ?? 0) << 1);
   target.writeUInt32BE(header.session, at + 2);
   target.writeDoubleBE(header.from, at + 6);
   target.writeDoubleBE(header.to, at + 14);
@@ -121,6 +125,7 @@ export function writeHeader(target: Buffer, at: number, header: ActorMessage): v
 export function readHeader(frame: Buffer): ActorMessage {
   if (frame.length < frameHeaderBytes) throw badFrameError('it is shorter than its header');
   if (frame[0] !== wireVersion) throw badFrameError(`it has the unsupported version ${frame[0]}`);
+  const flags = frame[1] ?? 0;
   return {
     type: 'actor',
     session: frame.readUInt32BE(2),
@@ -128,7 +133,8 @@ export function readHeader(frame: Buffer): ActorMessage {
     to: count(frame, 14),
     sequence: count(frame, 22),
     ack: count(frame, 30),
-    greeting: frame[1] === 1,
+    greeting: (flags & 1) === 1,
+    probeBits: (flags >> 1) & 15,
   };
 }
 

@@ -361,6 +361,7 @@ describe('the wire format', () => {
       sequence: 3,
       ack: 4,
       greeting: true,
+      probeBits: 13,
     } as const;
     writeHeader(bytes, 0, header);
     expect(readHeader(bytes)).toEqual(header);

@@ -71,10 +71,11 @@ export class Link {
    * Returns the frames that the packet completes, in order.
    * @throws {@link ActorError} ACTOR_BAD_FRAME if the lane's stream is invalid, so that the link is unusable.
    */
-  receive({ lane, sequence, ack, segment }: Data, nowMs: number): readonly Uint8Array[] {
+  receive({ lane, sequence, ack, segment, probeBits }: Data, nowMs: number): readonly Uint8Array[] {
+    if (probeBits !== undefined) for (const each of lanes) this.#lanes[each].session.enableProbes();
     const state = this.#lanes[lane];
     const batch = sequence === 0 ? undefined : segment;
-    const result = state.session.receive({ sequence, ack, greeting: false, batch }, nowMs);
+    const result = state.session.receive({ sequence, ack, greeting: false, probeBits, batch }, nowMs);
     if (result === undefined) return [];
     this.silentTicks = 0;
     if (result.acked.length > 0) [state.stuckTicks, this.acknowledgedAtMs] = [0, nowMs];
@@ -89,8 +90,8 @@ export class Link {
       this.#fillWindow(lane);
       session.handleRetransmitTimeout(nowMs);
       for (let frame; (frame = session.poll(nowMs)) !== undefined;) {
-        const { sequence, ack, batch: segment = new Uint8Array() } = frame;
-        packets.push({ kind: 'data', ...this.tokens, lane, sequence, ack, segment });
+        const { sequence, ack, probeBits, batch: segment = new Uint8Array() } = frame;
+        packets.push({ kind: 'data', ...this.tokens, lane, sequence, ack, segment, probeBits });
       }
     }
     return packets;

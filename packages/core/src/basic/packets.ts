@@ -41,6 +41,8 @@ export interface Data extends Tokens {
   readonly sequence: number;
   readonly ack: number;
   readonly segment: Uint8Array;
+  /** The session's bits for telling lost segments from late ones. Earlier releases omit them. */
+  readonly probeBits?: number | undefined;
 }
 
 export type Packet = Hello | Data | (Tokens & { readonly kind: 'close' });
@@ -57,6 +59,7 @@ export function encodePacket(packet: Packet): Uint8Array {
   writer.whole(packet.from).whole(packet.to);
   if (packet.kind === 'data') {
     writer.byte(lanes.indexOf(packet.lane)).whole(packet.sequence).whole(packet.ack).bytes(packet.segment);
+    if (packet.probeBits !== undefined) writer.byte(packet.probeBits);
   } else if (packet.kind === 'hello') {
     const { nodeId, incarnation, address } = packet.identity;
     writer.byte(Number(packet.isUp)).whole(packet.dial).whole(packet.repliesTo).text(packet.refusal);
@@ -76,7 +79,9 @@ export function decodePacket(bytes: Uint8Array): Packet {
   if (kind === 'data') {
     const [lane, sequence, ack] = [lanes[reader.byte()], reader.whole(), reader.whole()];
     if (lane === undefined) throw bad('its lane is unknown');
-    return { kind, from, to, lane, sequence, ack, segment: reader.bytes(bytes.length) };
+    const segment = reader.bytes(bytes.length);
+    const probeBits = reader.isDone ? undefined : reader.byte();
+    return { kind, from, to, lane, sequence, ack, segment, probeBits };
   }
   const text = (): string => reader.text(textMaxBytes);
   const step = {

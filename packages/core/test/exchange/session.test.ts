@@ -46,6 +46,7 @@ class Wire {
   readonly acked: [number[], number[]] = [[], []];
   readonly inFlight: { to: 0 | 1; at: number; frame: InboundFrame }[] = [];
   transmitted = 0;
+  copies = 0;
 
   /** Returns the arrival times of a frame: none if it is lost, and several if it is duplicated. */
   arrivalTimes: (now: number) => readonly number[] = (now) => [now + 1];
@@ -54,6 +55,7 @@ class Wire {
     for (const from of [0, 1] as const) {
       for (let frame; (frame = this.ends[from].poll(this.now)) !== undefined;) {
         this.transmitted += 1;
+        if (frame.isRetransmission) this.copies += 1;
         for (const at of this.arrivalTimes(this.now)) {
           this.inFlight.push({ to: (1 - from) as 0 | 1, at, frame: toInbound(frame) });
         }
@@ -92,54 +94,59 @@ class Wire {
 }
 
 describe('reliable delivery in a session', () => {
-  test('a session delivers every batch once and in order under any loss, duplication and reordering', () => {
-    const network = fc.record({
-      loss: fc.nat(60),
-      twice: fc.nat(40),
-      spread: fc.nat(400),
-      seed: fc.nat(),
-      flaps: fc.nat(3),
-    });
-    fc.assert(
-      fc.property(network, ({ loss, twice, spread, seed, flaps }) => {
-        const wire = new Wire();
-        // The state must be between 1 and the modulus. A state of 0 would stay 0, and every frame would be
-        // lost.
-        let state = (seed % 2_147_483_646) + 1;
-        const random = (below: number): number => {
-          state = (state * 48_271) % 2_147_483_647;
-          return state % below;
-        };
-        wire.arrivalTimes = (now) => {
-          if (random(100) < loss) return [];
-          const arrivals = [now + 1 + random(spread + 1)];
-          if (random(100) < twice) arrivals.push(now + 1 + random(3 * spread + 1));
-          return arrivals;
-        };
-        const offered: [number, number] = [0, 0];
-        for (let round = 0; offered[0] < 60 || offered[1] < 60; round += 1) {
-          for (const end of [0, 1] as const) {
-            for (
-              let burst = random(6);
-              burst > 0 && wire.ends[end].hasWindowCapacity(8) && offered[end] < 60;
-              burst -= 1
-            ) {
-              wire.ends[end].enqueueBatch(offered[end], 8);
-              offered[end] += 1;
+  test.each(['without', 'with'])(
+    'a session %s probes delivers every batch once and in order under any loss, duplication and reordering',
+    (probes) => {
+      const bytes = probes === 'with' ? 1_100 : 8;
+      const network = fc.record({
+        loss: fc.nat(60),
+        twice: fc.nat(40),
+        spread: fc.nat(400),
+        seed: fc.nat(),
+        flaps: fc.nat(3),
+      });
+      fc.assert(
+        fc.property(network, ({ loss, twice, spread, seed, flaps }) => {
+          const wire = new Wire();
+          if (probes === 'with') for (const end of wire.ends) end.enableProbes();
+          // The state must be between 1 and the modulus. A state of 0 would stay 0, and every frame would be
+          // lost.
+          let state = (seed % 2_147_483_646) + 1;
+          const random = (below: number): number => {
+            state = (state * 48_271) % 2_147_483_647;
+            return state % below;
+          };
+          wire.arrivalTimes = (now) => {
+            if (random(100) < loss) return [];
+            const arrivals = [now + 1 + random(spread + 1)];
+            if (random(100) < twice) arrivals.push(now + 1 + random(3 * spread + 1));
+            return arrivals;
+          };
+          const offered: [number, number] = [0, 0];
+          for (let round = 0; offered[0] < 60 || offered[1] < 60; round += 1) {
+            for (const end of [0, 1] as const) {
+              for (
+                let burst = random(6);
+                burst > 0 && wire.ends[end].hasWindowCapacity(bytes) && offered[end] < 60;
+                burst -= 1
+              ) {
+                wire.ends[end].enqueueBatch(offered[end], bytes);
+                offered[end] += 1;
+              }
             }
+            if (round % 20 < flaps) for (const end of wire.ends) end.linkUp();
+            wire.step();
           }
-          if (round % 20 < flaps) for (const end of wire.ends) end.linkUp();
-          wire.step();
-        }
-        wire.settle();
-        const all = Array.from({ length: 60 }, (_, index) => index);
-        expect(wire.delivered).toEqual([all, all]);
-        expect(wire.acked).toEqual([all, all]);
-        expect(wire.ends.map((end) => end.isIdle)).toEqual([true, true]);
-      }),
-      { numRuns: 60, endOnFailure: true },
-    );
-  });
+          wire.settle();
+          const all = Array.from({ length: 60 }, (_, index) => index);
+          expect(wire.delivered).toEqual([all, all]);
+          expect(wire.acked).toEqual([all, all]);
+          expect(wire.ends.map((end) => end.isIdle)).toEqual([true, true]);
+        }),
+        { numRuns: 60, endOnFailure: true },
+      );
+    },
+  );
 
   test('a session sends each batch only once over a reliable network', () => {
     const wire = new Wire();
@@ -203,6 +210,61 @@ describe('reliable delivery in a session', () => {
     wire.settle();
     expect(wire.acked[0]).toEqual([1]);
     expect(wire.now - before).toBe(1 + limits.ackDelayMs + 1);
+  });
+});
+
+describe('a session with probes', () => {
+  function probingWire(): Wire {
+    const wire = new Wire();
+    for (const end of wire.ends) end.enableProbes();
+    wire.settle();
+    return wire;
+  }
+
+  /** Sends batches of which the network loses the first `lostCount`, and returns the time until all have arrived. */
+  function deliveryMs(wire: Wire, count: number, lostCount: number, bytes: number): number {
+    const startMs = wire.now;
+    for (let i = 0; i < count; i += 1) wire.ends[0].enqueueBatch(i, bytes);
+    wire.transmitted = 0;
+    wire.arrivalTimes = (now) => (wire.transmitted <= lostCount ? [] : [now + 1]);
+    while (wire.delivered[1].length < count) expect(wire.step()).toBe(true);
+    return wire.now - startMs;
+  }
+
+  test.each([
+    [1, 1, 8],
+    [1, 1, 2_000],
+    [3, 3, 8],
+    [3, 3, 2_000],
+    [3, 1, 2_000],
+  ])('delivers %i batches, of which %i are lost, with %i bytes each no later than one without', (...sent) => {
+    const plain = new Wire();
+    plain.settle();
+    expect(deliveryMs(probingWire(), ...sent)).toBeLessThanOrEqual(deliveryMs(plain, ...sent));
+  });
+
+  test('resends a batch as soon as the peer reports a gap', () => {
+    expect(deliveryMs(probingWire(), 2, 1, 2_000)).toBe(3);
+  });
+
+  test('stops resending at a timeout once a batch has proved late', () => {
+    const wire = probingWire();
+    deliveryMs(wire, 1, 1, 2_000);
+    wire.settle();
+    wire.arrivalTimes = (now) => [now + 1_000];
+    const copies = [1, 2].map((number) => {
+      wire.ends[0].enqueueBatch(number, 2_000);
+      wire.copies = 0;
+      wire.settle();
+      return wire.copies;
+    });
+    expect(copies).toEqual([3, 0]);
+  });
+
+  test('has nothing to do if the peer reports a gap while no batch is unacknowledged', () => {
+    const [session] = probingWire().ends;
+    session.receive({ sequence: 0, ack: 0, greeting: false, probeBits: 8, batch: undefined }, 10);
+    expect(session.nextDeadlineMs()).toBe(Infinity);
   });
 });
 
@@ -321,6 +383,16 @@ describe('the end of a session', () => {
     const again = session.poll(0);
     if (again !== undefined) session.requeue(again, 0);
     expect(session.end()).toEqual({ unsent: [], unknown: [1] });
+  });
+
+  test('a rejected copy of the oldest batch is retried without the batches that follow it', () => {
+    const session = establishedSession();
+    for (const number of [1, 2, 3]) session.enqueueBatch(number, 8);
+    while (session.poll(0) !== undefined);
+    session.handleRetransmitTimeout(1_000);
+    const copy = session.poll(1_000);
+    if (copy !== undefined) session.requeue(copy, 1_000);
+    expect([session.poll(1_100)?.sequence, session.poll(1_100)]).toEqual([1, undefined]);
   });
 
   test('a frame that the channel rejected is retried before the retransmission timeout', () => {

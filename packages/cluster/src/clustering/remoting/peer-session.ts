@@ -45,6 +45,8 @@ export interface PeerSessionOptions extends SessionLineOptions {
   readonly takesParts: () => boolean;
   /** Returns true if the peer can read the description of a generated key. */
   readonly takesGeneratedKeys: () => boolean;
+  /** Returns true if the peer answers probes for lost batches. It is called only after the handshake. */
+  readonly takesProbes?: () => boolean;
   readonly keyAgeOf?: KeyAgeOf;
   /**
    * The longest path or address that the peer accepts, in bytes.

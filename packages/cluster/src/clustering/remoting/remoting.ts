@@ -48,6 +48,7 @@ import {
   addressMaxBytes,
   asBuffer,
   longAddressesFeature,
+  lossProbesFeature,
   readHeader,
   stringMaxBytes,
 } from '../../codec/wire.ts';
@@ -108,6 +109,7 @@ export class Remoting implements Bridge {
     options.features?.offer(generatedKeysFeature);
     options.features?.offer(keyAgesFeature);
     options.features?.offer(askIdsFeature);
+    options.features?.offer(lossProbesFeature);
     this.#rejectedFrames = new RejectedFrames(options.logger, options.metrics);
   }
 
@@ -439,6 +441,7 @@ export class Remoting implements Bridge {
           ? this.#options.runtime.wallMs() - firstSentMs
           : undefined,
       takesParts: () => this.#options.features?.isKnownBy(peer.nodeId, payloadPartsFeature) === true,
+      takesProbes: () => this.#options.features?.isKnownBy(peer.nodeId, lossProbesFeature) === true,
       onStalled: () => this.#onStalled(session),
       onBadFrame: (text) => this.#rejectedFrames.add(peer, text),
       onUnreadable: (text) => {

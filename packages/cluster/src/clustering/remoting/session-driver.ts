@@ -30,6 +30,8 @@ export interface SessionDriverOptions extends Omit<SendQueueOptions, 'channelHea
   readonly takesParts: () => boolean;
   /** Returns true if the peer can read the description of a generated key. */
   readonly takesGeneratedKeys: () => boolean;
+  /** Returns true if the peer answers probes for lost batches. It is called only after the handshake. */
+  readonly takesProbes?: () => boolean;
   readonly keyAgeOf?: KeyAgeOf;
   /** Called when the backlog has exceeded its limit because the peer isn't acknowledging frames. */
   readonly onStalled: () => void;
@@ -154,9 +156,10 @@ export class SessionDriver {
    * share one frame.
    */
   receive(header: ActorMessage, frame: Buffer, now: number): readonly Uint8Array[] | undefined {
-    const { sequence, ack, greeting } = header;
+    const { sequence, ack, greeting, probeBits } = header;
+    if (!this.isEstablished && this.#options.takesProbes?.() === true) this.#session.enableProbes();
     const batch = sequence === 0 ? undefined : frame;
-    const received = this.#session.receive({ sequence, ack, greeting, batch }, now);
+    const received = this.#session.receive({ sequence, ack, greeting, probeBits, batch }, now);
     if (received === undefined) return undefined;
     this.#ackedCount += received.acked.length;
     for (const acked of received.acked) {
@@ -210,7 +213,7 @@ export class SessionDriver {
     });
   }
 
-  #send({ sequence, ack, greeting, batch }: OutboundFrame<Batch>): boolean {
+  #send({ sequence, ack, greeting, probeBits, batch }: OutboundFrame<Batch>): boolean {
     const { channel, nodeId, incarnation, ownIncarnation, number } = this.#options;
     // The channel owns a buffer once it has accepted it, so a retransmission needs a copy.
     const frame =
@@ -227,6 +230,7 @@ export class SessionDriver {
       sequence,
       ack,
       greeting,
+      probeBits,
     });
     if (!channel.sendInPlace(nodeId, frame, batch?.trailingPayload)) return false;
     if (batch?.sent === false) {

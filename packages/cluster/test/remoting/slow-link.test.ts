@@ -1,0 +1,45 @@
+// Tests that batches which are only waiting on a slow link are not sent again.
+
+import { actor, ask, protocol } from '@actor/core';
+import { expect, test, vi } from 'vitest';
+import { type NodeOptions, World } from './remoting-world.ts';
+
+const Sink = protocol('sink', { take: ask<Uint8Array, number>() });
+const sink = actor(Sink, { on: { take: (_ctx, bytes) => bytes.length } });
+
+async function slowPair(ofB: NodeOptions = {}) {
+  const world = new World({ conditions: { delayMinMs: 150, bandwidthBytesPerMs: 150 } });
+  const [a, b] = [await world.start('a'), await world.start('b', 1, undefined, ofB)];
+  world.meet(a, b);
+  b.system.spawn(sink, { name: 'sink' });
+  await world.sim.advance(2_000);
+  const ref = a.system.ref(Sink, b.at('sink'));
+  const send = (size: number) => ref.ask.take(new Uint8Array(size), { timeoutMs: 60_000 });
+  const spy = vi.spyOn(a.host.transport, 'send');
+  return { world, a, send, frames: () => spy.mock.calls.map(([, frame]) => frame) };
+}
+
+test.each([
+  [10, 200_000],
+  [1, 2_000_000],
+  [200, 10_000],
+])('a slow link carries %i messages of %i bytes once, and is free afterwards', async (count, size) => {
+  const { world, send, frames } = await slowPair();
+  await world.sim.settle(Promise.all(Array.from({ length: count }, () => send(size))));
+  const startMs = world.sim.nowMs;
+  await world.sim.settle(send(1));
+  expect(world.sim.nowMs - startMs).toBeLessThan(500);
+  const sentBytes = frames().reduce((sum, frame) => sum + frame.length, 0);
+  expect(sentBytes / (count * size)).toBeLessThan(1.05);
+});
+
+test('a peer that answers no probes gets none, and a lost batch is still sent again', async () => {
+  const { world, a, send, frames } = await slowPair({ isFirstRelease: true });
+  world.network.setLoss(1);
+  const reply = send(20_000);
+  await world.sim.advance(1_000);
+  world.network.setLoss(0);
+  expect(await world.sim.settle(reply)).toBe(20_000);
+  const flagsAt = a.host.context.channel('actors', 'user').headBytes + 1;
+  expect(new Set(frames().map((frame) => frame[flagsAt]))).toEqual(new Set([0]));
+});
