@@ -277,10 +277,11 @@ export class EntityHost implements LocalEntities, ActivationHost {
   }
 
   #shed(id: string, envelope: Envelope): void {
-    const { type, localSystem } = this.#options;
+    const { type, localSystem, runtime } = this.#options;
     const address = entityAddress({ type, id });
     localSystem.discard(envelope, address, 'overloaded');
-    envelope.reply?.reject(overloadedError(address));
+    // A local caller that retries without a pause would otherwise block the event loop, and the overload would never end.
+    runtime.macrotask(() => envelope.reply?.reject(overloadedError(address)));
   }
 
   /** Stops the entities whose shard is lost or leaving, and releases the shards that are empty. Call it after each change of ownership. */
