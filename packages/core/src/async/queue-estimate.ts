@@ -1,32 +1,23 @@
 // Estimates the wait in a queue from its length and the rate at which it has recently moved (Little's law). It takes
 // constant space, and reads no clock.
 
+import { QueueAges } from './queue-ages.ts';
+
 /** A queue counts as long only once its items have really waited for this part of the estimate. */
 const waitedFractionMin = 1 / 8;
 
 /** The length, rate and waits of one queue. @experimental */
-export class QueueEstimate {
-  length = 0;
+export class QueueEstimate extends QueueAges {
   lastServedMs: number = -Infinity;
   readonly #windowMs: number;
-  #arrivalSumMs = 0;
   /** The number of served items and the sum of their waits, each weighted by its age at `lastServedMs`. */
   #servedCount = 0;
   #servedWaitMs = 0;
 
   /** @param windowMs - the time constant of the moving averages */
   constructor(windowMs = 1_000) {
+    super();
     this.#windowMs = windowMs;
-  }
-
-  add(arrivalMs: number): void {
-    this.length += 1;
-    this.#arrivalSumMs += arrivalMs;
-  }
-
-  remove(arrivalMs: number): void {
-    this.length -= 1;
-    this.#arrivalSumMs = this.length === 0 ? 0 : this.#arrivalSumMs - arrivalMs;
   }
 
   noteServed(arrivalMs: number, nowMs: number): void {
@@ -34,11 +25,6 @@ export class QueueEstimate {
     this.#servedCount = this.#servedCount * weight + 1;
     this.#servedWaitMs = this.#servedWaitMs * weight + nowMs - arrivalMs;
     this.lastServedMs = nowMs;
-  }
-
-  /** Returns the mean time for which the items have been in the queue, which must not be empty. */
-  meanAgeMs(nowMs: number): number {
-    return nowMs - this.#arrivalSumMs / this.length;
   }
 
   /** Returns true if a new item would wait for longer than `waitMs`. */

@@ -10,9 +10,12 @@ import type { EntityTypeOutbox } from '../outbox/entity-type-outbox.ts';
 import { Inbox, type InboxOwner } from '../outbox/inbox.ts';
 import type { QueuedDelivery } from '../outbox/queued-delivery.ts';
 import { dequeueHandledMessages } from '../outbox/dequeue.ts';
-import { isNonEntityKey } from '../persistence/entity-key.ts';
+import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
+import type { LoadShedder } from '../shedding/load-shedder.ts';
 import type { TypeContext } from '../context/type-context.ts';
+
+type MailContext = TypeContext & { readonly shedder: LoadShedder };
 
 /** The activation that receives the messages. */
 export interface MailReceiver {
@@ -27,11 +30,11 @@ export class EntityMail implements InboxOwner {
   readonly state: EntityState;
   readonly changes: EntityChanges;
   readonly inbox: Inbox;
-  readonly #context: TypeContext;
+  readonly #context: MailContext;
   readonly #outbox: EntityTypeOutbox;
   readonly #activation: MailReceiver;
 
-  constructor(context: TypeContext, outbox: EntityTypeOutbox, activation: MailReceiver, state: EntityState) {
+  constructor(context: MailContext, outbox: EntityTypeOutbox, activation: MailReceiver, state: EntityState) {
     this.#context = context;
     this.#outbox = outbox;
     this.#activation = activation;
@@ -64,7 +67,7 @@ export class EntityMail implements InboxOwner {
 
   /** Passes a message through the node's interceptors to the activation. The delivery takes the place of a caller. */
   deliver({ name: method, payload, headers }: MessageContent, delivery: QueuedDelivery): void {
-    const { localSystem, config } = this.#context;
+    const { localSystem, config, shedder } = this.#context;
     const activation = this.#activation;
     const { sender: key, receiver } = delivery.message;
     const sender = isNonEntityKey(key) ? undefined : localSystem.ref(`entity://${key}`);
@@ -73,6 +76,7 @@ export class EntityMail implements InboxOwner {
       return 'accepted';
     };
     activation.lastUsedMs = this.#outbox.runtime.monotonicMs();
+    if (delivery.isAsk) shedder.callers.add(parseEntityKey(key).type);
     localSystem.sent();
     localSystem.deliver(
       { path: receiver, uid: undefined, kind: 'tell', method, payload, sender, reply: delivery, headers },

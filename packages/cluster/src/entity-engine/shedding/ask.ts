@@ -2,13 +2,7 @@
 
 import type { Envelope, QueueEstimate } from '@actor/core/internal';
 import type { Backlog } from './backlog.ts';
-
-/** See `EntityTypeHooks`. */
-export interface SheddingHooks {
-  readonly isNewWork?: ((message: string, payload: unknown, id: string) => boolean) | undefined;
-  readonly resultWaitMs?: ((message: string, payload: unknown) => number | undefined) | undefined;
-  readonly runQueue?: QueueEstimate | undefined;
-}
+import type { EntityTypeHooks } from '../context/entity-type-hooks.ts';
 
 /**
  * - `new`: an ask from outside the actors.
@@ -33,7 +27,7 @@ export interface Ask {
 export function askKindOf(
   { method: { name }, payload, reply }: Envelope,
   id: string,
-  hooks: SheddingHooks | undefined,
+  hooks: EntityTypeHooks | undefined,
 ): AskKind | undefined {
   // Ignore deliveries from a store's queue, which have no `ticket` field, and rerouted asks that were admitted before.
   if (reply?.kind !== 'ask' || !('ticket' in reply) || reply.ticket !== undefined || reply.closed)

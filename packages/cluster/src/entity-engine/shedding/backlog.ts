@@ -1,7 +1,7 @@
 // Counts the unanswered asks of one entity, and maintains its entry in the node's queue. That queue is a model of the
 // entities that wait for shared resources: the event loop and the store. An entity is in it while it has unanswered
-// asks, unless it only awaits application code. It has at most one entry, so that a single busy entity doesn't make its
-// node look overloaded. The entry stays until a store call has ended, even if the caller gives up.
+// asks, unless it only awaits application code. It is also in it during any store call, such as the write for an outbox
+// message. It has at most one entry, so that a single busy entity doesn't make its node look overloaded.
 //
 // A step is one pass of the entity through that queue. It usually ends with a reply, or with the entity's load.
 
@@ -29,15 +29,15 @@ export class Backlog {
   readonly #storeCalls: StoreCalls;
   readonly #runtime: Runtime;
   #unansweredCount = 0;
-  #isReturning = false;
+  #askPassesOffset = 0;
   #inNodeQueueSinceMs: number | undefined = undefined;
   /** The time spent in the node's queue during this step. It is carried over while the entity awaits application code. */
   #waitedMs = 0;
   #lastStepMs = -Infinity;
   #isAwaitingOwnCode = false;
   #storeCallCount = 0;
-  /** True while the store works for an ask that has been closed without an answer. */
-  #hasAbandonedCall = false;
+  /** True during a store call that no ask waits for: its caller has given up, or its message was not an ask. */
+  #hasBackgroundCall = false;
   #needsLoad: boolean;
 
   /** @param needsLoad - true if the entity's first store call will be its load */
@@ -54,7 +54,7 @@ export class Backlog {
    */
   get passes(): number {
     return this.#needsLoad ||
-      this.#hasAbandonedCall ||
+      this.#hasBackgroundCall ||
       this.#unansweredCount > Math.min(1, this.mailbox.length)
       ? 2
       : 1;
@@ -69,7 +69,7 @@ export class Backlog {
     this.#unansweredCount -= 1;
     const hasWaitedForStore =
       this.#storeCallCount > 0 && (hasStarted ? isWithdrawn : this.#unansweredCount === 0);
-    if (hasWaitedForStore) this.#hasAbandonedCall = true;
+    if (hasWaitedForStore) this.#hasBackgroundCall = true;
     else if (hasStarted) this.#endStep(!isWithdrawn, nowMs);
     this.#updateQueueEntry(nowMs);
   }
@@ -79,7 +79,7 @@ export class Backlog {
     this.#updateQueueEntry();
   }
 
-  /** Keeps an entity that has asks in the node's queue until this call of the store has ended. */
+  /** Keeps the entity in the node's queue until this call of the store has ended. */
   trackStoreCall(call: Promise<unknown>): void {
     const startMs = this.#runtime.monotonicMs();
     const end = (hasSucceeded: boolean): void => {
@@ -88,13 +88,14 @@ export class Backlog {
       this.#storeCallCount -= 1;
       // Only a successful call counts toward the queue's service rate. A failed one may have hung without delaying
       // others.
-      if (hasSucceeded && (this.#hasAbandonedCall || (this.#needsLoad && this.#hasWaitedItsTurn(nowMs))))
+      if (hasSucceeded && (this.#hasBackgroundCall || (this.#needsLoad && this.#hasWaitedItsTurn(nowMs))))
         this.#endStep(true, nowMs);
       this.#needsLoad &&= !hasSucceeded;
-      this.#hasAbandonedCall &&= this.#storeCallCount > 0;
+      this.#hasBackgroundCall &&= this.#storeCallCount > 0;
       this.#updateQueueEntry(nowMs);
     };
     this.#storeCallCount += 1;
+    this.#hasBackgroundCall ||= this.#unansweredCount === 0;
     this.#updateQueueEntry(startMs);
     call.then(
       () => end(true),
@@ -120,11 +121,12 @@ export class Backlog {
   }
 
   #updateQueueEntry(nowMs?: number): void {
-    const workCount = this.#unansweredCount + Number(this.#hasAbandonedCall);
+    const workCount = this.#unansweredCount + Number(this.#hasBackgroundCall);
     const isQueued = workCount > 0 && (!this.#isAwaitingOwnCode || this.#storeCallCount > 0);
     const isReturning = isQueued && (workCount > 1 || (this.#needsLoad && this.#unansweredCount > 0));
-    this.#nodeQueue.returningCount += Number(isReturning) - Number(this.#isReturning);
-    this.#isReturning = isReturning;
+    const offset = Number(isReturning) - Number(isQueued && this.#unansweredCount === 0);
+    this.#nodeQueue.askPassesOffset += offset - this.#askPassesOffset;
+    this.#askPassesOffset = offset;
     if (!isQueued) this.#leaveNodeQueue(nowMs);
     else if (this.#inNodeQueueSinceMs === undefined) {
       this.#inNodeQueueSinceMs = (nowMs ?? this.#runtime.monotonicMs()) - this.#waitedMs;

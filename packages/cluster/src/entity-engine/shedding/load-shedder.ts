@@ -5,18 +5,19 @@
 // stricter rule for workflows.
 //
 // Each entity type measures the node's queue by its own entities, so a slow store sheds only the types that wait for it.
-// Tells, streams, outbox messages and reminders are never shed, so they get the capacity first.
+// Tells, streams, outbox messages and reminders are never shed, but their store calls count in that queue.
 
 import type { Runtime } from '@actor/core';
 import type { Envelope, ReplySink } from '@actor/core/internal';
-import { type Ask, askKindOf, type SheddingHooks } from './ask.ts';
+import { type Ask, askKindOf } from './ask.ts';
 import { Backlog } from './backlog.ts';
 import { type HeldAsk, HeldAsks } from './held-asks.ts';
 import { Overload } from './overload.ts';
-import type { RunOverloads } from './run-overloads.ts';
+import type { QueuedType, RunOverloads } from './run-overloads.ts';
 import { StoreCalls } from './store-calls.ts';
 import { hasTimedOut, Ticket, type TicketIssuer } from './ticket.ts';
 import { WaitEstimate } from './wait-estimate.ts';
+import { readEntityAddress } from '../context/entity-address.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
 /** The entity that an ask is for. */
@@ -37,11 +38,12 @@ const refillFraction = 0.4;
 /** A queue is long if its wait exceeds this fraction of a timeout. Only a long queue starts or prolongs an overload. */
 const overloadedFraction = 0.2;
 
-export class LoadShedder implements TicketIssuer {
+export class LoadShedder implements TicketIssuer, QueuedType {
   readonly runtime: Runtime;
-  readonly #hooks: SheddingHooks | undefined;
+  readonly config: TypeContext['config'];
+  readonly nodeQueue: WaitEstimate = new WaitEstimate();
+  readonly callers: Set<string> = new Set();
   readonly #runOverloads: RunOverloads;
-  readonly #nodeQueue = new WaitEstimate();
   readonly #storeCalls = new StoreCalls();
   readonly #nodeOverload = new Overload();
   readonly #handlerTimes = new Map<string, WaitEstimate>();
@@ -49,41 +51,43 @@ export class LoadShedder implements TicketIssuer {
 
   constructor({ runtime, config, resend }: TypeContext, runOverloads: RunOverloads) {
     this.runtime = runtime;
-    this.#hooks = config.hooks;
+    this.config = config;
     this.#runOverloads = runOverloads;
     this.#heldAsks = new HeldAsks({ runtime, resend, mustWait: (ask) => this.#pollHeldAsk(ask) });
-    runOverloads.addNodeQueue(this.#nodeQueue);
+    runOverloads.types.push(this);
   }
 
   createBacklog(needsLoad: boolean): Backlog {
-    return new Backlog(this.#nodeQueue, this.#storeCalls, this.runtime, needsLoad);
+    return new Backlog(this.nodeQueue, this.#storeCalls, this.runtime, needsLoad);
   }
 
   /** Releases an entity's held asks if this message would overtake them. Call it first for every new message. */
   preserveOrder(id: string, envelope: Envelope): void {
     const held = this.#heldAsks;
-    if (!held.isEmpty && askKindOf(envelope, id, this.#hooks) !== 'new') held.releaseAllOf(id);
+    if (!held.isEmpty && askKindOf(envelope, id, this.config.hooks) !== 'new') held.releaseAllOf(id);
   }
 
   admit(envelope: Envelope, entity: Receiver, nowMs: number): 'admitted' | 'held' | 'rejected' {
-    const { entityId } = entity;
-    const kind = askKindOf(envelope, entityId, this.#hooks);
+    const [{ entityId }, { hooks }] = [entity, this.config];
+    const kind = askKindOf(envelope, entityId, hooks);
     if (kind === undefined) return 'admitted';
     const reply = envelope.reply as ReplySink;
     const message = envelope.method.name;
     const isViewRead = message.endsWith('$get');
     const backlog = isViewRead ? (entity.backlog.viewReads ??= this.createBacklog(false)) : entity.backlog;
-    const runQueue = isViewRead ? undefined : this.#hooks?.runQueue;
+    const runQueue = isViewRead ? undefined : hooks?.runQueue;
     const held = this.#heldAsks.findLeaving(envelope);
     const arrivalMs = held?.arrivalMs ?? nowMs;
-    const timeoutMs = this.#hooks?.resultWaitMs?.(message, envelope.payload) ?? reply.deadlineMs - arrivalMs;
+    const timeoutMs = hooks?.resultWaitMs?.(message, envelope.payload) ?? reply.deadlineMs - arrivalMs;
     const ask = { message, backlog, kind, arrivalMs, timeoutMs, runQueue };
     this.#updateOverloads(backlog, nowMs);
+    const caller = reply.cause && readEntityAddress(reply.cause.address);
+    if (caller !== undefined) this.callers.add(caller.type);
     if (kind === 'new') {
       const waitMs = (reply.deadlineMs - nowMs) * waitFraction;
-      const isNodeFull = this.#nodeQueue.isLongerThan(waitMs / backlog.passes, nowMs);
+      const isNodeFull = this.nodeQueue.isLongerThan(waitMs / backlog.passes, nowMs);
       if (
-        this.#runOverloads.sheds(ask, nowMs, isViewRead ? undefined : entity.callsWaitSinceMs) ||
+        this.#runOverloads.sheds(ask, this, nowMs, isViewRead ? undefined : entity.callsWaitSinceMs) ||
         (isNodeFull && this.#nodeOverload.affects(timeoutMs)) ||
         (backlog.overload?.affects(timeoutMs) === true && isMailboxFull(backlog, waitMs, nowMs))
       )
@@ -118,11 +122,10 @@ export class LoadShedder implements TicketIssuer {
   }
 
   #holds(entityId: string, timeoutMs: number, isNodeFull: boolean): boolean {
-    const [held, store] = [this.#heldAsks, this.#storeCalls];
     // Hold an ask with an unusually short timeout only to preserve its entity's order. It may not need the store, but
     // would time out while held, and delay the asks behind it until then.
-    if (store.isShortTimeout(timeoutMs)) return held.hasAnyOf(entityId);
-    return !held.isEmpty || (isNodeFull && store.isQueueing);
+    if (this.#storeCalls.isShortTimeout(timeoutMs)) return this.#heldAsks.hasAnyOf(entityId);
+    return !this.#heldAsks.isEmpty || (isNodeFull && this.#storeCalls.isQueueing);
   }
 
   /** Returns true if the ask must stay held, and notes if it has timed out. */
@@ -131,8 +134,9 @@ export class LoadShedder implements TicketIssuer {
     if (reply.closed && hasTimedOut(reply, ask, nowMs)) this.#nodeOverload.noteTimeout(ask.timeoutMs, nowMs);
     if (reply.closed || this.#nodeOverload.affects(ask.timeoutMs) || !this.#storeCalls.isQueueing)
       return false;
-    const queue = this.#nodeQueue;
-    return queue.isLongerThan(ask.timeoutMs * refillFraction, nowMs, queue.returningCount);
+    // Count only the work for asks. Other work may refill the queue forever, and would starve the held asks.
+    const queue = this.nodeQueue;
+    return queue.isLongerThan(ask.timeoutMs * refillFraction, nowMs, queue.askPassesOffset);
   }
 
   #updateOverloads(backlog: Backlog, nowMs: number): void {
@@ -142,7 +146,7 @@ export class LoadShedder implements TicketIssuer {
   }
 
   #isNodeQueueLong(timeoutMs: number, nowMs: number): boolean {
-    return !this.#heldAsks.isEmpty || this.#nodeQueue.isLongerThan(timeoutMs * overloadedFraction, nowMs);
+    return !this.#heldAsks.isEmpty || this.nodeQueue.isLongerThan(timeoutMs * overloadedFraction, nowMs);
   }
 }
 

@@ -9,23 +9,29 @@ import type { QueueEstimate } from '@actor/core/internal';
 import type { Ask } from './ask.ts';
 import { Overload } from './overload.ts';
 import type { WaitEstimate } from './wait-estimate.ts';
+import type { EntityTypeConfig } from '../context/entity-options.ts';
 
-interface RunLimit {
-  /** The longest estimated wait in the queue of runs, as a fraction of the ask's timeout. */
-  readonly waitFraction: number;
-  /** A shorter queue always has room, so that there is work to do while the store is being read or written. */
-  readonly lengthMin: number;
+export interface QueuedType {
+  readonly config: EntityTypeConfig;
+  /** The node's queue, as the entities of this type measure it. */
+  readonly nodeQueue: WaitEstimate;
+  /** The names of the types whose entities or runs have waited for a reply of this type on this node. */
+  readonly callers: Set<string>;
 }
 
 /**
- * The node is busy if the wait in its queue exceeds this fraction of a timeout. The fraction is small, because a run
+ * A type's queue is a bottleneck if its wait exceeds this fraction of a timeout. The fraction is small, because a run
  * waits in that queue many times.
  */
 const nodeWaitFraction = 0.04;
-/** The limit for asks that start no run. It is low, because a burst of finished runs can double the estimated rate. */
-const runLimit: RunLimit = { waitFraction: 0.3, lengthMin: 6 };
+/**
+ * The limit for asks that start no run: the estimated wait in the queue of runs, as a fraction of the ask's timeout. It
+ * is low, because a burst of finished runs can double the estimated rate. A queue below `lengthMin` always has room, so
+ * that there is work to do while the store is being read or written.
+ */
+const runLimit = { waitFraction: 0.3, lengthMin: 6 };
 /** The limit for asks that start a run. It is higher, because rejecting a start wastes the asks that prepared it. */
-const runLimitForStarts: RunLimit = { waitFraction: 0.4, lengthMin: 8 };
+const runLimitForStarts = { waitFraction: 0.4, lengthMin: 8 };
 const inboxWaitFraction = 0.15;
 /**
  * The cap on the timeout from which the limits are computed. With longer queues, runs would finish in bursts that are
@@ -38,23 +44,14 @@ const quietMs = 10_000;
 const caughtUpFraction = 0.05;
 const saturatedLoad = 0.75;
 
-/** The recent utilization of the node's event loop, from 0 to 1. */
-interface LoopLoad {
-  readonly load: number;
-}
-
 export class RunOverloads {
+  readonly types: QueuedType[] = [];
   readonly #overloads = new Map<QueueEstimate, Overload>();
-  readonly #nodeQueues: WaitEstimate[] = [];
-  readonly #loop: LoopLoad | undefined;
+  readonly #loop: { readonly load: number } | undefined;
 
-  constructor(loop: LoopLoad | undefined) {
+  /** @param loop - the recent utilization of the node's event loop, from 0 to 1 */
+  constructor(loop: { readonly load: number } | undefined) {
     this.#loop = loop;
-  }
-
-  /** Adds the node's queue as one entity type measures it. */
-  addNodeQueue(queue: WaitEstimate): void {
-    this.#nodeQueues.push(queue);
   }
 
   /** Starts an overload only if the runs are behind, because a caller also times out while its run sleeps or waits. */
@@ -66,7 +63,8 @@ export class RunOverloads {
   }
 
   /** @param callsWaitSinceMs - the time since which calls of runs have been waiting in the inbox of the ask's entity */
-  sheds({ timeoutMs, runQueue }: Ask, nowMs: number, callsWaitSinceMs: number = nowMs): boolean {
+  sheds(ask: Ask, type: QueuedType, nowMs: number, callsWaitSinceMs: number = nowMs): boolean {
+    const { timeoutMs, runQueue } = ask;
     const cappedMs = Math.min(timeoutMs, timeoutMaxMs);
     const inboxWaitMs = nowMs - callsWaitSinceMs;
     for (const [runs, overload] of this.#overloads) {
@@ -77,21 +75,33 @@ export class RunOverloads {
       if (inboxWaitMs > cappedMs * inboxWaitFraction) return true;
       const { lengthMin, waitFraction } = runs === runQueue ? runLimitForStarts : runLimit;
       const isFull = runs.length >= lengthMin && runs.isLongerThan(cappedMs * waitFraction, nowMs);
-      if (isFull && this.#isBusy(cappedMs, nowMs)) return true;
+      const own = runs === runQueue ? undefined : type;
+      if (isFull && this.#competes(runs, own, cappedMs * nodeWaitFraction, nowMs)) return true;
       const joinsRuns = runs === runQueue || inboxWaitMs > 0;
       overload.noteQueue(joinsRuns && haveWaited(cappedMs * caughtUpFraction), nowMs);
     }
     return false;
   }
 
-  /** Returns true if the event loop or a store is a bottleneck. Otherwise shedding would not make the runs faster. */
-  #isBusy(timeoutMs: number, nowMs: number): boolean {
+  /**
+   * Returns true if shedding an ask can make the runs faster, because they share a bottleneck: the event loop, or the
+   * store of a type that the runs call, directly or through other entities.
+   * @param own - the ask's type, or undefined if the ask starts one of the runs
+   */
+  #competes(runs: QueueEstimate, own: QueuedType | undefined, waitMs: number, nowMs: number): boolean {
+    const awaited = new Set(this.types.filter(({ config }) => config.hooks?.runQueue === runs));
+    for (const { config } of awaited)
+      for (const type of this.types) if (type.callers.has(config.name)) awaited.add(type);
+    const stores = new Set([...awaited].map(storeOf));
     const isSaturated = (this.#loop?.load ?? 0) > saturatedLoad;
-    return (
-      isSaturated || this.#nodeQueues.some((queue) => queue.isLongerThan(timeoutMs * nodeWaitFraction, nowMs))
-    );
+    const isLong = (type: QueuedType): boolean => type.nodeQueue.isLongerThan(waitMs, nowMs);
+    if (own === undefined)
+      return isSaturated || this.types.some((one) => stores.has(storeOf(one)) && isLong(one));
+    return stores.has(storeOf(own)) ? isSaturated || isLong(own) : isSaturated && isLong(own);
   }
 }
+
+const storeOf = ({ config }: QueuedType): object | string => config.store?.group ?? config.store ?? config;
 
 const hasWaited = (runs: QueueEstimate, waitMs: number, nowMs: number): boolean =>
   runs.length >= runLimit.lengthMin && runs.meanAgeMs(nowMs) >= waitMs;

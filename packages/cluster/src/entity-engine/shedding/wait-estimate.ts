@@ -1,6 +1,8 @@
 // Estimates the wait in a queue from its length and its recent service rate (Little's law). It takes constant space,
 // and reads no clock. Rejected asks don't affect it.
 
+import { QueueAges } from '@actor/core/internal';
+
 /** A queue with fewer items never counts as long, so that there is always work to do and to measure. */
 const lengthMin = 4;
 /** A queue counts as long only once its items have really waited for this fraction of the wait limit. */
@@ -12,28 +14,16 @@ const fadeWindowMs = 3_000;
 /** The number of items over which the recent wait is averaged. */
 const recentCount = 4;
 
-export class WaitEstimate {
-  length = 0;
-  /** The number of items that will queue again once they have been served. */
-  returningCount = 0;
+export class WaitEstimate extends QueueAges {
+  /** The number of items that will queue again once they have been served, minus those that serve no ask. */
+  askPassesOffset = 0;
   #lastServedMs = -Infinity;
-  #arrivalSumMs = 0;
   /** The number of served items and the time taken to serve them. Both decay exponentially, up to `#lastServedMs`. */
   #servedCount = 0;
   #busyMs = 0;
   /** The longest recent service time. It is excluded from `#busyMs`, because it may be an outlier. */
   #longestStepMs = 0;
   #recentWaitMs = 0;
-
-  add(arrivalMs: number): void {
-    this.length += 1;
-    this.#arrivalSumMs += arrivalMs;
-  }
-
-  remove(arrivalMs: number): void {
-    this.length -= 1;
-    this.#arrivalSumMs = this.length === 0 ? 0 : this.#arrivalSumMs - arrivalMs;
-  }
 
   /** @param isFinished - false if the item has left while its work goes on, so that only its wait counts */
   noteServed(arrivalMs: number, nowMs: number, isFinished = true): void {
@@ -59,16 +49,15 @@ export class WaitEstimate {
 
   /** Returns true if a new item would wait for longer than `waitMs`, behind the queue and `extraCount` more items. */
   isLongerThan(waitMs: number, nowMs: number, extraCount = 0): boolean {
-    const { length } = this;
-    if (length < lengthMin) return false;
+    if (this.length < lengthMin) return false;
     // Require that served items have really waited. Stuck items delay nothing if the others overtake them. And if no
     // item is served at all, a handler hangs, which shedding would hide.
     const recentMs = this.recentWaitMs(nowMs);
     // Require the same of the queued items: a store that batches or works in parallel may absorb a fresh burst.
-    const meanAgeMs = nowMs - this.#arrivalSumMs / length;
-    if (recentMs <= waitMs && Math.min(recentMs, meanAgeMs) <= waitMs * waitedFractionMin) return false;
+    const waitedMs = Math.min(recentMs, this.meanAgeMs(nowMs));
+    if (recentMs <= waitMs && waitedMs <= waitMs * waitedFractionMin) return false;
     // Ignore the longest service time, which may be a single pause or slow handler, unless the waits are already long.
     const longestStepMs = recentMs > waitMs / 2 ? this.#longestStepMs : 0;
-    return (length + extraCount) * (this.#busyMs + longestStepMs) > waitMs * this.#servedCount;
+    return (this.length + extraCount) * (this.#busyMs + longestStepMs) > waitMs * this.#servedCount;
   }
 }
