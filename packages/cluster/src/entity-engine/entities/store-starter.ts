@@ -57,6 +57,7 @@ const laggingReadMaxMs = 500;
  */
 const readsAfterLag = 4;
 const replicaCheckIntervalMs = 250;
+const asProbe = { skipsQueue: true };
 
 export class StoreStarter {
   readonly #options: StoreStarterOptions;
@@ -107,7 +108,7 @@ export class StoreStarter {
       // Probe several times in a row. Packet loss delays only some calls, but those by seconds, so one probe could
       // miss it.
       isProbedInSeries: true,
-      probe: () => store.ping?.() ?? importMarker.read(),
+      probe: () => store.ping?.() ?? importMarker.read(asProbe),
     }));
   }
 
@@ -222,7 +223,7 @@ export class StoreStarter {
       if (passed > 0) await pause(runtime, startRetryMs);
       if (this.#isStopped) return;
       const startMs = runtime.monotonicMs();
-      await typeStore.importMarker.read();
+      await typeStore.importMarker.read(asProbe);
       const lag = runtime.monotonicMs() - startMs > laggingReadMaxMs && this.#replicaProblemOf(type);
       if (lag) throw lag;
     }
@@ -259,7 +260,9 @@ export class StoreStarter {
     const checks = [...this.#types.values()]
       .filter(({ isStarted, typeStore }) => isStarted && findReplicaProblem(typeStore.store, groups))
       .map(async (type) => {
-        const reading = completesWithin(runtime, readTimeoutMs, () => type.typeStore.importMarker.read());
+        const reading = completesWithin(runtime, readTimeoutMs, () =>
+          type.typeStore.importMarker.read(asProbe),
+        );
         if (!(await reading.catch(() => false))) this.#restart(type, readsAfterLag);
       });
     await Promise.all(checks);

@@ -45,6 +45,8 @@ const noBytes = new Uint8Array();
 export interface AdapterLoadOptions extends LoadOptions {
   /** Called when the load leaves the queue. If it returns false, the store is not called. */
   readonly isNeeded?: () => boolean;
+  /** True for a load that measures the store, and therefore must not wait behind the others. */
+  readonly skipsQueue?: boolean;
 }
 
 /** The optional store members that entity queries and per-entity reminders need. */
@@ -287,7 +289,7 @@ export class StoreAdapter implements StateStore {
     return [loads, ...this.monitor.capacity(), ...this.backends.flatMap(readCapacity)];
   }
 
-  /** The calls to the store so far. Only an outage counts as a failure. */
+  /** The calls to the store so far. Only an outage or a refused login counts as a failure. */
   get progress(): Progress {
     return this.#calls.progress;
   }
@@ -322,9 +324,9 @@ export class StoreAdapter implements StateStore {
    * @throws {@link ActorError} ACTOR_SHARD_MOVING if `isNeeded` returns false; also any error of the store.
    */
   async load(key: string, epoch: number, options: AdapterLoadOptions = {}): Promise<StoredState> {
-    const { isNeeded = () => true, ...rest } = options;
+    const { isNeeded = () => true, skipsQueue = false, ...rest } = options;
     if (!this.#isStarted) await this.#callWithTimeout('start', 'none', () => this.start());
-    const done = await this.#loadPermits.acquire();
+    const done = skipsQueue ? undefined : await this.#loadPermits.acquire();
     try {
       if (isNeeded()) {
         const stored = await this.#callWithTimeout('load', 'none', () => this.#store.load(key, epoch, rest), {
@@ -335,7 +337,7 @@ export class StoreAdapter implements StateStore {
         return stored;
       }
     } finally {
-      done();
+      done?.();
     }
     throw new ActorError(
       'ACTOR_SHARD_MOVING',
@@ -466,10 +468,8 @@ export class StoreAdapter implements StateStore {
       };
       const fail = (error: unknown): void => {
         end();
-        if (isOutage(error)) {
-          markStoreOutage(error);
-          this.#calls.countFailure();
-        }
+        if (isOutage(error)) markStoreOutage(error);
+        if (isOutage(error) || isActorError(error, 'ACTOR_UNAUTHENTICATED')) this.#calls.countFailure();
         observer?.failed(error);
         reject(error);
       };

@@ -426,6 +426,20 @@ const lifecycleCases: readonly CaseDefinition<StateStoreHarness, keyof StateStor
     },
   },
   {
+    name: 'concurrent pings pass beside other calls, and leave the owner of a key unchanged',
+    requires: 'cluster',
+    run: async (harness) => {
+      const [store, other] = [await harness.start(), await harness.start()];
+      if (store.ping === undefined) return;
+      await harness.load(store, 'k', 1);
+      const saving = store.save('k', encodeUtf8('value'), { epoch: 1, version: 1 });
+      const pings = Array.from({ length: 32 }, async (_, at) => (at % 2 === 0 ? store : other).ping?.());
+      await harness.settle(Promise.all([saving, ...pings]));
+      await harness.append(store, 'k', 'event', 1, 2);
+      assert.equal(await harness.load(other, 'k', 2), '1/2 value event');
+    },
+  },
+  {
     name: 'a new owner on another node sees the earlier writes, and the old owner is rejected on every node',
     requires: 'cluster',
     run: async (harness) => {
