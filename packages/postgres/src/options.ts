@@ -16,7 +16,7 @@ export interface PostgresOptions<P extends Pool = Pool> {
    */
   readonly pool?: P | undefined;
   /**
-   * The maximum number of connections that a node opens, including one for `consensus`.
+   * The maximum number of connections that a node opens, including one for `consensus` and the node's self-check.
    * @defaultValue 5
    */
   readonly connectionsMax?: number | undefined;

@@ -17,6 +17,11 @@ import { type ConsensusFactory, type DiscoveryFactory, joinCommit } from '@actor
 import { guardPool } from './connection/connection-guard.ts';
 import { addressOf, assertConnectionString } from './connection/connection-string.ts';
 import { SharedPool } from './connection/shared-pool.ts';
+import {
+  createSpareConnection,
+  type SpareConnection,
+  spareConnectionOf,
+} from './connection/spare-connection.ts';
 import type { Database } from './connection/database.ts';
 import { halfOf, snapshotConnectionsOf } from './store/entity-snapshots.ts';
 import { EntityStore, Transaction } from './store/entity-store.ts';
@@ -98,7 +103,7 @@ export class Postgres<C extends Connection = Connection> {
     this.#schema = schema;
     this.#valueMaxBytes = valueMaxBytes;
     const poolOptions = { connectionString, pool, schema };
-    // Consensus gets its own connection, so that it never queues behind entity saves.
+    // Consensus and pings get their own connection, so that they never queue behind entity saves.
     const max = Math.max(1, connectionsMax - 1);
     this.#connections = new SharedPool({
       ...poolOptions,
@@ -111,6 +116,8 @@ export class Postgres<C extends Connection = Connection> {
       reservesConnection: true,
     });
     const snapshotConnections = pool === undefined ? halfOf(max) : snapshotConnectionsOf(pool);
+    const spareConnection =
+      pool === undefined ? createSpareConnection(connectionString, connectionsMax) : spareConnectionOf(pool);
     this.state = ({ clusterName, runtime, logger, onCreated }) => {
       const store = new EntityStore({
         owner: this,
@@ -121,6 +128,8 @@ export class Postgres<C extends Connection = Connection> {
         address: pool === undefined ? addressOf(connectionString) : undefined,
         valueMaxBytes,
         snapshotConnections,
+        spareConnection,
+        usesApplicationPool: pool !== undefined,
         keepsEvents: keepEvents,
         retentionMs: keepEvents ? keepDeletedEventsMs : 0,
         open: () => this.#connections.open(runtime, logger, storeTimeoutMs),
@@ -143,13 +152,7 @@ export class Postgres<C extends Connection = Connection> {
     const consensus: ConsensusFactory<PostgresGuarantees> = (context) =>
       new PostgresConsensus(
         context,
-        new ClusterTables({
-          schema,
-          clusterName: context.clusterName,
-          open: () =>
-            consensusPool.open(context.runtime, context.logger, consensusTimeoutMs(context.leaseMs)),
-          close: () => consensusPool.close(),
-        }),
+        createClusterTables(context, schema, consensusPool, spareConnection),
         settings,
       );
     this.consensus = Object.assign(consensus, { order: 'total', leaseMs: defaultLeaseMs } as const);
@@ -270,4 +273,31 @@ export class Postgres<C extends Connection = Connection> {
       'The database is not open yet. Start a cluster that uses its state store or discovery first.',
     );
   }
+}
+
+/** Creates the tables of a consensus. While they are open, the stores' pings use their connection. */
+function createClusterTables(
+  { clusterName, runtime, logger, leaseMs }: Parameters<ConsensusFactory>[0],
+  schema: string,
+  pool: SharedPool,
+  spareConnection: SpareConnection,
+): ClusterTables {
+  const tables: ClusterTables = new ClusterTables({
+    schema,
+    clusterName,
+    async open() {
+      try {
+        await spareConnection.addOwner(tables);
+        return await pool.open(runtime, logger, consensusTimeoutMs(leaseMs));
+      } catch (error) {
+        spareConnection.removeOwner(tables);
+        throw error;
+      }
+    },
+    close() {
+      spareConnection.removeOwner(tables);
+      return pool.close();
+    },
+  });
+  return tables;
 }

@@ -97,10 +97,15 @@ export class PostgresServer {
     if (user !== undefined) chownSync(file, user.uid, user.gid);
   }
 
+  /** Starts the server in read-only mode, as a standby that has no primary. */
+  async startAsStandby(...more: readonly string[]): Promise<void> {
+    this.#signal('standby.signal');
+    await this.start(...more);
+  }
+
   /** Replaces another server by starting as a standby on its socket and being promoted. */
   async takeOver(from: PostgresServer): Promise<void> {
-    this.#signal('standby.signal');
-    await this.start(`unix_socket_directories=${from.dir}`);
+    await this.startAsStandby(`unix_socket_directories=${from.dir}`);
     const server = this.#process;
     if (server === undefined) return;
     const isPromoted = this.#waitForOutput(server, 'ready to accept connections');

@@ -52,7 +52,7 @@ export class SimulatedDatabase {
   #aheadMs = 0;
   /** The nodes that can't reach the database. */
   readonly disconnected = new Set<string>();
-  /** The nodes whose writes the database rejects, even those that would change no row. Their reads succeed. */
+  /** The nodes whose writes the database rejects, even those that would change no row. Their reads succeed, except those of a log. */
   readonly readOnlyNodes = new Set<string>();
   /** Decides for each process whether it may use the table of leases. */
   hasLeaseTable = (_nodeId: string): boolean => true;
@@ -222,7 +222,8 @@ export class SimulatedDatabase {
       close: async () => {},
       logs: {
         read: async (log, after, maxBytes) => {
-          const view = await read(() => {
+          // The real statement fails on a read-only connection, as a write does.
+          const view = await run(() => {
             const row = rowOf(log);
             if (row === undefined) return undefined;
             const head: LogHead = {

@@ -99,12 +99,21 @@ const readOnlySqlState = '25006';
 
 export const isReadOnly = (error: unknown): boolean => underlyingSqlState(error) === readOnlySqlState;
 
-/** Creates the error that a write to a standby server would produce. */
-export const standbyError = (): Error =>
-  Object.assign(new Error('the server is a read-only standby'), {
-    code: readOnlySqlState,
-    severity: 'ERROR',
-  });
+/** Creates the error that a write would produce on a read-only connection. */
+export const readOnlyError = (message: string): Error =>
+  Object.assign(new Error(message), { code: readOnlySqlState, severity: 'ERROR' });
+
+export const standbyError = (): Error => readOnlyError('the server is a read-only standby');
+
+/**
+ * Returns whether an `ActorError` shows that this node can't connect, log in or write. Load causes none of these errors,
+ * unlike a timeout or a lack of connections.
+ */
+export function isAccessRefused(error: unknown): boolean {
+  if (!(error instanceof ActorError)) return false;
+  const isSystemError = underlyingSqlState(error) === '' && systemCode(error.cause) !== undefined;
+  return isSystemError || isReadOnly(error) || error.code === 'ACTOR_UNAUTHENTICATED';
+}
 
 /**
  * Converts a driver error to an `ActorError`.

@@ -15,6 +15,7 @@ import {
   wasRejectedWithoutEffect,
   isTransactionConflict,
   isReadOnly,
+  readOnlyError,
   rolledBackError,
   standbyError,
   ResponseTimeoutError,
@@ -315,13 +316,19 @@ export class Session {
   }
 }
 
+/** The columns that make a statement fail on a connection that can't write. */
+export const readOnlyColumnsSql =
+  "pg_is_in_recovery() as is_standby, current_setting('transaction_read_only') = 'on' as is_read_only";
+
 /**
- * Throws if a query result came from a standby server, whose data may be stale. Statements opt in to this
- * check by selecting an `is_standby` column. The array that a multi-statement query returns is not checked.
+ * Throws if a query result came from a standby server, whose data may be stale, or from a read-only session. Statements
+ * opt in to these checks by selecting an `is_standby` or `is_read_only` column. The array that a multi-statement query returns is not checked.
  */
 function assertPrimary(result: QueryResult): QueryResult {
   const { rows }: Partial<QueryResult> = result;
   if (rows?.[0]?.['is_standby'] === true) throw standbyError();
+  if (rows?.[0]?.['is_read_only'] === true)
+    throw readOnlyError('the session is read-only, because default_transaction_read_only is on');
   return result;
 }
 

@@ -1,6 +1,7 @@
 // The SQL statements for a cluster's logs. The first parameter of each statement is the cluster name.
 
 import { confirmingLockSql } from '../connection/confirming-lock.ts';
+import { readOnlyColumnsSql } from '../connection/database.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
 import { indexAfterDataLossSql, indexJumpAfterDataLossMin, nowMicrosecondsSql } from './floor.ts';
 
@@ -47,7 +48,7 @@ export function logStatements(
       select h.founding, h.floor as head_floor, h.last_index as head_index, h.last_batch as head_batch, h.term as head_term, h.leader,
         h.leader_key, ${timestampAsTextSql('h.leader_until')} as leader_until,
         extract(epoch from h.leader_until - clock_timestamp()) * 1000 as leader_left_ms, not (${isNotPausedSql}) as is_paused,
-        coalesce(h.server = ${history}, true) as is_same_server, pg_is_in_recovery() as is_standby,
+        coalesce(h.server = ${history}, true) as is_same_server, ${readOnlyColumnsSql},
         h.members, h.snapshot, h.snapshot_index, h.snapshot_batch, h.snapshot_bytes, b.*
       from ${head} h left join lateral (
         select id, after, last_index, term, floor, entries from (
