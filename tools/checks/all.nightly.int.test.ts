@@ -53,6 +53,9 @@ describe('@actor/all, installed from the git URL or from `npm pack` in the root'
 
   test('@actor/all includes the CLI', () => {
     expect(run(folder, 'npx', '--no-install', '@actor/all', '--help')).toContain('npx @actor/all status');
+    expect(run(folder, 'npx', '--no-install', 'actor', '--help')).toMatch(
+      /actor cluster FILE.*actor status/s,
+    );
   });
 
   test('@actor/all serves the console without a bundler', () => {

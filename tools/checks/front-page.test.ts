@@ -24,7 +24,7 @@ function neededBy(short: string): readonly string[] {
   const manifest = packages.find((one) => one.short === short)?.manifest;
   if (manifest === undefined) throw new Error(`There is no package @actor/${short}.`);
   return Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies })
-    .filter((name) => name.startsWith('@actor/'))
+    .filter((name) => name.startsWith('@actor/') && !manifest.peerDependenciesMeta?.[name]?.optional)
     .map((name) => name.slice('@actor/'.length));
 }
 

@@ -1,5 +1,5 @@
 // Follows the manual's installation steps with pnpm, and with the lowest supported TypeScript version.
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -30,17 +30,32 @@ describe('with pnpm', () => {
   // With this setting, an install script that is neither allowed nor denied is an error, as it is in pnpm 12.
   const command = `"${tool('pnpm')}" add --config.strict-dep-builds=true`;
 
+  /** Runs one of the install commands of a package's README in a new folder, and returns the folder. */
+  function installAsInReadme(path: string, index: number): string {
+    const folder = mkdtempSync(join(parent, 'app-'));
+    writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }');
+    writeFileSync(join(folder, 'pnpm-workspace.yaml'), /```yaml\n([^`]+)/.exec(page)?.[1] ?? '');
+    const [, args = ''] = [...read(`${path}/README.md`).matchAll(/^npm install (.+)$/gm)][index] ?? [];
+    runInstaller(folder, 'bash', '-c', `${command} --prefer-offline ${fromTarballs(args)}`);
+    return folder;
+  }
+
+  test('@actor/serve on PostgreSQL installs neither Raft nor LMDB, and has its command', () => {
+    const folder = installAsInReadme('packages/serve', 1);
+    expect(readdirSync(join(folder, 'node_modules/.pnpm')).join()).not.toMatch(/raft|lmdb/);
+    const names = ['@actor/serve', '@actor/serve/postgres', '@actor/serve/errors'];
+    writeFileSync(join(folder, 'main.js'), `${importsOf(names)}console.log('loaded');`);
+    expect(run(folder, process.execPath, 'main.js')).toBe('loaded\n');
+    expect(run(folder, 'node_modules/.bin/actor', '--help')).toContain('npx @actor/serve status');
+  });
+
   test.each(packages.filter(({ manifest }) => manifest.exports?.['.']))(
     'the command in the README of $short installs all that the package imports',
     ({ path, manifest }) => {
-      const folder = mkdtempSync(join(parent, 'app-'));
-      writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }');
-      writeFileSync(join(folder, 'pnpm-workspace.yaml'), /```yaml\n([^`]+)/.exec(page)?.[1] ?? '');
-      const [, args = ''] = /^npm install (.+)$/m.exec(read(`${path}/README.md`)) ?? [];
-      runInstaller(folder, 'bash', '-c', `${command} --prefer-offline ${fromTarballs(args)}`);
-
-      // React is an optional peer.
-      const names = entryPoints.filter((name) => name.startsWith(manifest.name) && !name.endsWith('/react'));
+      const folder = installAsInReadme(path, 0);
+      // These entry points need optional peers.
+      const optional = ['@actor/client/react', '@actor/serve/postgres'];
+      const names = entryPoints.filter((name) => name.startsWith(manifest.name) && !optional.includes(name));
       writeFileSync(join(folder, 'main.js'), `${importsOf(names)}console.log('loaded');`);
       expect(run(folder, process.execPath, 'main.js')).toBe('loaded\n');
     },
@@ -54,7 +69,15 @@ test("the lowest TypeScript version in the manual compiles the tutorial and ever
     .filter(([name]) => !name.startsWith('@actor/'))
     .map(([name, range]) => `${name}@${range}`);
   const folder = mkdtempSync(join(parent, 'app-'));
-  install(folder, ...tarballs, ...thirdParty, `typescript@${version}`, '@types/node@20', '@types/react@18');
+  install(
+    folder,
+    ...tarballs,
+    ...thirdParty,
+    `typescript@${version}`,
+    '@types/node@20',
+    '@types/pg@8',
+    '@types/react@18',
+  );
 
   cpSync(join(root, 'examples/tickets/src'), join(folder, 'src'), { recursive: true });
   writeFileSync(join(folder, 'src/program.ts'), importsOf(entryPoints) + program);

@@ -125,6 +125,18 @@ export const violations: readonly Violation[] = [
     "declare const p: { getBuiltinModule(n: string): unknown };\nexport const a = p.getBuiltinModule('fs');",
     properties,
   ),
+  violation(
+    'a backend in the entry point of serve',
+    'packages/serve/src',
+    "export * from './raft/index.ts';",
+    imports,
+  ),
+  violation(
+    'an optional peer in the entry point of serve',
+    'packages/serve/src',
+    "export * from '@actor/raft';",
+    imports,
+  ),
   violation('Date.now in core', core, 'export const a = Date.now();', globals),
   violation('Date.now in the testkit of core', `${core}/testkit`, 'export const a = Date.now();', globals),
   violation('Math.random in a plugin', plugin, 'export const a = Math.random();', properties),

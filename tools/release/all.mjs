@@ -27,8 +27,11 @@ for (const file of readdirSync(dist, { recursive: true, withFileTypes: true })) 
   // Rewrite imports as self-references, so that all bundled packages share one copy of `@actor/core`.
   const text = readFileSync(path, 'utf8')
     .replaceAll(/(\bfrom |\bimport\()(['"])@actor\//g, '$1$2@actor/all/')
-    // In this build, the CLI is part of `@actor/all`.
-    .replaceAll('npx @actor/ops', 'npx @actor/all');
+    // In this build, the commands are part of `@actor/all`. Of several commands, npx runs the one that is named
+    // after the package, so the manifest also lists `actor-ops` as `all`.
+    .replaceAll('@actor/ops/package.json', '@actor/all/package.json')
+    .replaceAll('npx @actor/ops', 'npx @actor/all')
+    .replaceAll('npx @actor/serve', 'npx --no-install actor');
   writeFileSync(path, text);
 }
 for (const name of readdirSync(dist)) {

@@ -16,8 +16,8 @@ import {
 import { dirname, isAbsolute, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
-/** The modules that are started by their paths: core's worker thread, the CLI of ops, and the hook of its `dev`. */
-const programs = ['threads/system-entry.js', 'cli/main.js', 'cli/dev-hook.js'];
+/** The modules that are started by their paths: core's worker thread, the CLIs, and what they run in an application. */
+const programs = ['threads/system-entry.js', 'cli/main.js', 'cli/dev-hook.js', 'cli/cluster-node.js'];
 /** The module that finds the worker's entry point relative to its own file, so it must keep its path. */
 const workerLocator = { name: 'runtime/system-worker-url', test: /system-worker-url\.js$/ };
 

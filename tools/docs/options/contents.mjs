@@ -124,6 +124,10 @@ export const contents = {
     'raft/recover.ts recoverOptions': '`recover()`',
     'raft/core/settings.ts coreOptions': 'Core: `new Raft()`',
 
+    'serve/serve.ts serveOptions': '`serve()`',
+    'serve/raft/raft-backend.ts raftBackendOptions': '`raftBackend()`',
+    'serve/postgres/postgres-backend.ts postgresBackendOptions': '`postgresBackend()`',
+
     'storage-lmdb/lmdb.ts lmdbStorageOptions': '`lmdbStorage()`',
     'storage-lmdb/lmdb-replica.ts lmdbReplicaOptions': '`lmdbReplica()`',
     'storage-lmdb/lmdb-state.ts lmdbStateOptions': '`lmdbStateStore()`',

@@ -1,0 +1,29 @@
+// The interface between `serve` and the plugins of a node.
+
+import type { ClusterConfig, ManagerConfig } from '@actor/cluster';
+import type { StateStoreFactory } from '@actor/core';
+import type { StopOnSignalOptions } from '@actor/ops';
+
+/** The config of a `ClusterManager`, without the cluster's name. */
+export type NodeConfig = Omit<ClusterConfig, 'clusterName' | 'discovery'> & Pick<ManagerConfig, 'discovery'>;
+
+/** The options of `stopOnSignal` that `serve` doesn't set itself. */
+export type ShutdownOptions = Omit<StopOnSignalOptions, 'servers'>;
+
+/**
+ * How a node joins its cluster, and where it stores states. A backend is plain data, so you can write your own.
+ *
+ * @example
+ * const backend: Backend = {
+ *   config: { nodeName, host, transport: tcp({ secret }), discovery: db.discovery, consensus: db.consensus },
+ *   store: db.state,
+ * };
+ */
+export interface Backend {
+  /** The node's name, address and plugins. */
+  readonly config: NodeConfig;
+  /** The store that the application receives. */
+  readonly store: StateStoreFactory;
+  /** How the node shuts down. Its `afterStop` also runs if the start fails. */
+  readonly shutdown?: ShutdownOptions | undefined;
+}

@@ -1,0 +1,99 @@
+// The `cluster` command: runs three nodes on this machine, on consecutive ports. Ctrl+C stops them.
+
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { resolve } from 'node:path';
+import { createInterface } from 'node:readline';
+import { setTimeout } from 'node:timers/promises';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { exitWithError } from '../exit.ts';
+import { usesCertificates } from '../node-network.ts';
+import { isSet, readAdminPort, readDataDir, readHttpPort, readNodePort } from '../settings.ts';
+import { readOperand } from './operand.ts';
+
+const names = ['one', 'two', 'three'];
+const pollIntervalMs = 500;
+/**
+ * A second signal makes a node exit without handing over. So the nodes are detached from the terminal, and only this
+ * command stops them. On Windows, detached processes would open windows, so Ctrl+C reaches them directly.
+ */
+const detached = process.platform !== 'win32';
+
+/** @param nodeProgram - The built `cluster-node.ts`. */
+export async function runLocalCluster(args: string[], nodeProgram: URL): Promise<void> {
+  const [file] = readOperand(args, 'cluster FILE');
+  if (!existsSync(file)) exitWithError(`The file ${file} doesn't exist.`, 2);
+  if (usesCertificates())
+    exitWithError(
+      'A certificate names one node, so three nodes need CLUSTER_SECRET instead of certificate files.',
+    );
+  const nodeArgs = [...loaderOptions(file), fileURLToPath(nodeProgram), resolve(file)];
+  const [httpPort, adminPort, nodePort] = [readHttpPort(), readAdminPort(), readNodePort()];
+  const shared = {
+    ...process.env,
+    ...(!isSet('CLUSTER_SECRET') && { CLUSTER_SECRET: randomUUID() }),
+    NODE_ENV: 'development',
+    NODE_HOST: '127.0.0.1',
+    HTTP_HOST: '127.0.0.1',
+    STANDALONE: 'false',
+    NODES: names.map((_, index) => `127.0.0.1:${nodePort + index}`).join(','),
+  };
+  const nodes = names.map((name, index) =>
+    startNode(name, nodeArgs, {
+      ...shared,
+      PORT: `${httpPort + index}`,
+      ADMIN_PORT: `${adminPort + index}`,
+      NODE_PORT: `${nodePort + index}`,
+      NODE_NAME: name,
+      DATA_DIR: `${readDataDir()}/${name}`,
+    }),
+  );
+  for (const signal of ['SIGINT', 'SIGTERM'] as const)
+    process.on(signal, () => {
+      if (detached) for (const node of nodes) node.stdin.destroy();
+    });
+
+  while (nodes.every((node) => node.exitCode === null && node.signalCode === null)) {
+    const answers = await Promise.all(names.map((_, index) => isReady(adminPort + index)));
+    if (answers.every(Boolean)) return console.log('All three nodes are ready.');
+    await setTimeout(pollIntervalMs);
+  }
+}
+
+function startNode(
+  name: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+): ChildProcessWithoutNullStreams {
+  const child = spawn(process.execPath, args, { env, detached });
+  const print = (line: string) => console.log(`[${name}, pid ${child.pid}] ${line}`);
+  for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', print);
+  child.on('close', (code, signal) => {
+    print(`exited with ${signal ?? `code ${code}`}`);
+    if (code) process.exitCode = 1;
+  });
+  return child;
+}
+
+/** Chooses as `dev` does: tsx if the application has installed it, and otherwise the type stripping of Node.js. */
+function loaderOptions(file: string): string[] {
+  if (!/\.[cm]?tsx?$/.test(file)) return [];
+  try {
+    return ['--import', pathToFileURL(createRequire(`${process.cwd()}/`).resolve('tsx')).href];
+  } catch {
+    if (Reflect.get(process.features, 'typescript')) return [];
+    const advice = 'Run "npm install --save-dev tsx", or use Node 22.18 or newer.';
+    return exitWithError(
+      `Node ${process.versions.node} can't run ${file} without a TypeScript loader. ${advice}`,
+      2,
+    );
+  }
+}
+
+async function isReady(adminPort: number): Promise<boolean> {
+  const options = { method: 'HEAD', signal: AbortSignal.timeout(5_000) };
+  const response = await fetch(`http://127.0.0.1:${adminPort}/health/ready`, options).catch(() => undefined);
+  return response?.ok === true;
+}

@@ -1,0 +1,33 @@
+// Refuses a command from which npm may have taken an option. `npm run` and `npm exec` keep every option before `--`
+// for themselves, so `npm run ops import FILE --dry-run` would really import the file. npx and the other package
+// managers pass all options on.
+
+/**
+ * The options of all commands. npm reports one that it has taken in the variable `npm_config_NAME`, and it expands
+ * `--token` and `--replace` to options of its own. `--yes` is missing because npx sets it, and its loss only adds a prompt.
+ */
+const reportedOptions: readonly string[] =
+  `abandon accept-loss after all allow-inconsistent allow-steps-after-failure
+  deadline-ms drain-ms dry-run error id interval-ms json label limit message messages reason receiver-type replace
+  replace-registry-host since state step token token-description type url user verify`.split(/\s+/);
+
+const advice = 'Run the command with "npx @actor/serve", or without npm as "node_modules/.bin/actor".';
+
+/** Returns the message with which to refuse the command, or undefined if it can run. */
+export function findLostOption(args: readonly string[], env: NodeJS.ProcessEnv): string | undefined {
+  if (!env['npm_config_user_agent']?.startsWith('npm/')) return undefined;
+  const [command] = args;
+  const isForScripts = command === 'dev' || command === 'cluster';
+  const lost = (isForScripts ? ['port', 'inspect'] : reportedOptions).find(
+    (name) => env[`npm_config_${name.replaceAll('-', '_')}`],
+  );
+  if (lost !== undefined) return `npm did not pass on --${lost}. ${advice}`;
+  if (isForScripts) return undefined;
+  // npm doesn't report all the options that it takes, so a script can't tell whether it got every one.
+  if (env['npm_command'] !== 'exec')
+    return `An npm script can't run this command, because npm keeps options such as --key and --dry-run for itself. ${advice}`;
+  // `npm exec` looks the same as npx, and takes `--key` without a trace. The call would then take effect twice.
+  if (args.includes('entities') && args.includes('call') && !args.some((arg) => /^--key(=|$)/.test(arg)))
+    return `With npx, a call needs --key KEY, because "npm exec" would drop that option unnoticed. ${advice}`;
+  return undefined;
+}

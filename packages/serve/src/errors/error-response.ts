@@ -1,0 +1,47 @@
+// Turns the error of a route into an HTTP response. It has its own entry point, so that a test of the routes doesn't
+// load `.env`.
+
+import { isActorError } from '@actor/core';
+
+/**
+ * Returns the HTTP response for an error of a call to an actor or a workflow. Any other error is printed, and gets the
+ * status 500 without details. `serve` applies this function to the errors that `routes` lets through, so call it only
+ * in a framework that catches errors itself.
+ *
+ * @example
+ * hono.onError((error) => (error instanceof HTTPException ? error.getResponse() : errorResponse(error)));
+ */
+export function errorResponse(error: unknown): Response {
+  try {
+    const response = describe(error);
+    if (response !== undefined) return response;
+    console.error(error);
+  } catch (failure) {
+    // The details of a refusal may have no JSON form.
+    console.error(failure);
+  }
+  return new Response('Internal Server Error', { status: 500 });
+}
+
+const json = (status: number, body: object, headers: Record<string, string> = {}): Response =>
+  Response.json(body, { status, headers });
+
+function describe(error: unknown): Response | undefined {
+  if (!isActorError(error)) {
+    // The class is not imported, because an application without workflows doesn't install @actor/workflow.
+    const { name, code } = Object(error) as { readonly name?: unknown; readonly code?: unknown };
+    return name === 'WorkflowError' ? json(409, { code }) : undefined;
+  }
+  const { code, details, refusal, outcome, retryable } = error;
+  if (refusal) return json(422, { code, refusal: refusal.name, details });
+  if (code === 'ACTOR_PAYLOAD_INVALID') return json(400, { code, why: details?.['why'] });
+  const isBadIdOrKey =
+    code === 'ACTOR_CONFIG_INVALID' && ['id', 'key'].some((path) => path === details?.['path']);
+  if (isBadIdOrKey || code === 'ACTOR_KEY_REUSED') return json(400, { code });
+  if (code === 'ACTOR_REPLY_EXPIRED') return json(410, { code });
+  if (!retryable) return undefined;
+  // The outcome `none` means that a retry is safe. With `unknown`, the request may have been applied.
+  return outcome === 'none'
+    ? json(503, { code, outcome }, { 'retry-after': '1' })
+    : json(504, { code, outcome });
+}

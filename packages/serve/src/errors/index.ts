@@ -1,0 +1,1 @@
+export { errorResponse } from './error-response.ts';

@@ -1,0 +1,3 @@
+// The public API of @actor/serve. The backends and `errorResponse` have their own entry points.
+export type { Backend, NodeConfig, ShutdownOptions } from './backend.ts';
+export { type Listener, serve, type ServedApp, type ServeOptions } from './serve.ts';

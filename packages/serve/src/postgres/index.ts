@@ -1,0 +1,1 @@
+export { type PostgresBackend, postgresBackend, type PostgresBackendOptions } from './postgres-backend.ts';

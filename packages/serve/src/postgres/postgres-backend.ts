@@ -1,0 +1,110 @@
+// The backend that stores states in PostgreSQL. All processes that use the same database form one cluster.
+
+import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { type ConnectionOf, type Postgres, postgres, type PostgresOptions } from '@actor/postgres';
+import pg from 'pg';
+import type { Backend, NodeConfig } from '../backend.ts';
+import { readNodeAddress, readTransport, usesCertificates } from '../node-network.ts';
+import { readSetting } from '../settings.ts';
+
+/** The options of {@link postgresBackend}. */
+export interface PostgresBackendOptions {
+  /**
+   * The application's own pool, instead of `DATABASE_URL` and `connectionsMax`. The backend doesn't end it.
+   * @defaultValue a pool for `DATABASE_URL`, with timeouts for connections and statements
+   */
+  readonly pool?: pg.Pool | undefined;
+  /** The size of the pool. PostgreSQL allows 100 connections by default, which is enough for 15 nodes and a deploy. */
+  readonly connectionsMax?: number | undefined;
+  /** The other options of `postgres()`, such as `schema` and `keepEvents`. */
+  readonly postgres?: Omit<PostgresOptions, 'connectionString' | 'connectionsMax' | 'pool'> | undefined;
+  /**
+   * The discovery plugin.
+   * @defaultValue a table in the database
+   */
+  readonly discovery?: NodeConfig['discovery'] | undefined;
+  /**
+   * The transport plugin.
+   * @defaultValue TCP, with `CLUSTER_SECRET` or the certificate files
+   */
+  readonly transport?: NodeConfig['transport'] | undefined;
+}
+
+const postgresBackendOptions: OptionTable<
+  PostgresBackendOptions,
+  'pool' | 'postgres' | 'discovery' | 'transport'
+> = new OptionTable(
+  {
+    pool: { rule: rules.has('connect'), secret: true },
+    connectionsMax: { rule: rules.whole(1), default: 5 },
+    postgres: { rule: rules.object, secret: true },
+    discovery: { rule: rules.callable },
+    transport: { rule: rules.callable },
+  },
+  { isUnsafeToIgnore: () => true },
+);
+
+/** A backend whose database the application can use too. */
+export interface PostgresBackend extends Backend {
+  /** The plugins and the transaction helpers, such as `onCommit`. */
+  readonly db: Postgres<ConnectionOf<pg.Pool>>;
+  /** The pool, for the application's own queries. Its type needs `@types/pg`. */
+  readonly pool: pg.Pool;
+}
+
+/**
+ * Returns the backend that stores states in the database at `DATABASE_URL`. Its pool ends after the node has stopped.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the invalid option.
+ *
+ * @example
+ * const backend = postgresBackend();
+ * await backend.pool.query('create table if not exists public.invoice (order_id text)');
+ * await serve(app, { name: 'shop', backend, deps: { db: backend.db } });
+ */
+export function postgresBackend(options: PostgresBackendOptions = {}): PostgresBackend {
+  const { connectionsMax, discovery, transport } = postgresBackendOptions.read(options);
+  const ownsPool = options.pool === undefined;
+  const pool = options.pool ?? createPool(connectionsMax);
+  const db = postgres({ ...options.postgres, pool });
+  const { host, port } = readNodeAddress();
+  // The address is unique even if all replicas have the same settings, but a certificate is issued for a name.
+  const nodeName = usesCertificates()
+    ? readSetting('NODE_NAME', Boolean, "the node's name in its certificate")
+    : `${host}-${port}`;
+  return {
+    db,
+    pool,
+    config: {
+      nodeName,
+      host,
+      port,
+      transport: transport ?? readTransport(),
+      discovery: discovery ?? db.discovery,
+      consensus: db.consensus,
+    },
+    store: db.state,
+    // The node leaves, because the next process may have another address, and so another name.
+    shutdown: { leave: true, afterStop: ownsPool ? () => pool.end() : undefined },
+  };
+}
+
+function createPool(max: number): pg.Pool {
+  const isUrl = (text: string) => /^postgres(ql)?:\/\//.test(text);
+  return new pg.Pool({
+    connectionString: readSetting('DATABASE_URL', isUrl, 'a postgres:// URL'),
+    max,
+    connectionTimeoutMillis: 5_000,
+    query_timeout: 10_000, // the client stops waiting
+    // oxlint-disable-next-line typescript/no-misused-promises -- the pool awaits this hook, although its type says void
+    onConnect: setStatementTimeout,
+  });
+}
+
+/**
+ * Makes the server cancel slow statements. It skips a pooler such as PgBouncer, which reports a made-up process id
+ * and shares its sessions with other clients. There, run `alter role … set statement_timeout = '7s'` once.
+ */
+function setStatementTimeout(client: pg.ClientBase & { processID?: number }): Promise<unknown> {
+  const sql = "select set_config('statement_timeout', '7s', false) where pg_backend_pid() = $1";
+  return client.query(sql, [client.processID]);
+}

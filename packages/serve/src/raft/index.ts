@@ -1,0 +1,1 @@
+export { raftBackend, type RaftBackendOptions } from './raft-backend.ts';

@@ -1,0 +1,99 @@
+// The backend that stores states on the nodes' own disks. The names of its directories are part of the stored data.
+
+import { replicatedState } from '@actor/cluster';
+import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { fileStorage, raft } from '@actor/raft';
+import { lmdbReplica, lmdbStateStore } from '@actor/storage-lmdb';
+import { memory } from '@actor/transport-memory';
+import type { Backend, NodeConfig } from '../backend.ts';
+import { readNodeAddress, readTransport } from '../node-network.ts';
+import { isDevelopment, readDataDir, readFlag, readSetting } from '../settings.ts';
+
+/** The options of {@link raftBackend}. A standalone process uses none of them. */
+export interface RaftBackendOptions {
+  /**
+   * The discovery plugin. With it, `bootstrapExpect` is required, and `@actor/discovery-static` is not.
+   * @defaultValue the addresses in `NODES`
+   */
+  readonly discovery?: NodeConfig['discovery'] | undefined;
+  /**
+   * The number of nodes that a new cluster waits for.
+   * @defaultValue the number of addresses in `NODES`
+   */
+  readonly bootstrapExpect?: number | undefined;
+  /**
+   * The transport plugin.
+   * @defaultValue TCP, with `CLUSTER_SECRET` or the certificate files
+   */
+  readonly transport?: NodeConfig['transport'] | undefined;
+}
+
+const raftBackendOptions: OptionTable<RaftBackendOptions, 'discovery' | 'bootstrapExpect' | 'transport'> =
+  new OptionTable(
+    {
+      discovery: { rule: rules.callable },
+      bootstrapExpect: { rule: rules.whole(1) },
+      transport: { rule: rules.callable },
+    },
+    {
+      isUnsafeToIgnore: () => true,
+      together: ({ discovery, bootstrapExpect }) => ({
+        bootstrapExpect:
+          discovery !== undefined &&
+          bootstrapExpect === undefined &&
+          'is required with discovery. Set it to the number of nodes',
+      }),
+    },
+  );
+
+/**
+ * Returns the backend that replicates states with Raft, and stores them in `DATA_DIR`. With `STANDALONE`, which is the
+ * default in development, it runs one process that stores them in a local file.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the invalid option.
+ *
+ * @example
+ * await serve(app, { name: 'shop', backend: raftBackend() });
+ * @example
+ * raftBackend({ discovery: dns({ type: 'srv', name: '_actor._tcp.shop.internal' }), bootstrapExpect: 3 });
+ */
+export async function raftBackend(options: RaftBackendOptions = {}): Promise<Backend> {
+  const { discovery, bootstrapExpect, transport } = raftBackendOptions.read(options);
+  const dataDir = readDataDir();
+  // Two standalone processes would each have their own states, so production never defaults to standalone.
+  if (readFlag('STANDALONE', isDevelopment())) return standalone(dataDir);
+
+  const nodeName = readSetting(
+    'NODE_NAME',
+    Boolean,
+    'a unique name, or set STANDALONE=true to run only one process',
+  );
+  const nodes = discovery === undefined ? readNodes() : [];
+  const storage = readFlag('STATES_ON_DISK', true) ? lmdbReplica({ dir: `${dataDir}/states` }) : undefined;
+  const config = {
+    nodeName,
+    ...readNodeAddress(),
+    transport: transport ?? readTransport(),
+    // This import is dynamic, so that an application with another discovery needn't install the package.
+    discovery: discovery ?? (await import('@actor/discovery-static')).staticDiscovery(nodes),
+    // A new cluster needs all nodes, because an absent one may already have the data.
+    bootstrapExpect: bootstrapExpect ?? nodes.length,
+    consensus: raft({ storage: fileStorage({ dir: `${dataDir}/raft` }) }),
+  };
+  return { config, store: replicatedState({ storage }) };
+}
+
+const standalone = (dataDir: string): Backend => ({
+  config: { nodeName: 'standalone', transport: memory() },
+  store: Object.assign(lmdbStateStore({ dir: `${dataDir}/standalone` }), { stateLoss: 'accepted' } as const),
+  shutdown: { drainMs: 0 },
+});
+
+function readNodes(): string[] {
+  const split = (text: string) => text.split(',').map((address) => address.trim());
+  // With a repeated address, a new cluster would wait for a node that doesn't exist.
+  const isList = (text: string) =>
+    split(text).every(
+      (address, index, all) => /^[^\s;]+:\d+$/.test(address) && all.indexOf(address) === index,
+    );
+  return split(readSetting('NODES', isList, 'a list of different addresses, such as one:8081,two:8081'));
+}

@@ -1,0 +1,180 @@
+// Runs an application as a process: its node, its HTTP server and its admin endpoint, until a signal stops it.
+
+import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
+import { type ClusterConfig, ClusterManager, type NodePart } from '@actor/cluster';
+import type { Overrides, StateStoreFactory } from '@actor/core';
+import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { type AdminOptions, prometheus, stopOnSignal } from '@actor/ops';
+import { createAdminEndpoint } from './admin-endpoint.ts';
+import type { Backend, NodeConfig, ShutdownOptions } from './backend.ts';
+import { errorResponse } from './errors/error-response.ts';
+import { HttpServer } from './http-server.ts';
+import { withOverrides } from './overrides.ts';
+import { httpUrl, isDevelopment, readHttpHost, readHttpPort, readMs, readSetting } from './settings.ts';
+
+/** A request listener of `node:http`, which may be asynchronous. */
+export type Listener = (request: IncomingMessage, response: ServerResponse) => unknown;
+
+/** The options of {@link serve}. `H` is what the application returns, and `D` is what it depends on. */
+export interface ServeOptions<H, D = void> {
+  /** The name of the cluster. Stored data belongs to it, so it can't change. */
+  readonly name: string;
+  /** How the node joins its cluster, and where it stores states: `raftBackend()`, `postgresBackend()` or your own. */
+  readonly backend: Backend | Promise<Backend>;
+  /** The application's third argument. It is required if the application declares one. */
+  readonly deps?: D | undefined;
+  /**
+   * Returns the listener for HTTP requests, such as an Express app or Hono's `getRequestListener(http.fetch)`. If the
+   * listener throws or rejects, the client gets the `errorResponse` of that error.
+   * @defaultValue every request gets the status 404
+   */
+  readonly routes?: ((handles: H) => Listener | Promise<Listener>) | undefined;
+  /** Returns a gateway of `@actor/gateway`, which handles the requests under its path before `routes` sees them. */
+  readonly gateway?:
+    | ((handles: H) => NodePart<ClusterManager> & { attach(server: Server): unknown })
+    | undefined;
+  /** Options of the `ClusterManager`. They take precedence over the backend and the environment variables. */
+  readonly config?: Overrides<NodeConfig> | undefined;
+  /** Options of `admin()`. They take precedence over the environment variables, and `authenticate` replaces `ADMIN_TOKEN`. */
+  readonly admin?: AdminOptions | undefined;
+  /** Options of `stopOnSignal()`. They take precedence too, except that the backend's `afterStop` runs after yours. */
+  readonly shutdown?: ShutdownOptions | undefined;
+}
+
+/** A running application. */
+export interface ServedApp<H> {
+  /** What the application returned. */
+  readonly handles: H;
+  /** The node, which has started. */
+  readonly cluster: ClusterManager;
+  /** The HTTP server, which is listening. */
+  readonly server: Server;
+}
+
+const serveOptions: OptionTable<
+  ServeOptions<unknown, unknown>,
+  'deps' | 'routes' | 'gateway' | 'config' | 'admin' | 'shutdown'
+> = new OptionTable(
+  {
+    name: { rule: rules.text(), required: true },
+    backend: { rule: rules.object, required: true, secret: true },
+    deps: { rule: rules.anything },
+    routes: { rule: rules.callable },
+    gateway: { rule: rules.callable },
+    config: { rule: rules.object },
+    admin: { rule: rules.object },
+    shutdown: { rule: rules.object },
+  },
+  { isUnsafeToIgnore: () => true },
+);
+
+/**
+ * Runs an application with the settings in the environment and `.env`, and resolves when its HTTP server listens. The
+ * process shuts down gracefully on SIGTERM or SIGINT, and with the exit code 1 if its node fails. A missing or invalid
+ * setting ends the process at once, with a message. If the start fails for another reason, the node is stopped.
+ *
+ * Importing this package loads `.env`, so import it before any module that reads `process.env`.
+ *
+ * @param app - The result of `defineApp`, or any other function that `testCluster` takes as `host`.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID for an invalid option, ACTOR_BIND_FAILED if a port is in use, or the
+ * error of the application or of `cluster.start()`.
+ *
+ * @example
+ * const app = defineApp({ edition: 2027 }, (cluster) => cluster.entities(counter));
+ * await serve(app, {
+ *   name: 'counters',
+ *   backend: raftBackend(),
+ *   routes: (counters) => async (_, response) => response.end(`${await counters.get('ada').ask.add(1)}`),
+ * });
+ */
+export async function serve<H, D = void>(
+  app: (cluster: ClusterManager, store: StateStoreFactory, deps: D) => H | Promise<H>,
+  options: ServeOptions<NoInfer<H>, NoInfer<D>> &
+    (undefined extends D ? unknown : { readonly deps: NoInfer<D> }),
+): Promise<ServedApp<H>> {
+  serveOptions.check(options);
+  const [host, port] = [readHttpHost(), readHttpPort()];
+  const backend = await options.backend;
+  const metrics = options.config?.metrics ?? backend.config.metrics ?? options.admin?.metrics ?? prometheus();
+  const adminEndpoint = createAdminEndpoint(metrics, options.admin ?? {});
+  const shutdown = readShutdownOptions(backend.shutdown, options.shutdown);
+  const config = withOverrides<NodeConfig>({ ...readConfig(), ...backend.config, metrics }, options.config);
+  const cluster = new ClusterManager({ ...config, clusterName: options.name } as ClusterConfig);
+
+  let removeSignalHandlers: (() => void) | undefined;
+  try {
+    const handles = await app(cluster, backend.store, options.deps as D);
+    const server = new HttpServer(
+      host,
+      port,
+      withErrorResponse((await options.routes?.(handles)) ?? notFound),
+    );
+    const gateway = options.gateway?.(handles);
+    gateway?.attach(server);
+    // A node that can't serve must not join the cluster and take over entities first.
+    await server.requireFreePort();
+
+    removeSignalHandlers = stopOnSignal(cluster, { ...shutdown, servers: [server] });
+    if (gateway !== undefined) await cluster.open(gateway);
+    await cluster.open(adminEndpoint);
+    await cluster.start();
+    void shutDownOnFailure(cluster);
+    await server.open();
+    console.log(`${options.name} is listening on ${httpUrl(host, port)}`);
+    return { handles, cluster, server };
+  } catch (error) {
+    removeSignalHandlers?.();
+    // The node doesn't leave, because the start may have failed on a running node of the same name. The caller needs
+    // the cause of the failed start, so a failed cleanup is only printed.
+    await cluster.stop().catch(console.error);
+    await Promise.resolve().then(shutdown.afterStop).catch(console.error);
+    throw error;
+  }
+}
+
+const readConfig = (): Pick<NodeConfig, 'appVersion' | 'logLevel'> => ({
+  appVersion: readSetting('APP_VERSION', (text) => text.length <= 100, 'a version such as 2 or 1.4.0', '1'),
+  logLevel: isDevelopment() ? 'warn' : 'info',
+});
+
+function readShutdownOptions(ofBackend: ShutdownOptions = {}, ofApp: ShutdownOptions = {}): ShutdownOptions {
+  // The drain gives a load balancer time to notice that this node is not ready.
+  const drainMs = readMs('DRAIN_MS', ofBackend.drainMs ?? (isDevelopment() ? 0 : 5_000));
+  const cleanUp = async (): Promise<void> => {
+    try {
+      await ofApp.afterStop?.();
+    } finally {
+      await ofBackend.afterStop?.();
+    }
+  };
+  // A signal during the start leads here twice: through the shutdown, and through the failed start.
+  let cleanup: Promise<void> | undefined;
+  const afterStop = () => (cleanup ??= cleanUp());
+  return { ...withOverrides<ShutdownOptions>({ ...ofBackend, drainMs }, ofApp), afterStop };
+}
+
+const notFound: Listener = (_, response) => response.writeHead(404).end();
+
+/** Without this, a refusal that an asynchronous listener doesn't catch would end the process. */
+function withErrorResponse(listener: Listener): RequestListener {
+  const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    try {
+      await listener(request, response);
+    } catch (error) {
+      const reply = errorResponse(error);
+      const body = Buffer.from(await reply.arrayBuffer());
+      if (response.writableEnded) return;
+      // The client must not take half of a response for a whole one.
+      if (response.headersSent) return void response.destroy();
+      const headers = { ...Object.fromEntries(reply.headers), 'content-length': body.length };
+      response.writeHead(reply.status, headers).end(body);
+    }
+  };
+  return (request, response) => void handle(request, response);
+}
+
+/** A failed node can't recover, so the process ends and its supervisor restarts it. */
+async function shutDownOnFailure(cluster: ClusterManager): Promise<void> {
+  for await (const event of cluster.events())
+    if (event.kind === 'status-changed' && event.status === 'failed') process.emit('SIGTERM', 'SIGTERM');
+}

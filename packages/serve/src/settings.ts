@@ -1,0 +1,75 @@
+// Reads settings from environment variables. A missing or invalid one ends the process with a message that never
+// shows the value, which may be a secret. Importing this module loads `.env`, so that the application's own modules
+// see those variables too.
+
+import { isIPv6 } from 'node:net';
+import { loadEnvFile } from './env-file.ts';
+import { exitWithError } from './exit.ts';
+
+loadEnvFile();
+
+/** Returns the trimmed value. An empty one counts as not set, because Compose passes an unset variable that way. */
+const valueOf = (name: string): string | undefined => process.env[name]?.trim() || undefined;
+
+export const isSet = (name: string): boolean => valueOf(name) !== undefined;
+
+/**
+ * @param expected - Completes the sentence "Set it to …".
+ * @param fallback - The value if the variable is not set. Without it, the variable is required.
+ */
+export function readSetting(
+  name: string,
+  isValid: (text: string) => boolean,
+  expected: string,
+  fallback?: string,
+): string {
+  const value = valueOf(name) ?? fallback;
+  if (value !== undefined && isValid(value)) return value;
+  return exitWithError(`${name} is ${value === undefined ? 'not set' : 'invalid'}. Set it to ${expected}.`);
+}
+
+/** Accepts only digits, because `Number` would read "5.000" as 5. */
+const isInteger = (min: number, max: number) => (text: string) =>
+  /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max;
+
+const readPort = (name: string, fallback: number): number =>
+  Number(readSetting(name, isInteger(1, 65_535), 'a port number', `${fallback}`));
+
+export const readMs = (name: string, fallback: number): number =>
+  Number(readSetting(name, isInteger(0, Number.MAX_SAFE_INTEGER), 'a number of milliseconds', `${fallback}`));
+
+export const readSecret = (name: string): string =>
+  readSetting(name, (text) => text.length >= 32, 'at least 32 random characters');
+
+const isHost = (text: string): boolean =>
+  isIPv6(text) ||
+  text
+    .replace(/\.$/, '')
+    .split('.')
+    .every((label) => /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/i.test(label));
+
+export const readHost = (name: string, expected: string, fallback?: string): string =>
+  readSetting(name, isHost, expected, fallback);
+
+export function readFlag(name: string, fallback: boolean): boolean {
+  const [yes, no] = [/^(true|1|yes|on|y|enabled)$/i, /^(false|0|no|off|n|disabled)$/i];
+  return yes.test(
+    readSetting(name, (text) => yes.test(text) || no.test(text), 'true or false', `${fallback}`),
+  );
+}
+
+/** `actor dev` and `actor cluster` set this mode. */
+export const isDevelopment = (): boolean => process.env['NODE_ENV'] === 'development';
+
+export const readDataDir = (): string => process.env['DATA_DIR'] || 'data';
+
+/** The variable is not named HOST, because some shells and conda export HOST for their own use. */
+export const readHttpHost = (): string =>
+  readHost('HTTP_HOST', 'an address to listen on, such as 0.0.0.0', '127.0.0.1');
+
+export const readHttpPort = (): number => readPort('PORT', 3_000);
+export const readAdminPort = (): number => readPort('ADMIN_PORT', 9_464);
+export const readNodePort = (): number => readPort('NODE_PORT', 8_081);
+
+export const httpUrl = (host: string, port: number): string =>
+  `http://${isIPv6(host) ? `[${host}]` : host}:${port}`;

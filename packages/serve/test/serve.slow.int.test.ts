@@ -1,0 +1,61 @@
+// Runs a standalone application as a real process.
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { cliFile, counterFile, createProject, secrets } from './processes.int.ts';
+
+const standalone = { ...secrets, STANDALONE: 'true' };
+
+test('a process serves its routes, gateway and admin endpoint, and keeps its data through a graceful shutdown', async () => {
+  const { cwd, ports, start, run, get } = await createProject();
+  const metricsToken = 'm'.repeat(32);
+  writeFileSync(join(cwd, '.env'), `GREETING=hello\nMETRICS_TOKEN=${metricsToken}\n`);
+  const node = await start(standalone);
+  expect(await get('/greeting')).toBe('200 hello');
+  expect(await get('/add')).toBe('200 1');
+  const call = { method: 'POST', body: '10' };
+  expect(await (await fetch(`http://127.0.0.1:${ports().PORT}/actors/call/counter/add`, call)).json()).toBe(
+    11,
+  );
+  expect(await get('/bad-id')).toBe('400 {"code":"ACTOR_CONFIG_INVALID"}');
+  expect(await get('/bug')).toBe('500 Internal Server Error');
+
+  const statusOf = async (path: string, token: string) =>
+    (
+      await fetch(`http://127.0.0.1:${ports().ADMIN_PORT}${path}`, {
+        headers: { authorization: `Bearer ${token}` },
+      })
+    ).status;
+  expect(await statusOf('/metrics', metricsToken)).toBe(200);
+  expect(await statusOf('/metrics', 'x'.repeat(32))).toBe(401);
+  const command = await run(cliFile, standalone, 'entities', 'call', 'counter', 'ada', 'add', '100');
+  expect(command).toEqual({ code: 0, output: expect.stringContaining('111') });
+
+  const inFlight = get('/until-signal');
+  await node.says('a request is waiting');
+  expect(await node.end()).toBe(0);
+  expect(await inFlight).toBe('200 112');
+  expect(node.output).toContain('a private detail');
+  expect(node.output).toContain('cleaned up');
+  expect(node.output).not.toContain('did not exit');
+
+  await start(standalone);
+  expect(await get('/add')).toBe('200 113');
+});
+
+test('a second process on the same HTTP port fails before its node starts, even with another admin port', async () => {
+  const { ports, start, run, get } = await createProject();
+  await start(standalone);
+  const { code, output } = await run(counterFile, {
+    ...standalone,
+    ...ports(1),
+    PORT: ports().PORT,
+    DATA_DIR: 'other',
+  });
+  expect(code).toBe(1);
+  expect(output).toContain(`The HTTP server can't listen on 127.0.0.1:${ports().PORT}`);
+  expect(output).toContain('cleaned up');
+  expect(output).not.toContain('"running"');
+  expect(await get('/add')).toBe('200 1');
+});

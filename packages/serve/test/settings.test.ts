@@ -1,0 +1,215 @@
+// Tests how `serve` and its backends read environment variables and `.env`. No node is started.
+
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { defineApp } from '@actor/cluster';
+import { staticDiscovery } from '@actor/discovery-static';
+import { memory } from '@actor/transport-memory';
+import pg from 'pg';
+import { afterAll, expect, expectTypeOf, test, vi } from 'vitest';
+import { loadEnvFile } from '../src/env-file.ts';
+import { type Backend, serve, type ServedApp } from '../src/index.ts';
+import { postgresBackend } from '../src/postgres/index.ts';
+import { raftBackend } from '../src/raft/index.ts';
+import { readAdminPort, readDataDir, readHttpHost, readHttpPort } from '../src/settings.ts';
+
+const scratch = mkdtempSync(join(tmpdir(), 'actor-settings-'));
+afterAll(() => rmSync(scratch, { recursive: true }));
+
+/** Returns the result of `read` in this environment, or the message with which the process exits. */
+async function withSettings(
+  variables: NodeJS.ProcessEnv,
+  read: () => unknown,
+  file?: string | Buffer | typeof mkdirSync,
+): Promise<unknown> {
+  const cwd = mkdtempSync(join(scratch, 'app-'));
+  if (typeof file === 'function') file(join(cwd, '.env'));
+  else if (file !== undefined) writeFileSync(join(cwd, '.env'), file);
+
+  const original = { cwd: process.cwd(), env: process.env };
+  const exited = new Error('exited');
+  using printError = vi.spyOn(console, 'error').mockImplementation(() => {});
+  using exit = vi.spyOn(process, 'exit').mockThrow(exited);
+  process.chdir(cwd);
+  process.env = { ...variables };
+  try {
+    loadEnvFile();
+    return await read();
+  } catch (error) {
+    if (error !== exited) throw error;
+    expect(exit.mock.calls).toEqual([[1]]);
+    return printError.mock.calls.join('\n');
+  } finally {
+    process.env = original.env;
+    process.chdir(original.cwd);
+  }
+}
+
+/** Calls `serve` with an application that throws, which it reaches only if all settings are valid. */
+async function readAll(): Promise<object> {
+  const backend = await raftBackend();
+  const reached = new Error('reached');
+  const options = { name: 'shop', backend, config: { logLevel: 'silent' } } as const;
+  await serve(() => Promise.reject(reached), options).catch((error: unknown) => {
+    if (error !== reached) throw error;
+  });
+  const http = { httpHost: readHttpHost(), httpPort: readHttpPort(), adminPort: readAdminPort() };
+  return { ...backend.config, ...http, dataDir: readDataDir() };
+}
+
+const secret = 's'.repeat(32);
+const node = { NODE_NAME: 'one', NODES: 'one:8081, two:8081', NODE_HOST: 'one', CLUSTER_SECRET: secret };
+const standalone = { nodeName: 'standalone' };
+const invalid = (name: string) => expect.stringMatching(`^${name} is invalid. Set it to `);
+const missing = (name: string) => expect.stringMatching(`^${name} is not set. Set it to `);
+
+test.each<[NodeJS.ProcessEnv, unknown]>([
+  [{}, expect.stringMatching(/^NODE_NAME is not set.*STANDALONE=true/)],
+  [{ NODE_ENV: 'development' }, standalone],
+  [{ NODE_ENV: 'development', ADMIN_TOKEN: '' }, standalone],
+  [{ NODE_ENV: 'development', ADMIN_TOKEN: '', HTTP_HOST: '0.0.0.0' }, missing('ADMIN_TOKEN')],
+  [{ NODE_ENV: 'development', ADMIN_TOKEN: 'short' }, invalid('ADMIN_TOKEN')],
+  [{ STANDALONE: 'true', HOST: 'x86_64-conda-linux-gnu' }, { httpHost: '127.0.0.1' }],
+  [{ STANDALONE: ' TRUE\r' }, standalone],
+  [{ STANDALONE: 'yes' }, standalone],
+  [{ STANDALONE: 'maybe' }, 'STANDALONE is invalid. Set it to true or false.'],
+  [node, { nodeName: 'one', host: 'one', port: 8_081, bootstrapExpect: 2, httpPort: 3_000, dataDir: 'data' }],
+  [{ ...node, STANDALONE: '0', NODE_ENV: 'development', NODE_HOST: '' }, { host: '127.0.0.1' }],
+  [{ ...node, STATES_ON_DISK: '' }, { nodeName: 'one' }], // as Compose passes it
+  [{ ...node, STATES_ON_DISK: 'disk' }, invalid('STATES_ON_DISK')],
+  [{ ...node, DRAIN_MS: '5s' }, 'DRAIN_MS is invalid. Set it to a number of milliseconds.'],
+  [{ ...node, DRAIN_MS: '5.000' }, invalid('DRAIN_MS')],
+  [{ ...node, DRAIN_MS: '5,000' }, invalid('DRAIN_MS')],
+  [{ ...node, NODES: '' }, missing('NODES')],
+  [{ ...node, NODES: '[::1]:8081 ,[::1]:8082,tcp://three:8081' }, { bootstrapExpect: 3 }],
+  [{ ...node, NODES: 'one,two:8081' }, invalid('NODES')],
+  [{ ...node, NODES: 'one:8081;two:8081' }, invalid('NODES')],
+  [{ ...node, NODES: 'one:8081 two:8081' }, invalid('NODES')],
+  [{ ...node, NODES: 'one:8081,one:8081' }, invalid('NODES')],
+  [{ ...node, NODE_HOST: 'one:8081' }, invalid('NODE_HOST')],
+  [{ ...node, HTTP_HOST: 'http://localhost' }, invalid('HTTP_HOST')],
+  [{ ...node, HTTP_HOST: '::' }, { httpHost: '::' }],
+  [{ ...node, PORT: '80a' }, 'PORT is invalid. Set it to a port number.'],
+  [{ ...node, PORT: '3.000' }, invalid('PORT')],
+  [{ ...node, NODE_PORT: '65536' }, invalid('NODE_PORT')],
+  [{ ...node, APP_VERSION: 'v'.repeat(101) }, invalid('APP_VERSION')],
+  [{ ...node, ADMIN_TOKEN: '' }, missing('ADMIN_TOKEN')],
+  [{ ...node, METRICS_TOKEN: '' }, { nodeName: 'one' }],
+  [{ ...node, METRICS_TOKEN: 'short' }, invalid('METRICS_TOKEN')],
+  [{ ...node, CLUSTER_SECRET: '' }, missing('CLUSTER_SECRET')],
+  [{ ...node, CLUSTER_CERT_FILE: 'one.pem' }, expect.stringMatching(/^Both CLUSTER_SECRET and certificate/)],
+])('the variables %j are applied, or end the process with a message', async (env, result) => {
+  expect({ result: await withSettings({ ADMIN_TOKEN: secret, ...env }, readAll) }).toMatchObject({ result });
+});
+
+const [pemFile, otherFile] = [join(scratch, 'one.pem'), join(scratch, 'one.der')];
+writeFileSync(pemFile, '-----BEGIN CERTIFICATE-----\n');
+writeFileSync(otherFile, Buffer.of(0x30, 0x82));
+test.each<[NodeJS.ProcessEnv, unknown]>([
+  [{ CLUSTER_CA_FILE: '' }, missing('CLUSTER_CA_FILE')],
+  [
+    { CLUSTER_KEY_FILE: 'absent.key' },
+    expect.stringMatching(/^Can't read CLUSTER_KEY_FILE: ENOENT.*absent.key/),
+  ],
+  [{ CLUSTER_CERT_FILE: otherFile }, invalid('CLUSTER_CERT_FILE')],
+  [
+    { CLUSTER_KEY_FILE: '-----BEGIN PRIVATE KEY-----\nhush' },
+    expect.stringMatching(/^CLUSTER_KEY_FILE is invalid(?!.*hush)/s),
+  ],
+])('a wrong certificate setting ends the process and is named (%#)', async (env, message) => {
+  const files = { CLUSTER_CERT_FILE: pemFile, CLUSTER_KEY_FILE: pemFile, CLUSTER_CA_FILE: pemFile };
+  expect(await withSettings({ ...node, CLUSTER_SECRET: '', ...files, ...env }, raftBackend)).toEqual(message);
+});
+
+test('with other plugins, the Raft backend needs neither NODES nor CLUSTER_SECRET', async () => {
+  const plugins = { discovery: staticDiscovery([]), bootstrapExpect: 5, transport: memory() };
+  const variables = { NODE_NAME: 'one', NODE_HOST: 'one' };
+  expect(await withSettings(variables, () => raftBackend(plugins))).toMatchObject({ config: plugins });
+  await expect(raftBackend({ discovery: plugins.discovery })).rejects.toThrow('bootstrapExpect is required');
+});
+
+const database = { ...node, DATABASE_URL: 'postgresql://shop@127.0.0.1/shop' };
+test.each<[NodeJS.ProcessEnv, unknown]>([
+  [database, { config: { nodeName: 'one-8081' }, shutdown: { leave: true } }],
+  [node, missing('DATABASE_URL')],
+  [{ ...node, DATABASE_URL: 'jdbc:postgresql://127.0.0.1/shop' }, invalid('DATABASE_URL')],
+  [{ ...database, NODE_NAME: '', CLUSTER_SECRET: '', CLUSTER_CERT_FILE: pemFile }, missing('NODE_NAME')],
+])(
+  'the PostgreSQL backend applies its variables, or ends the process with a message (%#)',
+  async (env, result) => {
+    expect({ result: await withSettings(env, postgresBackend) }).toMatchObject({ result });
+  },
+);
+
+test("the PostgreSQL backend validates the options of postgres(), and doesn't end the application's pool", async () => {
+  const pool = new pg.Pool();
+  expect(await withSettings(node, () => postgresBackend({ pool }).shutdown)).toEqual({ leave: true });
+  await expect(
+    withSettings(database, () => postgresBackend({ postgres: { schema: 'pg_shop' } })),
+  ).rejects.toThrow('schema');
+  await expect(withSettings(database, () => postgresBackend({ ssl: true } as object))).rejects.toThrow(
+    'ssl is not an option',
+  );
+});
+
+test('serve rejects an option that it would ignore', async () => {
+  const options = { name: 'shop', backend: {} as Backend, port: 4_000 };
+  await expect(serve(() => {}, options)).rejects.toThrow('port is not an option');
+});
+
+test('the types of the handles and the dependencies come from the application', () => {
+  const app = defineApp({ edition: 2027 }, (_, deps: { limit: number }) => Promise.resolve(deps));
+  const serveAll = (backend: Backend) => {
+    // @ts-expect-error: `deps` is missing
+    void serve(app, { name: 'shop', backend });
+    // @ts-expect-error: `limit` is a number
+    void serve(app, { name: 'shop', backend, deps: { limit: '1' } });
+    return serve(app, {
+      name: 'shop',
+      backend,
+      deps: { limit: 1 },
+      routes:
+        ({ limit }) =>
+        (_, response) =>
+          response.end(limit.toFixed()),
+    });
+  };
+  expectTypeOf(serveAll).returns.resolves.toEqualTypeOf<ServedApp<{ limit: number }>>();
+});
+
+const saved = `\uFEFFSTANDALONE=true\r\n \r\nADMIN_PORT=\r\nPORT = 3005 # ours\r\n# note\r\nDATA_DIR=C:\\new#1\r\nexport ADMIN_TOKEN="${secret}"`;
+test.each(['utf8', 'utf16le'] as const)(
+  'a .env file that was saved on Windows as %s is read',
+  async (encoding) => {
+    expect(await withSettings({ PORT: '' }, readAll, Buffer.from(saved, encoding))).toMatchObject({
+      ...standalone,
+      adminPort: 9_464,
+      httpPort: 3_005,
+      dataDir: 'C:\\new#1',
+    });
+  },
+);
+
+test('a .env file may have values of several lines, any quotes, and dotted names', async () => {
+  const lines = ['KEY="-----BEGIN-----', '', '# ab=', '-----END-----"', 'A="1"#c', 'log.max-size=2'];
+  const file = [saved, ...lines, "B=`it's`", 'C="{"a":"#1"}"', String.raw`D="a\nb"`, 'E: 3'].join('\r\n');
+  expect(await withSettings({}, () => process.env, file)).toMatchObject({
+    KEY: '-----BEGIN-----\n\n# ab=\n-----END-----',
+    ...{ A: '1', 'log.max-size': '2', B: "it's", C: '{"a":"#1"}', D: 'a\nb', E: '3' },
+  });
+});
+
+test('the environment takes precedence over .env', async () => {
+  expect(await withSettings({ PORT: '4000' }, readHttpPort, saved)).toBe(4_000);
+});
+
+test.each([
+  ['A=1\nPORT 3005', 'line 2 must have the form NAME=value'],
+  ['A="open', 'line 1 must have the form NAME=value'],
+  ['A="1\n2"\nB="open\nC="3"', 'line 3 must have the form NAME=value'],
+  [Buffer.concat([Buffer.from('A=1\n'), Buffer.from('B=2', 'utf16le')]), 'line 2 is not UTF-8'],
+  [mkdirSync, 'EISDIR'],
+])('an unreadable .env ends the process and names the cause (%#)', async (file, cause) => {
+  expect(await withSettings({}, () => 'read', file)).toContain(`Can't read .env: ${cause}`);
+});
