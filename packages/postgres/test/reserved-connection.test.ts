@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events';
 
 import { describe, expect, test } from 'vitest';
 
+import { checkOutConnection } from '../src/connection/connection-guard.ts';
 import { ReservedConnection } from '../src/connection/reserved-connection.ts';
 import type { Connection } from '../src/connection/pool.ts';
 
@@ -84,6 +85,20 @@ describe('a reserved connection', () => {
 });
 
 describe('a reserved connection that has been closed', () => {
+  test('a connection that is reserved again and again gains no listeners', async () => {
+    const pool = new TestPool();
+    const connecting = pool.connect();
+    pool.open();
+    const counts = new Set<number | undefined>();
+    for (let round = 0; round < 3; round += 1) {
+      const held = new ReservedConnection({ connect: () => connecting });
+      (await checkOutConnection(held)).release();
+      held.end();
+      counts.add(pool.opened[0]?.listenerCount('error'));
+    }
+    expect([...counts]).toEqual([1]);
+  });
+
   test('a connection that opens after end() is released, so that the pool can end', async () => {
     const pool = new TestPool();
     const held = new ReservedConnection(pool);

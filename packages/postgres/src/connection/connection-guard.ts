@@ -42,6 +42,11 @@ export async function checkOutConnection(pool: Pool): Promise<Connection> {
   throw error;
 }
 
+/** Exempts a wrapper whose inner connection is guarded. A listener added through it would outlive the wrapper. */
+export function markAsGuarded(wrapper: Connection): void {
+  firstErrorByConnection.set(wrapper, undefined);
+}
+
 function guardConnection(connection: Connection): void {
   if (firstErrorByConnection.has(connection)) return;
   firstErrorByConnection.set(connection, undefined);

@@ -2,7 +2,7 @@
 // component's statements never queue behind the application's. Callers take turns on it, and a lost
 // connection is replaced on the next use.
 
-import { checkOutConnection } from './connection-guard.ts';
+import { checkOutConnection, markAsGuarded } from './connection-guard.ts';
 import { type Connection, loginPidOf, type Pool } from './pool.ts';
 
 export class ReservedConnection implements Pool {
@@ -71,6 +71,7 @@ export class ReservedConnection implements Pool {
         this.#waitingCallers.shift()?.();
       },
     };
+    markAsGuarded(reserved);
     return reserved;
   }
 }
