@@ -32,7 +32,7 @@ describe.skipIf(!hasPostgres)('the ping of the store', () => {
     (await admin.query(`select from pg_stat_activity where ${condition}`)).rows.length;
   const endSessions = async (role: string): Promise<void> => {
     await admin.query('select pg_terminate_backend(pid) from pg_stat_activity where usename = $1', [role]);
-    await expect.poll(() => countSessions(`usename = '${role}'`)).toBe(0);
+    await expect.poll(() => countSessions(`usename = '${role}'`), patiently).toBe(0);
   };
   function createPool(max: number, connectionString = server.connectionString): Pool {
     const pool = new Pool({ connectionString, max });
@@ -53,7 +53,7 @@ describe.skipIf(!hasPostgres)('the ping of the store', () => {
       await admin.query('select pg_advisory_unlock(1)');
       await Promise.all(calls);
     });
-    await expect.poll(() => countSessions("wait_event = 'advisory'")).toBe(connections);
+    await expect.poll(() => countSessions("wait_event = 'advisory'"), patiently).toBe(connections);
     return () => endedCount;
   }
 
@@ -130,7 +130,12 @@ describe.skipIf(!hasPostgres)('the ping of the store', () => {
     await admin.query('alter role writer reset default_transaction_read_only');
     // PgBouncer keeps its read-only sessions.
     if (isBouncerWanted) await endSessions('writer');
-    await expect.poll(() => outcomeOf(store), patiently).toBe('ok');
+    // A ping doesn't wait for the pool, so it can pass before the pings have closed all read-only connections.
+    const [{ now }] = (await admin.query('select now()::text')).rows;
+    const isStale = `usename = 'writer' and backend_start < '${now}'`;
+    await expect
+      .poll(async () => [await outcomeOf(store), await countSessions(isStale)], patiently)
+      .toEqual(['ok', 0]);
     await store.load('k/recovered', 1);
   });
 
@@ -144,7 +149,7 @@ describe.skipIf(!hasPostgres)('the ping of the store', () => {
     const pooled = await pool.connect();
     await admin.query(`alter role writer ${fault}`);
     pooled.release(true);
-    await expect.poll(() => outcomeOf(store)).toContain(message);
+    await expect.poll(() => outcomeOf(store), patiently).toContain(message);
     expect(await outcomeOf(store)).toContain(message);
     await admin.query(`alter role writer ${fix}`);
     expect(await outcomeOf(store)).toBe('ok');
