@@ -1,5 +1,8 @@
+import { Simulation } from '@actor/core/testkit';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { LinkedDatabase } from '../src/lasting/database.ts';
+import { Deployment, shardCount, shardsOf } from '../src/lasting/deployment.ts';
+import { drawPlan } from '../src/lasting/plan.ts';
 import { simulateLasting } from '../src/lasting/simulate.ts';
 
 test('a gossip node behind a very slow link makes no healthy node restart', async () => {
@@ -25,6 +28,30 @@ test.each([
   const { failure, counts } = await simulateLasting({ simulation: 'lasting', seed: 1, size });
   expect(failure).toBeUndefined();
   expect(counts?.['acknowledged calls']).toBeGreaterThan(100);
+});
+
+test.each([
+  { backend: 'database', fault: 'broken-peer' },
+  { backend: 'mixed', fault: 'broken-database', victim: 'control-leader' },
+])('one of two nodes gives up during the fault $fault, and stays away', async (choices) => {
+  const size = { ...choices, nodes: 2, faultsMs: 55_000 };
+  expect((await simulateLasting({ simulation: 'lasting', seed: 1, size })).failure).toBeUndefined();
+});
+
+test('the follower of two nodes doesn’t take the leader’s crash for a broken link', async () => {
+  const simulation = new Simulation({ seed: 1 });
+  const plan = drawPlan(simulation.random('plan'), { backend: 'database', fault: 'broken-peer', nodes: 2 });
+  const lines: string[] = [];
+  const observer = { onSingletonAct() {}, onReplaced() {}, onLog: (line: string) => void lines.push(line) };
+  const deployment = new Deployment(simulation, plan, observer);
+  await simulation.settle(deployment.start());
+  const [leader = ''] = deployment.leaders();
+  const follower = deployment.nodes.find(({ name }) => name !== leader);
+  deployment.network.isolate(leader);
+  simulation.kill(leader);
+  await simulation.advance(30_000);
+  expect(lines.filter((line) => line.includes('entities move to other nodes'))).toEqual([]);
+  expect(follower && shardsOf(follower)).toBe(shardCount);
 });
 
 test('no node gives up in a deploy while a row is locked', async () => {

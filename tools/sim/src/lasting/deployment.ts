@@ -106,7 +106,7 @@ export class Deployment {
 
   /** Keeps the nodes, and those that replace them, from giving up. */
   turnProtectionOff(): void {
-    this.#protection = { probeTimeoutMs: 600_000 };
+    this.#protection = { probeTimeoutMs: Infinity };
     for (const { cluster } of this.#nodes) cluster.reconfigure(this.#protection);
   }
 
