@@ -204,6 +204,7 @@ describe('public names', () => {
       'ReplicatedState',
       'defaultConfig',
       'defaultRemotingLimits',
+      'defineApp',
       'describeRecovery',
       'heartbeats',
       'msgpack',
