@@ -10,8 +10,8 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is not responding to scrapes.'
       - alert: ActorNodeWithdrawn
-        # The range also covers a node that keeps returning and giving up again.
-        expr: max_over_time(actor_withdrawn[5m]) == 1
+        # The counter also covers a withdrawal between two scrapes.
+        expr: actor_withdrawn == 1 or increase(actor_withdrawals_total[5m]) > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} gave up its entities, because its link, disk or database connection failed. Run "actor-ops status" or read its log.'

@@ -12,8 +12,9 @@ tests:
       - { series: 'actor_members{job="actor", instance="b", status="alive"}', values: '1+0x60' }
       - { series: 'actor_raft_leader_known{job="actor", instance="a"}', values: '1+0x60' }
       - { series: 'actor_raft_leader_known{job="actor", instance="b"}', values: '1 1 1 1 0+0x56' }
-      - { series: 'actor_withdrawn{job="actor", instance="a"}', values: '0 0 1 0+0x57' }
-      - { series: 'actor_withdrawn{job="actor", instance="b"}', values: '0+0x60' }
+      - { series: 'actor_withdrawals_total{job="actor", instance="a"}', values: '0 0 1+0x58' }
+      - { series: 'actor_withdrawn{job="actor", instance="a"}', values: '0+0x60' }
+      - { series: 'actor_withdrawn{job="actor", instance="b"}', values: '0+0x40 1+0x19' }
     alert_rule_test:
       - eval_time: 2m
         alertname: ActorNodeWithdrawn
@@ -22,6 +23,12 @@ tests:
             exp_annotations:
               summary: 'a gave up its entities, because its link, disk or database connection failed. Run "actor-ops status" or read its log.'
       - { eval_time: 7m, alertname: ActorNodeWithdrawn, exp_alerts: [] }
+      - eval_time: 14m
+        alertname: ActorNodeWithdrawn
+        exp_alerts:
+          - exp_labels: { severity: warning, job: actor, instance: b }
+            exp_annotations:
+              summary: 'b gave up its entities, because its link, disk or database connection failed. Run "actor-ops status" or read its log.'
       - { eval_time: 1m, alertname: ActorNodeDown, exp_alerts: [] }
       - eval_time: 3m
         alertname: ActorNodeDown

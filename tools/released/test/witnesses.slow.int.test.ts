@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '@actor/core';
-import { FaultNetwork, Simulation } from '@actor/core/testkit';
+import { FaultNetwork, SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { afterAll, expect, test } from 'vitest';
 import * as current from '../packages.mjs';
@@ -25,15 +25,17 @@ async function startNodes(currentNames: string) {
   const cutOff = new Set<string>();
   const nodes = [...'abc'].map((name) => {
     const { core, cluster, raft } = currentNames.includes(name) ? current : released;
+    const [runtime, disk] = [simulation.runtime(name), new SimulatedFiles({ simulation, node: name })];
     const node = new cluster.ClusterManager({
       clusterName: 'shop',
       nodeName: name,
       host: name,
       port: 1,
-      runtime: simulation.runtime(name),
+      runtime,
+      files: disk.of(runtime),
       logger: silentLogger,
       transport: network.wrap(memory({ fabric })),
-      consensus: raft.raft(),
+      consensus: raft.raft({ storage: raft.fileStorage({ dir: 'data', segmentBytes: 65_536 }) }),
       joinAddresses: ['a:1', 'b:1', 'c:1'],
       bootstrapExpect: 3,
     });
@@ -52,7 +54,7 @@ async function startNodes(currentNames: string) {
       state: () => ({ total: 0 }),
       on: { add: (ctx) => (ctx.state.total += 1) },
     });
-    return { name, node, counters: node.entities(counter, { store: () => store, shards: 6 }) };
+    return { name, node, disk, counters: node.entities(counter, { store: () => store, shards: 6 }) };
   });
   await simulation.settle(Promise.all(nodes.map(({ node }) => node.start())));
   const unready = (): string => nodes.flatMap(({ name, node }) => (node.health().ready ? [] : name)).join('');
@@ -71,7 +73,7 @@ async function startNodes(currentNames: string) {
     return [...seen].join('');
   };
   const leader = nodes[0]?.node.inspect().leader ?? '';
-  return { simulation, network, cutOff, leader, unready, unreadyUnderLoad };
+  return { simulation, nodes, network, cutOff, leader, unready, unreadyUnderLoad };
 }
 
 test.each([
@@ -94,3 +96,12 @@ test.each(['a', 'b', 'c', 'ab', 'ac', 'bc'])(
     expect(await unreadyUnderLoad(12)).toBeOneOf([one, other]);
   },
 );
+
+test('a current node between released ones gives up if its disk stalls', async () => {
+  const { simulation, nodes, unready } = await startNodes('b');
+  nodes[1]?.disk.faults.slow(600_000);
+  // The lock is a write to the log, which the stalled disk can't keep up with.
+  nodes[0]?.node.lock('report').catch(() => {});
+  await simulation.runUntil(() => unready() === 'b', { withinMs: 10_000 });
+  expect(nodes[1]?.node.health().reasons).toEqual([expect.stringContaining('its disk has stalled')]);
+});

@@ -1,3 +1,4 @@
+import { actor, protocol, tell } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { LinkedDatabase } from '../src/lasting/database.ts';
@@ -32,13 +33,15 @@ test.each([
 
 test.each([
   { backend: 'database', fault: 'broken-peer' },
+  { backend: 'database', fault: 'no-send-peer', victim: 'follower' },
   { backend: 'mixed', fault: 'broken-database', victim: 'control-leader' },
 ])('one of two nodes gives up during the fault $fault, and stays away', async (choices) => {
   const size = { ...choices, nodes: 2, faultsMs: 55_000 };
   expect((await simulateLasting({ simulation: 'lasting', seed: 1, size })).failure).toBeUndefined();
 });
 
-test('the follower of two nodes doesn’t take the leader’s crash for a broken link', async () => {
+/** Starts two nodes whose consensus is in the database. */
+async function startPair() {
   const simulation = new Simulation({ seed: 1 });
   const plan = drawPlan(simulation.random('plan'), { backend: 'database', fault: 'broken-peer', nodes: 2 });
   const lines: string[] = [];
@@ -46,12 +49,33 @@ test('the follower of two nodes doesn’t take the leader’s crash for a broken
   const deployment = new Deployment(simulation, plan, observer);
   await simulation.settle(deployment.start());
   const [leader = ''] = deployment.leaders();
-  const follower = deployment.nodes.find(({ name }) => name !== leader);
+  const follower = deployment.nodes.find(({ name }) => name !== leader)!;
+  return { simulation, deployment, lines, leader, follower };
+}
+
+test('the follower of two nodes doesn’t take the leader’s crash for a broken link', async () => {
+  const { simulation, deployment, lines, leader, follower } = await startPair();
   deployment.network.isolate(leader);
   simulation.kill(leader);
   await simulation.advance(30_000);
   expect(lines.filter((line) => line.includes('entities move to other nodes'))).toEqual([]);
-  expect(follower && shardsOf(follower)).toBe(shardCount);
+  expect(shardsOf(follower)).toBe(shardCount);
+});
+
+test('a follower that is cut off from the leader is not ready, although it is the only host of a type', async () => {
+  const { simulation, deployment, leader, follower } = await startPair();
+  follower.cluster.entities(actor(protocol('printer', { print: tell() }), { on: { print() {} } }), {
+    shards: 1,
+  });
+  await simulation.advance(2_000);
+  const heal = deployment.network.partition([leader], [follower.name]);
+  await simulation.advance(30_000);
+  for (let second = 0; second < 30; second += 1) {
+    await simulation.advance(1_000);
+    expect(follower.cluster.health().reasons).toEqual([expect.stringContaining('has lost its lease')]);
+  }
+  heal();
+  await simulation.runUntil(() => follower.cluster.health().ready, { withinMs: 60_000 });
 });
 
 test('no node gives up in a deploy while a row is locked', async () => {

@@ -28,7 +28,7 @@ export interface ImpairmentOptions extends MeasuredWork {
 
 export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
   const { context, config, consensus, ownership, releases, storeChecks } = options;
-  const { runtime, features, logger, nodeId } = context;
+  const { runtime, features, logger, metrics, nodeId } = context;
   const leaseCheck = (): Check => ({
     name: 'lease',
     usesLog: true,
@@ -38,6 +38,11 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
     progress: ownership.outage === undefined ? (ownership.renewals ?? noProgress) : stuckProgress,
     probe: () => consensus.read({ level: 'linearizable' }),
   });
+  const withdrawals = metrics.counter(
+    'actor_withdrawals_total',
+    'The number of times that this node has given up its entities.',
+  );
+  withdrawals.add(0); // An alert on an increase needs the series before the first withdrawal.
   let hasJoined = false;
   features?.offer(witnessFeature);
   return new SelfCheck({
@@ -52,21 +57,21 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
     },
     leader: () => {
       const leader = consensus.leader();
-      return leader !== undefined && leader !== nodeId && releases.supports(leader, witnessFeature) === true
-        ? leader
-        : undefined;
+      const isOther = hasJoined && leader !== undefined && leader !== nodeId;
+      return isOther && releases.supports(leader, witnessFeature) !== false ? leader : undefined;
     },
     isReplaceable: () => ownership.isReplaceable,
     holdsLock: () => ownership.locks.isAnyHeld,
     logWaitMs: () => consensus.logWaitMs?.() ?? 0,
     onImpaired: ({ code, description, evidence }) => {
       consensus.setImpaired?.(true);
-      const why = `The node ${nodeId} runs no entities, because ${description}, unlike on other nodes. ${evidence} It resumes once that has ended.`;
-      if (ownership.withdraw(new ActorError(code, why, { outcome: 'none' })))
-        logger.warn(
-          { evidence },
-          `this node's entities move to other nodes and its locks abort, because ${description}`,
-        );
+      const why = `The node ${nodeId} runs no entities, because ${description}. ${evidence} It resumes once that has ended.`;
+      if (!ownership.withdraw(new ActorError(code, why, { outcome: 'none' }))) return;
+      withdrawals.add(1);
+      logger.warn(
+        { evidence },
+        `this node's entities move to other nodes and its locks abort, because ${description}`,
+      );
     },
     onRecovered: () => {
       consensus.setImpaired?.(false);
@@ -75,9 +80,12 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
   });
 }
 
+export const describeImpairment = ({ description, evidence }: Problem): string =>
+  `This node is impaired, because ${description}. ${evidence}`;
+
 /** Returns the health warning of an impaired node that has not withdrawn. */
-export const impairmentWarning = ({ description, evidence }: Problem): string =>
-  `This node is impaired, because ${description}. ${evidence} It keeps any entities, because too few other nodes can run them.`;
+export const impairmentWarning = (problem: Problem, probeTimeoutMs: number): string =>
+  `${describeImpairment(problem)} It keeps any entities, because ${probeTimeoutMs === Infinity ? 'probeTimeoutMs is Infinity' : 'too few other nodes can run them'}.`;
 
 export const sharedOutageWarning = (cause: ActorError | undefined): string =>
   `No node can run entities, singletons or locks, because the database of the consensus is unavailable.${cause ? ` ${cause.message}` : ''}`;

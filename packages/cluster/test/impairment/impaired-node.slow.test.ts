@@ -106,6 +106,28 @@ test('a node that has given up stays away while its link still loses a few frame
   }
 });
 
+/** Blocks the event loop of each node for `turnMs` at a time, until the returned function is called. */
+function keepBusy(names: string, turnMs: number): () => void {
+  let isBusy = true;
+  const block = (): void => {
+    if (!isBusy) return;
+    for (const name of names) world.simulation.pause(name, turnMs);
+    world.simulation.after(turnMs + 0.5, block);
+  };
+  block();
+  return () => (isBusy = false);
+}
+
+test('an idle broken link is also found by nodes whose event loops are busy', async () => {
+  await startCounters(world, 'abcd');
+  const [one = '', other = ''] = followersOf('abcd');
+  const stop = keepBusy(one + other, 20);
+  world.network.partition([one], [other]);
+  await world.simulation.advance(14_000);
+  stop();
+  expect(unready()).toBeOneOf([one, other]);
+});
+
 test('a broken link is found before any call needs it', async () => {
   await startCounters(world, 'abcd');
   const [one = '', other = ''] = followersOf('abcd');
@@ -251,6 +273,9 @@ test('probeTimeoutMs: Infinity brings a node back at once, and keeps it until th
   expect(unready()).toBe('');
   expect(await unreadyUnderLoad('abc', 10)).toBe('');
   expect(world.node('b').inspect().shards[0]?.owned).toBe(2);
+  expect(world.node('b').health().warnings).toContainEqual(
+    expect.stringContaining('because probeTimeoutMs is Infinity'),
+  );
   world.node('b').reconfigure({ probeTimeoutMs: 500 });
   expect(await unreadyUnderLoad('abc', 6)).toBe('b');
 });
@@ -330,15 +355,52 @@ test('the follower of two nodes keeps its entities while the leader’s event lo
     () => config,
     sharedDatabase(() => {}),
   );
-  let busy = groupsSeenBy('a')[0]?.leader ?? '';
-  const block = (): void => {
-    if (busy === '') return;
-    world.simulation.pause(busy, 700);
-    world.simulation.after(701, block);
-  };
-  block();
+  const stop = keepBusy(groupsSeenBy('a')[0]?.leader ?? '', 700);
   expect(await unreadyUnderLoad('ab', 30)).toBe('');
-  busy = '';
+  stop();
+});
+
+test('the broken one of two nodes stays away although the other’s store is late now and then', async () => {
+  let cutOff = '';
+  await startTwo(async (name) => {
+    if (name === cutOff) refuse();
+    if (unready() !== '' && world.simulation.nowMs % 8_000 < 500) await pause(world.seat(name).runtime, 600);
+  });
+  cutOff = 'b';
+  expect(await unreadyUnderLoad('ab', 6)).toBe('b');
+  await world.simulation.advance(45_000);
+  expect(unready()).toBe('b');
+  cutOff = '';
+});
+
+test('a node without its database gives up although one witness is only just on time', async () => {
+  let isFaulty = false;
+  await startWithDatabase(async (name) => {
+    if (isFaulty && name === 'b') refuse();
+    if (isFaulty && name === 'c') await pause(world.seat(name).runtime, 300);
+  });
+  isFaulty = true;
+  expect(await unreadyUnderLoad('abc', 8)).toBe('b');
+  isFaulty = false;
+});
+
+test('a node without its database doesn’t wait for a newer one that is late now and then', async () => {
+  let [broken, late] = ['', ''];
+  const storeOf = sharedDatabase(async (name) => {
+    if (name === broken) refuse();
+    if (name === late && world.simulation.nowMs % 3_000 < 500) await pause(world.seat(name).runtime, 600);
+  });
+  await startCounters(world, 'abcde', () => ({ leaseMs: 10_000 }), storeOf);
+  const hosts =
+    world
+      .node('a')
+      .inspect()
+      .ownership?.hosts.map(({ nodeId }) => nodeId) ?? [];
+  late = hosts.at(-1) ?? '';
+  await failuresOfCalls(world, 'abcde', 6_000);
+  broken = hosts[0] ?? '';
+  expect(await unreadyUnderLoad('abcde', 12)).toBe(broken);
+  [broken, late] = ['', ''];
 });
 
 test('a node that alone can’t reach the database gives up although all Raft logs are slow', async () => {

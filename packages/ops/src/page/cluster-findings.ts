@@ -244,7 +244,7 @@ function readinessFindings(nodes: readonly NodeSnapshot[]): readonly Finding[] {
       level === 'broken'
         ? `${formatList(nodes)} failed and must be restarted`
         : `${formatList(nodes)} ${nodes.length === 1 ? 'is' : 'are'} not ready`,
-    advice: why === '' ? undefined : `${why[0]?.toUpperCase()}${why.slice(1)}.`,
+    advice: why === '' ? undefined : `${why[0]?.toUpperCase()}${why.slice(1).replace(/\.$/, '')}.`,
   }));
 }
 

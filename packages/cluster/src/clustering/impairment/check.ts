@@ -26,6 +26,7 @@ export interface Check {
 
 /** The number of rounds for which a slow probe discredits a witness. A node that shares a rare fault often passes a few probes. */
 export const rememberedRounds = 20;
+const errorLengthMax = 200;
 const probesPerRound = 2;
 const probesPerSeries = 8;
 
@@ -64,6 +65,10 @@ export class Watch {
     this.#runtime = runtime;
   }
 
+  get isProbing(): boolean {
+    return this.#running !== undefined;
+  }
+
   startRound(check: Check, isSeries: boolean): void {
     this.#probesLeft = isSeries ? probesPerSeries : probesPerRound;
     if (this.#running === undefined) this.#startProbe(check);
@@ -100,7 +105,7 @@ export class Watch {
     };
     check.probe().then(
       () => end({ ms: this.#runtime.monotonicMs() - probe.startMs }),
-      (error: unknown) => end({ ms: Infinity, error: messageOf(error) }),
+      (error: unknown) => end({ ms: Infinity, error: messageOf(error).slice(0, errorLengthMax) }),
     );
   }
 }

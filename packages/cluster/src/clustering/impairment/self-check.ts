@@ -1,14 +1,14 @@
 // The one place where a node decides that it is impaired: that it keeps failing at work which other nodes complete.
-// 1. A node probes the checks whose work is late, and asks a few witnesses to probe them too.
-// 2. It is behind on a check if its own probe fails while most witnesses are quick. A shared fault thus impairs no node.
-// 3. Of the nodes that are behind, only the one that is behind on most checks gives up, or else the newest.
+// - A node probes the checks whose work is late, and asks a few witnesses to probe them too.
+// - It is behind on a check if its own probe fails while more witnesses are quick than fail. A shared fault thus impairs no node.
+// - Of the nodes that are behind, the one that is behind on most checks gives up, or else the newer end of a link.
 
 import type { ActorErrorCode, NodeId, Runtime, Timer } from '@actor/core';
 import type { Channel } from '@actor/core/plugin';
 import { isLate, noProgress, type Progress } from '../../primitives/progress.ts';
 import { type Check, RecentDurations, rememberedRounds, Watch } from './check.ts';
 import { Verdict } from './verdict.ts';
-import { type ReceivedTestimony, type Testimony, Witnesses } from './witnesses.ts';
+import { logName, type ReceivedTestimony, type Testimony, Witnesses } from './witnesses.ts';
 
 /** Another node that may own entities. */
 export interface PeerHost {
@@ -32,7 +32,7 @@ export interface Problem {
 export interface SelfCheckOptions {
   readonly runtime: Runtime;
   readonly channel: Channel;
-  /** Returns how long a probe may take, which is also the length of a round. With infinity, the node is never impaired. */
+  /** Returns how long a probe may take, which is also the length of a round. With infinity, the node never gives up. */
   readonly timeoutMs: () => number;
   readonly leaseMs: () => number;
   /** Returns the checks other than those of links and the log. */
@@ -46,7 +46,7 @@ export interface SelfCheckOptions {
   readonly holdsLock: () => boolean;
   /** Returns how long this node has been waiting for a write to its consensus log. */
   readonly logWaitMs: () => number;
-  /** Called in each round in which this node is impaired and still fails. */
+  /** Called in each round in which this node is impaired and still fails, unless it never gives up. */
   readonly onImpaired: (problem: Problem) => void;
   readonly onRecovered: () => void;
 }
@@ -175,7 +175,7 @@ export class SelfCheck {
     this.#checks = new Map(checks.map((check) => [check.name, check]));
     this.#witnesses.expire(recentRounds * this.#roundMs, (nodeId) => this.#checks.has(linkName(nodeId)));
     const failed = checks.filter((check) => this.#endRound(check, before.get(check.name)));
-    if (this.#isOn) this.#judge(failed, peers);
+    this.#judge(failed, peers);
     // A node that is behind probes all its links, so that it has the higher count if it is the end of several broken ones.
     // Otherwise it probes one link in turn, or the first call over an idle link would be the one to find a fault.
     const [isBehind, due] = [this.#behindCount > 0, (this.#round / roundsPerIdleProbe) % links.length];
@@ -197,10 +197,9 @@ export class SelfCheck {
       this.#isRecent(watch.lateRound) &&
       check.peer !== undefined &&
       check.peer === this.#options.leader();
-    if (
-      hasFailed &&
-      (isLeaderUnreachable || isMost(testimonies, ({ slowestMs }) => this.#isQuick(slowestMs)))
-    ) {
+    const quickCount = testimonies.filter(({ slowestMs }) => this.#isQuick(slowestMs)).length;
+    const lateCount = testimonies.filter(({ slowestMs }) => slowestMs === undefined).length;
+    if (hasFailed && (isLeaderUnreachable || quickCount > lateCount)) {
       const period = this.#isRecent(watch.behind?.untilRound) ? watch.behind : undefined;
       watch.behind = { fromRound: period?.fromRound ?? this.#round, untilRound: this.#round };
     }
@@ -220,7 +219,7 @@ export class SelfCheck {
 
   #judge(failed: readonly Check[], peers: readonly PeerHost[]): void {
     const [verdict, roundMs] = [this.#verdict, this.#roundMs];
-    const behind = failed.filter(({ name, peer }) => {
+    const counted = failed.filter(({ name, peer }) => {
       const { fromRound = 0, untilRound } = this.#watches.get(name)?.behind ?? {};
       // Both ends of a link fail its check, so each waits until it has heard the other's count.
       const mustWait = peer !== undefined && !verdict.isImpaired && this.#round - fromRound < relayRounds;
@@ -230,21 +229,24 @@ export class SelfCheck {
     const patienceMs = Math.max(survivedLeaseFraction * this.#options.leaseMs(), relayRounds * roundMs);
     const patience = { patienceMs, holdsLock: this.#options.holdsLock() };
     // An impaired node recovers only if its probes pass, or if the witnesses say that theirs fail too.
-    const isShared = ({ name }: Check): boolean =>
-      isMost(this.#witnesses.testimoniesOn(name), ({ isFailing }) => isFailing === true);
-    if (behind.length > 0 && (verdict.isImpaired || !peers.some((peer) => this.#isWorseOff(peer)))) {
+    const isShared = ({ name }: Check): boolean => {
+      const testimonies = this.#witnesses.testimoniesOn(name);
+      return 2 * testimonies.filter(({ isFailing }) => isFailing === true).length > testimonies.length;
+    };
+    if (counted.length > 0 && (verdict.isImpaired || !peers.some((peer) => this.#goesFirst(peer)))) {
       // The consensus reports a stall only once it has lasted.
-      if (behind[0]?.name === logName) verdict.recordLastingFault(patience);
+      if (counted[0]?.name === logName) verdict.recordLastingFault(patience);
       verdict.recordBehind(roundMs, patience);
     } else if (!verdict.isImpaired || failed.every(isShared)) verdict.recordKeptUp(roundMs, patience);
-    this.#report(behind);
+    this.#report(failed.filter(({ name }) => this.#watches.get(name)?.behind !== undefined));
   }
 
   /** Returns true if a host should give up before this node. It may be what makes this node late, for example as its leader. */
-  #isWorseOff({ nodeId, isOlder }: PeerHost): boolean {
+  #goesFirst({ nodeId, isOlder }: PeerHost): boolean {
     const relayed = this.#witnesses.testimoniesOn(linkName(nodeId)).map((one) => one.peerBehindCount ?? 0);
     const count = Math.max(this.#witnesses.conditionOf(nodeId).behindCount, ...relayed);
-    return count > 0 && (count === this.#reportedCount ? !isOlder : count > this.#reportedCount);
+    const isNewerEnd = !isOlder && this.#isRecent(this.#watches.get(linkName(nodeId))?.behind?.untilRound);
+    return count > this.#reportedCount || (count === this.#reportedCount && count > 0 && isNewerEnd);
   }
 
   #startProbes(peers: readonly PeerHost[]): void {
@@ -254,11 +256,12 @@ export class SelfCheck {
       // An impaired node has no work that would show its fault, so it keeps probing. It does so in series, because
       // returning must be harder than staying, or a fault near the threshold would make the node flap.
       const isOnProbation = this.#verdict.isImpaired && watch.behind !== undefined;
-      if (check === undefined || (this.#round > watch.untilRound && !isOnProbation)) {
+      if (check === undefined || (this.#round > watch.untilRound && !isOnProbation && !watch.isProbing)) {
         this.#watches.delete(name);
         continue;
       }
-      watch.startRound(check, isOnProbation || check.isProbedInSeries === true);
+      if (this.#round <= watch.untilRound || isOnProbation)
+        watch.startRound(check, isOnProbation || check.isProbedInSeries === true);
       if (this.#round - watch.lateRound <= rememberedRounds) late.push(check);
     }
     if (late.length === 0) return;
@@ -270,26 +273,27 @@ export class SelfCheck {
   #testify(name: string): Testimony | undefined {
     const check = this.#checks.get(name);
     if (check === undefined) return undefined;
-    const probeMs = this.#watch(name, recentRounds).durations.longestMs;
+    const { durations, failure } = this.#watch(name, recentRounds);
+    if (durations.longestMs === undefined) return undefined;
     // If all logs are slow, reads are quick on the nodes whose write happens to end first, although they do no better.
     const logMs = check.usesLog === true ? (this.#logWaits.longestMs ?? 0) : 0;
-    const slowestMs = Math.ceil(Math.max(probeMs ?? Infinity, logMs));
+    const isDiscredited = durations.longestMs === Infinity || !this.#isQuick(logMs);
     return {
       check: name,
-      ...(this.#isQuick(slowestMs) && { slowestMs }),
-      ...(probeMs === Infinity && { isFailing: true }),
+      ...(!isDiscredited && { slowestMs: Math.ceil(Math.max(durations.longestMs, logMs)) }),
+      ...(failure !== undefined && { isFailing: true }),
       peerBehindCount: check.peer === undefined ? 0 : this.#witnesses.conditionOf(check.peer).behindCount,
     };
   }
 
-  #report(behind: readonly Check[]): void {
-    const shown = behind.slice(0, 3);
+  #report(failed: readonly Check[]): void {
+    const shown = failed.slice(0, 3);
     if (this.#verdict.isImpaired && shown[0] !== undefined) {
       const explain = ({ name }: Check): string =>
         `Its probe of "${name}" ${this.#watches.get(name)?.failure}, ${describe(this.#witnesses.testimoniesOn(name))}.`;
       const description = shown.map((check) => check.description).join(', and ');
       this.#problem = { code: shown[0].code, description, evidence: shown.map(explain).join(' ') };
-      this.#options.onImpaired(this.#problem);
+      if (this.#isOn) this.#options.onImpaired(this.#problem);
     } else if (!this.#verdict.isImpaired && this.#problem !== undefined) {
       this.#problem = undefined;
       this.#options.onRecovered();
@@ -339,11 +343,7 @@ export class SelfCheck {
   }
 }
 
-const logName = 'log';
 const linkName = (nodeId: NodeId): string => `link ${nodeId}`;
-
-const isMost = <T>(all: readonly T[], test: (one: T) => boolean): boolean =>
-  2 * all.filter(test).length > all.length;
 
 /** Returns the leader and a few hosts, preferably those that have the stores in question. */
 function chooseWitnesses(
@@ -363,5 +363,5 @@ function describe(testimonies: readonly ReceivedTestimony[]): string {
   const times = testimonies.map(({ nodeId, slowestMs }) =>
     slowestMs === undefined ? `${nodeId} was late` : `${nodeId} took ${slowestMs} ms`,
   );
-  return times.length === 0 ? 'although that node still leads the cluster' : `while ${times.join(', ')}`;
+  return times.length === 0 ? 'and no other node has a result' : `while ${times.join(', ')}`;
 }

@@ -8,6 +8,8 @@ import type { Channel } from '@actor/core/plugin';
 import { decodeJson, encodeJson } from '../remoting/node-rpc.ts';
 
 export const witnessFeature = 'witness';
+/** The name of the check of the consensus log. */
+export const logName = 'log';
 
 /** What every message says about its sender. */
 export interface Condition {
@@ -20,9 +22,9 @@ export interface Condition {
 /** How a witness does on one check. */
 export interface Testimony {
   readonly check: string;
-  /** The duration of its slowest recent probe, if all of them were quick. */
+  /** The duration of its slowest recent probe, unless one of them has failed. */
   readonly slowestMs?: number | undefined;
-  /** True if one of its recent probes has failed. */
+  /** True if a probe of its last round has failed. */
   readonly isFailing?: boolean;
   /** For a link: the number of checks on which the node at its other end is behind. */
   readonly peerBehindCount?: number;
@@ -35,9 +37,9 @@ export interface ReceivedTestimony extends Testimony {
 export interface WitnessesOptions {
   readonly runtime: Runtime;
   readonly channel: Channel;
-  /** Returns this node's condition. Only nodes of an earlier release read `isLogSlow`. */
+  /** Returns this node's condition. Only nodes of a5a7a689 need `isLogSlow`. */
   readonly condition: () => Condition & { readonly isLogSlow: boolean };
-  /** Starts to probe a check for another node. Returns how this node does on it, or nothing if it has no such check. */
+  /** Starts to probe a check for another node. Returns how this node does on it, or nothing if it has no result. */
   readonly testify: (check: string) => Testimony | undefined;
 }
 
@@ -104,7 +106,7 @@ export class Witnesses {
 
   #receive(from: NodeId, bytes: Uint8Array): void {
     const { runtime, testify } = this.#options;
-    const { id, ask, reply, behindCount, turnMs } = decodeJson(bytes);
+    const { id, ask, reply, behindCount, turnMs, isLogSlow } = decodeJson(bytes);
     if (typeof id !== 'number' || typeof behindCount !== 'number') return;
     const atMs = runtime.monotonicMs();
     this.#conditions.set(from, { behindCount, turnMs: typeof turnMs === 'number' ? turnMs : 0, atMs });
@@ -114,7 +116,10 @@ export class Witnesses {
     } else if (Array.isArray(reply)) {
       const ping = this.#pings.get(from);
       if (ping?.id === id) ping.resolve();
-      if (reply.length > 0) this.#replies.set(from, { atMs, testimonies: reply.filter(isTestimony) });
+      const testimonies = reply.filter(isTestimony);
+      // A node of a5a7a689 sends no `turnMs`, and describes its log by `isLogSlow` instead of a check.
+      if (turnMs === undefined && isLogSlow === false) testimonies.unshift({ check: logName, slowestMs: 0 });
+      if (reply.length > 0) this.#replies.set(from, { atMs, testimonies });
     }
   }
 }

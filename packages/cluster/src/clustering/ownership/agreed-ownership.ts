@@ -511,6 +511,11 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     return this.#leaseHolder?.isHeld === true;
   }
 
+  /** True if this node hosts entity types, but holds no lease. */
+  get lacksLease(): boolean {
+    return this.#leaseHolder?.hasEntityTypes === true && !this.isHeld;
+  }
+
   hasHostOtherThan(nodeId: NodeId): boolean {
     return [...this.#table.hosts.values()].some((host) => host.nodeId !== nodeId);
   }

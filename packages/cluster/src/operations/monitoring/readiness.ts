@@ -17,6 +17,7 @@ interface CoordinationStatus {
   readonly outage: ActorError | undefined;
   /** True if `outage` and `ownership.outage` affect all nodes alike. */
   readonly isOutageShared?: boolean;
+  readonly impairmentReason?: string | undefined;
   readonly isSettled: boolean;
   readonly ownership: {
     readonly outage: ActorError | undefined;
@@ -35,7 +36,7 @@ export function readinessProblems({ components, hostingErrors }: ReadinessSource
   const startupDelayReason = coordination?.ownership.startupDelayReason;
   const problems = [
     ...new Set(outages.flatMap((outage) => (outage ? `${outage.code}: ${outage.message}` : []))),
-    ...(startupDelayReason === undefined ? [] : [startupDelayReason]),
+    ...[startupDelayReason, coordination?.impairmentReason].filter((reason) => reason !== undefined),
     ...(coordination?.leaderWatch.notReadyReasons ?? []),
     ...hostingErrors,
     ...(coordination?.isSettled === false
