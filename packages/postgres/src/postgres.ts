@@ -118,7 +118,7 @@ export class Postgres<C extends Connection = Connection> {
     const snapshotConnections = pool === undefined ? halfOf(max) : snapshotConnectionsOf(pool);
     const spareConnection =
       pool === undefined ? createSpareConnection(connectionString, connectionsMax) : spareConnectionOf(pool);
-    this.state = ({ clusterName, runtime, logger, onCreated }) => {
+    this.state = ({ clusterName, runtime, logger, replicate, onCreated }) => {
       const store = new EntityStore({
         owner: this,
         clusterName,
@@ -129,7 +129,8 @@ export class Postgres<C extends Connection = Connection> {
         valueMaxBytes,
         snapshotConnections,
         spareConnection,
-        usesApplicationPool: pool !== undefined,
+        // Only a node with a consensus pings its stores.
+        connectsEarly: pool !== undefined && replicate !== undefined,
         keepsEvents: keepEvents,
         retentionMs: keepEvents ? keepDeletedEventsMs : 0,
         open: () => this.#connections.open(runtime, logger, storeTimeoutMs),

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
+import { setTimeout } from 'node:timers/promises';
 
 import { silentLogger, type StateStore, systemRuntime } from '@actor/core';
 import { Client, Pool } from 'pg';
@@ -13,8 +14,17 @@ import { hasPostgres, PostgresServer } from './server.int.ts';
 
 const patiently = { timeout: 20_000 };
 
-async function startStore(db: Postgres): Promise<StateStore & { readonly ping: () => Promise<void> }> {
-  const store = db.state({ runtime: systemRuntime(), clusterName: 'test', logger: silentLogger } as never);
+async function startStore(
+  db: Postgres,
+  { hasConsensus = true } = {},
+): Promise<StateStore & { readonly ping: () => Promise<void> }> {
+  const replicate = hasConsensus ? () => {} : undefined;
+  const store = db.state({
+    runtime: systemRuntime(),
+    clusterName: 'test',
+    logger: silentLogger,
+    replicate,
+  } as never);
   await store.start();
   onTestFinished(() => store.stop());
   return store as never;
@@ -107,6 +117,13 @@ describe.skipIf(!hasPostgres)('the ping of the store', () => {
     expect((await store.load('k/single', 1)).value).toBeUndefined();
   });
 
+  test('holds no connection of a pool on a node without a consensus, which never pings', async () => {
+    const pool = createPool(2);
+    const db = postgres({ pool });
+    await startStore(db, { hasConsensus: false });
+    expect(await db.once('nested', async () => (await pool.query('select')).rowCount)).toBe(1);
+  });
+
   // PgBouncer keeps the client's connection when the server ends a session.
   test.skipIf(isBouncerWanted)('replaces a lost connection of a pool before the pool fills up', async () => {
     const pool = createPool(3, urlOf('writer'));
@@ -153,6 +170,42 @@ describe.skipIf(!hasPostgres)('the ping of the store', () => {
     expect(await outcomeOf(store)).toContain(message);
     await admin.query(`alter role writer ${fix}`);
     expect(await outcomeOf(store)).toBe('ok');
+  });
+
+  test.each([
+    ['are closed', 'a connection string'],
+    ['are closed', 'a pool'],
+    ['hang', 'a connection string'],
+    ['hang', 'a pool'],
+  ])('does not pass while new connections %s and only its own is left, with %s', async (fault, way) => {
+    const sockets: Socket[] = [];
+    let isBroken = false;
+    const proxy = createServer((client) => {
+      sockets.push(client.on('error', () => {}));
+      if (!isBroken) client.pipe(connect(`${server.dir}/.s.PGSQL.5432`).on('error', () => {})).pipe(client);
+      else if (fault === 'are closed') client.resume().end();
+    });
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void proxy.close());
+    const connectionString = `postgres://writer@127.0.0.1:${(proxy.address() as { port: number }).port}/postgres`;
+    await endSessions('writer');
+    const db = postgres(
+      way === 'a pool' ? { pool: createPool(2, connectionString) } : { connectionString, connectionsMax: 2 },
+    );
+    const store = await startStore(db);
+    await store.ping();
+    const workingCount = sockets.length;
+    // The pool has one connection besides that of the pings.
+    const losing = db.once(crypto.randomUUID(), async (tx) => {
+      isBroken = true;
+      await tx.query('select pg_terminate_backend(pg_backend_pid())');
+    });
+    await expect(losing).rejects.toThrow('terminating connection');
+    const outcome = await Promise.race([outcomeOf(store), setTimeout(1_000, 'late')]);
+    isBroken = false;
+    for (const socket of sockets.slice(workingCount)) socket.destroy();
+    expect(outcome).toContain(fault === 'hang' ? 'late' : 'Connection terminated');
+    await expect.poll(() => outcomeOf(store), patiently).toBe('ok');
   });
 
   test('fails if the role may not write', async () => {

@@ -98,6 +98,10 @@ export class Database {
     return this.#options.timeoutMs;
   }
 
+  get pool(): Pool {
+    return this.#options.pool;
+  }
+
   get logger(): Logger | undefined {
     return this.#options.logger;
   }

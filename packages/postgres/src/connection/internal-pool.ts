@@ -63,6 +63,11 @@ export class InternalPool implements Pool {
     }
   }
 
+  /** Also forwards the other events of `pg.Pool`. */
+  on(event: 'error', listener: (error: Error) => void): unknown {
+    return this.#pool.on(event, listener);
+  }
+
   end(): Promise<void> {
     return this.#pool.end();
   }

@@ -4,6 +4,7 @@
 
 import { checkOutConnection, markAsGuarded } from './connection-guard.ts';
 import { type Connection, loginPidOf, type Pool } from './pool.ts';
+import { usageOf } from './pool-usage.ts';
 
 export class ReservedConnection implements Pool {
   readonly #pool: Pool;
@@ -50,6 +51,7 @@ export class ReservedConnection implements Pool {
   #reserveConnection(connection: Connection): Connection {
     const onError = (error: Error): void => this.#releaseReservation(error);
     connection.on('error', onError);
+    usageOf(this.#pool).discount(connection);
     this.#releaseReservation = (error) => {
       this.#releaseReservation = () => {};
       this.#reservedConnection = undefined;

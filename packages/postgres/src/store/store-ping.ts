@@ -1,22 +1,24 @@
 // Implements `StateStore.ping`. Its statement runs on the spare connection, so it waits behind no work.
 //
 // That connection may be older than a fault which affects only new ones, such as a changed password or a role that was
-// made read-only. So each ping also sends the statement through the pool. A wait or a timeout there is load and counts
-// for nothing. Only after the server has refused that statement does the next ping wait for its result.
+// made read-only. So each ping also sends the statement through the pool. If the pool has no connection in use, the ping
+// waits until it has one. Any other wait or timeout there is load and counts for nothing. Only after the server has
+// refused that statement does the next ping wait for its result.
 
 import { ActorError, type Runtime, type Timer } from '@actor/core';
 
 import { isAccessRefused } from '../connection/database-error.ts';
 import { type Database, readOnlyColumnsSql, type Statement } from '../connection/database.ts';
 import type { QueryResult } from '../connection/pool.ts';
+import { type PoolUsage, usageOf } from '../connection/pool-usage.ts';
 import type { SpareConnection } from '../connection/spare-connection.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
 
 export interface StorePingOptions {
-  readonly database: Pick<Database, 'query'>;
+  readonly database: Pick<Database, 'query' | 'pool'>;
   readonly spareConnection: SpareConnection;
-  /** Whether the spare connection is taken from the application's pool. */
-  readonly usesApplicationPool: boolean;
+  /** Whether to take the spare connection before the first ping, because the application's pool may be full by then. */
+  readonly connectsEarly: boolean;
   readonly runtime: Runtime;
   readonly schema: string;
 }
@@ -28,6 +30,7 @@ const keepAliveIntervalMs = 5_000;
 export class StorePing {
   readonly #options: StorePingOptions;
   readonly #statement: Statement;
+  readonly #poolUsage: PoolUsage;
   /** The checks in flight. Concurrent pings share them, so that they don't pile up while the server hangs. */
   #spareCheck: Promise<void> | undefined;
   #poolCheck: Promise<void> | undefined;
@@ -36,6 +39,7 @@ export class StorePing {
 
   constructor(options: StorePingOptions) {
     this.#options = options;
+    this.#poolUsage = usageOf(options.database.pool);
     this.#statement = {
       text: `select ${readOnlyColumnsSql}, has_table_privilege($1::text, 'update') as may_write`,
       values: [`${quoteIdentifier(options.schema)}.entity`],
@@ -44,7 +48,7 @@ export class StorePing {
 
   start(): void {
     this.#options.spareConnection.addStore();
-    if (this.#options.usesApplicationPool) this.#keepAlive();
+    if (this.#options.connectsEarly) this.#keepAlive();
   }
 
   stop(): Promise<void> {
@@ -57,7 +61,7 @@ export class StorePing {
     this.#wasPoolRefused = false;
     const poolCheck = this.#checkPool();
     const isPoolRefused = poolCheck.then(() => false, isAccessRefused);
-    await (this.#checkSpareConnection() ?? poolCheck);
+    await Promise.all([this.#checkSpareConnection() ?? poolCheck, this.#poolUsage.waitUntilUsed(poolCheck)]);
     if (waitsForPool && (await isPoolRefused)) await poolCheck;
   }
 
