@@ -203,3 +203,23 @@ test.each([
   });
   expect(new Set(results.slice(1))).toEqual(new Set(['ok']));
 });
+
+test('one timeout behind an import of tells sheds none of the asks that fit behind it', async () => {
+  let latencyMs = 0;
+  const { runtime, users, settle, run } = await start(() => latencyMs, 2);
+  await settle(Promise.all(range(30).map((at) => users.get(`${at}`).ask.add('first'))));
+  latencyMs = 200;
+  // The import keeps the store's queue at three seconds. That leaves time for a load, but not for a load and a write.
+  for (const second of range(25))
+    runtime.after(2 * timeoutMs + 1_000 * second, () => {
+      for (const at of range(30)) users.get(`${at}`).tell.note(`${second}`);
+    });
+  const call: Load['call'] = (id) => users.get(`new-${id}`).ask.log();
+  const writeOnce: Load['call'] = (id, at) => (at === 8 ? users.get('new').ask.add(id) : call(id, at));
+  const results = await run({
+    timeoutMs,
+    normal: { perSecond: 1, call },
+    trouble: { perSecond: 1, call: writeOnce, forMs: 25_000 },
+  });
+  expect(tally(results)).toEqual({ ok: 24, 'ACTOR_ASK_TIMEOUT unknown': 1 });
+});

@@ -29,7 +29,8 @@ export class Backlog {
   readonly #storeCalls: StoreCalls;
   readonly #runtime: Runtime;
   #unansweredCount = 0;
-  #askPassesOffset = 0;
+  #isReturning = false;
+  #isBackground = false;
   #inNodeQueueSinceMs: number | undefined = undefined;
   /** The time spent in the node's queue during this step. It is carried over while the entity awaits application code. */
   #waitedMs = 0;
@@ -124,9 +125,11 @@ export class Backlog {
     const workCount = this.#unansweredCount + Number(this.#hasBackgroundCall);
     const isQueued = workCount > 0 && (!this.#isAwaitingOwnCode || this.#storeCallCount > 0);
     const isReturning = isQueued && (workCount > 1 || (this.#needsLoad && this.#unansweredCount > 0));
-    const offset = Number(isReturning) - Number(isQueued && this.#unansweredCount === 0);
-    this.#nodeQueue.askPassesOffset += offset - this.#askPassesOffset;
-    this.#askPassesOffset = offset;
+    const hasHadAsk = this.#inNodeQueueSinceMs !== undefined && !this.#isBackground;
+    const isBackground = isQueued && this.#unansweredCount === 0 && !hasHadAsk;
+    this.#nodeQueue.returningCount += Number(isReturning) - Number(this.#isReturning);
+    this.#nodeQueue.backgroundCount += Number(isBackground) - Number(this.#isBackground);
+    [this.#isReturning, this.#isBackground] = [isReturning, isBackground];
     if (!isQueued) this.#leaveNodeQueue(nowMs);
     else if (this.#inNodeQueueSinceMs === undefined) {
       this.#inNodeQueueSinceMs = (nowMs ?? this.#runtime.monotonicMs()) - this.#waitedMs;

@@ -92,7 +92,7 @@ export class LoadShedder implements TicketIssuer, QueuedType {
         (backlog.overload?.affects(timeoutMs) === true && isMailboxFull(backlog, waitMs, nowMs))
       )
         return 'rejected';
-      if (held === undefined && this.#holds(entityId, timeoutMs, isNodeFull)) {
+      if (held === undefined && this.#holds(entityId, timeoutMs, isNodeFull, nowMs)) {
         this.#heldAsks.add({ entityId, envelope, arrivalMs, timeoutMs });
         return 'held';
       }
@@ -121,11 +121,12 @@ export class LoadShedder implements TicketIssuer, QueuedType {
     if (this.#isNodeQueueLong(timeoutMs, nowMs)) this.#nodeOverload.noteTimeout(timeoutMs, nowMs);
   }
 
-  #holds(entityId: string, timeoutMs: number, isNodeFull: boolean): boolean {
+  #holds(entityId: string, timeoutMs: number, isNodeFull: boolean, nowMs: number): boolean {
     // Hold an ask with an unusually short timeout only to preserve its entity's order. It may not need the store, but
     // would time out while held, and delay the asks behind it until then.
     if (this.#storeCalls.isShortTimeout(timeoutMs)) return this.#heldAsks.hasAnyOf(entityId);
-    return !this.#heldAsks.isEmpty || (isNodeFull && this.#storeCalls.isQueueing);
+    if (!this.#heldAsks.isEmpty) return true;
+    return isNodeFull && this.#storeCalls.isQueueing && this.#isNodeQueueLong(timeoutMs, nowMs);
   }
 
   /** Returns true if the ask must stay held, and notes if it has timed out. */
@@ -135,8 +136,8 @@ export class LoadShedder implements TicketIssuer, QueuedType {
     if (reply.closed || this.#nodeOverload.affects(ask.timeoutMs) || !this.#storeCalls.isQueueing)
       return false;
     // Count only the work for asks. Other work may refill the queue forever, and would starve the held asks.
-    const queue = this.nodeQueue;
-    return queue.isLongerThan(ask.timeoutMs * refillFraction, nowMs, queue.askPassesOffset);
+    const extraCount = this.nodeQueue.returningCount - this.nodeQueue.backgroundCount;
+    return this.nodeQueue.isLongerThan(ask.timeoutMs * refillFraction, nowMs, extraCount);
   }
 
   #updateOverloads(backlog: Backlog, nowMs: number): void {
@@ -145,8 +146,10 @@ export class LoadShedder implements TicketIssuer, QueuedType {
     if (node.timeoutMs > 0) node.noteQueue(this.#isNodeQueueLong(node.timeoutMs, nowMs), nowMs);
   }
 
+  /** Background work neither starts nor prolongs an overload, because rejecting asks would not end it. */
   #isNodeQueueLong(timeoutMs: number, nowMs: number): boolean {
-    return !this.#heldAsks.isEmpty || this.nodeQueue.isLongerThan(timeoutMs * overloadedFraction, nowMs);
+    const [queue, waitMs] = [this.nodeQueue, timeoutMs * overloadedFraction];
+    return !this.#heldAsks.isEmpty || queue.isLongerThan(waitMs, nowMs, -queue.backgroundCount);
   }
 }
 

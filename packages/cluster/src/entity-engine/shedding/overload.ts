@@ -2,9 +2,7 @@
 // overload, so nothing is shed while every ask is answered in time. The overload ends when the queue has been short for
 // a while. Rejections don't prolong it.
 
-/**
- * The tolerance for comparing timeouts. Asks that were sent with the same timeout arrive with slightly different ones.
- */
+/** The tolerance for comparing timeouts. Asks sent with the same timeout arrive with slightly different ones. */
 const sameTimeoutFactor = 1.01;
 
 export class Overload {

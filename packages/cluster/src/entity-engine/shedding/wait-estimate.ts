@@ -15,8 +15,10 @@ const fadeWindowMs = 3_000;
 const recentCount = 4;
 
 export class WaitEstimate extends QueueAges {
-  /** The number of items that will queue again once they have been served, minus those that serve no ask. */
-  askPassesOffset = 0;
+  /** The number of items that will queue again once they have been served. */
+  returningCount = 0;
+  /** The number of items that no ask has joined, such as writes for tells. Abandoned asks are not among them. */
+  backgroundCount = 0;
   #lastServedMs = -Infinity;
   /** The number of served items and the time taken to serve them. Both decay exponentially, up to `#lastServedMs`. */
   #servedCount = 0;
