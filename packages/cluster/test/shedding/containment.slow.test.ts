@@ -223,3 +223,18 @@ test('one timeout behind an import of tells sheds none of the asks that fit behi
   });
   expect(tally(results)).toEqual({ ok: 24, 'ACTOR_ASK_TIMEOUT unknown': 1 });
 });
+
+test('a caller that repeats an ask without a pause lets an entity with too many waiting messages start', async () => {
+  const { users, settle } = await start(() => 0);
+  await settle(users.get('other').ask.log());
+  const user = users.get('cold');
+  for (let count = 0; count < 10_000; count += 1) user.tell.note('flood');
+  const results = new Set<string>();
+  // A simulated turn takes a microsecond, and the load takes milliseconds.
+  const retry = async (): Promise<void> => {
+    for (let tries = 0; tries < 20_000 && !results.has('ok'); tries += 1)
+      results.add(await resultOf(user.ask.log()));
+  };
+  await settle(retry());
+  expect([...results]).toEqual([rejected, 'ok']);
+});

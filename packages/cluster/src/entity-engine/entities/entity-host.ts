@@ -262,18 +262,21 @@ export class EntityHost implements LocalEntities, ActivationHost {
         { shard: this.#shards.acquire(shard, epoch), nowMs, isInLeavingShard: isLeaving, backlog },
         envelope,
       );
-    else if (known.waiting >= waitingMessagesMax)
-      this.#options.refuse(
-        id,
-        envelope,
-        new ActorError('ACTOR_MAILBOX_FULL', 'too many messages are waiting for the entity to start'),
-      );
+    else if (known.waiting >= waitingMessagesMax) this.#refuseExcess(id, envelope);
     else {
       known.lastUsedMs = nowMs;
       known.send(envelope);
       if (known.waiting > (this.#mostBackloggedActivation?.waiting ?? 0))
         this.#mostBackloggedActivation = known;
     }
+  }
+
+  #refuseExcess(id: string, envelope: Envelope): void {
+    const { runtime, refuse } = this.#options;
+    const why = new ActorError('ACTOR_MAILBOX_FULL', 'too many messages are waiting for the entity to start');
+    // A local caller that retries without a pause would otherwise block the event loop, and the entity would never start.
+    if (envelope.reply === undefined) refuse(id, envelope, why);
+    else runtime.macrotask(() => refuse(id, envelope, why));
   }
 
   #shed(id: string, envelope: Envelope): void {
