@@ -101,6 +101,11 @@ export class NodeLoad {
     return meter;
   }
 
+  /** Makes the node count as not recently busy, so that it gets its share of the shards again. */
+  forgetBusyPeriod(): void {
+    this.#recentlyBusyIntervalsLeft = 0;
+  }
+
   stop(): void {
     this.#timer?.cancel();
   }

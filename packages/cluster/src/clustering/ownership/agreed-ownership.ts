@@ -134,6 +134,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   #leaseHolder: LeaseHolder | undefined;
   #withdrawal: Withdrawal | undefined;
   #restartRecovery: RestartRecovery | undefined;
+  #load: NodeLoad | undefined;
   #loadReporter: LoadReporter | undefined;
   /** A random id for this process, shared by all its incarnations. */
   #processId: string | undefined;
@@ -343,6 +344,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#processId ??= endpoint && Buffer.from(this.#runtime.randomBytes(8)).toString('hex');
     const seat = endpoint && { ...endpoint, process: this.#processId ?? '' };
     const host = { ...hostInfo, ...(seat && { seat }), ...(load && { tellsLoad: true }) };
+    this.#load = load;
     this.#loadReporter =
       load &&
       new LoadReporter({
@@ -553,6 +555,8 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   }
 
   endWithdrawal(): void {
+    // The shards that made this node busy have left with all the others.
+    if (this.withdrawal !== undefined) this.#load?.forgetBusyPeriod();
     this.#withdrawal?.end();
   }
 
