@@ -40,6 +40,14 @@ test.each([
   expect((await simulateLasting({ simulation: 'lasting', seed: 1, size })).failure).toBeUndefined();
 });
 
+test.each([
+  ['keeps its incarnation when their link returns', 5_057],
+  ['keeps a leader over a lossy link', 5_038],
+])('the one of two nodes that has not given up %s', async (_, seed) => {
+  const size = { nodes: 2, faultsMs: 90_000 };
+  expect((await simulateLasting({ simulation: 'lasting', seed, size })).failure).toBeUndefined();
+});
+
 /** Starts two nodes whose consensus is in the database. */
 async function startPair() {
   const simulation = new Simulation({ seed: 1 });

@@ -1,7 +1,7 @@
 // Connects a node's self-check to the work that it measures, and to what an impaired node gives up: its entities and
 // its readiness through the shard ownership, and its leadership and vote through the consensus.
 
-import { ActorError, type Consensus, type NodeId } from '@actor/core';
+import { ActorError, type Consensus, type Member, type NodeId } from '@actor/core';
 import type { PluginContext } from '@actor/core/plugin';
 import type { CompleteConfig } from '../config/config.ts';
 import type { Check } from '../clustering/impairment/check.ts';
@@ -24,6 +24,9 @@ export interface ImpairmentOptions extends MeasuredWork {
   readonly consensus: Consensus;
   readonly ownership: AgreedOwnership;
   readonly releases: PeerReleases;
+  readonly members: () => readonly Member[];
+  /** Ends the current incarnation as if the given node had declared it dead, and joins as a new one. */
+  readonly rejoin: (by: NodeId) => void;
 }
 
 export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
@@ -43,6 +46,7 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
     'The number of times that this node has given up its entities.',
   );
   withdrawals.add(0); // An alert on an increase needs the series before the first withdrawal.
+  const yieldToLeader = createLeaderYield(options);
   let hasJoined = false;
   features?.offer(witnessFeature);
   return new SelfCheck({
@@ -65,6 +69,7 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
     logWaitMs: () => consensus.logWaitMs?.() ?? 0,
     onImpaired: ({ code, description, evidence }) => {
       consensus.setImpaired?.(true);
+      yieldToLeader();
       const why = `The node ${nodeId} runs no entities, because ${description}. ${evidence} It resumes once that has ended.`;
       if (!ownership.withdraw(new ActorError(code, why, { outcome: 'none' }))) return;
       withdrawals.add(1);
@@ -80,6 +85,26 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
   });
 }
 
+/**
+ * Returns a function that makes a withdrawn node rejoin if it has declared the leader dead. Of two nodes that have
+ * declared each other dead, one must rejoin, and the membership might choose the one that has all the entities.
+ */
+function createLeaderYield({ consensus, ownership, members, rejoin }: ImpairmentOptions): () => void {
+  // A new incarnation has never had the leader as a member, and so has no verdict on it.
+  let hasYielded = false;
+  return () => {
+    const leader = consensus.leader();
+    const running = members();
+    if (leader === undefined || running.length === 0) return;
+    if (ownership.withdrawal === undefined || running.some(({ nodeId }) => nodeId === leader))
+      hasYielded = false;
+    else if (!hasYielded) {
+      hasYielded = true;
+      rejoin(leader);
+    }
+  };
+}
+
 export const describeImpairment = ({ description, evidence }: Problem): string =>
   `This node is impaired, because ${description}. ${evidence}`;
 
@@ -93,7 +118,9 @@ export const sharedOutageWarning = (cause: ActorError | undefined): string =>
 /** Returns the other nodes that host entity types, in the order of their registration. Earlier releases are left out. */
 function listPeers({ context, ownership, releases, linkProgress }: ImpairmentOptions): readonly PeerHost[] {
   const ownId = ownership.hostId ?? Infinity;
-  return [...ownership.stateMachine.hosts.values()]
+  // An earlier incarnation of a node stays in the table until its lease has expired.
+  const newest = new Map([...ownership.stateMachine.hosts.values()].map((host) => [host.nodeId, host]));
+  return [...newest.values()]
     .filter(({ nodeId, kinds }) => nodeId !== context.nodeId && kinds.length > 0)
     .filter(({ nodeId }) => releases.supports(nodeId, witnessFeature) !== false)
     .map(({ id, nodeId, kinds }) => ({
