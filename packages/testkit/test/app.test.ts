@@ -105,6 +105,14 @@ describe('edition 2027', () => {
     createNode(logger).singleton(probe, { ...options, ...storage });
     expect(warn).toHaveBeenCalledExactlyOnceWith({ entities: 'probe.a' }, expect.stringContaining('ignores'));
   });
+
+  test("a singleton's deduplicateForMs must be in range only in an application", () => {
+    const storage = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
+    const host = (cluster: ClusterManager) =>
+      cluster.singleton(probe, { name: 'a', deduplicateForMs: 30_000, ...storage });
+    expect(() => host(createNode())).not.toThrow();
+    expect(() => defineApp(edition, host)(createNode(), storage)).toThrow('deduplicateForMs');
+  });
 });
 
 describe('the store', () => {

@@ -55,7 +55,7 @@ export interface TestOptions {
    */
   readonly entities?: readonly TestEntity[] | undefined;
   /**
-   * The edition of your application. The workflows and `entities` are then hosted as `defineApp` hosts them.
+   * The edition of your application. The workflows and `entities` then follow its rules. Each gets a store either way.
    * @defaultValue none: they are hosted as outside an application
    */
   readonly edition?: Edition | undefined;

@@ -58,7 +58,8 @@ const singletonOptions = new OptionTable<
     handlerTimeoutMs,
     serializePayloads,
     deduplicateBy: { rule: entityOptions.rows.deduplicateBy.rule },
-    deduplicateForMs: { rule: entityOptions.rows.deduplicateForMs.rule },
+    // Its range is checked only where it takes effect, because released programs could pass any number.
+    deduplicateForMs: { rule: rules.number },
   },
   // Entity options are tolerated, so that one options object can serve both entities and singletons.
   { others: Object.keys(entityOptions.rows) },
