@@ -40,12 +40,9 @@ test.each([
   expect((await simulateLasting({ simulation: 'lasting', seed: 1, size })).failure).toBeUndefined();
 });
 
-test.each([
-  ['keeps its incarnation when their link returns', 5_057],
-  ['keeps a leader over a lossy link', 5_038],
-])('the one of two nodes that has not given up %s', async (_, seed) => {
-  const size = { nodes: 2, faultsMs: 90_000 };
-  expect((await simulateLasting({ simulation: 'lasting', seed, size })).failure).toBeUndefined();
+test('the leadership of two nodes stays in place over a lossy link, so that one gives up in time', async () => {
+  const size = { nodes: 2, backend: 'database', faultsMs: 60_000 };
+  expect((await simulateLasting({ simulation: 'lasting', seed: 8_019, size })).failure).toBeUndefined();
 });
 
 /** Starts two nodes whose consensus is in the database. */
@@ -68,6 +65,17 @@ test('the follower of two nodes doesn’t take the leader’s crash for a broken
   await simulation.advance(30_000);
   expect(lines.filter((line) => line.includes('entities move to other nodes'))).toEqual([]);
   expect(shardsOf(follower)).toBe(shardCount);
+});
+
+test('the leader of two nodes keeps its incarnation when their link returns', async () => {
+  const { simulation, deployment, lines, leader, follower } = await startPair();
+  // The membership by itself would keep the node with the lower id.
+  expect(follower.name < leader).toBe(true);
+  const heal = deployment.network.partition([leader], [follower.name]);
+  await simulation.advance(25_000);
+  heal();
+  await simulation.runUntil(() => follower.cluster.health().ready, { withinMs: 60_000 });
+  expect(lines.filter((line) => line.startsWith(leader) && line.includes('rejoining'))).toEqual([]);
 });
 
 test('a follower that is cut off from the leader is not ready, although it is the only host of a type', async () => {
