@@ -106,5 +106,6 @@ test('a keyed call takes effect at most once, whichever way npm runs it', async 
   const launchers = ['npm run ops', 'npm exec actor', 'npx actor', 'npx actor'];
   expect(launchers.map((launcher) => exitCodeOf(`${launcher} ${call}`))).toEqual([2, 2, 0, 0]);
   expect(await get('/add')).toBe('200 501');
+  expect(exitCodeOf('npx actor entities call counter ada total'), 'a view takes no key').toBe(0);
   expect(exitCodeOf('npm exec actor restore backup --verify')).toBe(2);
 });

@@ -4,15 +4,16 @@ import { serve } from '@actor/serve';
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { defineApp } from '@actor/cluster';
-import { ask, durable, protocol } from '@actor/core';
+import { ask, durable, protocol, view } from '@actor/core';
 import { gateway } from '@actor/gateway';
 
 const greeting = process.env.GREETING;
 
 const anyValue = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
-const Counter = protocol('counter', { add: ask(anyValue, anyValue) });
+const Counter = protocol('counter', { add: ask(anyValue, anyValue), total: view() });
 const counter = durable(Counter, {
   state: () => ({ total: 0 }),
+  views: { total: ({ state }) => state.total },
   on: { add: (ctx, amount) => (ctx.state.total += amount) },
 });
 const backend = process.env.DATABASE_URL

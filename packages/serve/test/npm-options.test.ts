@@ -12,7 +12,6 @@ test.each([
   [call, {}],
   [call, { ...script, npm_config_user_agent: 'pnpm/10.0.0 npm/? node/v24.0.0' }],
   [`${call} --key a`, npx],
-  [`${call} --key=a`, npx],
   ['import ada.jsonl --dry-run', npx],
   ['dev src/main.ts', script],
   ['cluster src/main.ts', script],
@@ -22,8 +21,12 @@ test.each([
 
 test.each([
   [call, script, "An npm script can't run this command"],
+  [
+    call,
+    { ...script, npm_config_user_agent: 'pnpm/10.0.0', npm_execpath: '/npm/bin/npm-cli.js' },
+    "can't run",
+  ],
   ['restore backup', script, "An npm script can't run this command"],
-  [call, npx, 'a call needs --key'],
   ['restore backup', { ...npx, npm_config_verify: 'true' }, 'npm did not pass on --verify'],
   ['dev src/main.ts', { ...script, npm_config_port: '4000' }, 'npm did not pass on --port'],
 ])('"%s" is refused with %j', (command, env, message) => {

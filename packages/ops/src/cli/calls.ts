@@ -34,6 +34,10 @@ export async function callEntity(
       'Nothing was sent. --key needs a tell, or an ask of a durable() entity on a node of this release.',
       exitCode.usageError,
     );
+  // A wrapper sets this variable to its message if it can't tell whether its launcher has dropped `--key`.
+  const missingKeyError = shell.env['ACTOR_OPS_MISSING_KEY_ERROR'];
+  if (givenKey === undefined && missingKeyError && method.isView !== true)
+    throw new CliError(missingKeyError, exitCode.usageError);
   const key = takesKey ? (givenKey ?? randomUUID()) : undefined;
   // Print the key first, because the command may be killed while it waits.
   if (key !== givenKey) shell.printError(`Sending with --key=${key}\n`);

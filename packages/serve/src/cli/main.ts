@@ -7,7 +7,7 @@
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import { exitWithError } from '../exit.ts';
-import { findLostOption } from './npm-options.ts';
+import { findLostOption, isUnderNpm, missingKeyError } from './npm-options.ts';
 
 const help = `Run an application, or repair the data of a stopped Raft node in DATA_DIR.
 
@@ -49,6 +49,7 @@ if (isHelp || command === undefined) {
   const host = readHttpHost().replace(/^(0\.0\.0\.0|::)$/, '127.0.0.1');
   process.env['ACTOR_OPS_URL'] ||= httpUrl(host, readAdminPort());
   process.env['ACTOR_OPS_TOKEN'] ||= process.env['ADMIN_TOKEN'] ?? '';
+  if (isUnderNpm(process.env)) process.env['ACTOR_OPS_MISSING_KEY_ERROR'] = missingKeyError;
   await runOpsCommand();
 }
 

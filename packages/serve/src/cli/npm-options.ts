@@ -13,9 +13,19 @@ const reportedOptions: readonly string[] =
 
 const advice = 'Run the command with "npx @actor/serve", or without npm as "node_modules/.bin/actor".';
 
+/** `npm exec` looks the same as npx, and takes `--key` without a trace. A repeated call would then take effect twice. */
+export const missingKeyError: string =
+  'Nothing was sent. With npx, only a view can be called without --key KEY, because "npm exec" would drop that option unnoticed. ' +
+  'To call without a key, run "node_modules/.bin/actor".';
+
+/** npm keeps a user agent that it has inherited, as inside a pnpm script, but always reports its own path. */
+export const isUnderNpm = (env: NodeJS.ProcessEnv): boolean =>
+  env['npm_config_user_agent']?.startsWith('npm/') === true ||
+  env['npm_execpath']?.endsWith('npm-cli.js') === true;
+
 /** Returns the message with which to refuse the command, or undefined if it can run. */
 export function findLostOption(args: readonly string[], env: NodeJS.ProcessEnv): string | undefined {
-  if (!env['npm_config_user_agent']?.startsWith('npm/')) return undefined;
+  if (!isUnderNpm(env)) return undefined;
   const [command] = args;
   const isForScripts = command === 'dev' || command === 'cluster';
   const lost = (isForScripts ? ['port', 'inspect'] : reportedOptions).find(
@@ -26,8 +36,5 @@ export function findLostOption(args: readonly string[], env: NodeJS.ProcessEnv):
   // npm doesn't report all the options that it takes, so a script can't tell whether it got every one.
   if (env['npm_command'] !== 'exec')
     return `An npm script can't run this command, because npm keeps options such as --key and --dry-run for itself. ${advice}`;
-  // `npm exec` looks the same as npx, and takes `--key` without a trace. The call would then take effect twice.
-  if (args.includes('entities') && args.includes('call') && !args.some((arg) => /^--key(=|$)/.test(arg)))
-    return `With npx, a call needs --key KEY, because "npm exec" would drop that option unnoticed. ${advice}`;
   return undefined;
 }
