@@ -9,7 +9,7 @@ import { ClusterManager } from '@actor/cluster';
 import { memoryStateStore, silentLogger } from '@actor/core';
 import { memory } from '@actor/transport-memory';
 import { WebSocket } from 'ws'; // needed only on Node 20
-import { createApp } from './app.ts';
+import { app } from './app.ts';
 import { createGateway } from './gateway.ts';
 import type { PurchaseRun, Show, Wallet } from './protocol.ts';
 
@@ -21,7 +21,7 @@ await using cluster = new ClusterManager({
   logger: silentLogger, // the demo prints its own output
 });
 const storage = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
-const web = createGateway(createApp(cluster, storage));
+const web = createGateway(app(cluster, storage));
 web.attach(server);
 await cluster.start();
 await cluster.open(web);

@@ -58,10 +58,9 @@ export function buildManifest(
     type: 'module',
     // The scripts also run in cmd.exe, so they use no globs, quotes or variables.
     scripts: {
-      dev: 'actor-ops dev src/main.ts',
-      cluster: 'node --import tsx src/scripts/cluster.ts',
-      ops: 'node ops.js',
-      test: 'node --import tsx src/scripts/run-tests.ts',
+      dev: 'actor dev src/main.ts',
+      cluster: 'actor cluster src/main.ts',
+      test: 'node --import tsx src/run-tests.ts',
       build: ['tsc', 'tsc -p tsconfig.build.json', ...(web ? [bundlePage] : [])].join(' && '),
       start: 'node dist/main.js',
     },
@@ -70,8 +69,8 @@ export function buildManifest(
     // tarball of a package only if the package is listed here.
     dependencies: ranges(
       ...['@actor/client', '@actor/cluster', '@actor/core', '@actor/gateway', '@actor/ops'],
-      ...['@actor/postgres', '@actor/raft', '@actor/transport-memory', '@actor/transport-tcp'],
-      ...['@actor/workflow', '@hono/node-server', 'hono', 'jose', 'zod'],
+      ...['@actor/postgres', '@actor/raft', '@actor/serve', '@actor/transport-memory'],
+      ...['@actor/transport-tcp', '@actor/workflow', '@hono/node-server', 'hono', 'jose', 'zod'],
       ...(postgres ? ['pg'] : ['@actor/discovery-static', '@actor/storage-lmdb']),
     ),
     devDependencies: ranges(

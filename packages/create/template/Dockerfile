@@ -17,7 +17,6 @@ RUN npm run build && npm prune --omit=dev --ignore-scripts
 FROM node:24-slim
 WORKDIR /app
 COPY --from=build /app/package.json ./
-COPY --from=build /app/ops.js ./
 COPY --from=build /app/node_modules node_modules
 COPY --from=build /app/dist dist
 COPY --from=build /app/public public # #if web

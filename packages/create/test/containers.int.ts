@@ -27,6 +27,13 @@ export const readManifest = (folder: string): Manifest =>
 export const parseVariables = (text: string): Variables =>
   Object.fromEntries([...text.matchAll(/(\w+)=(\S*)/g)].map(([, name = '', value = '']) => [name, value]));
 
+/** Returns the file that `npx @actor/serve` runs in a project or an image. */
+export function commandFile(folder: string): string {
+  const installed = join(folder, 'node_modules/@actor/serve');
+  const { bin } = JSON.parse(read(installed, 'package.json')) as { readonly bin: { readonly actor: string } };
+  return join(installed, bin.actor);
+}
+
 /** Symlinks only the named packages from a shared install into the directory's `node_modules`. */
 export function linkPackages(folder: string, names: readonly string[], installed: string): void {
   for (const name of names) {

@@ -56,7 +56,7 @@ describe('the project name', () => {
     expect(runCreate([target])).toContain(step);
     expect(readManifest(folder).name).toBe(name);
     expect(parse(read(folder, 'compose.yaml'))).toMatchObject({ name: name.replace('@acme/', '') });
-    expect(read(folder, 'src/node.ts')).toContain(`clusterName: '${name.replace('@acme/', '')}'`);
+    expect(read(folder, 'src/main.ts')).toContain(`name: '${name.replace('@acme/', '')}'`);
   });
 
   test('on Windows, the directory is quoted as cmd.exe expects', () => {
@@ -192,6 +192,14 @@ describe.each(variants.map((flags) => [flags]))('a project generated with %j', (
     }
   });
 
+  test('the files that start and test the application have at most 40 lines of code', () => {
+    runCreate(['.', ...flags]);
+    const application = /^(app|cart|database|gateway|order|page|payments|product|protocol|routes)\./;
+    const others = readdirSync(join(cwd, 'src')).filter((name) => !application.test(name));
+    const lines = others.flatMap((name) => read('src', name).split('\n'));
+    expect(lines.filter((line) => !/^\s*(\/\/|$)/.test(line)).length).toBeLessThanOrEqual(40);
+  });
+
   test('the scripts use no syntax that only a POSIX shell understands', () => {
     runCreate(['.', ...flags]);
     for (const script of Object.values(readManifest('.').scripts))
@@ -221,7 +229,8 @@ describe.each(variants.map((flags) => [flags]))('a project generated with %j', (
       expect(range).toBe(`file:tarballs/actor-${short}-0.10.0.tgz`);
       expect(read(range.slice('file:'.length))).toBe(short);
       for (const dependency of Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies }))
-        if (dependency.startsWith('@actor/')) expect(dependencies).toHaveProperty([dependency]);
+        if (dependency.startsWith('@actor/') && !manifest.peerDependenciesMeta?.[dependency]?.optional)
+          expect(dependencies).toHaveProperty([dependency]);
     }
   });
 });

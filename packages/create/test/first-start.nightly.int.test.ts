@@ -11,6 +11,7 @@ import { get, patiently, postUntilAnswered, tea, untilReady } from './shopping.i
 
 const hasServers = hasPostgres && hasBouncer();
 const apps = new GeneratedApps({ raft: [], postgres: ['postgres'] }, linkWorkspace);
+const nodeHost = 'NODE_HOST=127.0.0.1';
 const imageOf = (name: string) => ({ file: 'dist/main.js', cwd: apps.folderOf(name), env: {} });
 beforeAll(() => {
   for (const name of ['raft', 'postgres']) apps.runScript(name, 'build');
@@ -21,7 +22,7 @@ function query(url: string | undefined, sql: string): string {
   const script = `import { pool } from './dist/database.js';
     console.log(await pool.query('${sql}').then(({ rows }) => JSON.stringify(rows), (error) => error.message));
     process.exit();`;
-  const command = [`DATABASE_URL=${url}`, process.execPath, '--input-type=module', '-e', script];
+  const command = [`DATABASE_URL=${url}`, nodeHost, process.execPath, '--input-type=module', '-e', script];
   return run(apps.folderOf('postgres'), 'env', ...command);
 }
 
@@ -45,7 +46,14 @@ test.skipIf(!hasPostgres)('a default server has connections for 15 busy nodes an
     await Promise.all(Array.from({ length: 20 }, () => pool.query('select pg_sleep(0.05)')));
     console.log(String(pool.totalCount));
     process.exit();`;
-  const command = [`DATABASE_URL=${apps.databaseUrl}`, process.execPath, '--input-type=module', '-e', script];
+  const command = [
+    `DATABASE_URL=${apps.databaseUrl}`,
+    nodeHost,
+    process.execPath,
+    '--input-type=module',
+    '-e',
+    script,
+  ];
   const perNode = Number(run(apps.folderOf('postgres'), 'env', ...command));
   // Of the default 100 connections, 3 are reserved for superusers. A deploy adds a quarter of the nodes.
   expect(perNode * Math.ceil(15 * 1.25)).toBeLessThanOrEqual(97);

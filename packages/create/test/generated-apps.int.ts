@@ -102,7 +102,7 @@ export class GeneratedApps {
   /** Leaves the application with the packages of a production install. */
   removeDevDependencies(name: string): void {
     const folder = this.folderOf(name);
-    for (const entry of ['.bin', ...Object.keys(readManifest(folder).devDependencies)])
+    for (const entry of Object.keys(readManifest(folder).devDependencies))
       unlinkSync(join(folder, 'node_modules', entry));
   }
 

@@ -27,24 +27,22 @@ test.for(Object.keys(variants))(
     const { url, env } = nodes[1] ?? expect.unreachable();
     const cart = `${url}/carts/ada`;
     expect(await postUntilAnswered(cart, tea[0])).toEqual([200, expect.any(Array)]);
-    await readme.run('ops.js export');
+    await readme.run('export');
     expect(await postUntilAnswered(cart, tea[0])).toEqual([200, [...tea, ...tea]]);
-    await readme.run('ops.js import');
+    await readme.run('import');
     expect(await get(cart)).toEqual(tea);
 
     const earlierId = await checkOut(cart);
-    await readme.run('ops.js import');
+    await readme.run('import');
     const ORDER_ID = await checkOut(cart);
     expect(ORDER_ID, 'the restored cart starts a new order').not.toBe(earlierId);
     const order = `${url}/orders/${ORDER_ID}`;
     await expect.poll(() => get(order), patiently).toMatchObject({ state: 'waiting' });
-    expect(await readme.run('ops.js workflows list order --state waiting')).toContain(ORDER_ID);
+    expect(await readme.run('workflows list order --state waiting')).toContain(ORDER_ID);
     for (const command of ['show', 'retry'])
-      expect(await readme.run(`ops.js workflows ${command}`, { ORDER_ID })).toContain(
-        `${ORDER_ID} is waiting`,
-      );
+      expect(await readme.run(`workflows ${command}`, { ORDER_ID })).toContain(`${ORDER_ID} is waiting`);
 
-    await expect(readme.run('ops.js import', { ADMIN_TOKEN: 'x'.repeat(64) })).rejects.toThrow('token');
+    await expect(readme.run('import', { ADMIN_TOKEN: 'x'.repeat(64) })).rejects.toThrow('token');
     const asMonitoring = { ACTOR_OPS_TOKEN: readme.secrets['METRICS_TOKEN'] ?? '' };
     const denied = [
       'status',
@@ -55,24 +53,16 @@ test.for(Object.keys(variants))(
       'import',
     ];
     for (const command of denied)
-      await expect(readme.run(`ops.js ${command}`, asMonitoring)).rejects.toThrow('can only read');
+      await expect(readme.run(command, asMonitoring)).rejects.toThrow('can only read');
     rmSync(join(readme.folder, 'ada.jsonl'));
-    await expect(readme.run('ops.js export', asMonitoring)).rejects.toThrow('can only read');
+    await expect(readme.run('export', asMonitoring)).rejects.toThrow('can only read');
     if (name === 'raft')
-      await expect(readme.run('ops.js backup shop', asMonitoring)).rejects.toThrow('denied the backup');
+      await expect(readme.run('backup shop', asMonitoring)).rejects.toThrow('denied the backup');
 
-    await readme.run('ops.js workflows cancel', { ORDER_ID });
+    await readme.run('workflows cancel', { ORDER_ID });
     await expect.poll(() => get(order), patiently).toMatchObject({ state: 'cancelled' });
-    const shards = run(
-      readme.folder,
-      'env',
-      `ADMIN_PORT=${env['ADMIN_PORT']}`,
-      'npm',
-      'run',
-      'ops',
-      'shards',
-    );
-    expect(shards).toContain('cart');
+    const npx = ['npx', '--offline', '@actor/serve'];
+    expect(run(readme.folder, 'env', `ADMIN_PORT=${env['ADMIN_PORT']}`, ...npx, 'shards')).toContain('cart');
     await kill(nodes);
   },
 );
@@ -87,26 +77,26 @@ test("the manual's commands restore a backup, and recover from the loss of two d
   let nodes = await readme.startNodes(0, 1, 2);
   const cart = `${nodes[0]?.url}/carts/ada`;
   expect(await postUntilAnswered(cart, tea[0])).toEqual([200, expect.any(Array)]);
-  await readme.run('ops.js backup shop');
-  expect(await readme.run('restore.js --verify', first)).toContain('The backup is intact');
+  await readme.run('backup shop');
+  expect(await readme.run('restore --verify', first)).toContain('The backup is intact');
   expect(await postUntilAnswered(cart, tea[0])).toEqual([200, expect.any(Array)]);
   await kill(nodes);
 
-  await expect(readme.run('restore.js shop', first)).rejects.toThrow('already holds a Raft log');
+  await expect(readme.run('restore shop', first)).rejects.toThrow('already holds a Raft log');
   loseDisks('one', 'two', 'three');
-  await readme.run('restore.js shop', first);
+  await readme.run('restore shop', first);
   nodes = await restart();
-  await readme.run('ops.js resume');
+  await readme.run('resume');
   await expect.poll(() => get(cart), patiently).toEqual(tea);
   expect(await postUntilAnswered(cart, { product: 'ink' })).toEqual([200, expect.any(Array)]);
-  await readme.run('ops.js backup shop'); // waits until the first node's own log has the write
+  await readme.run('backup shop'); // waits until the first node's own log has the write
   await kill(nodes);
 
   loseDisks('two', 'three');
-  expect(await readme.run('recover.js', first)).toMatch(
+  expect(await readme.run('recover', { ...first, shop: 'raft' })).toMatch(
     /^ +entity-state:disk: term \d+[^]*Nothing was changed/m,
   );
-  await readme.run('recover.js --accept-loss', first);
+  await readme.run('recover shop --accept-loss', { ...first, shop: 'raft' });
   nodes = await restart();
   await expect.poll(() => get(`${nodes[2]?.url}/carts/ada`), patiently).toEqual([...tea, { product: 'ink' }]);
   await kill(nodes);

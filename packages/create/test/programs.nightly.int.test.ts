@@ -8,7 +8,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { run, tool } from '../../../tools/release/packing.ts';
 import { root } from '../../../tools/workspace.ts';
 import { features } from '../src/arguments.ts';
-import { buildImage, readServices } from './containers.int.ts';
+import { buildImage, commandFile, readServices } from './containers.int.ts';
 import { GeneratedApps, kill } from './generated-apps.int.ts';
 import { linkWorkspace } from './installs.int.ts';
 import { buyTea, get, patiently, post, tea, untilReady } from './shopping.int.ts';
@@ -32,7 +32,9 @@ describe('the application with all features', () => {
     expect(report).toContain('a declined card cancels the order');
   });
 
-  test('replicas with the same settings form one cluster, which actor-ops can operate', async ({ skip }) => {
+  test('replicas with the same settings form one cluster, which the actor command can operate', async ({
+    skip,
+  }) => {
     skip(apps.databaseUrl === undefined);
     // With this role, PostgreSQL resolves unqualified table names in the schema that the first node creates.
     expect(apps.databaseUrl).toMatch(/user=actor\b|\/\/actor[:@]/);
@@ -68,10 +70,12 @@ describe('the application with all features', () => {
     expect(await (await fetch(metrics, { headers })).text()).toMatch(/^actor_\w+/m);
     expect((await fetch(new URL('/cluster.json', metrics), { headers })).status).toBe(403);
     expect((await fetch(new URL('/leave', metrics), { method: 'POST', headers })).status).toBe(403);
-    const ops = apps.launch({ ...image, file: 'ops.js', env: one.env }, 'shards');
+    const ops = apps.launch({ ...image, file: commandFile(image.cwd), env: one.env }, 'shards');
     for (const { env } of [one, two]) await ops.says(`127.0.0.1-${env['NODE_PORT']}`);
     const show = ['workflows', 'show', 'order', orderId];
-    await apps.launch({ ...image, file: 'ops.js', env: one.env }, ...show).says(`order/${orderId} is done`);
+    await apps
+      .launch({ ...image, file: commandFile(image.cwd), env: one.env }, ...show)
+      .says(`order/${orderId} is done`);
     // Kill the nodes, because a graceful shutdown would wait for load balancers.
     await kill([one, two]);
   });
@@ -90,6 +94,5 @@ test("the generated sources pass the formatter's check", () => {
     join(root, '.oxfmtrc.json'),
     'all/src',
     'plain/src',
-    'plain/ops.js',
   );
 });

@@ -6,7 +6,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { read } from '../../../tools/workspace.ts';
-import { parseVariables, type Variables } from './containers.int.ts';
+import { commandFile, parseVariables, type Variables } from './containers.int.ts';
 import type { GeneratedApps, RunningApp } from './generated-apps.int.ts';
 import { untilReady } from './shopping.int.ts';
 
@@ -52,16 +52,16 @@ export class Readme {
   }
 
   /**
-   * Runs the first command that starts with the prefix, ignoring its directory. Rejects if it fails. A word of
+   * Runs the first `npx @actor/serve` command that starts with the prefix. Rejects if it fails. A word of
    * the command that names one of `changes`, such as `ORDER_ID`, is replaced by its value.
    */
   async run(prefix: string, changes: Variables = {}): Promise<string> {
-    const commands = this.#text.match(/(?<=node )(dist\/scripts\/|ops\.js )[^`\n]+/g) ?? [];
-    const command = commands.find((one) => one.replace('dist/scripts/', '').startsWith(prefix));
+    const commands = this.#text.match(/(?<=npx @actor\/serve )[^`\n]+/g) ?? [];
+    const command = commands.find((one) => one.startsWith(prefix));
     if (command === undefined) throw new Error(`The README has no command "${prefix}".`);
-    const [file = '', ...args] = command.split(' ').map((word) => changes[word] ?? word);
+    const args = command.split(' ').map((word) => changes[word] ?? word);
     const env = { ADMIN_PORT: this.#nodes[0]?.['ADMIN_PORT'], ...changes };
-    const program = this.#apps.launch({ file, cwd: this.folder, env }, ...args);
+    const program = this.#apps.launch({ file: commandFile(this.folder), cwd: this.folder, env }, ...args);
     const [code] = (await once(program.process, 'close')) as [number];
     if (code !== 0) throw new Error(program.output);
     return program.output;

@@ -5,7 +5,6 @@
 import { reliable } from '@actor/core';
 import { expect, test } from 'vitest';
 import { seatCents } from '../../../examples/tickets/src/protocol.ts';
-import { entityOptions } from '../template/src/entity-options.ts';
 import { SimulatedShop } from './simulated-shop.ts';
 
 type Page = ReturnType<SimulatedShop['open']>;
@@ -70,15 +69,15 @@ const growthOf = (sizes: readonly number[]): number => Math.max(...sizes) / (siz
 const growthMax = 1.02;
 
 test(
-  "with the generated project's options, the store is level from day 2 to day 30",
+  "with the edition's defaults, the store is level from day 2 to day 30",
   { timeout: 900_000 },
   async () => {
-    const sizes = await simulateDays(30, entityOptions);
+    const sizes = await simulateDays(30, {});
     expect(growthOf(sizes), sizes.join(' ')).toBeLessThan(growthMax);
   },
 );
 
 test('the store grows if keys are also retained by count', async () => {
-  const sizes = await simulateDays(5, { ...entityOptions, deduplicateBy: 'time-and-count' });
+  const sizes = await simulateDays(5, { deduplicateBy: 'time-and-count' });
   expect(growthOf(sizes)).toBeGreaterThan(growthMax);
 });

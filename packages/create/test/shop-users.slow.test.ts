@@ -2,15 +2,9 @@
 
 import { expect, test } from 'vitest';
 import { heldSeatsMax, holdMs } from '../../../examples/tickets/src/protocol.ts';
-import { entityOptions } from '../template/src/entity-options.ts';
 import { SimulatedShop } from './simulated-shop.ts';
 
 const refusal = (name: string) => ({ refusal: { name } });
-
-test("the tutorial sets the generated project's options", () =>
-  SimulatedShop.run({ nodes: 1 }, async (shop) => {
-    expect([...shop.tutorialOptions.values()]).toMatchObject([entityOptions, entityOptions]);
-  }));
 
 test('every click on Buy says "sold" after a top-up, and the user pays once', () =>
   SimulatedShop.run({ nodes: 1 }, async (shop) => {

@@ -11,7 +11,7 @@ import { fileStorage, raft } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { vi } from 'vitest';
-import { type App, createApp } from '../../../examples/tickets/src/app.ts';
+import { type App, app as shopApp } from '../../../examples/tickets/src/app.ts';
 import { createGateway } from '../../../examples/tickets/src/gateway.ts';
 import type { PurchaseRun, Show, Wallet } from '../../../examples/tickets/src/protocol.ts';
 import { Internet, SimulatedGateway } from '../../gateway/test/internet.ts';
@@ -36,8 +36,6 @@ const addressOf = (host: string) => ({ host, port: 1 });
 export class SimulatedShop {
   readonly names: readonly string[];
   readonly loggedErrors: unknown[] = [];
-  /** The options that the tutorial has passed for its show and its wallets. */
-  readonly tutorialOptions = new Map<string, object>();
   readonly #simulation = new Simulation({ seed: 1 });
   readonly #internet = new Internet(this.#simulation);
   readonly #fabric = memoryFabric();
@@ -150,12 +148,11 @@ export class SimulatedShop {
     const host = cluster.entities.bind(cluster) as (type: object, options: object) => unknown;
     const intercept = (type: { protocol?: { name: string } }, options: object) => {
       const name = type.protocol?.name;
-      if (name !== 'show' && name !== 'wallet') return host(type, options);
-      this.tutorialOptions.set(name, options);
-      return host(type, { ...(this.#entityOptions ?? options), store });
+      const isReplaced = name === 'show' || name === 'wallet';
+      return host(type, isReplaced ? (this.#entityOptions ?? options) : options);
     };
     using _ = vi.spyOn(cluster, 'entities').mockImplementation(intercept as never);
-    return createApp(cluster, { store });
+    return shopApp(cluster, store);
   }
 }
 

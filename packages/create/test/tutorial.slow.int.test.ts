@@ -64,6 +64,7 @@ test('a sale and the money survive a kill and a rolling deploy', async () => {
   };
   expect(await ask('wallet/topUp', 5_000)).toBe(5_000);
   const order = { showId: 'gala', holdId: await ask('show/hold?key=gala', [0]) };
+  expect(order.holdId).toBe(1);
 
   await nodes[0]?.program.end('SIGKILL');
   await expect.poll(() => ask('purchase/run', order), patiently).toBe('sold');

@@ -9,7 +9,7 @@ import { run, tool } from '../../../tools/release/packing.ts';
 import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { root } from '../../../tools/workspace.ts';
 import { type Feature, features } from '../src/arguments.ts';
-import { buildImage, type Image, readManifest, readServices } from './containers.int.ts';
+import { buildImage, commandFile, type Image, readManifest, readServices } from './containers.int.ts';
 import { GeneratedApps, kill } from './generated-apps.int.ts';
 import { buyTea, get, patiently, post, tea, untilReady } from './shopping.int.ts';
 
@@ -18,6 +18,7 @@ const variants: Readonly<Record<string, readonly Feature[]>> = {
   ...Object.fromEntries(features.map((name) => [name, [name]])),
 };
 const apps = new GeneratedApps({ ...variants, edited: [] });
+const npx = ['npx', '--offline', '@actor/serve'] as const;
 let testCount = 0;
 beforeEach(() => apps.useNewDatabase(`test_${(testCount += 1)}`));
 
@@ -57,12 +58,12 @@ describe.each(Object.entries(variants))('the generated application "%s"', (name,
     skip(lacksDatabase());
     const [port = 0] = await freePorts(9);
     const env = { PORT: `${port}`, ADMIN_PORT: `${port + 3}`, NODE_PORT: `${port + 6}` };
-    const [, file = '', ...args] = readManifest(folder).scripts['cluster']?.split(' ') ?? [];
-    const program = apps.launch({ file, cwd: folder, env }, ...args);
+    const [, ...args] = readManifest(folder).scripts['cluster']?.split(' ') ?? [];
+    const program = apps.launch({ file: commandFile(folder), cwd: folder, env }, ...args);
     await program.says('All three nodes are ready.');
     await program.says(`is listening on http://127.0.0.1:${port}`);
     expect(await post(`http://127.0.0.1:${port}/carts/eve`, tea[0])).toEqual([200, tea]);
-    const shards = apps.runScript(name, 'ops', 'shards', '--url', `http://127.0.0.1:${port + 3}`);
+    const shards = run(folder, ...npx, 'shards', '--url', `http://127.0.0.1:${port + 3}`);
     expect(shards).toMatch(/three|127\.0\.0\.1-/);
 
     process.kill(Number(/\[one, pid (\d+)/.exec(program.output)?.[1]), 'SIGKILL');
@@ -103,19 +104,19 @@ describe('the cluster script', () => {
     const cwd = apps.folderOf('plain');
     const ports = { PORT: `${port}`, ADMIN_PORT: `${port + 3}`, NODE_PORT: `${port + 6}` };
     const env = { ...ports, DATA_DIR: `data/test-${testCount}` };
-    const [, file = '', ...args] = readManifest(cwd).scripts['cluster']?.split(' ') ?? [];
+    const [, ...args] = readManifest(cwd).scripts['cluster']?.split(' ') ?? [];
     // Like a shell's job, the script leads its own process group.
-    const program = apps.launch({ file, cwd, env, detached: true }, ...args);
+    const program = apps.launch({ file: commandFile(cwd), cwd, env, detached: true }, ...args);
     await program.says('All three nodes are ready.');
     return program;
   }
-  const nodeFile = join(apps.folderOf('plain'), 'src/node.ts');
+  const appFile = join(apps.folderOf('plain'), 'src/app.ts');
   beforeAll(() => {
-    const original = readFileSync(nodeFile, 'utf8');
+    const original = readFileSync(appFile, 'utf8');
     const report = `for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => console.log('got a signal'));
-      process.on('exit', (code) => appendFileSync(\`\${settings.dataDir}/../exits\`, \`\${code}\`));`;
-    writeFileSync(nodeFile, `import { appendFileSync } from 'node:fs';\n${original}${report}`);
-    return () => writeFileSync(nodeFile, original);
+      process.on('exit', (code) => appendFileSync(\`\${process.env.DATA_DIR}/../exits\`, \`\${code}\`));`;
+    writeFileSync(appFile, `import { appendFileSync } from 'node:fs';\n${original}${report}`);
+    return () => writeFileSync(appFile, original);
   });
   const readExitCodes = (): string =>
     readFileSync(join(apps.folderOf('plain'), `data/test-${testCount}/exits`), 'utf8');
@@ -157,14 +158,13 @@ test.for(['web', 'postgres'])(
     await post(`${url}/carts/dev`, tea[0]);
     if (name === 'web') expect(await (await fetch(`${url}/page.js`)).text()).toContain('A cart holds');
 
-    const main = join(cwd, 'src/main.ts');
-    writeFileSync(main, readFileSync(main, 'utf8').replace('is listening on', 'has changed at'));
-    await program.says('has changed at');
+    appendFileSync(join(cwd, 'src/main.ts'), "console.log('The file has changed');\n");
+    await program.says('The file has changed');
     expect(await get(`${url}/carts/dev`)).toEqual(tea);
     expect(program.output).toContain('/#key=');
 
     appendFileSync(join(cwd, '.env'), 'WORD=new\n');
-    appendFileSync(join(cwd, 'src/node.ts'), 'console.log(`The word is ${process.env.WORD}`);\n');
+    appendFileSync(join(cwd, 'src/app.ts'), 'console.log(`The word is ${process.env.WORD}`);\n');
     await program.says('The word is new');
   },
 );
@@ -185,8 +185,11 @@ test('a type error in a test fails the build', () => {
   expect(() => apps.runScript('edited', 'build')).toThrow(/wrong\.test\.ts.*TS2322/);
 });
 
-test('the ops script runs before the first build, and stops if npm has kept one of its options', () => {
-  const ops = (...args: readonly string[]) => run(apps.folderOf('edited'), 'npm', 'run', 'ops', ...args);
-  expect(ops('--', '--help')).toContain('Inspect and manage a cluster');
-  expect(() => ops('import', 'all.jsonl', '--dry-run')).toThrow('npm did not pass on --dry-run');
+test('the actor command runs before the first build, and stops if npm has kept one of its options', () => {
+  const cwd = apps.folderOf('edited');
+  expect(run(cwd, ...npx, '--help')).toContain('Inspect and manage a cluster');
+  expect(() =>
+    run(cwd, 'npm', 'exec', '--offline', '@actor/serve', 'import', 'all.jsonl', '--dry-run'),
+  ).toThrow('npm did not pass on --dry-run');
+  expect(() => run(cwd, 'npm', 'run', 'dev', '--port=4000')).toThrow('npm did not pass on --port');
 });

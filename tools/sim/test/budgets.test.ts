@@ -9,7 +9,7 @@ import { MemoryStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { workflow, workflows } from '@actor/workflow';
 import { beforeAll, expect, test } from 'vitest';
-import { createApp } from '../../../examples/tickets/src/app.ts';
+import { app } from '../../../examples/tickets/src/app.ts';
 
 const nothing = {
   /** The saves, appends and deletions of entities. */
@@ -89,7 +89,7 @@ function createNode(port: number) {
     logger: silentLogger,
   });
   const storage = { store: countingStore(), stateLoss: 'accepted' } as const;
-  return { cluster, ...createApp(cluster, storage), jobs: workflows(cluster, job, storage) };
+  return { cluster, ...app(cluster, storage), jobs: workflows(cluster, job) };
 }
 
 const nodes = [createNode(ports[0]), ...ports.slice(1).map(createNode)] as const;

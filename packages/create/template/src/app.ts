@@ -1,23 +1,22 @@
-// Hosts the application's entity types and workflows on a node. `main.ts` and the tests both call this.
+// The application: the entity types and workflows that each node hosts. `main.ts` and the tests both run it.
 
-import type { ClusterManager } from '@actor/cluster';
-import type { StateStoreFactory } from '@actor/core';
+import { defineApp } from '@actor/cluster';
 import { workflows } from '@actor/workflow'; // #if workflow
 import { cart } from './cart.ts'; // #if !postgres
 import { cart, type CartArgs } from './cart.ts'; // #if postgres
-import { entityOptions } from './entity-options.ts';
 import { order } from './order.ts'; // #if workflow
 import { product } from './product.ts';
 
-export function createApp(cluster: ClusterManager, storage: { store: StateStoreFactory }) { // #if !postgres
-export function createApp(cluster: ClusterManager, storage: { store: StateStoreFactory }, args: CartArgs) { // #if postgres
-  const options = { ...entityOptions, ...storage };
-  return {
-    carts: cluster.entities(cart, options), // #if !postgres
-    carts: cluster.entities(cart, { ...options, args: () => args }), // #if postgres
-    products: cluster.entities(product, options),
-    orders: workflows(cluster, order, storage), // #if workflow
-  };
-}
+// The edition selects the defaults, such as a handler's timeout and how long idempotency keys are remembered.
+// #if postgres
+export const app = defineApp({ edition: 2027 }, (cluster, deps: CartArgs) => ({
+  carts: cluster.entities(cart, { args: () => deps }),
+// #else
+export const app = defineApp({ edition: 2027 }, (cluster) => ({
+  carts: cluster.entities(cart),
+// #end
+  products: cluster.entities(product),
+  orders: workflows(cluster, order), // #if workflow
+}));
 
-export type App = ReturnType<typeof createApp>;
+export type App = ReturnType<typeof app>;

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { isRefusal, live } from '@actor/core';
 import { type TestCluster, testCluster } from '@actor/testkit'; // #if !postgres
 import { fakePostgres, type TestCluster, testCluster } from '@actor/testkit'; // #if postgres
-import { type App, createApp } from './app.ts';
+import { type App, app } from './app.ts';
 import { payments } from './payments.ts'; // #if workflow
 import { Cart } from './protocol.ts';
 
@@ -15,8 +15,8 @@ const tea = { product: 'tea' };
 function testShop(body: (shop: TestCluster<App>) => Promise<void>) { // #if !postgres
 function testShop(body: (shop: TestCluster<App>) => Promise<void>, db = fakePostgres()) { // #if postgres
   payments.reset(); // every test gets the same idempotency keys // #if workflow
-  return testCluster({ host: (cluster, store) => createApp(cluster, { store }) }, body); // #if !postgres
-  return testCluster({ host: (cluster) => createApp(cluster, { store: db.state }, { db }) }, body); // #if postgres
+  return testCluster({ host: app }, body); // #if !postgres
+  return testCluster({ host: (cluster) => app(cluster, db.state, { db }) }, body); // #if postgres
 }
 
 test('a cart keeps its items for 15 minutes, even after a crash', () =>

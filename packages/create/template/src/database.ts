@@ -1,28 +1,11 @@
 // #if postgres
-// The PostgreSQL pool and the application's own table. The cluster's tables are in the `actor` schema.
+// The database at DATABASE_URL, and the application's own table. The cluster's tables are in the `actor` schema.
 // Always name the schema of your tables: for a role named `actor`, PostgreSQL would default to that schema.
 
-import { postgres } from '@actor/postgres';
-import pg from 'pg';
-import { settings } from './settings.ts';
+import { postgresBackend } from '@actor/serve/postgres';
 
-export const pool = new pg.Pool({
-  connectionString: settings.databaseUrl,
-  max: 5, // PostgreSQL allows 100 by default, which is enough for 15 nodes and a deploy
-  connectionTimeoutMillis: 5_000,
-  query_timeout: 10_000, // the client stops waiting
-  onConnect: setStatementTimeout,
-});
-export const db = postgres({ pool });
-
-/**
- * Makes the server cancel slow statements. It skips a pooler such as PgBouncer, which reports a made-up process id
- * and shares its sessions with other clients. There, run `alter role … set statement_timeout = '7s'` once.
- */
-function setStatementTimeout(client: pg.ClientBase & { processID?: number }) {
-  const sql = "select set_config('statement_timeout', '7s', false) where pg_backend_pid() = $1";
-  return client.query(sql, [client.processID]);
-}
+export const backend = postgresBackend();
+export const { pool } = backend;
 
 export async function createTables(): Promise<void> {
   const client = await pool.connect().catch((cause) => {

@@ -12,6 +12,7 @@ import { Cart } from './protocol.ts';
 const input = { orderId: 'ada-1', cents: 500, cartId: 'ada' };
 const FakeCart = protocol('cart', { closeOrder: Cart.messages.closeOrder });
 const entities = [durable(FakeCart, { state: () => ({}), on: { closeOrder() {} } })];
+const options = { entities, edition: 2027 } as const;
 
 // Every test runs the same simulation and gets the same idempotency keys, so reset the fake provider.
 beforeEach(() => payments.reset());
@@ -25,16 +26,14 @@ test('an order completes when it is shipped', async () => {
       await ref.tell.shipped();
       assert.equal(await ref.result(), 'ada-1 is on its way');
     },
-    { entities, crashes: true },
+    { ...options, crashes: true },
   );
 });
 
 test('an order that is not shipped in time is cancelled and refunded', async (t) => {
   const charge = t.mock.method(payments, 'charge');
   const refund = t.mock.method(payments, 'refund');
-  await testWorkflow(order, (orders) => assert.rejects(orders.get('ada-1').run(input), /in time/), {
-    entities,
-  });
+  await testWorkflow(order, (orders) => assert.rejects(orders.get('ada-1').run(input), /in time/), options);
   assert.equal(refund.mock.callCount(), 1);
   assert.notEqual(refund.mock.calls[0]?.arguments[1], charge.mock.calls[0]?.arguments[2]);
 });
@@ -48,7 +47,7 @@ test('a declined card cancels the order, and is neither retried nor refunded', a
       const cancelled = { code: 'WORKFLOW_CANCELLED', message: /The card was declined/ };
       await assert.rejects(orders.get('ada-1').run({ ...input, card: 'declined' }), cancelled);
     },
-    { entities },
+    options,
   );
   assert.equal(charge.mock.callCount(), 1);
   assert.equal(refund.mock.callCount(), 0);
@@ -68,7 +67,7 @@ test('an order is stuck at its payment while the provider is down, and a retry r
       await ref.tell.shipped();
       assert.equal(await ref.result(), 'ada-1 is on its way');
     },
-    { entities },
+    options,
   );
 });
 
@@ -87,7 +86,7 @@ test('cancelling a stuck order refunds a charge whose reply was lost', async (t)
       await ref.cancel('given up');
       await assert.rejects(ref.result(), /given up/);
     },
-    { entities },
+    options,
   );
   assert.equal(refund.mock.callCount(), 1);
 });

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import { ClusterManager } from '@actor/cluster';
 import { reliable, withHeaders } from '@actor/core';
 import { gateway } from '@actor/gateway';
-import { type App, createApp } from 'example-tickets/dist/app.js';
+import type { App } from 'example-tickets/dist/app.js';
 import { PurchaseRun, Show, showIds } from 'example-tickets/dist/protocol.js';
 import { freePorts } from '../../../testing/free-port.mjs';
 import { pollUntil } from '../poll.ts';
@@ -14,6 +14,7 @@ import { loadPlugins, type PluginOptions } from '../request/plugins.ts';
 import { showIdOf, showsMax } from '../tickets/halls.ts';
 import type { DatabaseServer } from '../workflow/costs.ts';
 import { buyers, type Order, type Shop, walletCents } from './shop.ts';
+import { hostShop } from '../tickets/shop.ts';
 
 for (let number = 0; number < showsMax; number += 1) showIds.add(showIdOf(number));
 
@@ -51,7 +52,7 @@ async function startNode(options: PluginOptions) {
     rebalanceMinLoad: Infinity,
     ...config,
   });
-  const app = createApp(cluster, { store });
+  const app = hostShop(cluster, { store });
   await cluster.start();
   const hasFairShare = (): boolean =>
     cluster.inspect().shards.every(({ owned, total = Infinity }) => owned >= Math.floor(total / 3));

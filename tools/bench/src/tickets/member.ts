@@ -8,11 +8,11 @@ import { postgres } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
 import { lmdbReplica } from '@actor/storage-lmdb';
 import { tcp } from '@actor/transport-tcp';
-import { createApp } from 'example-tickets/dist/app.js';
 import { createGateway } from 'example-tickets/dist/gateway.js';
 import { showIds } from 'example-tickets/dist/protocol.js';
 import { serve } from '../child.ts';
 import { showIdOf, showsMax } from './halls.ts';
+import { hostShop } from './shop.ts';
 
 interface MemberOptions {
   readonly port: number;
@@ -59,7 +59,7 @@ async function start(options: MemberOptions): Promise<() => MemberStatus> {
     metrics,
     ...plugins,
   });
-  const [web, server] = [createGateway(createApp(cluster, { store })), createServer()];
+  const [web, server] = [createGateway(hostShop(cluster, { store })), createServer()];
   web.attach(server);
   await cluster.open(web);
   await cluster.start();

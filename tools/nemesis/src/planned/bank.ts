@@ -1,7 +1,7 @@
 // The application of a planned run: accounts and their routes. This file runs inside the generated project.
 import { randomBytes } from 'node:crypto';
 import type { ClusterManager } from '@actor/cluster';
-import { ask, durable, message, protocol, reliable, type StateStoreFactory, tell } from '@actor/core';
+import { ask, durable, message, protocol, reliable, tell } from '@actor/core';
 import type { Balance, Payment } from '../checks/books.ts';
 
 /** The versions of the application's code. Each one includes the change before it. */
@@ -55,11 +55,10 @@ const accountOf = (build: Build) =>
     },
   });
 
-/** Hosts the accounts, and returns the handler of each route. */
-export function hostBank(cluster: ClusterManager, options: { store: StateStoreFactory }, build: Build) {
+/** Hosts the accounts on an application's node, and returns the handler of each route. */
+export function hostBank(cluster: ClusterManager, build: Build) {
   const fields = ({ branch, calls }: typeof initial) => ({ branch, calls });
   const accounts = cluster.entities(accountOf(build), {
-    ...options,
     ...(build === 'indexed' && { index: { fields, lists: [['branch'] as const] } }),
   });
   const get = (id: number) => accounts.get(`${id}`);

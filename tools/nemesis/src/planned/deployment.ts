@@ -91,7 +91,7 @@ export class Deployment {
   /** Removes the oldest node, because Raft must then replace a voter. */
   async removeNode(): Promise<void> {
     const machine = this.#oldest;
-    if (this.#database === undefined) await machine.run('ops.js', 'leave', machine.name);
+    if (this.#database === undefined) await machine.run('leave', machine.name);
     await this.#stopAndWipe(machine);
     this.#machines.shift();
   }
@@ -104,13 +104,13 @@ export class Deployment {
   async backUp(): Promise<void> {
     if (this.#database)
       return this.#database.runClient('pg_dump', 'postgres', ['--format=custom', '--file=bank.dump']);
-    await this.#oldest.run('ops.js', 'backup', 'bank.backup');
-    await this.#oldest.run('dist/scripts/restore.js', '--verify', 'bank.backup');
+    await this.#oldest.run('backup', 'bank.backup');
+    await this.#oldest.run('restore', '--verify', 'bank.backup');
   }
 
   async export(): Promise<void> {
     await rm(this.exportFile, { force: true });
-    await this.#oldest.run('ops.js', 'export', this.exportFile);
+    await this.#oldest.run('export', this.exportFile);
   }
 
   /** Freezes a node for longer than a call's timeout and a lease on Raft. */
@@ -128,7 +128,7 @@ export class Deployment {
       await this.#database.query(`create database restored template template0 encoding 'UTF8'`);
       await this.#database.runClient('pg_restore', 'restored', ['--exit-on-error', 'bank.dump']);
       await this.#database.query('select actor.restored()', 'restored');
-    } else await machine.run('dist/scripts/restore.js', 'bank.backup');
+    } else await machine.run('restore', 'bank.backup');
     await machine.start({ ...this.#sharedEnv('restored'), ACTOR_START_PAUSED: '1' });
   }
 

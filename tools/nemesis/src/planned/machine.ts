@@ -13,6 +13,7 @@ import type { Vitals } from './vitals.ts';
 export const stepTimeoutMs = 600_000;
 /** The time that the manual tells a supervisor to allow. */
 const shutdownTimeoutMs = 30_000;
+const commandFile = 'node_modules/@actor/serve/dist/cli/main.js';
 
 export interface MachineContext {
   readonly projectDir: string;
@@ -99,14 +100,14 @@ export class Machine {
       .catch(() => false);
   }
 
-  /** Runs one of the project's scripts, and rejects if it fails. */
+  /** Runs the `actor` command in the project, and rejects if it fails. */
   async run(...args: string[]): Promise<void> {
     const { projectDir: cwd, meter, signal } = this.#context;
     const options = { cwd, env: this.env, signal, timeout: stepTimeoutMs };
     meter.note('command', {
       node: this.name,
       args,
-      ...(await promisify(execFile)(process.execPath, args, options)),
+      ...(await promisify(execFile)(process.execPath, [commandFile, ...args], options)),
     });
   }
 }

@@ -1,5 +1,5 @@
-// Renders the template of `@actor/create`, and builds it. Only its routes are replaced, so its settings, its
-// startup, its shutdown and its scripts are the ones that users get.
+// Renders the template of `@actor/create`, and builds it. It gets the bank, its routes and a report of the metrics. Its
+// settings, its startup, its shutdown and its commands are the ones that users get.
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -8,18 +8,22 @@ import { bundle } from '../cluster/bundle.ts';
 
 const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
 
-const routes = `
-import { Hono } from 'hono';
+const app = `
+import { prometheus } from '@actor/ops';
 import { hostBank } from ${JSON.stringify(pathOf('bank.js'))};
 import { reportVitals } from ${JSON.stringify(pathOf('vitals.js'))};
-import { entityOptions } from './entity-options.ts';
-import { cluster, metrics, storage } from './node.ts';
+import { app as shop } from './shop.ts';
 
-export function routes() {
-  reportVitals(() => metrics.text());
-  const bank = hostBank(cluster, { ...entityOptions, ...storage }, process.env.BUILD);
-  return new Hono().post('/:route', async (c) => c.json(await bank[c.req.param('route')](await c.req.json())));
-}`;
+export const metrics = prometheus();
+reportVitals(() => metrics.text());
+
+export const app = (cluster, ...rest) => ({ ...shop(cluster, ...rest), bank: hostBank(cluster, process.env.BUILD) });`;
+
+const routes = `
+import { Hono } from 'hono';
+
+export const routes = ({ bank }) =>
+  new Hono().post('/:route', async (c) => c.json(await bank[c.req.param('route')](await c.req.json())));`;
 
 export async function generateProject(dir: string, hasDatabase: boolean): Promise<void> {
   const renderer = new URL('../../../../packages/create/dist/template.js', import.meta.url).href;
@@ -31,13 +35,19 @@ export async function generateProject(dir: string, hasDatabase: boolean): Promis
     conditions: { postgres: hasDatabase, web: false, workflow: false, pnpm: false, tarballs: false },
     values: { name: 'bank', npm: 'npm', ...Object.fromEntries(secrets) },
   });
-  files.set('package.json', '{ "type": "module" }').set('src/routes.ts', routes);
+  files.set('package.json', '{ "type": "module" }').set('src/shop.ts', files.get('src/app.ts') ?? '');
+  files.set('src/app.ts', app).set('src/routes.ts', routes);
+  const [before, after] = files.get('src/main.ts')?.split('serve(app, {') ?? [];
+  if (after === undefined) throw new Error("The template's main.ts doesn't call serve(app, { … }).");
+  files.set(
+    'src/main.ts',
+    `${before}serve(app, { config: { metrics },${after}import { metrics } from './app.ts';`,
+  );
   for (const [path, text] of files) {
     mkdirSync(dirname(join(dir, path)), { recursive: true });
     writeFileSync(join(dir, path), text);
   }
   // The tests of the manual have the project's dependencies, which saves an install. This tool adds `pg`.
   symlinkSync(pathOf('../../../readme/node_modules'), join(dir, 'node_modules'));
-  for (const name of ['main', 'env', ...(hasDatabase ? [] : ['scripts/restore'])])
-    await bundle(join(dir, `src/${name}.ts`), join(dir, `dist/${name}.js`));
+  await bundle(join(dir, 'src/main.ts'), join(dir, 'dist/main.js'));
 }
