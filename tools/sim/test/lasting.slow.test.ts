@@ -45,10 +45,10 @@ test('the leadership of two nodes stays in place over a lossy link, so that one 
   expect((await simulateLasting({ simulation: 'lasting', seed: 8_019, size })).failure).toBeUndefined();
 });
 
-/** Starts two nodes whose consensus is in the database. */
-async function startPair() {
+/** Starts nodes whose consensus is in the database. */
+async function startNodes(nodes: number) {
   const simulation = new Simulation({ seed: 1 });
-  const plan = drawPlan(simulation.random('plan'), { backend: 'database', fault: 'broken-peer', nodes: 2 });
+  const plan = drawPlan(simulation.random('plan'), { backend: 'database', fault: 'broken-peer', nodes });
   const lines: string[] = [];
   const observer = { onSingletonAct() {}, onReplaced() {}, onLog: (line: string) => void lines.push(line) };
   const deployment = new Deployment(simulation, plan, observer);
@@ -59,7 +59,7 @@ async function startPair() {
 }
 
 test('the follower of two nodes doesn’t take the leader’s crash for a broken link', async () => {
-  const { simulation, deployment, lines, leader, follower } = await startPair();
+  const { simulation, deployment, lines, leader, follower } = await startNodes(2);
   deployment.network.isolate(leader);
   simulation.kill(leader);
   await simulation.advance(30_000);
@@ -68,7 +68,7 @@ test('the follower of two nodes doesn’t take the leader’s crash for a broken
 });
 
 test('the leader of two nodes keeps its incarnation when their link returns', async () => {
-  const { simulation, deployment, lines, leader, follower } = await startPair();
+  const { simulation, deployment, lines, leader, follower } = await startNodes(2);
   // The membership by itself would keep the node with the lower id.
   expect(follower.name < leader).toBe(true);
   const heal = deployment.network.partition([leader], [follower.name]);
@@ -76,10 +76,24 @@ test('the leader of two nodes keeps its incarnation when their link returns', as
   heal();
   await simulation.runUntil(() => follower.cluster.health().ready, { withinMs: 60_000 });
   expect(lines.filter((line) => line.startsWith(leader) && line.includes('rejoining'))).toEqual([]);
+  expect(lines).toContainEqual(expect.stringContaining(`${follower.name} warn: declared-dead`));
+});
+
+test('a node that has given up doesn’t rejoin because the leader of a larger cluster leaves', async () => {
+  const { simulation, deployment, lines, leader, follower } = await startNodes(4);
+  deployment.database.faultyLinks.set(follower.name, () => ({ requestMs: 350, responseMs: 350 }));
+  follower.journals
+    .get('first')
+    .ask.add(1)
+    .catch(() => {});
+  await simulation.runUntil(() => follower.cluster.inspect().ownership?.isWithdrawn === true);
+  await simulation.settle(deployment.nodes.find(({ name }) => name === leader)!.cluster.stop());
+  await simulation.advance(10_000);
+  expect(lines.filter((line) => line.includes('rejoining'))).toEqual([]);
 });
 
 test('a follower that is cut off from the leader is not ready, although it is the only host of a type', async () => {
-  const { simulation, deployment, leader, follower } = await startPair();
+  const { simulation, deployment, leader, follower } = await startNodes(2);
   follower.cluster.entities(actor(protocol('printer', { print: tell() }), { on: { print() {} } }), {
     shards: 1,
   });

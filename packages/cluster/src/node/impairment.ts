@@ -69,7 +69,7 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
     logWaitMs: () => consensus.logWaitMs?.() ?? 0,
     onImpaired: ({ code, description, evidence }) => {
       consensus.setImpaired?.(true);
-      yieldToLeader();
+      if (code === 'ACTOR_NO_ROUTE' && consensus.nodes().length === 2) yieldToLeader();
       const why = `The node ${nodeId} runs no entities, because ${description}. ${evidence} It resumes once that has ended.`;
       if (!ownership.withdraw(new ActorError(code, why, { outcome: 'none' }))) return;
       withdrawals.add(1);
@@ -110,7 +110,9 @@ export const describeImpairment = ({ description, evidence }: Problem): string =
 
 /** Returns the health warning of an impaired node that has not withdrawn. */
 export const impairmentWarning = (problem: Problem, probeTimeoutMs: number): string =>
-  `${describeImpairment(problem)} It keeps any entities, because ${probeTimeoutMs === Infinity ? 'probeTimeoutMs is Infinity' : 'too few other nodes can run them'}.`;
+  probeTimeoutMs === Infinity
+    ? `${describeImpairment(problem)} It doesn't give up, because probeTimeoutMs is Infinity.`
+    : `${describeImpairment(problem)} It keeps any entities, because too few other nodes can run them.`;
 
 export const sharedOutageWarning = (cause: ActorError | undefined): string =>
   `No node can run entities, singletons or locks, because the database of the consensus is unavailable.${cause ? ` ${cause.message}` : ''}`;
