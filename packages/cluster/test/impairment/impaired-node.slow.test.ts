@@ -1,29 +1,16 @@
 // Tests which node gives up its work under a lasting fault, and that none does if no other node can do better.
 
-import {
-  actor,
-  ActorError,
-  ask,
-  memoryStateStore,
-  type Metrics,
-  protocol,
-  type StateStore,
-  type StateStoreFactory,
-} from '@actor/core';
+import { actor, ask, protocol } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';
 import { counter, failuresOfCalls, startCounters } from '../replicated-store/counters.ts';
-import { LogRecorder, World } from '../world.ts';
+import { ImpairmentWorld, refuse, sharedDatabase } from './impairment-world.ts';
 
-const printer = actor(protocol('printer', { ping: ask<void, string>() }), { on: { ping: () => 'pong' } });
-
-let world: World;
-beforeEach(() => (world = new World()));
+let world: ImpairmentWorld;
+beforeEach(() => (world = new ImpairmentWorld()));
 afterEach(() => world.stop());
 
-const unready = (): string =>
-  [...world.seats.keys()].filter((name) => !world.node(name).health().ready).join('');
 const groupsSeenBy = (name: string) => world.node(name).inspect().groups;
 const without = (names: string, ...others: readonly (string | undefined)[]): string =>
   [...names].filter((name) => !others.includes(name)).join('');
@@ -34,52 +21,13 @@ function delay(name: string, delayMinMs: number): void {
   for (const side of ['to', 'from']) world.network.setDelay({ delayMinMs, delayMeanMs: 1 }, { [side]: name });
 }
 
-/** Makes calls through all nodes, and returns the nodes that were unready at any time. */
-async function unreadyUnderLoad(names: string, seconds: number): Promise<string> {
-  const seen = new Set<string>();
-  let isDone = false;
-  const sample = (): void => {
-    for (const name of unready()) seen.add(name);
-    if (!isDone) world.simulation.after(100, sample);
-  };
-  sample();
-  await failuresOfCalls(world, names, seconds * 1_000);
-  isDone = true;
-  return [...seen].sort().join('');
-}
-
-/** Starts three nodes that share a database. `travel` runs before each load, read and write of a node. */
-async function startWithDatabase(travel: (name: string) => Promise<void> | void): Promise<void> {
-  await startCounters(world, 'abc', undefined, sharedDatabase(travel));
-}
-
-function sharedDatabase(travel: (name: string) => Promise<void> | void): (name: string) => StateStoreFactory {
-  const database = Object.assign(memoryStateStore()(), { scope: 'cluster', stop: () => Promise.resolve() });
-  const connect = (name: string): StateStore =>
-    new Proxy(database, {
-      get(_, key) {
-        const member = Reflect.get(database, key) as unknown;
-        if (typeof member !== 'function') return member;
-        if (!['load', 'read', 'save', 'append'].includes(String(key)))
-          return member.bind(database) as unknown;
-        return async (...given: unknown[]) => {
-          await travel(name);
-          return member.apply(database, given) as unknown;
-        };
-      },
-    });
-  return (name) => () => connect(name);
-}
-
-function refuse(): never {
-  throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'The database refused the connection.');
-}
+const printer = actor(protocol('printer', { ping: ask<void, string>() }), { on: { ping: () => 'pong' } });
 
 test('of two followers that can’t reach each other, one gives up, names the other, and returns afterwards', async () => {
   await startCounters(world, 'abcde');
   const [one = '', other = ''] = followersOf('abcde');
   const heal = world.network.partition([one], [other]);
-  const away = await unreadyUnderLoad('abcde', 12);
+  const away = await world.unreadyUnderLoad('abcde', 12);
   expect(away).toBeOneOf([one, other]);
   expect(world.node(away).health().reasons).toEqual([
     expect.stringContaining(`its messages to the node ${without(one + other, away)} are lost or late`),
@@ -88,7 +36,7 @@ test('of two followers that can’t reach each other, one gives up, names the ot
   expect(await failuresOfCalls(world, without('abcde', away), 4_000)).toEqual([]);
   heal();
   await world.simulation.advance(40_000);
-  expect([unready(), world.node(away).inspect().shards[0]?.owned]).toEqual(['', 1]);
+  expect([world.unready(), world.node(away).inspect().shards[0]?.owned]).toEqual(['', 1]);
   expect(await failuresOfCalls(world, 'abcde', 2_000)).toEqual([]);
 });
 
@@ -97,35 +45,23 @@ test('a node that has given up stays away while its link still loses a few frame
   const [one = '', other = ''] = followersOf('abcd');
   const lose = (lossRate: number): void => world.network.set({ lossRate }, { from: one, to: other });
   lose(0.7);
-  await world.simulation.runUntil(() => unready() !== '');
-  const away = unready();
+  await world.simulation.runUntil(() => world.unready() !== '');
+  const away = world.unready();
   lose(0.04);
   for (let second = 0; second < 40; second += 1) {
     await world.simulation.advance(1_000);
-    expect(unready()).toBe(away);
+    expect(world.unready()).toBe(away);
   }
 });
-
-/** Blocks the event loop of each node for `turnMs` at a time, until the returned function is called. */
-function keepBusy(names: string, turnMs: number): () => void {
-  let isBusy = true;
-  const block = (): void => {
-    if (!isBusy) return;
-    for (const name of names) world.simulation.pause(name, turnMs);
-    world.simulation.after(turnMs + 0.5, block);
-  };
-  block();
-  return () => (isBusy = false);
-}
 
 test('an idle broken link is also found by nodes whose event loops are busy', async () => {
   await startCounters(world, 'abcd');
   const [one = '', other = ''] = followersOf('abcd');
-  const stop = keepBusy(one + other, 20);
+  const stop = world.keepBusy(one + other, 20);
   world.network.partition([one], [other]);
   await world.simulation.advance(14_000);
   stop();
-  expect(unready()).toBeOneOf([one, other]);
+  expect(world.unready()).toBeOneOf([one, other]);
 });
 
 test('a broken link is found before any call needs it', async () => {
@@ -133,7 +69,7 @@ test('a broken link is found before any call needs it', async () => {
   const [one = '', other = ''] = followersOf('abcd');
   world.network.partition([one], [other]);
   await world.simulation.advance(12_000);
-  expect(unready()).toBeOneOf([one, other]);
+  expect(world.unready()).toBeOneOf([one, other]);
 });
 
 test('the node that is the end of two broken links gives up alone, although it is the oldest host', async () => {
@@ -145,7 +81,7 @@ test('the node that is the end of two broken links gives up alone, although it i
       .ownership?.hosts.map(({ nodeId }) => nodeId) ?? [];
   const [oldest = '', ...others] = hosts.filter((name) => followersOf('abcde').includes(name));
   world.network.partition([oldest], others.slice(0, 2));
-  expect(await unreadyUnderLoad('abcde', 12)).toBe(oldest);
+  expect(await world.unreadyUnderLoad('abcde', 12)).toBe(oldest);
 });
 
 test.each([0, 1])(
@@ -157,7 +93,7 @@ test.each([0, 1])(
     world.node(needed).entities(printer, { shards: 1 });
     await world.simulation.advance(500);
     world.network.partition([needed], [other]);
-    expect(await unreadyUnderLoad('abcde', 12)).toBe(other);
+    expect(await world.unreadyUnderLoad('abcde', 12)).toBe(other);
   },
 );
 
@@ -169,7 +105,7 @@ test('of the only two hosts, one gives up if both reach the leader but not each 
     world.node(name).entities(counter, { store: replicatedState(), shards: 6 });
   await world.simulation.advance(3_000);
   world.network.partition([one], [other]);
-  const away = await unreadyUnderLoad(one + other, 10);
+  const away = await world.unreadyUnderLoad(one + other, 10);
   expect(away).toBeOneOf([one, other]);
   expect(await failuresOfCalls(world, without(one + other, away), 2_000)).toEqual([]);
 });
@@ -179,7 +115,7 @@ test('a leader whose links are all slow gives up its leadership and its vote, an
   const slow = groupsSeenBy('a')[0]?.leader ?? '';
   const others = without('abcd', slow);
   delay(slow, 750);
-  expect(await unreadyUnderLoad(others, 15)).toBe(slow);
+  expect(await world.unreadyUnderLoad(others, 15)).toBe(slow);
   expect(groupsSeenBy(others.charAt(0)).map(({ voters }) => voters.join(''))).toEqual([others, others]);
   expect(await failuresOfCalls(world, others, 2_000)).toEqual([]);
 });
@@ -188,7 +124,7 @@ test('no follower gives up because the links of the store’s leader lose a few 
   await startCounters(world, 'abcd');
   const leader = groupsSeenBy('a').at(-1)?.leader ?? '';
   for (const side of ['to', 'from']) world.network.set({ lossRate: 0.01 }, { [side]: leader });
-  expect(without(await unreadyUnderLoad('abcd', 40), leader)).toBe('');
+  expect(without(await world.unreadyUnderLoad('abcd', 40), leader)).toBe('');
 });
 
 test('a voter whose disk is slow leaves its vote to an observer, so that the cluster survives a crash', async () => {
@@ -207,223 +143,43 @@ test('a far node keeps its entities if its probeTimeoutMs allows for the distanc
   const far = followersOf('abc').charAt(0);
   world.node(far).reconfigure({ probeTimeoutMs: 2_000 });
   delay(far, 300);
-  expect(await unreadyUnderLoad('abc', 15)).toBe('');
+  expect(await world.unreadyUnderLoad('abc', 15)).toBe('');
   world.node(far).reconfigure({ probeTimeoutMs: 500 });
-  expect(await unreadyUnderLoad('abc', 15)).toBe(far);
+  expect(await world.unreadyUnderLoad('abc', 15)).toBe(far);
 });
 
 test('a node that alone can’t reach the database gives up, and names the store', async () => {
   let cutOff = '';
-  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
+  await world.startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
   cutOff = 'b';
-  expect(await unreadyUnderLoad('abc', 8)).toBe('b');
+  expect(await world.unreadyUnderLoad('abc', 8)).toBe('b');
   expect(world.node('b').health().reasons).toEqual([
     expect.stringContaining('its calls to the store of "counter" fail or are late'),
   ]);
   expect(await failuresOfCalls(world, 'ac', 2_000)).toEqual([]);
 });
 
-test('health and the log give the probe’s error or time, and the times of the witnesses', async () => {
-  let travel = (): Promise<void> | void => {};
-  const log = new LogRecorder();
-  const storeOf = sharedDatabase((name) => (name === 'b' ? travel() : undefined));
-  await startCounters(world, 'abc', () => ({ logger: log.logger }), storeOf);
-  travel = refuse;
-  await unreadyUnderLoad('abc', 8);
-  const evidence = (result: string): unknown =>
-    expect.stringMatching(
-      `Its probe of "store counter" ${result}, while [ac] took \\d+ ms, [ac] took \\d+ ms`,
-    );
-  expect(world.node('b').health().reasons).toEqual([evidence('failed with ".*refused the connection."')]);
-  expect(log.lines.map(({ fields }) => fields)).toContainEqual(
-    expect.objectContaining({ evidence: evidence('failed with ".*refused the connection."') }),
-  );
-  travel = () => pause(world.seat('b').runtime, 700);
-  await world.simulation.advance(2_000);
-  expect(world.node('b').health().reasons).toEqual([evidence('got no reply in 500 ms')]);
-});
-
-test('a gauge is 1 while the node has given up', async () => {
-  let [cutOff, withdrawn, update] = ['', NaN, (): void => {}];
-  const metrics: Metrics = {
-    counter: () => ({ add() {} }),
-    histogram: () => ({ record() {} }),
-    gauge: (name) => ({ set: (value) => void (name === 'actor_withdrawn' && (withdrawn = value)) }),
-    beforeRead(listener) {
-      const before = update;
-      update = () => [before, listener].forEach((one) => one());
-      return () => {};
-    },
-  };
-  const read = (): number => (update(), withdrawn);
-  const storeOf = sharedDatabase((name) => (name === cutOff ? refuse() : undefined));
-  await startCounters(world, 'abc', (name) => (name === 'b' ? { metrics } : {}), storeOf);
-  expect(read()).toBe(0);
-  cutOff = 'b';
-  await unreadyUnderLoad('abc', 6);
-  expect(read()).toBe(1);
-});
-
-test('probeTimeoutMs: Infinity brings a node back at once, and keeps it until the option is set back', async () => {
-  let cutOff = '';
-  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
-  cutOff = 'b';
-  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
-  world.node('b').reconfigure({ probeTimeoutMs: Infinity });
-  expect(unready()).toBe('');
-  expect(await unreadyUnderLoad('abc', 10)).toBe('');
-  expect(world.node('b').inspect().shards[0]?.owned).toBe(2);
-  expect(world.node('b').health().warnings).toContainEqual(
-    expect.stringContaining('because probeTimeoutMs is Infinity'),
-  );
-  world.node('b').reconfigure({ probeTimeoutMs: 500 });
-  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
-});
-
-test('a long probeTimeoutMs has no effect once it is set back', async () => {
-  let cutOff = '';
-  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
-  for (const probeTimeoutMs of [600_000, 500]) {
-    world.node('b').reconfigure({ probeTimeoutMs });
-    await world.simulation.advance(1_000);
-  }
-  cutOff = 'b';
-  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
-});
-
-test('nodes that never give up are still the witnesses of others', async () => {
-  let cutOff = '';
-  const storeOf = sharedDatabase((name) => (name === cutOff ? refuse() : undefined));
-  await startCounters(world, 'abc', (name) => (name === 'b' ? {} : { probeTimeoutMs: Infinity }), storeOf);
-  cutOff = 'b';
-  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
-});
-
-/** Starts the nodes `a` and `b`, which share a database. */
-async function startTwo(travel: (name: string) => Promise<void> | void = () => {}): Promise<void> {
-  const config = { joinAddresses: ['a.test:1', 'b.test:1'], bootstrapExpect: 2 };
-  await startCounters(world, 'ab', () => config, sharedDatabase(travel));
-}
-
-test('the broken one of two nodes stays away until its own probes pass', async () => {
-  let cutOff = '';
-  await startTwo((name) => (name === cutOff ? refuse() : undefined));
-  cutOff = 'b';
-  expect(await unreadyUnderLoad('ab', 6)).toBe('b');
-  for (let second = 0; second < 45; second += 1) {
-    await world.simulation.advance(1_000);
-    expect(unready()).toBe('b');
-  }
-  cutOff = '';
-  await world.simulation.advance(31_000);
-  expect(unready()).toBe('');
-});
-
-test('a node that has given up stays away while its witnesses have nothing to say', async () => {
-  let cutOff = '';
-  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
-  cutOff = 'b';
-  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
-  await world.simulation.advance(12_000);
-  // With such long rounds, the witnesses have no recent probes.
-  for (const name of 'ac') world.node(name).reconfigure({ probeTimeoutMs: 600_000 });
-  await world.simulation.advance(45_000);
-  expect(unready()).toBe('b');
-});
-
-test('a node that has given up returns if the database fails for all nodes', async () => {
-  let cutOff = '';
-  await startWithDatabase((name) => (cutOff.includes(name) ? refuse() : undefined));
-  cutOff = 'b';
-  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
-  cutOff = 'abc';
-  await world.simulation.advance(32_000);
-  expect(unready()).toBe('');
-  cutOff = '';
-});
-
-test('the follower of two nodes keeps its entities while the leader’s event loop is busy', async () => {
-  const config = {
-    joinAddresses: ['a.test:1', 'b.test:1'],
-    bootstrapExpect: 2,
-    leaseMs: 10_000,
-    electionTimeoutMs: 2_000,
-  };
-  await startCounters(
-    world,
-    'ab',
-    () => config,
-    sharedDatabase(() => {}),
-  );
-  const stop = keepBusy(groupsSeenBy('a')[0]?.leader ?? '', 700);
-  expect(await unreadyUnderLoad('ab', 30)).toBe('');
-  stop();
-});
-
-test('the broken one of two nodes stays away although the other’s store is late now and then', async () => {
-  let cutOff = '';
-  await startTwo(async (name) => {
-    if (name === cutOff) refuse();
-    if (unready() !== '' && world.simulation.nowMs % 8_000 < 500) await pause(world.seat(name).runtime, 600);
-  });
-  cutOff = 'b';
-  expect(await unreadyUnderLoad('ab', 6)).toBe('b');
-  await world.simulation.advance(45_000);
-  expect(unready()).toBe('b');
-  cutOff = '';
-});
-
-test('a node without its database gives up although one witness is only just on time', async () => {
-  let isFaulty = false;
-  await startWithDatabase(async (name) => {
-    if (isFaulty && name === 'b') refuse();
-    if (isFaulty && name === 'c') await pause(world.seat(name).runtime, 300);
-  });
-  isFaulty = true;
-  expect(await unreadyUnderLoad('abc', 8)).toBe('b');
-  isFaulty = false;
-});
-
-test('a node without its database doesn’t wait for a newer one that is late now and then', async () => {
-  let [broken, late] = ['', ''];
-  const storeOf = sharedDatabase(async (name) => {
-    if (name === broken) refuse();
-    if (name === late && world.simulation.nowMs % 3_000 < 500) await pause(world.seat(name).runtime, 600);
-  });
-  await startCounters(world, 'abcde', () => ({ leaseMs: 10_000 }), storeOf);
-  const hosts =
-    world
-      .node('a')
-      .inspect()
-      .ownership?.hosts.map(({ nodeId }) => nodeId) ?? [];
-  late = hosts.at(-1) ?? '';
-  await failuresOfCalls(world, 'abcde', 6_000);
-  broken = hosts[0] ?? '';
-  expect(await unreadyUnderLoad('abcde', 12)).toBe(broken);
-  [broken, late] = ['', ''];
-});
-
 test('a node that alone can’t reach the database gives up although all Raft logs are slow', async () => {
   let cutOff = '';
-  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
+  await world.startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
   for (const disk of world.disks.values()) disk.faults.slow(400);
   cutOff = 'b';
   const keepWriting = async (): Promise<void> => {
     while (cutOff !== '') await (await world.node('a').lock('busy')).release();
   };
   keepWriting().catch(() => {});
-  expect(await unreadyUnderLoad('abc', 12)).toBe('b');
+  expect(await world.unreadyUnderLoad('abc', 12)).toBe('b');
   cutOff = '';
 });
 
 test('a node gives up if every twelfth of its store calls is late, although the others are quick', async () => {
   let [lossy, calls] = ['', 0];
-  await startWithDatabase(async (name) => {
+  await world.startWithDatabase(async (name) => {
     const runtime = world.seats.get(name)?.runtime;
     if (name === lossy && runtime !== undefined && (calls += 1) % 12 === 0) await pause(runtime, 900);
   });
   lossy = 'b';
-  expect(await unreadyUnderLoad('abc', 10)).toBe('b');
+  expect(await world.unreadyUnderLoad('abc', 10)).toBe('b');
 });
 
 test('a node compares its store with that of a host of the same type, however many other hosts there are', async () => {
@@ -440,13 +196,13 @@ test('a node compares its store with that of a host of the same type, however ma
     world.node(name).entities(counter, { store: storeOf(name), shards: 6 });
   await world.simulation.advance(1_000);
   cutOff = newest;
-  expect(await unreadyUnderLoad(oldest, 5)).toBe(newest);
+  expect(await world.unreadyUnderLoad(oldest, 5)).toBe(newest);
 });
 
 test('a probe that was lost in an outage for all nodes doesn’t count once the database is back', async () => {
   let outage: Promise<void> | undefined;
   // The failover resets the connections of the other nodes, but those of `b` only time out.
-  await startWithDatabase((name) =>
+  await world.startWithDatabase((name) =>
     outage?.then((): Promise<void> => (name === 'b' ? new Promise<void>(() => {}) : refuse())),
   );
   outage = new Promise((resolve) =>
@@ -455,34 +211,34 @@ test('a probe that was lost in an outage for all nodes doesn’t count once the 
       resolve();
     }),
   );
-  expect(await unreadyUnderLoad('abc', 12)).toBe('');
+  expect(await world.unreadyUnderLoad('abc', 12)).toBe('');
 });
 
 test('a node that has given up returns for a new entity type that no other node hosts', async () => {
   let cutOff = '';
-  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
+  await world.startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
   cutOff = 'b';
-  expect(await unreadyUnderLoad('abc', 6)).toBe('b');
+  expect(await world.unreadyUnderLoad('abc', 6)).toBe('b');
   const printers = world.node('b').entities(printer, { shards: 1 });
   expect(await world.simulation.settle(printers.get('1').ask.ping())).toBe('pong');
 });
 
 test('a node whose store calls were lost for two seconds is back within half a minute', async () => {
   let cutOff = '';
-  await startWithDatabase((name) => (name === cutOff ? new Promise(() => {}) : undefined));
+  await world.startWithDatabase((name) => (name === cutOff ? new Promise(() => {}) : undefined));
   cutOff = 'b';
   world.simulation.after(2_000, () => (cutOff = ''));
   await failuresOfCalls(world, 'abc', 8_000);
   await world.simulation.advance(20_000);
-  expect(unready()).toBe('');
+  expect(world.unready()).toBe('');
 });
 
 test('an impaired node that must keep its entities stays ready, and warns of what fails', async () => {
   let cutOff = '';
-  await startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
+  await world.startWithDatabase((name) => (name === cutOff ? refuse() : undefined));
   world.node('b').entities(printer, { shards: 1 });
   cutOff = 'b';
-  expect(await unreadyUnderLoad('abc', 8)).toBe('');
+  expect(await world.unreadyUnderLoad('abc', 8)).toBe('');
   expect(world.node('b').health().warnings).toContainEqual(
     expect.stringContaining('impaired, because its calls to the store of "counter"'),
   );
@@ -497,18 +253,18 @@ test.each([
 ] as const)('no node gives up if the database %s for all of them', async (_, drawMs) => {
   let isFaulty = false;
   const random = world.simulation.random('database');
-  await startWithDatabase(async (name) => {
+  await world.startWithDatabase(async (name) => {
     const runtime = world.seats.get(name)?.runtime;
     if (isFaulty && runtime !== undefined) await pause(runtime, drawMs(random.next()));
   });
   isFaulty = true;
-  expect(await unreadyUnderLoad('abc', 40)).toBe('');
+  expect(await world.unreadyUnderLoad('abc', 40)).toBe('');
   isFaulty = false;
 });
 
 test('a node whose event loop is busy keeps its entities, because they would overwhelm the next owner too', async () => {
   let busy = '';
-  await startWithDatabase(async (name) => {
+  await world.startWithDatabase(async (name) => {
     const runtime = world.seats.get(name)?.runtime;
     // A statement takes several turns of the event loop.
     if (name === busy && runtime !== undefined) for (const _ of 'abcd') await pause(runtime, 1);
@@ -520,13 +276,13 @@ test('a node whose event loop is busy keeps its entities, because they would ove
     world.simulation.after(180.5, block);
   };
   block();
-  expect(await unreadyUnderLoad('abc', 15)).toBe('');
+  expect(await world.unreadyUnderLoad('abc', 15)).toBe('');
   busy = '';
 });
 
 test('healthy nodes send no probes to their store', async () => {
   let calls = 0;
-  await startWithDatabase(() => void (calls += 1));
+  await world.startWithDatabase(() => void (calls += 1));
   await failuresOfCalls(world, 'abc', 2_000);
   await world.simulation.advance(5_000);
   calls = 0;
