@@ -165,8 +165,9 @@ export class StoreProof {
     if (verdict === 'copy' || verdict === 'unconfirmed') await this.#refuse(verdict, own, bound);
     if (verdict !== 'unopposed') return true;
     const fields = { entities: type, from: bound, to: own };
-    // Any host that still serves the type runs an earlier release.
-    if (bindings?.servingHosts(type).length && bound.description !== own.description)
+    const hasOlderHost =
+      bindings?.servingHosts(type).some(({ reportsStores }) => reportsStores !== true) === true;
+    if (hasOlderHost && bound.description !== own.description)
       logger.warn(
         fields,
         "a store has a new address, which nodes of an earlier release can't confirm; check that it is not a copy",
