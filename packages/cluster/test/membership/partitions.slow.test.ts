@@ -140,6 +140,17 @@ test('late heartbeats do not keep a member alive after it has declared the large
   expect(a.eventLog).toContain('declared-dead');
 });
 
+test('the larger side doesn’t wait for a member that has declared it dead as if it had stalled', () => {
+  const mesh = Mesh.of('abc');
+  const a = mesh.get('a');
+  for (const id of 'bc') mesh.get(id).protocol.recordLinkChange(a.identity, true);
+  mesh.cut('a', 'bc');
+  while (a.view !== 'a') mesh.run(100);
+  mesh.heal();
+  mesh.run(settings.intervalMs + settings.suspectTimeoutMs + 200);
+  expect(mesh.get('b').view).toBe('bc');
+});
+
 test('a node that one member has declared dead still learns from that member that it has been replaced', () => {
   const mesh = Mesh.of('ab');
   const [a, b] = [mesh.get('a'), mesh.get('b')];

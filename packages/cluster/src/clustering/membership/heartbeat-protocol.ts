@@ -178,8 +178,10 @@ export class HeartbeatProtocol {
   ): void {
     if (this.members.isLive(from)) {
       // A death is final, so a message that an accuser sent before its verdict is no sign of life.
-      if (this.members.isEndedIn(message.members)) this.#accusers.add(from.nodeId);
-      else if (this.#accusers.has(from.nodeId)) return;
+      if (this.members.isEndedIn(message.members)) {
+        this.#accusers.add(from.nodeId);
+        this.#suspicions.recordAccusation(from.nodeId, nowMs);
+      } else if (this.#accusers.has(from.nodeId)) return;
     }
     const isReplaced = known !== undefined && from.incarnation < known.incarnation;
     const isEnded = isReplaced || (known?.incarnation === from.incarnation && isDeadOrLeft(known));

@@ -31,6 +31,14 @@ export class Suspicions {
     this.#suspectedSinceMs.set(nodeId, nowMs);
   }
 
+  /** Records that a suspect has declared this node dead. It is not stalled, so it gets only the shorter timeout from now. */
+  recordAccusation(nodeId: NodeId, nowMs: number): void {
+    const sinceMs = this.#suspectedSinceMs.get(nodeId);
+    const { suspectTimeoutMs, stallTimeoutMs } = this.#options;
+    if (sinceMs !== undefined && this.#connectedIncarnationsByPeer.has(nodeId))
+      this.#suspectedSinceMs.set(nodeId, Math.min(sinceMs, nowMs + suspectTimeoutMs - stallTimeoutMs));
+  }
+
   clear(nodeId: NodeId): void {
     this.#suspectedSinceMs.delete(nodeId);
   }
