@@ -1,6 +1,7 @@
 // The `ctx` object of an actor with views. It reports each access to `state` and `local`, so that the views also follow
 // changes that are made after an `await`, in a stream or in background work. Other actors don't pay for that.
 
+import { bindOnRead } from '../bound-methods.ts';
 import { CellContext } from './cell-context.ts';
 import type { ContextOwner } from './context-owner.ts';
 import type { ContextScope, MessageOrigin } from './message-scope.ts';
@@ -9,6 +10,10 @@ import type { Views } from './views.ts';
 export class ViewedContext extends CellContext {
   readonly #cell: ContextOwner;
   readonly #views: Views;
+
+  static {
+    bindOnRead(this, ['work']);
+  }
 
   constructor(cell: ContextOwner, views: Views, scope?: ContextScope | MessageOrigin, root?: CellContext) {
     super(cell, scope, root);

@@ -1,6 +1,7 @@
 // The members that all contexts of a `durable()` entity share. None of them touches stored data, so they keep working
 // after a handler has ended.
 
+import { bindOnRead } from '../bound-methods.ts';
 import type { CellContext } from '../cell/cell-context.ts';
 import type { EntityHandle } from '../contract/cluster-context.ts';
 import type { DurableBaseContext } from '../contract/durable.ts';
@@ -14,6 +15,10 @@ import type { Logger } from '../runtime/logger.ts';
 
 export abstract class BaseContext implements DurableBaseContext<Messages, unknown> {
   readonly #context: CellContext;
+
+  static {
+    bindOnRead(this, ['now', 'entities', 'publish']);
+  }
 
   /** @param context - the cell's own context, bound to the message */
   constructor(context: CellContext) {

@@ -1,5 +1,6 @@
 // The `ctx` of the streams and the `onStop` hook of a `durable()` entity. It shows only stored data, and can't change it.
 
+import { bindOnRead } from '../bound-methods.ts';
 import type { CellContext } from '../cell/cell-context.ts';
 import { createCollectionReader } from '../cell/staging.ts';
 import type { Collection, CollectionReader } from '../contract/collection.ts';
@@ -16,6 +17,10 @@ export class ReadContext extends BaseContext implements DurableReadContext<Messa
   readonly #context: CellContext;
   readonly #store: TransactionStore;
   #latest: { readonly state: unknown; readonly draft: Draft } | undefined;
+
+  static {
+    bindOnRead(this, ['collection', 'every']);
+  }
 
   /** @param context - the cell's own context, whose state is the stored one */
   constructor(context: CellContext, store: TransactionStore) {

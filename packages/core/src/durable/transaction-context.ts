@@ -1,6 +1,7 @@
 // The `ctx` of one transaction. Each method either stages a change that is stored with the transaction, or adds an output
 // that waits for the commit.
 
+import { bindOnRead } from '../bound-methods.ts';
 import { requireDuration, shown } from '../argument-checks.ts';
 import { isAsync } from '../cell/behaviour.ts';
 import type { CellContext } from '../cell/cell-context.ts';
@@ -43,6 +44,31 @@ export class TransactionContext
   readonly #host: TransactionHost;
   readonly #context: CellContext;
   readonly #transaction: Transaction;
+
+  static {
+    bindOnRead(this, [
+      'copy',
+      'record',
+      'outbox',
+      'collection',
+      'remind',
+      'forget',
+      'deleteAfter',
+      'deleteAt',
+      'reminders',
+      'expiresAt',
+      'delete',
+      'joinCommit',
+      'afterCommit',
+      'publish',
+      'after',
+      'every',
+      'spawn',
+      'stop',
+      'watch',
+      'unwatch',
+    ]);
+  }
 
   constructor(host: TransactionHost, context: CellContext, transaction: Transaction) {
     super(context);
