@@ -113,6 +113,14 @@ export const contents = {
     'ops/prometheus.ts prometheusOptions': '`prometheus()`',
     'otel/tracing.ts tracingOptions': '`tracing()`',
 
+    'patterns/call-every-match.ts callEveryMatchOptions': '`callEveryMatch()`',
+    'patterns/total.ts totalOptions': '`total()`',
+    'patterns/one-at-a-time.ts oneAtATimeOptions': '`oneAtATime()`',
+    'patterns/debounce.ts debounceOptions': '`debounce()`',
+    'patterns/fair-queue.ts fairQueueOptions': '`fairQueue()`',
+    'patterns/mutex.ts mutexOptions': '`mutex()`',
+    'patterns/feed.ts feedOptions': '`feed()`',
+
     'postgres/options.ts postgresOptions': '`postgres()`',
     'postgres/once.ts onceOptions': '`db.once()`',
     'postgres/outbox.ts outboxOptions': '`db.outbox()`',

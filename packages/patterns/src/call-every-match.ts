@@ -1,0 +1,195 @@
+// Hosts a workflow that sends one ask to every entity that matches a query. waves.ts has the workflow's function.
+
+import { Buffer } from 'node:buffer';
+import type { ClusterManager, EntityFinder, Where } from '@actor/cluster';
+import {
+  ActorError,
+  ask,
+  type AskSpec,
+  type HandlerReplyOf,
+  type Messages,
+  type PayloadOf,
+  type Protocol,
+  protocol,
+  view,
+  type ViewSpec,
+} from '@actor/core';
+import { optionRules as rules, optionsError, OptionTable, toTaggedJson } from '@actor/core/plugin';
+import {
+  type AppWorkflowsOptions,
+  type WaitOptions,
+  workflow,
+  WorkflowError,
+  type Workflows,
+  workflows,
+} from '@actor/workflow';
+import type { ManyEntities } from './many-entities.ts';
+import { type Fields, isRange } from './match-check.ts';
+import { checkingSchema, issueOf } from './stored-value.ts';
+import { undoLogEntity } from './undo-log.ts';
+import { type BulkProgress, type Input, noProgress, type Outcome, type Parts, runWaves } from './waves.ts';
+
+/** The options of {@link callEveryMatch}. A run keeps the options with which it has started. */
+export interface CallEveryMatchOptions<Call = string, Undo = string> {
+  /** The name of the workflow. Its runs are stored under this name. */
+  readonly name: string;
+  /** The ask that each matching entity gets. */
+  readonly call: Call;
+  /**
+   * The ask that reverses `call`, with the reply of `call` as its payload. If a run is cancelled, each entity that it
+   * has called gets this ask, unless a field of `where` has changed since that call.
+   * @defaultValue none: cancelling a run only stops it
+   */
+  readonly undo?: Undo | undefined;
+  /**
+   * The number of entities in one wave, up to 100.
+   * @defaultValue 100
+   */
+  readonly waveSize?: number | undefined;
+  /**
+   * The pause between two waves, in milliseconds.
+   * @defaultValue 0
+   */
+  readonly pauseMs?: number | undefined;
+  /**
+   * How many entities may refuse the ask, or `Infinity`. After a wave that exceeds this number, the run is cancelled.
+   * @defaultValue 0
+   */
+  readonly refusalsMax?: number | undefined;
+  /** The options of `workflows()`, such as `onStuck`. A finished run can be undone for its `keepMs`. */
+  readonly runs?: AppWorkflowsOptions | undefined;
+}
+
+const callEveryMatchOptions: OptionTable<CallEveryMatchOptions, 'undo'> = new OptionTable({
+  name: { rule: rules.string, required: true },
+  call: { rule: rules.string, required: true },
+  undo: { rule: rules.string },
+  waveSize: { rule: rules.whole(1, 100), default: 100 },
+  pauseMs: { rule: rules.duration(0), default: 0 },
+  refusalsMax: {
+    rule: rules.that((value) => typeof value === 'number' && value >= 0, 'a number of at least 0'),
+    default: 0,
+  },
+  runs: { rule: rules.object, default: {} },
+});
+
+/** The input of a bulk call: a query of the fields `F`, and the payload of the ask. */
+export type BulkInput<F, P> = { readonly where: Where<F> } & (undefined extends P
+  ? { readonly payload?: P }
+  : { readonly payload: P });
+
+/** The messages of the workflow of a bulk call. */
+export type BulkMessages<F, P> = {
+  run: AskSpec<BulkInput<F, P>, BulkProgress>;
+  progress: ViewSpec<void, BulkProgress, object, false>;
+};
+
+/** The runs of a bulk call. */
+export interface BulkCalls<F, P> extends Workflows<BulkMessages<F, P>> {
+  /** The workflow's protocol, for `run.child`. */
+  readonly protocol: Protocol<BulkMessages<F, P>>;
+  /**
+   * Undoes a run, whether or not it has finished, and resolves when the undo has ended. It is safe to repeat.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID if there is no `undo` option, or the run is not retained.
+   */
+  undo(id: string, options?: WaitOptions): Promise<void>;
+}
+
+/** The names of the asks in `M` that accept the payload `P`. */
+export type AsksAccepting<M, P> = {
+  [K in keyof M & string]: M[K] extends AskSpec<infer Q, unknown, unknown, unknown>
+    ? [P] extends [Q]
+      ? K
+      : never
+    : never;
+}[keyof M & string];
+
+const inputMaxBytes = 10_000;
+
+/**
+ * Hosts a workflow that calls every entity that matches a query, once, in waves. An entity checks the query again in
+ * the transaction of the call, and is skipped if it has changed or was deleted.
+ * @example
+ * const repairs = callEveryMatch(cluster, devices, { name: 'repair', call: 'setAmps' });
+ * await repairs.get('restore-amps').run({ where: { amps: 6 }, payload: 32 });
+ */
+export function callEveryMatch<M extends Messages, F, const Call extends AsksAccepting<M, never>>(
+  cluster: ClusterManager,
+  entities: EntityFinder<F> & Pick<ManyEntities, 'totals'> & { readonly protocol: Protocol<M> },
+  options: CallEveryMatchOptions<Call, AsksAccepting<M, HandlerReplyOf<M[NoInfer<Call>]>>>,
+): BulkCalls<F, PayloadOf<M[Call]>>;
+export function callEveryMatch(
+  cluster: ClusterManager,
+  entities: object,
+  options: CallEveryMatchOptions,
+): object {
+  const { name, runs: hosting, ...settings } = callEveryMatchOptions.read(options);
+  const finder = entities as Parts['finder'] & { readonly protocol: Parts['Target'] };
+  const Target = finder.protocol;
+  requireAsks(Target, { call: settings.call, undo: settings.undo });
+  const schema = checkingSchema<Input>((input) => findInputIssue(input, Target, settings.call));
+  const Self: Parts['Self'] = protocol(name, {
+    run: ask<Input, Outcome>(schema),
+    progress: view<void, BulkProgress>(),
+  });
+  const undoLog = undoLogEntity(`${name}-undo-log`);
+  const { store, stateLoss, where, keepMs = 86_400_000 } = hosting;
+  if (settings.undo !== undefined) cluster.entities(undoLog, { store, stateLoss, where, shards: 4 });
+
+  const runUndoPass = (runId: string, undoId: string, wait: WaitOptions | undefined) =>
+    runs
+      .get(`${runId}/undo-${undoId}`)
+      .run({ undoPass: { undoId, progress: noProgress } }, { timeoutMs: Infinity, ...wait });
+  const parts: Parts = {
+    plan: { ...settings, keepMs },
+    finder,
+    Self,
+    Target,
+    UndoLog: undoLog.protocol,
+    runUndoPass,
+  };
+  const runs = workflows(cluster, workflow(Self, runWaves, { strict: true }), {
+    ...hosting,
+    keepMs,
+    args: () => parts,
+  });
+
+  async function undo(id: string, wait?: WaitOptions): Promise<void> {
+    const reject = (why: string) =>
+      new ActorError('ACTOR_CONFIG_INVALID', `The run "${id}" of "${name}" can't be undone: ${why}.`);
+    if (settings.undo === undefined) throw reject('callEveryMatch() has no undo option');
+    const run = runs.get(id);
+    if ((await run.cancel('undone', wait)).state === 'new')
+      throw reject('it has not started, or is older than keepMs');
+    const outcome = await run.result({ timeoutMs: Infinity, ...wait }).catch((error: unknown) => {
+      if (!(error instanceof WorkflowError && error.code === 'WORKFLOW_CANCELLED')) throw error;
+    });
+    if (outcome === undefined) return;
+    if (outcome.undoId === undefined) throw reject('it has started without the undo option');
+    await runUndoPass(id, outcome.undoId, wait);
+  }
+  return { ...runs, protocol: Self, undo };
+}
+
+function requireAsks(Target: Protocol | undefined, asks: Record<string, string | undefined>): void {
+  if (Target?.methods.has('call-if-match') !== true)
+    throw optionsError([{ path: 'entities', message: 'must be the result of manyEntities()' }]);
+  for (const [path, name] of Object.entries(asks))
+    if (name !== undefined && Target.methods.get(name)?.kind !== 'ask')
+      throw optionsError([{ path, message: `must name an ask of "${Target.name}", not "${name}"` }]);
+}
+
+/** An operator may type the input, and a mistake in it must not widen the query. */
+function findInputIssue(input: unknown, Target: Protocol, call: string): string | undefined {
+  const { where, payload, ...others } = Object(input) as Fields;
+  if (where === undefined && ('callPass' in others || 'undoPass' in others)) return undefined;
+  if (!isRange(where) || Array.isArray(where)) return 'where: expected an object of conditions';
+  const [other] = Object.keys(others);
+  if (other !== undefined) return `${other}: expected only "where" and "payload"`;
+  for (const [name, condition] of Object.entries(where))
+    if (condition === undefined || (isRange(condition) && (condition.from ?? condition.before) === undefined))
+      return `where.${name}: expected a value, null, or a range with "from" or "before"`;
+  if (Buffer.byteLength(toTaggedJson(input)) > inputMaxBytes) return `it exceeds ${inputMaxBytes} bytes`;
+  const issue = issueOf(Target.methods.get(call)?.payload, payload);
+  return issue && `payload: ${issue}`;
+}

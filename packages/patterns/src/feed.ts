@@ -1,0 +1,234 @@
+// An append-only log for each id, which readers follow from a position. The items are numbered without gaps, so a
+// reader either gets every item after its position, or a refusal.
+//
+// A position is `GENERATION-NUMBER`. The generation is random, so a position never fits a later feed with the same id.
+
+import type { ClusterManager, FindableEntities } from '@actor/cluster';
+import {
+  ask,
+  type AskSpec,
+  collection,
+  durable,
+  type DurableContext,
+  type DurableReadContext,
+  live,
+  message,
+  type Protocol,
+  protocol,
+  refuse,
+  type StandardSchema,
+  stream,
+  type StreamSpec,
+  tell,
+  type TellSpec,
+  view,
+  type ViewSpec,
+} from '@actor/core';
+import { optionRules as rules, OptionTable, shown } from '@actor/core/plugin';
+import { deletionsPerWriteMax, type HostOptions, itemKeyOf, randomIdOn } from './hosting.ts';
+import { checkingSchema, readValue, type StoredValue, type Versioned, versionRows } from './stored-value.ts';
+
+/** The options of {@link feed}. */
+export interface FeedOptions<T = unknown, I = T> extends Versioned<NoInfer<T & I>> {
+  /** Validates each value that is appended. */
+  readonly schema?: StandardSchema<T, I> | undefined;
+  /**
+   * How long an item is retained, in milliseconds. A closed feed is deleted this long after it was closed.
+   * @defaultValue 86_400_000
+   */
+  readonly keepMs?: number | undefined;
+  /**
+   * The maximum number of items in one feed. Each further item replaces the oldest.
+   * @defaultValue 10_000
+   */
+  readonly itemsMax?: number | undefined;
+  /**
+   * The maximum number of concurrent readers of one feed. Further readers get ACTOR_STREAMS_FULL.
+   * @defaultValue 1000
+   */
+  readonly readersMax?: number | undefined;
+}
+
+const feedOptions: OptionTable<FeedOptions, 'schema' | 'migrate'> = new OptionTable({
+  schema: { rule: rules.that((value) => '~standard' in Object(value), 'a schema') },
+  keepMs: { rule: rules.whole(1), default: 86_400_000 },
+  itemsMax: { rule: rules.whole(1), default: 10_000 },
+  readersMax: { rule: rules.whole(1), default: 1_000 },
+  ...versionRows,
+});
+
+/** A value of a feed, with the position from which a reader continues after it. */
+export interface FeedItem<T> {
+  readonly position: string;
+  readonly value: T;
+}
+
+/** The messages of a feed whose writers pass an `I`, and whose readers get a `T`. */
+export type FeedMessages<T, I = T> = {
+  /** Appends a value, and replies with its position. */
+  append: AskSpec<I, string, { closed: void }, T>;
+  /** Appends a value through the outbox. */
+  publish: TellSpec<I, { closed: void }, T>;
+  /** Ends the feed. Each reader finishes after the last item. */
+  close: AskSpec<void, void>;
+  /**
+   * Yields the items after a position, or from the oldest retained one, and then each new item. It refuses with
+   * `expired` if an item that the reader needs has been deleted.
+   */
+  read: StreamSpec<string | undefined, FeedItem<T>, { expired: void }>;
+  /** The position of the newest item. Read from there to get only new items. */
+  head: ViewSpec<void, { position: string | undefined; isClosed: boolean }, object, false>;
+};
+
+/** The feeds of all ids. */
+export interface Feeds<T, I = T> extends FindableEntities<Protocol<FeedMessages<T, I>>> {
+  /** Reads a feed, and resumes it after a crash or a deploy. */
+  read(
+    id: string,
+    options?: { after?: string | undefined; signal?: AbortSignal | undefined },
+  ): AsyncIterable<FeedItem<T>>;
+}
+
+/** The protocol of a feed, which can also host its entities. */
+export interface DurableFeed<T, I = T> extends Protocol<FeedMessages<T, I>> {
+  /** Hosts the feeds on this node. */
+  host(cluster: ClusterManager, options?: HostOptions): Feeds<T, I>;
+  /** Returns the feeds for a node that doesn't host them. */
+  connect(cluster: ClusterManager): Feeds<T, I>;
+}
+
+/** The retained items have the numbers from `first` to `last`. `trimAtMs` is the time of the reminder `trim`. */
+type State = {
+  generation: string;
+  first: number;
+  last: number;
+  isClosed: boolean;
+  trimAtMs?: number | undefined;
+};
+type AllMessages = FeedMessages<unknown> & { trim: TellSpec<void> };
+type Context = DurableContext<AllMessages, State, ClusterManager>;
+type Settings = ReturnType<typeof feedOptions.read>;
+
+const Items = collection<StoredValue & { atMs: number }>('items');
+/** Items are deleted this much too late, so that one write deletes many. */
+const trimDelayMs = 60_000;
+const positionSchema = checkingSchema<string | undefined>((position) =>
+  position === undefined || (typeof position === 'string' && /^[\da-f]{16}-\d{1,15}$/.test(position))
+    ? undefined
+    : `expected the position of an item, not ${shown(position)}`,
+);
+
+/**
+ * Defines a durable stream for each id, which a reader resumes from its position after a reconnect, a crash or a deploy.
+ * @param name - The entity type of the feeds. Their data is stored under this name.
+ * @example
+ * const Activity = feed<string>('activity', { keepMs: 3_600_000 });
+ * ctx.outbox(Activity, 'acme').tell.publish('Ada has joined');
+ * for await (const { value } of Activity.host(cluster).read('acme')) console.log(value);
+ */
+export function feed<T, I = T>(name: string, options?: FeedOptions<T, I>): DurableFeed<T, I>;
+export function feed(name: string, given?: FeedOptions): DurableFeed<unknown> {
+  const options = feedOptions.read(given);
+  const { schema, version, migrate, keepMs } = options;
+  const Feed = protocol<AllMessages>(name, {
+    append: ask(schema),
+    publish: tell(schema, {}, { version, migrate }),
+    close: ask(),
+    read: stream(positionSchema),
+    head: view<void, { position: string | undefined; isClosed: boolean }>(),
+    trim: tell(),
+  });
+  const entity = durable(Feed, {
+    state: (_: ClusterManager): State => ({ generation: '', first: 1, last: 0, isClosed: false }),
+    streamsMax: options.readersMax,
+    views: {
+      head: ({ state: { generation, last, isClosed } }) => ({
+        position: last === 0 ? undefined : `${generation}-${last}`,
+        isClosed,
+      }),
+    },
+    on: {
+      append: (ctx, value) => append(ctx, value, Feed, options),
+      publish: (ctx, value) => void append(ctx, value, Feed, options),
+      close(ctx) {
+        if (!ctx.state.isClosed) ctx.deleteAfter(keepMs);
+        ctx.state.isClosed = true;
+      },
+      async *read(ctx, after) {
+        yield* read(ctx, after, Feed, options);
+      },
+      trim: async (ctx) => trim(ctx, keepMs),
+    },
+  });
+  const connect = (cluster: ClusterManager): Feeds<unknown> => {
+    const feeds = cluster.entities<Protocol<FeedMessages<unknown>>>(Feed);
+    return {
+      ...feeds,
+      read: (id, { after, signal } = {}) =>
+        feeds.get(id).stream.read(after, { signal, resume: (last) => last?.position ?? after }),
+    };
+  };
+  const host = (cluster: ClusterManager, hosting?: HostOptions): Feeds<unknown> => {
+    cluster.entities(entity, { ...hosting, args: () => cluster });
+    return connect(cluster);
+  };
+  return { ...Feed, host, connect };
+}
+
+function append(ctx: Context, value: unknown, Feed: Protocol<AllMessages>, options: Settings): string {
+  const { state } = ctx;
+  if (state.isClosed) throw refuse(Feed, 'closed');
+  state.generation ||= randomIdOn(ctx.args);
+  ctx.collection(Items).put(itemKeyOf(++state.last), { value, version: options.version, atMs: ctx.now() });
+  const surplus = state.last - state.first + 1 - options.itemsMax;
+  deleteOldest(ctx, Math.min(surplus, deletionsPerWriteMax));
+  if (state.trimAtMs === undefined) scheduleTrim(ctx, ctx.now() + options.keepMs + trimDelayMs);
+  // A reminder that is long overdue may have failed for good.
+  else if (ctx.now() > state.trimAtMs + trimDelayMs) scheduleTrim(ctx, ctx.now());
+  return `${state.generation}-${state.last}`;
+}
+
+async function* read(
+  ctx: DurableReadContext<AllMessages, State, ClusterManager>,
+  after: string | undefined,
+  Feed: Protocol<AllMessages>,
+  options: Settings,
+): AsyncIterable<FeedItem<unknown>> {
+  const [generation, number] = after?.split('-') ?? [];
+  let last = number === undefined ? undefined : Number(number);
+  if (last !== undefined && (generation !== ctx.state.generation || last > ctx.state.last))
+    throw refuse(Feed, 'expired');
+  for await (const { isClosed } of live(ctx.self).head()) {
+    while ((last ?? ctx.state.first - 1) < ctx.state.last) {
+      const { items } = await ctx
+        .collection(Items)
+        .range({ after: itemKeyOf(last ?? 0), before: itemKeyOf(ctx.state.last + 1) });
+      if (last !== undefined && Number(items[0]?.key) !== last + 1) throw refuse(Feed, 'expired');
+      if (items.length === 0) break;
+      for (const item of items) {
+        last = Number(item.key);
+        yield { position: `${ctx.state.generation}-${last}`, value: readValue(item.value, options) };
+      }
+    }
+    if (isClosed) return;
+    last ??= ctx.state.first - 1;
+  }
+}
+
+async function trim(ctx: Context, keepMs: number): Promise<void> {
+  const { items, hasMore } = await ctx.collection(Items).range({ limit: deletionsPerWriteMax });
+  const retained = items.find(({ value }) => value.atMs + keepMs > ctx.now());
+  deleteOldest(ctx, retained === undefined ? items.length : items.indexOf(retained));
+  if (retained !== undefined) scheduleTrim(ctx, retained.value.atMs + keepMs + trimDelayMs);
+  else if (hasMore) scheduleTrim(ctx, ctx.now() + 1);
+  else ctx.state.trimAtMs = undefined;
+}
+
+function deleteOldest(ctx: Context, count: number): void {
+  for (let left = count; left > 0; left -= 1) ctx.collection(Items).delete(itemKeyOf(ctx.state.first++));
+}
+
+function scheduleTrim(ctx: Context, atMs: number): void {
+  ctx.state.trimAtMs = atMs;
+  ctx.remind('trim', { at: atMs }, message('trim'));
+}

@@ -1,0 +1,81 @@
+// Hosts an application's entity type with the messages that `callEveryMatch` and `total` need.
+
+import type {
+  ClusterManager,
+  FindableEntities,
+  IndexedEntityOptions,
+  IndexFields,
+  NoFields,
+} from '@actor/cluster';
+import { ActorError, type AskSpec, type Entity, type Messages, type Protocol, reliable } from '@actor/core';
+import { optionsError } from '@actor/core/plugin';
+import { type Fields, withMatchCheck } from './match-check.ts';
+import { type AnyTotal, expiryOf, withRecount, withTotals } from './total-member.ts';
+import { groupEntity, type Total } from './total.ts';
+
+/** The entities that {@link manyEntities} hosts. */
+export interface ManyEntities<
+  M extends Messages = Messages,
+  F = NoFields,
+  T extends Record<keyof T, Protocol> = NoFields,
+> extends FindableEntities<Protocol<M>, F> {
+  /** The entities' protocol, with the ask that reports an entity to its totals at once. */
+  readonly protocol: Protocol<M & { recount: AskSpec<void, void> }>;
+  /** The groups of each total. */
+  readonly totals: { readonly [K in keyof T]: FindableEntities<Protocol<T[K]['messages']>> };
+}
+
+/**
+ * Hosts a `durable()` entity type as `cluster.entities` does, so that {@link callEveryMatch} can call it, and with the
+ * given {@link total | totals}. The stored states stay as they are.
+ * @example
+ * const meters = manyEntities(cluster, meter, { index, totals: { usage: Usage } });
+ * await live(meters.totals.usage.get('acme')).totals().get();
+ */
+export function manyEntities<
+  M extends Messages,
+  S,
+  A,
+  F extends IndexFields<F> = NoFields,
+  T extends Record<keyof T, Total<S>> = NoFields,
+>(
+  cluster: ClusterManager,
+  entity: Entity<M, S, A>,
+  options: IndexedEntityOptions<A, NoInfer<S>, F> & { readonly totals?: T | undefined },
+): ManyEntities<M, F, T>;
+export function manyEntities(cluster: ClusterManager, entity: Entity, given: object): object {
+  const { totals, ...options } = given as IndexedEntityOptions<unknown, unknown, NoFields, false> & {
+    totals?: Record<string, AnyTotal>;
+  };
+  if (!('isDurable' in entity))
+    throw optionsError([{ path: 'entity', message: 'must be created by durable()' }]);
+  const all = Object.values(totals ?? {});
+  const fieldsOf = (state: unknown): Fields => options.index?.fields(state) ?? {};
+  const checked = withMatchCheck(withRecount(entity, all), fieldsOf, (id) => entities.exists(id));
+  const hosted = totals === undefined ? checked : withTotals(checked, all);
+  const entities: FindableEntities<Protocol> = cluster.entities(hosted, {
+    ...options,
+    ...(totals && {
+      refuseDelete: () =>
+        'its totals would keep counting it. Send it the ask "totals-delete", or call delete() on the result of manyEntities().',
+    }),
+  });
+  const { store, stateLoss, where } = options;
+  const groups = Object.entries(totals ?? {}).map(
+    ([name, one]) =>
+      [name, cluster.entities(groupEntity(one, one.options), { store, stateLoss, where })] as const,
+  );
+  const handle = { ...entities, protocol: hosted.protocol, totals: Object.fromEntries(groups) };
+  if (totals === undefined) return handle;
+  const members = entities as unknown as FindableEntities<Protocol<{ 'totals-delete': AskSpec<void, void> }>>;
+  return {
+    ...handle,
+    async delete(id, call) {
+      const why = options.refuseDelete?.(id);
+      if (why !== undefined) throw new ActorError('ACTOR_CONFIG_INVALID', `"${id}" was not deleted: ${why}`);
+      await reliable(members.get(id)).ask['totals-delete'](undefined, call);
+    },
+    expiresAt: async (id, call) =>
+      expiryOf(await entities.reminders(id, call)) ?? entities.expiresAt(id, call),
+  } satisfies FindableEntities<Protocol>;
+}

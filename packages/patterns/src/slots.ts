@@ -1,0 +1,194 @@
+// The entity behind a semaphore. It has a queue of tickets for each tenant, and gives a free slot to the tenant that
+// holds the fewest. Among equals, the tenants take turns.
+
+import {
+  ask,
+  type AskSpec,
+  collection,
+  durable,
+  type DurableContext,
+  type Entity,
+  message,
+  type Protocol,
+  protocol,
+  tell,
+  type TellSpec,
+  view,
+  type ViewSpec,
+} from '@actor/core';
+import { everyMinute, idleQueueKeepMs, itemKeyOf } from './hosting.ts';
+
+/** The runs of one key or tenant. */
+export interface SemaphoreStatus {
+  /** The ids of the runs that hold a slot. */
+  readonly holders: readonly string[];
+  /** The number of calls of `hold` that wait for one. */
+  readonly waiting: number;
+}
+
+export interface SlotLimits {
+  readonly atOnce: number;
+  readonly perTenant: number;
+  readonly waitingMax: number;
+}
+
+/** One call of `hold`. */
+export interface Ticket {
+  readonly id: string;
+  readonly tenant: string;
+  readonly workflow: string;
+  readonly runId: string;
+}
+
+export type SlotMessages = {
+  /** Replies with the key of the ticket's item if the ticket has to wait. */
+  acquire: AskSpec<Omit<Ticket, 'workflow'>, string | undefined>;
+  release: AskSpec<{ id: string; itemKey?: string | undefined }, void>;
+  check: TellSpec<void>;
+  notGranted: TellSpec<unknown>;
+  holds: ViewSpec<string, boolean, object, false>;
+  status: ViewSpec<string, SemaphoreStatus, object, false>;
+};
+
+/** The workflow in which a ticket waits. A run has the ticket's id, and its input is the id of the entity. */
+export type WaitMessages = { run: AskSpec<string, void>; granted: TellSpec<void> };
+
+export interface SlotArgs {
+  readonly workflowNames: readonly string[];
+  /** Resolves with true if the ticket's run will never release it. */
+  isAbandoned(ticket: Ticket, signal: AbortSignal): Promise<boolean>;
+}
+
+export interface SlotState {
+  holders: (Ticket & { sinceMs: number })[];
+  /** The tenants with waiting tickets, in the order of their turns. The keys of their items start with `prefix`. */
+  queues: { tenant: string; waiting: number; prefix: string }[];
+  lastNumber: number;
+}
+
+type Context = DurableContext<SlotMessages, SlotState, SlotArgs>;
+
+const Waiting = collection<Ticket>('waiting');
+const waitingTenantsMax = 1_000;
+const grantsPerWriteMax = 100;
+const checkAfterMs = 30_000;
+
+export function slotsEntity(
+  name: string,
+  Wait: Protocol<WaitMessages>,
+  limits: SlotLimits,
+): Entity<SlotMessages, SlotState, SlotArgs> {
+  const Slots = protocol<SlotMessages>(name, {
+    acquire: ask<Omit<Ticket, 'workflow'>, string | undefined>(),
+    release: ask<{ id: string; itemKey?: string | undefined }>(),
+    check: tell(),
+    notGranted: tell<unknown>(),
+    holds: view<string, boolean>(),
+    status: view<string, SemaphoreStatus>(),
+  });
+  return durable(Slots, {
+    state: (_: SlotArgs): SlotState => ({ holders: [], queues: [], lastNumber: 0 }),
+    views: {
+      holds: ({ state }, id) => state.holders.some((holder) => holder.id === id),
+      status: ({ state }, tenant) => ({
+        holders: state.holders.filter((holder) => holder.tenant === tenant).map(({ runId }) => runId),
+        waiting: state.queues.find((queue) => queue.tenant === tenant)?.waiting ?? 0,
+      }),
+    },
+    on: {
+      acquire(ctx, request) {
+        const sender = ctx.sender?.address;
+        const workflow = ctx.args.workflowNames.find((one) => sender?.startsWith(`entity://${one}/`));
+        if (workflow === undefined)
+          throw new Error(`Add the workflow of ${sender} to the workflows of "${name}".`);
+        return acquire(ctx, { ...request, workflow }, limits);
+      },
+      async release(ctx, { id, itemKey }) {
+        const index = ctx.state.holders.findIndex((holder) => holder.id === id);
+        if (index >= 0) ctx.state.holders.splice(index, 1);
+        else if (itemKey !== undefined) {
+          const ticket = await ctx.collection(Waiting).get(itemKey);
+          if (ticket?.id === id) dequeue(ctx, itemKey, ticket);
+        }
+        await grantFreeSlots(ctx, Wait, limits);
+      },
+      async check(ctx) {
+        const { stopping: signal } = ctx;
+        for (const holder of ctx.copy(ctx.state.holders))
+          if (ctx.now() - holder.sinceMs >= checkAfterMs)
+            ctx.afterCommit(async () => {
+              if (await ctx.args.isAbandoned(holder, signal))
+                await ctx.self.ask.release({ id: holder.id }, { signal });
+            });
+        // A deploy may have raised the limits.
+        await grantFreeSlots(ctx, Wait, limits);
+      },
+      // The wait was cancelled, so its run releases the slot.
+      notGranted() {},
+    },
+  });
+}
+
+function acquire(ctx: Context, ticket: Ticket, limits: SlotLimits): string | undefined {
+  const { holders, queues } = ctx.state;
+  const { tenant } = ticket;
+  if (holders.length === 0) {
+    ctx.deleteAfter(null);
+    ctx.remind('check', everyMinute, message('check'));
+  }
+  const queue = queues.find((one) => one.tenant === tenant);
+  const held = holders.filter((holder) => holder.tenant === tenant).length;
+  if (queue === undefined && holders.length < limits.atOnce && held < limits.perTenant) {
+    holders.push({ ...ticket, sinceMs: ctx.now() });
+    return undefined;
+  }
+  // A refusal would cancel the run, whereas an error makes it try again.
+  if (queue === undefined && queues.length >= waitingTenantsMax)
+    throw new Error(`The queue is full: ${waitingTenantsMax} tenants have waiting runs.`);
+  if (queue !== undefined && queue.waiting >= limits.waitingMax)
+    throw new Error(`The queue of "${tenant}" is full: ${queue.waiting} runs wait (waitingMax).`);
+  const number = ++ctx.state.lastNumber;
+  const prefix = queue?.prefix ?? `${number}/`;
+  if (queue === undefined) queues.push({ tenant, waiting: 1, prefix });
+  else queue.waiting += 1;
+  ctx.collection(Waiting).put(prefix + itemKeyOf(number), ticket);
+  return prefix + itemKeyOf(number);
+}
+
+/** Removes a waiting ticket, and gives its tenant the last turn. */
+function dequeue(ctx: Context, itemKey: string, { tenant }: Ticket): void {
+  const { queues } = ctx.state;
+  ctx.collection(Waiting).delete(itemKey);
+  const [queue] = queues.splice(
+    queues.findIndex((one) => one.tenant === tenant),
+    1,
+  );
+  if (queue !== undefined && --queue.waiting > 0) queues.push(queue);
+}
+
+async function grantFreeSlots(ctx: Context, Wait: Protocol<WaitMessages>, limits: SlotLimits): Promise<void> {
+  const { holders } = ctx.state;
+  for (let grants = 0; grants < grantsPerWriteMax && holders.length < limits.atOnce; grants += 1) {
+    const after = chooseQueue(ctx.state, limits)?.prefix;
+    const [next] =
+      after === undefined ? [] : (await ctx.collection(Waiting).range({ after, limit: 1 })).items;
+    if (next === undefined) break;
+    dequeue(ctx, next.key, next.value);
+    holders.push({ ...next.value, sinceMs: ctx.now() });
+    ctx.outbox(Wait, next.value.id).tell.granted(undefined, { onFailure: 'notGranted' });
+  }
+  if (holders.length > 0) return;
+  ctx.forget('check');
+  ctx.deleteAfter(idleQueueKeepMs);
+}
+
+function chooseQueue(
+  { holders, queues }: SlotState,
+  { perTenant }: SlotLimits,
+): { prefix: string } | undefined {
+  const held = new Map<string, number>();
+  for (const { tenant } of holders) held.set(tenant, (held.get(tenant) ?? 0) + 1);
+  const counts = queues.map(({ tenant }) => held.get(tenant) ?? 0);
+  const fewest = Math.min(...counts);
+  return fewest < perTenant ? queues[counts.indexOf(fewest)] : undefined;
+}

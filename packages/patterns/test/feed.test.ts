@@ -1,0 +1,65 @@
+import { defineApp } from '@actor/cluster';
+import { live } from '@actor/core';
+import { testCluster } from '@actor/testkit';
+import { expect, test } from 'vitest';
+import { feed, type FeedItem, type FeedOptions } from '../src/index.ts';
+
+const setUp = (options?: FeedOptions<number>) => ({
+  host: defineApp({ edition: 2027 }, (cluster) => feed('numbers', options).host(cluster)),
+  standalone: true,
+});
+const refusal = (name: string) => ({ refusal: { name } });
+
+async function collect(items: AsyncIterable<FeedItem<number>>, max = Infinity) {
+  const values: number[] = [];
+  for await (const { value } of items) if (values.push(value) >= max) break;
+  return values;
+}
+
+test('a reader gets the old and the new items after its position, and ends with the feed', () =>
+  testCluster(setUp(), async ({ app, sleep }) => {
+    const append = (value: number) => app.get('f').ask.append(value);
+    const early = collect(app.read('f'));
+    await sleep(100);
+    const after = await append(1);
+    await append(2);
+    const { position } = await live(app.get('f')).head().get();
+    const readers = [early, collect(app.read('f', { after })), collect(app.read('f', { after: position }))];
+    await sleep(100);
+    await append(3);
+    await app.get('f').ask.close();
+    expect(await Promise.all(readers)).toEqual([[1, 2, 3], [2, 3], [3]]);
+    await expect(append(4)).rejects.toMatchObject(refusal('closed'));
+  }));
+
+test.each([{ itemsMax: 1 }, { keepMs: 1_000 }])(
+  'with %o, a reader that has missed an item is refused',
+  (options) =>
+    testCluster(setUp(options), async ({ app, sleep }) => {
+      const [first, second] = [await app.get('f').ask.append(1), await app.get('f').ask.append(2)];
+      await sleep(70_000);
+      await app.get('f').ask.append(3);
+      await expect(collect(app.read('f', { after: first }))).rejects.toMatchObject(refusal('expired'));
+      expect(await collect(app.read('f', { after: second }), 1)).toEqual([3]);
+      expect(await collect(app.read('f'), 1)).toEqual([3]);
+    }),
+);
+
+test('a closed feed is deleted, and its positions do not fit the next feed with its id', () =>
+  testCluster(setUp({ keepMs: 1_000 }), async ({ app, sleep }) => {
+    const after = await app.get('f').ask.append(1);
+    await app.get('f').ask.close();
+    await sleep(20_000);
+    expect(await app.exists('f')).toBe(false);
+    for (const value of [7, 8]) await app.get('f').ask.append(value);
+    await expect(collect(app.read('f', { after }))).rejects.toMatchObject(refusal('expired'));
+    await expect(collect(app.read('f', { after: '1' }))).rejects.toThrow(/expected the position/);
+  }));
+
+test('the items of an earlier version are migrated', () =>
+  testCluster(setUp(), async (sim) => {
+    await sim.app.get('f').ask.append(1);
+    const { app } = await sim.deploy(setUp({ version: 2, migrate: (euros: number) => euros * 100 }).host);
+    await app.get('f').ask.append(250);
+    expect(await collect(app.read('f'), 2)).toEqual([100, 250]);
+  }));

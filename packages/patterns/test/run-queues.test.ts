@@ -1,0 +1,189 @@
+import { defineApp } from '@actor/cluster';
+import { ask, durable, isRefusal, protocol, tell, type Undelivered } from '@actor/core';
+import { sleepOn, testCluster } from '@actor/testkit';
+import { FinalError, workflow, workflows } from '@actor/workflow';
+import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
+import { debounce, oneAtATime, type RunQueue } from '../src/index.ts';
+
+/** An input's first letter is its key. */
+const by = (text: string) => text.slice(0, 1);
+const Job = protocol('job', { run: ask<string>() });
+
+function setUp(Queue: RunQueue<string>, { stepMs = 3_000, Hosted = Job, log = [] as string[] } = {}) {
+  const sender = durable(
+    protocol('sender', { send: ask<string>(), rejected: tell<Undelivered<string, { full: void }>>() }),
+    {
+      on: {
+        send: (ctx, text) => Queue.add(ctx, text, { onFailure: 'rejected' }),
+        rejected: (_, { payload }) => void log.push(`rejected ${payload}`),
+      },
+    },
+  );
+  const host = defineApp({ edition: 2027 }, (cluster) => {
+    const job = workflow(
+      Hosted,
+      (run, text) =>
+        run.step(
+          'work',
+          async ({ signal }) => {
+            await sleepOn(cluster, stepMs, signal);
+            if (text.endsWith('!')) throw new FinalError('failed');
+            log.push(text);
+          },
+          { undo: () => sleepOn(cluster, 5_000).then(() => void log.push(`undo ${text}`)) },
+        ),
+      { strict: true },
+    );
+    return {
+      queue: Queue.host(cluster),
+      runs: workflows(cluster, job),
+      sender: cluster.entities(sender).get('s').ask,
+    };
+  });
+  return { log, options: { host, standalone: true } };
+}
+
+describe('oneAtATime', () => {
+  test('runs follow each other through a failure and cancellations, and other keys do not wait', async () => {
+    const { log, options } = setUp(oneAtATime('queue', { workflow: Job, by }));
+    await testCluster(options, async ({ app: { queue, runs }, sleep }) => {
+      const first = await queue.add('a1');
+      await queue.add('a2!');
+      const third = await queue.add('a3');
+      const last = await queue.add('a4');
+      await queue.add('b1');
+      await sleep(1_000);
+      expect(await queue.status('a').get()).toEqual({ waiting: 3, runId: first });
+      expect((await queue.find({ orderBy: 'waiting', descending: true })).items[0]).toEqual({
+        id: 'a',
+        waiting: 3,
+      });
+      await queue.cancel(first);
+      await queue.cancel(third);
+      await runs.get(last).result();
+      expect(log).toEqual(['b1', 'undo a1', 'undo a2!', 'a4']);
+    });
+  });
+
+  test('a full queue refuses an input, from a caller and from an entity', async () => {
+    const Queue = oneAtATime('queue', { workflow: Job, by, waitingMax: 1 });
+    const { log, options } = setUp(Queue);
+    await testCluster(options, async ({ app, sleep }) => {
+      for (const text of ['a1', 'a2', 'a3']) await app.sender.send(text);
+      await sleep(1_000);
+      await expect(app.queue.add('a4')).rejects.toSatisfy((error) => isRefusal(error, Queue, 'full'));
+      await sleep(10_000);
+      expect(log).toEqual(['rejected a3', 'a1', 'a2']);
+    });
+  });
+
+  test('clear() discards more inputs than one write can delete, but no later one', async () => {
+    const { log, options } = setUp(oneAtATime('queue', { workflow: Job, by }));
+    await testCluster(options, async ({ app, sleep, storedBytes }) => {
+      await app.queue.add('a1');
+      await Promise.all(Array.from({ length: 1_100 }, () => app.queue.add('a'.repeat(1_000))));
+      const fullBytes = storedBytes();
+      await app.queue.clear('a');
+      await app.queue.add('a2');
+      await sleep(10_000);
+      expect(log).toEqual(['a1', 'a2']);
+      expect(fullBytes - storedBytes()).toBeGreaterThan(1_100_000);
+    });
+  });
+});
+
+describe('debounce', () => {
+  test('the newest input runs last, although it arrives during a long run and before a crash', async () => {
+    const { log, options } = setUp(debounce('queue', { workflow: Job, by, waitMs: 2_000 }), {
+      stepMs: 70_000,
+    });
+    await testCluster(options, async (sim) => {
+      for (const [text, pauseMs] of [
+        ['a1', 500],
+        ['a2', 3_000],
+        ['a3', 3_000],
+        ['a4', 0],
+      ] as const) {
+        await sim.app.queue.add(text);
+        await sim.sleep(pauseMs);
+      }
+      await sim.crash();
+      await sim.sleep(200_000);
+      expect(log).toEqual(['a2', 'a4']);
+    });
+  });
+
+  test('inputs without a pause postpone a run only for waitMaxMs', async () => {
+    const { log, options } = setUp(debounce('queue', { workflow: Job, by, waitMs: 2_000, waitMaxMs: 4_500 }));
+    await testCluster(options, async ({ app, sleep }) => {
+      for (let second = 0; second < 8; second++) await app.queue.add(`a${second}`).then(() => sleep(1_000));
+      await sleep(10_000);
+      expect(log).toEqual(['a4', 'a7']);
+    });
+  });
+});
+
+describe.each<[string, typeof oneAtATime]>([
+  ['oneAtATime', oneAtATime],
+  ['debounce', (name, options) => debounce(name, { ...options, waitMs: 0 })],
+])('%s', (_name, define) => {
+  test('an invalid input is rejected before it is stored', () =>
+    testCluster(setUp(define('queue', { workflow: Job, by })).options, async ({ app }) => {
+      await expect(app.queue.add('')).rejects.toThrow(/by\(\) must return a string/);
+      await expect(app.queue.add('a'.repeat(100_000))).rejects.toThrow(/limit is 100000/);
+      expect(await app.queue.count()).toBe(0);
+    }));
+
+  test('a schema transforms an input once, and a key adds it once', async () => {
+    const Hosted = protocol('job', {
+      run: ask(
+        z.string().transform((text) => `${text}+`),
+        z.void(),
+      ),
+    });
+    const { log, options } = setUp(define('queue', { workflow: Hosted, by }), { Hosted });
+    await testCluster(options, async ({ app, sleep }) => {
+      expect(await app.queue.add('a', { key: 'k' })).toBe(await app.queue.add('a', { key: 'k' }));
+      await sleep(10_000);
+      expect(log).toEqual(['a+']);
+    });
+  });
+
+  test.each(['queue', 'workflow'])(
+    'an input that the %s rejects after a deploy waits for a migration',
+    async (part) => {
+      const { log, options } = setUp(define('queue', { workflow: Job, by }), { stepMs: 30_000 });
+      const Hosted = protocol('job', { run: ask(z.string().regex(/1|new/), z.void()) });
+      await testCluster(
+        { ...options, expectedErrors: [/could not start|gave up on an outbox message/] },
+        async (sim) => {
+          for (const text of ['a1', 'a2']) await sim.app.queue.add(text);
+          await sim.sleep(1_000);
+          const broken = define('queue', { workflow: part === 'queue' ? Hosted : Job, by });
+          await sim.deploy(setUp(broken, { Hosted, log }).options.host);
+          await sim.sleep(200_000);
+          expect((await sim.app.queue.status('a').get()).startError).toMatch(/invalid/i);
+          const fixed = define('queue', {
+            workflow: Hosted,
+            by,
+            version: 2,
+            migrate: (text: string) => `${text} new`,
+          });
+          await sim.deploy(setUp(fixed, { Hosted, log }).options.host);
+          await sim.sleep(100_000);
+          expect(log).toEqual(['a1', 'a2 new']);
+        },
+      );
+    },
+  );
+
+  test('an idle queue is deleted', () =>
+    testCluster(setUp(define('queue', { workflow: Job, by })).options, async ({ app, sleep, skip }) => {
+      await app.queue.add('a1');
+      await sleep(10_000);
+      expect(await app.queue.count()).toBe(1);
+      await skip(86_400_000);
+      expect(await app.queue.count()).toBe(0);
+    }));
+});

@@ -1,0 +1,116 @@
+import { defineApp } from '@actor/cluster';
+import { ask, protocol } from '@actor/core';
+import { testCluster } from '@actor/testkit';
+import { FinalError, workflow, workflows } from '@actor/workflow';
+import { expect, test } from 'vitest';
+import { fairQueue, mutex, type Semaphore } from '../src/index.ts';
+
+const Job = protocol('job', { run: ask<{ key: string; ms?: number; end?: 'fail' | 'again' }>() });
+const Lock = mutex('lock', { workflows: [Job] });
+
+function setUp(Slots: Semaphore) {
+  const log: string[] = [];
+  const job = workflow(
+    Job,
+    (run, { key, ms = 3_000, end }) =>
+      Slots.hold(run, 'slot', key, async () => {
+        await run.step('enter', () => void log.push(`+${run.id}`), {
+          undo: () => void log.push(`undo ${run.id}`),
+        });
+        await run.sleep('work', ms);
+        await run.step('leave', () => void log.push(`-${run.id}`));
+        if (end === 'fail') throw new FinalError('failed');
+        if (end === 'again') await run.again({ key });
+      }),
+    { strict: true },
+  );
+  const host = defineApp({ edition: 2027 }, (cluster) => {
+    const [slots, runs] = [Slots.host(cluster), workflows(cluster, job)];
+    const end = (id: string) => runs.get(id).result({ timeoutMs: 600_000 });
+    return { slots, runs, end };
+  });
+  return { log, options: { host, standalone: true } };
+}
+
+test('a lock passes on in order, after the undo of a cancelled holder, and skips a cancelled waiter', async () => {
+  const { log, options } = setUp(Lock);
+  await testCluster(options, async ({ app, sleep }) => {
+    for (const id of 'abcd')
+      await app.runs
+        .get(id)
+        .start({ key: 'db' })
+        .then(() => sleep(100));
+    expect(await app.slots.status('db').get()).toEqual({ holders: ['a'], waiting: 3 });
+    await Promise.all([...'ac'].map((id) => app.runs.get(id).cancel()));
+    await app.end('d');
+    expect(log).toEqual(['+a', 'undo a', '+b', '-b', '+d', '-d']);
+    expect(await app.slots.status('db').get()).toEqual({ holders: [], waiting: 0 });
+  });
+});
+
+test('a run keeps its lock for hours, and through a crash', async () => {
+  const { log, options } = setUp(Lock);
+  await testCluster(options, async (sim) => {
+    await sim.app.runs.get('a').start({ key: 'db', ms: 7_200_000 });
+    await sim.sleep(100);
+    await sim.app.runs.get('b').start({ key: 'db' });
+    await sim.sleep(200_000);
+    await sim.crash();
+    for (let hour = 0; hour < 2; hour++) await sim.skip(3_600_000);
+    await sim.app.end('b');
+    expect(log).toEqual(['+a', '-a', '+b', '-b']);
+  });
+});
+
+test.each(['fail', 'again', 'be cancelled without an undo'] as const)(
+  'a lock is freed if its holder should %s',
+  async (end) => {
+    const { log, options } = setUp(Lock);
+    await testCluster(options, async ({ app, sleep }) => {
+      const isCancelled = end === 'be cancelled without an undo';
+      await app.runs.get('a').start(isCancelled ? { key: 'db' } : { key: 'db', end });
+      await sleep(100);
+      await app.runs.get('b').start({ key: 'db' });
+      if (isCancelled) await app.runs.get('a').cancel('now', { undo: false });
+      await app.end('b');
+      expect(log).toContain('-b');
+    });
+  },
+);
+
+test('a workflow that the lock does not list gets an error instead of the lock', async () => {
+  const { log, options } = setUp(mutex('lock', { workflows: [] }));
+  await expect(testCluster(options, ({ app }) => app.runs.get('a').start({ key: 'db' }))).rejects.toThrow(
+    /Add the workflow of entity:\/\/job\/a/,
+  );
+  expect(log).toEqual([]);
+});
+
+test("a tenant's backlog leaves slots free, and a free slot goes to the tenant that holds the fewest", async () => {
+  const { log, options } = setUp(fairQueue('fair', { workflows: [Job], atOnce: 4 }));
+  await testCluster(options, async ({ app, sleep }) => {
+    for (const key of 'ab')
+      for (let n = 0; n < 6; n++)
+        await app.runs
+          .get(`${key}${n}`)
+          .start({ key })
+          .then(() => sleep(100));
+    await app.runs.get('c0').start({ key: 'c' });
+    await app.end('c0');
+    expect(log.slice(0, 6)).toEqual(['+a0', '+a1', '+b0', '+b1', '-a0', '+c0']);
+  });
+});
+
+test('a run that finds the queue full tries again', async () => {
+  const { log, options } = setUp(fairQueue('fair', { workflows: [Job], atOnce: 1, waitingMax: 1 }));
+  await testCluster({ ...options, expectedErrors: [/is full/] }, async ({ app, sleep }) => {
+    for (const id of 'abc')
+      await app.runs
+        .get(id)
+        .start({ key: 'acme' })
+        .then(() => sleep(100));
+    expect((await app.slots.status('acme').get()).waiting).toBe(1);
+    await app.end('c');
+    expect(log).toEqual(['+a', '-a', '+b', '-b', '+c', '-c']);
+  });
+});

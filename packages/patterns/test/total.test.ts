@@ -1,0 +1,118 @@
+import { defineApp } from '@actor/cluster';
+import { live } from '@actor/core';
+import { type TestCluster, testCluster } from '@actor/testkit';
+import { expect, test } from 'vitest';
+import { callEveryMatch, manyEntities, total } from '../src/index.ts';
+import { device, index, Usage } from './fleet.ts';
+
+const hostWith = (usage: typeof Usage) =>
+  defineApp({ edition: 2027 }, (cluster) => {
+    const meters = manyEntities(cluster, device, { index, totals: { usage } });
+    return {
+      meters,
+      meter: meters.get('m').ask,
+      plain: cluster.entities(device.protocol),
+      recounts: callEveryMatch(cluster, meters, { name: 'recount', call: 'recount' }),
+      totals: (tenant: string) => live(meters.totals.usage.get(tenant)).totals().get(),
+    };
+  });
+const host = hostWith(Usage);
+const simulate = (
+  body: (sim: TestCluster<ReturnType<typeof host>>) => unknown,
+  ...expectedErrors: RegExp[]
+) => testCluster({ host, standalone: true, expectedErrors }, body);
+
+test('a meter that changes every second reports once a minute', () =>
+  simulate(async ({ app, sleep }) => {
+    const seen = new Set<number>();
+    for (let second = 0; second < 180; second++) {
+      await app.meter.record({ tenant: 'acme', wh: 1 });
+      await sleep(1_000);
+      seen.add((await app.totals('acme')).wh);
+    }
+    expect([...seen].filter((wh) => wh > 0)).toHaveLength(3);
+    await sleep(61_000);
+    expect(await app.totals('acme')).toEqual({ count: 1, amps: 0, wh: 180 });
+    expect(await app.meters.reminders('m')).toEqual([]);
+  }));
+
+test('a moved meter takes its current values along, and leaves its readings with the old tenant', () =>
+  simulate(async ({ app, sleep }) => {
+    await app.meter.change({ tenant: 'old', wh: 100, amps: 6 });
+    await app.meter.record({ tenant: 'old', wh: 20 });
+    await app.meter.record({ tenant: 'new', wh: 3 });
+    await sleep(61_000);
+    expect(await app.totals('old')).toEqual({ count: 0, amps: 0, wh: 120 });
+    expect(await app.totals('new')).toEqual({ count: 1, amps: 6, wh: 3 });
+  }));
+
+test.each(['its handler', 'its handle', 'its expiry'])('a meter that %s deletes loses no reading', (cause) =>
+  simulate(async ({ app, sleep }) => {
+    for (const wh of [5, 10]) {
+      await app.meter.change({ tenant: 'acme', wh: 5, amps: 6 });
+      if (cause === 'its handler') await app.meter.erase();
+      else if (cause === 'its handle') await app.meters.delete('m');
+      else await app.meter.endsIn(100);
+      await sleep(5_000);
+      expect(await app.meters.exists('m')).toBe(false);
+      expect(await app.totals('acme')).toEqual({ count: 0, amps: 0, wh });
+    }
+  }),
+);
+
+test('an expiry can be read and removed', () =>
+  simulate(async ({ app, sleep, now }) => {
+    await app.meter.record({ tenant: 'acme', wh: 5 });
+    await app.meter.endsIn(10_000);
+    expect(await app.meters.expiresAt('m')).toBeCloseTo(now() + 10_000, -2);
+    await app.meter.endsIn(null);
+    await sleep(20_000);
+    expect(await app.meters.exists('m')).toBe(true);
+  }));
+
+test('a deletion that bypasses the totals, and a fraction, are rejected', () =>
+  simulate(async ({ app }) => {
+    await expect(app.plain.delete('m')).rejects.toThrow(/totals would keep counting it/);
+    await expect(app.meter.record({ tenant: 'acme', wh: 0.1 })).rejects.toThrow(
+      /usage.wh must be an integer/,
+    );
+  }, /must be an integer/));
+
+test('a total catches up without a further change, after its reminder has failed for an hour', async () => {
+  let isBroken = false;
+  const flaky = total('usage', device, {
+    by: (state) => state.tenant,
+    current: { amps: (state) => (isBroken ? Number.NaN : state.amps) },
+    cumulative: { wh: (state) => state.wh },
+  });
+  await testCluster(
+    { host: hostWith(flaky), standalone: true, expectedErrors: [/NaN/] },
+    async ({ app, sleep }) => {
+      await app.meter.record({ tenant: 'acme', wh: 5 });
+      isBroken = true;
+      await sleep(3_600_000);
+      expect((await app.totals('acme')).wh).toBe(0);
+      isBroken = false;
+      await sleep(61_000);
+      expect((await app.totals('acme')).wh).toBe(5);
+    },
+  );
+});
+
+test('a recount adds the entities that are older than the total, also those with an expiry', () =>
+  testCluster(
+    {
+      host: defineApp({ edition: 2027 }, (cluster) => cluster.entities(device, { index })),
+      standalone: true,
+    },
+    async (sim) => {
+      for (const id of ['a', 'b']) await sim.app.get(id).ask.record({ tenant: 'acme', wh: 5 });
+      await sim.app.get('b').ask.endsIn(100_000);
+      const { app } = await sim.deploy(host);
+      for (const id of ['once', 'twice']) await app.recounts.get(id).run({ where: {} });
+      await sim.drainOutbox();
+      expect(await app.totals('acme')).toEqual({ count: 2, amps: 0, wh: 10 });
+      await sim.sleep(100_000);
+      expect(await app.totals('acme')).toEqual({ count: 1, amps: 0, wh: 10 });
+    },
+  ));
