@@ -32,7 +32,10 @@ export function undoLogEntity(name: string): Entity<UndoLogMessages, { pages: nu
     on: {
       push: (ctx, page) => ctx.collection(Pages).put(itemKeyOf(++ctx.state.pages), page),
       async pop(ctx) {
-        if (ctx.state.pages === 0) return void ctx.delete();
+        if (ctx.state.pages === 0) {
+          ctx.delete();
+          return undefined;
+        }
         // The undo may take longer than the log had left.
         ctx.deleteAfter(null);
         const key = itemKeyOf(ctx.state.pages--);
