@@ -64,7 +64,7 @@ export async function fits<M extends WorkflowMessages>(
   const { lateMs, args, runtime = systemRuntime() } = fitsOptions.read(options);
   if (!Array.isArray((history as Partial<RunHistory> | undefined)?.entries))
     throw optionsError([{ path: 'history', message: "must be the result of a run's history()" }]);
-  const { id, input, beganMs, startedBy, entries, started, limits } = history;
+  const { id, input, beganMs, startedBy, scheduledMs, entries, started, limits } = history;
   const tooOld = findVersionError(history.versionRead, workflow.version);
   if (tooOld !== undefined) return { ok: false, step: 'run.version', why: tooOld.message };
   if (entries.length === 0 && started === undefined) return { ok: true };
@@ -78,7 +78,7 @@ export async function fits<M extends WorkflowMessages>(
       runtime,
       lateMs,
       values: new ValueCodec(system),
-      round: { number: history.round, token: '', input, beganMs, startedBy },
+      round: { number: history.round, token: '', input, beganMs, startedBy, scheduledMs },
       history: toReplayInput(history),
       bounds,
       onReply: (reply) => replies.push(reply),

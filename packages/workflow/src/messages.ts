@@ -59,6 +59,8 @@ export interface StartRequest extends StartTime, CallIdentity {
   readonly recordsJoin?: boolean | undefined;
   /** The id of the schedule that is starting the run, if any. */
   readonly holder?: string | undefined;
+  /** The occurrence for which that schedule starts the run. */
+  readonly scheduledMs?: number | undefined;
   /** True if the caller will ask for the result next, so the run should stay in memory after it ends. */
   readonly isAwaited?: boolean | undefined;
   /**
@@ -75,6 +77,14 @@ export interface StartReply extends RunStatus {
   readonly started?: boolean | undefined;
   /** A token that distinguishes this run from other runs that have had the same id. */
   readonly token?: string | undefined;
+}
+
+interface StatusRequest {
+  /**
+   * True to add the input and the next time of a schedule. The console and the CLI don't set it, because they show
+   * the reply to operators who may not be allowed to read the input.
+   */
+  readonly withSchedule?: boolean | undefined;
 }
 
 /** A long poll. The run replies with {@link PendingPollReply} if it has no other reply within `waitMs`. */
@@ -208,7 +218,7 @@ export type RunMessages = {
    */
   readonly 'workflow-replace': AskSpec<StartRequest, StartReply>;
   readonly 'workflow-delete': AskSpec<void, void>;
-  readonly 'workflow-status': AskSpec<void, RunStatus>;
+  readonly 'workflow-status': AskSpec<StatusRequest | undefined, RunStatus>;
   readonly 'workflow-view': ViewSpec<ViewParams | undefined, RunView>;
   /** Replies with the status once the run has ended or is stuck. */
   readonly 'workflow-result': AskSpec<ResultRequest | undefined, RunStatus>;
@@ -346,6 +356,7 @@ const startMessageSpec = ask<StartRequest, StartReply>(
     waits: optional(rules.flag),
     ...identityRules,
     holder: optional(rules.string),
+    scheduledMs: optional(timeRule),
     subject: optional(subjectRule),
     label: optional(runTagOptions.rows.label.rule),
     poll: pollRule,
@@ -384,7 +395,7 @@ export const runMessages: RunMessages = {
   'workflow-start': startMessageSpec,
   'workflow-replace': startMessageSpec,
   'workflow-delete': ask<void, void>(),
-  'workflow-status': ask<void, RunStatus>(),
+  'workflow-status': ask<StatusRequest | undefined, RunStatus>(),
   'workflow-view': view<ViewParams | undefined, RunView>(),
   'workflow-result': ask<ResultRequest | undefined, RunStatus>(
     objectSchema({ token: optional(rules.string), poll: pollRule }),

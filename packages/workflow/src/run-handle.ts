@@ -65,7 +65,7 @@ export interface StartOptions extends WaitOptions {
    */
   readonly at?: number | Date | undefined;
   /**
-   * Replaces a run that has ended or is still waiting for its delayed start. Use it to debounce or
+   * Replaces a run that has ended or is still waiting for its delayed start. Use it to
    * reschedule. The call waits while a step of the old run is running. It rejects with WORKFLOW_ACTIVE if the
    * old run has started and is sleeping, waiting, queued or stuck.
    * @defaultValue false
@@ -387,7 +387,9 @@ export class RemoteRunHandle {
   }
 
   status(options?: WaitOptions): Promise<RunStatus> {
-    return this.#askWithRetry(options, (ask, askOptions) => ask['workflow-status'](undefined, askOptions));
+    return this.#askWithRetry(options, (ask, askOptions) =>
+      ask['workflow-status']({ withSchedule: true }, askOptions),
+    );
   }
 
   history(options?: WaitOptions): Promise<RunHistory> {

@@ -289,6 +289,12 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
    */
   readonly startedBy?: string | undefined;
   /**
+   * The time for which a schedule started the run, in milliseconds since 1970, even if the run is late. If missed
+   * occurrences were merged, it is the first of them. It is the same in every replay and round. It is undefined in
+   * any other run, including a child, and if a release without this field took part in the start.
+   */
+  readonly scheduledMs?: number | undefined;
+  /**
    * The `version` of the workflow code with which this run first passed the current line. It can differ
    * between two lines of one change, so prefer {@link Run.since}. After `run.again`, no line counts as passed.
    */

@@ -45,8 +45,13 @@ export interface RunStatus<R = unknown> {
   readonly step?: string | undefined;
   /** The error that made the run stuck, the final failure that cancelled it, or the error of the last failed attempt. */
   readonly error?: RunError | undefined;
-  /** The time at which the run continues automatically, in milliseconds since 1970. */
+  /**
+   * The time at which the run continues automatically, in milliseconds since 1970. In the `status()` of a schedule,
+   * it is the next occurrence.
+   */
   readonly dueMs?: number | undefined;
+  /** In the `status()` of a schedule, the input as it was passed to `every`. */
+  readonly input?: unknown;
   /** The name of the limit that a step is queued for. */
   readonly limit?: string | undefined;
   /** The reason for the cancellation. The state becomes `cancelled` once all steps are undone. */
@@ -207,6 +212,8 @@ export interface RunHistory {
   readonly versionRead?: number | undefined;
   /** The user who started the run. */
   readonly startedBy?: string | undefined;
+  /** The time for which a schedule started the run. */
+  readonly scheduledMs?: number | undefined;
   /**
    * The entries in the order in which they were recorded. Entries are never removed, not even by `retry()`.
    */

@@ -84,20 +84,26 @@ describe('an order', () => {
 describe('a run', () => {
   test('a schedule starts a run at each occurrence, despite crashes, until it is cancelled', async () => {
     const keys = new Map<string, string>();
-    const code = workflow(Job, (run, to) => run.step('send', ({ key }) => void keys.set(key, to)));
+    const code = workflow(Job, (run, to) =>
+      run.step('send', ({ key }) => void keys.set(key, `${to} ${run.scheduledMs}`)),
+    );
     await testWorkflow(
       code,
       async (runs, { sleep }) => {
         keys.clear();
         const digest = runs.get('digest');
-        for (const to of ['all', 'some'])
-          await digest
-            .every({ cron: '0 9 * * MON', timezone: 'Europe/Berlin' }, to)
-            .then(() => sleep(7 * day));
+        const announced: string[] = [];
+        for (const to of ['all', 'some']) {
+          await digest.every({ cron: '0 9 * * MON', timezone: 'Europe/Berlin' }, to);
+          const { input, dueMs = NaN } = await digest.status();
+          expect(input).toBe(to);
+          announced.push(`${to} ${dueMs}`);
+          await sleep(7 * day);
+        }
         await expect(digest.start('')).rejects.toMatchObject({ code: 'WORKFLOW_ID_TAKEN' });
         await digest.cancel();
         await sleep(7 * day);
-        expect([...keys.values()]).toEqual(['all', 'some']);
+        expect([...keys.values()]).toEqual(announced);
       },
       { crashes: true },
     );

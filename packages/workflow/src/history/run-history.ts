@@ -52,6 +52,7 @@ export function toRunHistory(id: string, history: History, bounds: HistoryBounds
     strict: isStrict(history) || undefined,
     versionRead: history.versionRead,
     startedBy: getStartedBy(history),
+    scheduledMs: (history.first ?? round)?.scheduledMs,
     entries: log.map(toPublicEntry),
     replayOrder: order.length === log.length && order.every((index, at) => index === at) ? undefined : order,
     started: started.length === 0 ? undefined : started,

@@ -5,7 +5,7 @@
 
 import { dryRun } from '../history/dry-run.ts';
 import { EndedFunction } from '../history/ended-function.ts';
-import { copyHistory, type WorkflowRunRound } from '../history/history.ts';
+import { copyHistory, withFirstRoundFields, type WorkflowRunRound } from '../history/history.ts';
 import { buildIdempotencyKey } from '../history/keys.ts';
 import type { DetachedCall } from '../history/records.ts';
 import type { Scheduler } from '../history/scheduler.ts';
@@ -96,9 +96,8 @@ export class LateBranches {
     await pages.load();
     const history = copyHistory(journal.history);
     if (!pages.isLoaded || pages.error !== undefined || history.round?.token !== round.token) return;
-    const { startedBy, label } = history.first ?? round;
     const options = { workflow, id, history, values, runtime, bounds, lateMs: replayWaitMaxMs };
-    const replay = await dryRun({ ...options, round: { ...round, startedBy, label } });
+    const replay = await dryRun({ ...options, round: withFirstRoundFields(round, history) });
     if (replay.isCatchingUp || replay.end?.is !== 'returned') return;
     const ended = new EndedFunction(replay, values, (step) =>
       buildIdempotencyKey(round.token, step, history.entries),

@@ -9,6 +9,7 @@ import { retryAsk, startWithInheritedTags } from '../retry-ask.ts';
 import type { RunStatus } from '../status.ts';
 import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
+import type { RunContext } from './journal.ts';
 import { serializePayload, handleStatusRequest, idTakenError } from './requests.ts';
 import type { Runner } from './runner.ts';
 import { sendTimeoutMs } from './workflow-node.ts';
@@ -46,6 +47,23 @@ export function schedule(runner: Runner, request: ScheduleRequest): Promise<RunS
   return handleStatusRequest(runner);
 }
 
+/** Returns the time of the occurrence that is being handled, or else of the next one. */
+export async function readOccurrenceMs(ctx: Pick<RunContext, 'reminders'>): Promise<number | undefined> {
+  const dueMs = (await ctx.reminders()).find(({ name }) => name === 'schedule')?.dueMs;
+  // Cron times are whole seconds. A reminder adds milliseconds to them after the clock was set back.
+  return dueMs && dueMs - (dueMs % 1_000);
+}
+
+export async function readScheduleStatus(
+  runner: Runner,
+  ctx: Pick<RunContext, 'reminders'>,
+): Promise<RunStatus> {
+  const status = await handleStatusRequest(runner);
+  const input = runner.host.node.values.read(runner.journal.history.schedule?.input);
+  const dueMs = await readOccurrenceMs(ctx);
+  return { ...status, ...(input !== undefined && { input }), ...(dueMs !== undefined && { dueMs }) };
+}
+
 /**
  * Returns true if the id is a schedule that has failed to start a run. Such a schedule is normally
  * `stuck`, but it is `running` if an older release of this package has handled a `retry()` for it.
@@ -60,19 +78,21 @@ export const mayStillStartRun = ({ schedule: stored }: History, key: string | un
 /**
  * Starts the schedule's next run. If this is repeated after a failure, before the schedule has stored its new
  * count, it uses the same run id, so no second run starts.
+ * @param occurrenceMs - The occurrence that is due, unless a stuck schedule is only retrying.
  */
-export async function startScheduledRun(runner: Runner): Promise<void> {
+export async function startScheduledRun(runner: Runner, occurrenceMs?: number): Promise<void> {
   const { schedule: before, summary } = runner.journal.history;
   if (before === undefined || hasEnded(summary)) return;
-  const { step } = summary;
+  const { step, missedMs: scheduledMs = occurrenceMs } = summary;
   let count = before.count;
   try {
     if (before.overlap === 'skip' && (await isLastRunActive(runner, before)))
       runner.log.info({}, 'the schedule skipped an occurrence because its previous run is still active');
-    else await startRun(runner, before, (count += 1));
+    else await startRun(runner, before, (count += 1), scheduledMs);
   } catch (error) {
     runner.log.warn({ err: error }, 'the schedule failed to start its run and will retry later');
-    if (summary.state !== 'stuck') runner.setSummary({ state: 'stuck', step, error: toRunError(error) });
+    if (summary.state !== 'stuck')
+      runner.setSummary({ state: 'stuck', step, error: toRunError(error), missedMs: scheduledMs });
     return runner.flush();
   }
   await runner.flush();
@@ -97,7 +117,12 @@ async function isLastRunActive(runner: Runner, stored: StoredSchedule): Promise<
   return activeStates.includes(state);
 }
 
-async function startRun(runner: Runner, stored: StoredSchedule, count: number): Promise<void> {
+async function startRun(
+  runner: Runner,
+  stored: StoredSchedule,
+  count: number,
+  scheduledMs: number | undefined,
+): Promise<void> {
   const { node } = runner.host;
   const key = buildStartKey(stored, count);
   const ask = getScheduledRunAskMethods(runner, key);
@@ -105,6 +130,7 @@ async function startRun(runner: Runner, stored: StoredSchedule, count: number): 
     input: node.values.read(stored.input),
     key,
     holder: runner.id,
+    scheduledMs,
     subject: stored.startedBy,
     label: stored.label,
   };

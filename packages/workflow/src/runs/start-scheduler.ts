@@ -1,6 +1,7 @@
 // Creates a scheduler with the services of its node, in the same way for a run with its own entity and for a
 // run in a batch.
 
+import { withFirstRoundFields } from '../history/history.ts';
 import { isStrict } from '../history/keys.ts';
 import { Scheduler } from '../history/scheduler.ts';
 import type { RunRulesFactory } from '../history/run-rules.ts';
@@ -28,12 +29,11 @@ export function startScheduler(
   }: Pick<SchedulerOptions, 'round' | 'change' | 'send' | 'changed' | 'onProgress'>,
 ): Scheduler {
   const { workflow, bounds, node } = owner.host;
-  const { first } = owner.journal.history;
   return new Scheduler(
     {
       workflow,
       id: owner.id,
-      round: first === undefined ? round : { ...round, startedBy: first.startedBy, label: first.label },
+      round: withFirstRoundFields(round, owner.journal.history),
       history: owner.journal.history,
       services: node,
       bounds,

@@ -216,6 +216,7 @@ function startNewRun(runner: Runner, request: StartRequest, input: Serialized): 
     parent,
     label: request.label,
     startedBy: subject,
+    scheduledMs: request.scheduledMs,
     strict: host.workflow.strict,
     ...buildDeadline(host.workflow, beganMs),
   });
