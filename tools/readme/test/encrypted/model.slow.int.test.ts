@@ -35,8 +35,8 @@ for (const suiteOf of [stateStoreSuite, stateIndexSuite, stateQueueSuite, stateI
     make: () => encrypted(memoryStateStore(), secret)({} as never),
     close: async () => {},
   }));
-  for (const one of suite)
-    if (one.requires === undefined && !countsBytes.test(one.name)) test(one.name, () => one.run());
+  const cases = suite.filter(({ name, requires }) => requires === undefined && !countsBytes.test(name));
+  for (const one of cases) test(one.name, () => one.run());
 }
 
 test('a missing secret is rejected', () => {
