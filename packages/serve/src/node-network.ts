@@ -22,7 +22,13 @@ export const usesCertificates = (): boolean =>
 
 /** Returns a TCP transport that authenticates with the certificate files, or else with the secret. */
 export function readTransport(): TransportFactory {
-  if (!usesCertificates()) return tcp({ secret: readSecret('CLUSTER_SECRET') });
+  if (!usesCertificates()) {
+    const runtime = ['Bun', 'Deno'].find((name) => name in globalThis);
+    if (runtime === undefined) return tcp({ secret: readSecret('CLUSTER_SECRET') });
+    exitWithError(
+      `${runtime} can't use CLUSTER_SECRET. Set CLUSTER_CERT_FILE, CLUSTER_KEY_FILE and CLUSTER_CA_FILE instead, or use Node.js.`,
+    );
+  }
   if (isSet('CLUSTER_SECRET'))
     exitWithError('Both CLUSTER_SECRET and certificate files are set. Remove one of them, also from .env.');
   const tls = {
