@@ -9,10 +9,12 @@ export function bindOnRead<T extends object>(
   const prototype = type.prototype as T;
   for (const name of names) {
     const method = prototype[name] as (...args: unknown[]) => unknown;
+    const unbound = (): unknown => method;
     Object.defineProperty(prototype, name, {
-      get(this: unknown) {
-        // A spy calls the getter without an instance to get the original.
-        return this instanceof type ? method.bind(this) : method;
+      get(this: T | undefined) {
+        // A spy calls the getter without an object to get the original. That branch is a call, because V8 drops a call
+        // that has never run, and only then optimizes the binding away.
+        return this === undefined ? unbound() : method.bind(this);
       },
       set(this: T, value: unknown) {
         Object.defineProperty(this, name, { value, writable: true, enumerable: true, configurable: true });
