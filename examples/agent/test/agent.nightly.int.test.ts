@@ -17,7 +17,7 @@ const until = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout, inter
 
 /** Starts three nodes behind a load balancer. */
 async function startNodes() {
-  const ports = await freePorts(6);
+  const ports = await freePorts(9);
   const dir = mkdtempSync(join(tmpdir(), 'agent-test-'));
   const children: ChildProcess[] = [];
   const serving = new Set<number>();
@@ -26,8 +26,12 @@ async function startNodes() {
     const env = {
       PORT: `${ports[index]}`,
       NODE_PORT: `${ports[3 + index]}`,
+      ADMIN_PORT: `${ports[6 + index]}`,
+      NODE_ENV: 'development',
+      STANDALONE: 'false',
+      NODE_NAME: `node-${index}`,
       NODES: ports
-        .slice(3)
+        .slice(3, 6)
         .map((port) => `127.0.0.1:${port}`)
         .join(),
       CLUSTER_SECRET: 'a secret that only this test uses',
@@ -39,7 +43,7 @@ async function startNodes() {
     await new Promise((resolve, reject) => {
       child.on('exit', (code) => reject(new Error(`Node ${index} exited with ${code}.`)));
       createInterface(child.stdout).on('line', (line) => {
-        if (line.startsWith('The agent is at')) resolve(serving.add(index));
+        if (line.startsWith('agent is listening')) resolve(serving.add(index));
         if (line.startsWith('Running the tool')) toolCalls.push(line);
       });
     });

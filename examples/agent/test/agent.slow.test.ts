@@ -4,11 +4,11 @@ import { sleepOn, type TestCluster, testCluster, type TestClusterOptions } from 
 import { FinalError, workflows } from '@actor/workflow';
 import type { MockLanguageModelV4 } from 'ai/test';
 import { expect, test, vi } from 'vitest';
-import { createApp } from '../src/app.ts';
+import { app } from '../src/app.ts';
 import { mockModel } from '../src/mock-model.ts';
 import { type Exchange, interrupted, Turn } from '../src/protocol.ts';
 
-type App = ReturnType<typeof createApp>;
+type App = ReturnType<typeof app>;
 
 const countTo = (length: number) => Array.from({ length }, (_, index) => index + 1).join(' ');
 
@@ -29,7 +29,7 @@ function fakes({
       toolKeys.push(key),
       sleepOn(cluster, toolMs).then(toolResult)
     );
-    return createApp(cluster, { store }, { model, runTool });
+    return app(cluster, store, { model, runTool });
   };
   return { host, toolKeys, modelCalls: () => models.flatMap(({ doStreamCalls }) => doStreamCalls) };
 }

@@ -33,7 +33,7 @@ try {
   const input = fileURLToPath(new URL('./page/main.js', import.meta.url));
   await build({ input, platform: 'browser', output: { file: script, minify: true } });
 
-  const fleet = new Fleet(await freePorts(3), dir, script);
+  const fleet = new Fleet(await Promise.all([1, 2, 3].map(() => freePorts(3))), dir, script);
   const address = await listen(balancer(fleet));
   void Promise.all(fleet.nodes.map((node) => node.waitUntilUp())).then(() =>
     console.log(`\nThe chat is at ${address}\nPress Ctrl+C to stop.\n`),

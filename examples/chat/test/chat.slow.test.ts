@@ -9,7 +9,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { type Line, Room } from '../src/contract.ts';
 import { pageLines, textMaxLength } from '../src/rules.ts';
 import { Answer } from '../src/server/answer.ts';
-import { chat } from '../src/server/chat.ts';
+import { app } from '../src/server/chat.ts';
 import { Guests, tokenTtlMs } from '../src/server/guests.ts';
 import type { Model } from '../src/server/model.ts';
 
@@ -54,7 +54,7 @@ async function startSingleNode(word = ' la', storedLines: Line[] = []) {
       if (question.includes('fail')) throw new Error('overloaded');
     }
   };
-  const { rooms } = chat(cluster, 'one', new Guests('secret'), model);
+  const { rooms } = app(cluster, replicatedState(), model);
   await simulation.settle(cluster.start());
   const lobby = withHeaders(rooms.get('lobby'), { subject: 'ada' });
   const post = (text: string) => simulation.settle(reliable(lobby).tell.post({ key: '', text }));

@@ -1,9 +1,8 @@
 // The checkout workflow, from payment to shipment. It can take days, and survives a node crash at any point.
 
-import type { EntityHandle } from '@actor/cluster';
 import type { Postgres } from '@actor/postgres';
 import { FinalError, workflow } from '@actor/workflow';
-import { Checkout, type Order } from './protocols.ts';
+import { Checkout, Order } from './protocols.ts';
 
 const dayMs = 86_400_000;
 const cardLimitCents = 1_000_000;
@@ -12,7 +11,7 @@ const refund =
   'insert into booking (order_id, cents) select order_id, -cents from booking where order_id = $1';
 const ship = 'insert into parcel (order_id) values ($1) returning number';
 
-export function createCheckout(db: Postgres, orders: EntityHandle<typeof Order>) {
+export function createCheckout(db: Postgres) {
   /**
    * Commits a statement once per key. A step that is interrupted by a crash reruns with the same key, and
    * `db.once` deduplicates it.
@@ -29,14 +28,12 @@ export function createCheckout(db: Postgres, orders: EntityHandle<typeof Order>)
   return workflow(
     Checkout,
     async (run, { cents }) => {
-      const order = orders.get(run.id).ask;
-
       await run.step('pay', ({ key }) => pay(key, run.id, cents), {
         // The undo also runs if this step failed. The statement refunds only existing bookings, so it needs
         // no check.
-        async undo(_, { undoKey }) {
+        async undo(_, { undoKey, entities }) {
           await commit(undoKey, refund, run.id);
-          await order.close('cancelled');
+          await entities(Order).get(run.id).ask.close('cancelled');
         },
       });
 
@@ -45,7 +42,7 @@ export function createCheckout(db: Postgres, orders: EntityHandle<typeof Order>)
       if (!decision.payload.approves) throw run.cancel(`${decision.payload.by} declined the order`);
 
       const [parcel] = await run.step('ship', ({ key }) => commit(key, ship, run.id));
-      await run.step('close', () => order.close('shipped'));
+      await run.entities(Order).get(run.id).ask.close('shipped');
       return parcel?.number ?? 0;
     },
     { strict: true },

@@ -4,28 +4,35 @@
 import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
+import { ClusterManager } from '@actor/cluster';
 import { isActorError } from '@actor/core';
+import { postgresBackend } from '@actor/serve/postgres';
 import { workflows } from '@actor/workflow';
-import pg from 'pg';
+import { freePort, freePorts } from '../../../tools/testing/free-port.mjs';
 import { openDatabase } from './database.ts';
 import type { OrderFields } from './order.ts';
 import { Checkout, Order } from './protocols.ts';
-import { shopNode, statistics, tables } from './shop.ts';
+import { clusterName, config, statistics, tables } from './shop.ts';
 
 const database = await openDatabase();
-const { connectionString } = database;
-const sql = new pg.Pool({ connectionString });
-// Without an error listener, a PostgreSQL restart would crash this process.
-sql.on('error', (error) => console.error(`Lost a connection to PostgreSQL: ${error.message}`));
+Object.assign(process.env, {
+  NODE_ENV: 'development',
+  NODE_PORT: `${await freePort()}`,
+  DATABASE_URL: database.connectionString,
+  CLUSTER_SECRET: randomBytes(32).toString('base64'),
+});
+const { pool: sql, config: plugins } = postgresBackend();
 await sql.query(tables);
 
-const secret = randomBytes(32).toString('base64');
-const env = { ...process.env, DATABASE_URL: connectionString, CLUSTER_SECRET: secret };
-const startNode = (name: string) => fork(new URL('./node.js', import.meta.url), [name], { env });
-const nodes = ['node-1', 'node-2'].map(startNode);
+async function startNode() {
+  const [PORT, ADMIN_PORT, NODE_PORT] = (await freePorts(3)).map(String);
+  const env = { ...process.env, PORT, ADMIN_PORT, NODE_PORT };
+  return fork(new URL('./node.js', import.meta.url), { env, stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
+}
+const nodes = [await startNode(), await startNode()];
 
 // This process registers only the protocols, so it can call orders and checkouts but hosts none.
-const { cluster } = shopNode('counter', connectionString, secret);
+const cluster = new ClusterManager({ ...plugins, ...config, clusterName });
 const orders = cluster.entities<typeof Order, OrderFields>(Order);
 const checkouts = workflows(cluster, Checkout);
 
@@ -72,7 +79,7 @@ try {
   console.log(`${pen} must be paid within one second`);
 
   for (const node of nodes) node.kill('SIGKILL');
-  nodes.push(startNode('node-3'));
+  nodes.push(await startNode());
   console.log('\nboth nodes are killed, and a new one starts\n');
 
   await checkouts.get(book).tell.decided({ by: 'Bob', approves: true });

@@ -1,15 +1,19 @@
 // The entry point of a node that hosts orders and checkouts. It exits with the demo.
 
+import { serve } from '@actor/serve';
+import { postgresBackend } from '@actor/serve/postgres';
+import { defineApp } from '@actor/cluster';
 import { workflows } from '@actor/workflow';
 import { createCheckout } from './checkout.ts';
 import { order, orderIndex } from './order.ts';
-import { shopNode } from './shop.ts';
+import { clusterName, config } from './shop.ts';
 
-const [nodeName = ''] = process.argv.slice(2);
-const { DATABASE_URL = '', CLUSTER_SECRET = '' } = process.env;
 process.once('disconnect', () => process.exit());
+process.channel?.unref();
 
-const { cluster, db } = shopNode(nodeName, DATABASE_URL, CLUSTER_SECRET);
-const orders = cluster.entities(order, { store: db.state, index: orderIndex });
-workflows(cluster, createCheckout(db, orders), { store: db.state });
-await cluster.start();
+const backend = postgresBackend();
+const app = defineApp({ edition: 2027 }, (cluster) => ({
+  orders: cluster.entities(order, { index: orderIndex }),
+  checkouts: workflows(cluster, createCheckout(backend.db)),
+}));
+await serve(app, { name: clusterName, backend, config });

@@ -1,12 +1,9 @@
 // The setup shared by all of the shop's processes. They are stateless: all data is in PostgreSQL.
 
-import { ClusterManager } from '@actor/cluster';
 import { silentLogger } from '@actor/core';
-import { postgres } from '@actor/postgres';
-import { tcp } from '@actor/transport-tcp';
 
 /** The name that distinguishes this cluster from others in the same database. */
-const clusterName = 'orders-demo';
+export const clusterName = 'orders-demo';
 
 /**
  * The application's own tables. They need no unique constraints, because `db.once` prevents duplicate rows.
@@ -24,16 +21,7 @@ export const statistics = `
   select fields->>'status' as status, count(*)::int as orders, sum((fields->>'cents')::int)::int as cents
   from actor.entity_index where cluster = '${clusterName}' and kind = 'order' group by 1 order by 1`;
 
-export function shopNode(nodeName: string, connectionString: string, secret: string) {
-  const db = postgres({ connectionString });
-  const cluster = new ClusterManager({
-    clusterName,
-    nodeName,
-    transport: tcp({ secret }),
-    discovery: db.discovery,
-    consensus: db.consensus,
-    leaseMs: 2_000, // failover takes about three seconds; a longer database outage pauses the shop
-    logger: silentLogger, // the demo prints its own output
-  });
-  return { cluster, db };
-}
+export const config = {
+  leaseMs: 2_000, // failover takes about three seconds; a longer database outage pauses the shop
+  logger: silentLogger, // the demo prints its own output
+};

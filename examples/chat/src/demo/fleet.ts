@@ -9,17 +9,22 @@ export class Fleet {
   readonly nodes: readonly NodeProcess[];
   #isDeploying = false;
 
-  /** @param ports - The cluster port of each node. */
-  constructor(ports: readonly number[], dir: string, script: string) {
+  /** @param ports - The cluster, HTTP and admin port of each node. */
+  constructor(ports: readonly (readonly number[])[], dir: string, script: string) {
     const shared = {
-      NODES: ports.map((port) => `127.0.0.1:${port}`).join(','),
+      NODE_ENV: 'production',
+      NODE_HOST: '127.0.0.1',
+      HTTP_HOST: '127.0.0.1',
+      NODES: ports.map(([port]) => `127.0.0.1:${port}`).join(','),
+      ADMIN_TOKEN: randomBytes(32).toString('base64'),
       CLUSTER_SECRET: randomBytes(32).toString('base64'),
       GUEST_SECRET: randomBytes(32).toString('base64'),
       PAGE_SCRIPT: script,
     };
-    this.nodes = ports.map((port, at) => {
+    this.nodes = ports.map(([cluster, http, admin], at) => {
       const name = `node-${at + 1}`;
-      return new NodeProcess(name, { ...shared, CLUSTER_PORT: String(port), DATA_DIR: join(dir, name) });
+      const own = { NODE_PORT: `${cluster}`, PORT: `${http}`, ADMIN_PORT: `${admin}` };
+      return new NodeProcess(name, { ...shared, ...own, DATA_DIR: join(dir, name) });
     });
   }
 

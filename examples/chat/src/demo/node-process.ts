@@ -1,6 +1,6 @@
 // Supervises one node, as systemd or Kubernetes would: when its process exits, a new one is started.
 
-import { type ChildProcess, fork } from 'node:child_process';
+import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { NodeStatus } from './status.ts';
@@ -8,13 +8,15 @@ import type { NodeStatus } from './status.ts';
 /** The restart delay after a kill: long enough to see that the chat works without the node. */
 const restartDelayMs = 5_000;
 const failedStartsMax = 3;
+/** A node prints its own address, but visitors should open the load balancer's. */
+const stdio: StdioOptions = ['ignore', process.env['CHAT_LOG'] ? 'inherit' : 'ignore', 'inherit', 'ipc'];
 
 export class NodeProcess {
   readonly name: string;
   state: NodeStatus['state'] = 'starting';
   version = 1;
   /** The port of the node's HTTP server. */
-  port = 0;
+  readonly port: number;
   readonly #env: Readonly<Record<string, string>>;
   readonly #events = new EventEmitter();
   #child: ChildProcess | undefined;
@@ -22,6 +24,7 @@ export class NodeProcess {
 
   constructor(name: string, env: Readonly<Record<string, string>>) {
     this.name = name;
+    this.port = Number(env['PORT']);
     this.#env = env;
   }
 
@@ -67,12 +70,9 @@ export class NodeProcess {
   #start(): ChildProcess {
     this.version = this.#nextVersion;
     const env = { ...process.env, ...this.#env, NODE_NAME: this.name, APP_VERSION: String(this.version) };
-    const child = (this.#child = fork(new URL('../server/node.js', import.meta.url), { env }));
+    const child = (this.#child = fork(new URL('../server/node.js', import.meta.url), { env, stdio }));
     this.#setState('starting');
-    return child.once('message', (port: number) => {
-      this.port = port;
-      this.#setState('up');
-    });
+    return child.once('message', () => this.#setState('up'));
   }
 
   #setState(state: NodeStatus['state']): void {

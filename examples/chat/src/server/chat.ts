@@ -1,6 +1,6 @@
 // Registers the chat's three entity types and its bot on a node, and defines what browsers may do with them.
 
-import { type ClusterManager, replicatedState } from '@actor/cluster';
+import { defineApp } from '@actor/cluster';
 import { gateway, presenceEntity } from '@actor/gateway';
 import { workflows } from '@actor/workflow';
 import { People, Reader, Room } from '../contract.ts';
@@ -11,14 +11,15 @@ import type { Model } from './model.ts';
 import { reader } from './reader.ts';
 import { room } from './room.ts';
 
-export function chat(cluster: ClusterManager, node: string, guests: Guests, model: Model) {
-  const store = replicatedState();
-  const rooms = cluster.entities(room, { store, args: () => node });
+export const app = defineApp({ edition: 2027 }, (cluster, model: Model) => ({
+  rooms: cluster.entities(room, { args: () => cluster.self().nodeId }),
   // Users are waiting, so in a deploy an answer leaves its node and continues at once.
-  workflows(cluster, answer, { store, args: () => model, stopTimeoutMs: 100, deployGapMs: 0, keepMs: 0 });
-  const people = cluster.entities(presenceEntity(People));
-  const readers = cluster.entities(reader, { store });
+  answers: workflows(cluster, answer, { args: () => model, stopTimeoutMs: 100, deployGapMs: 0, keepMs: 0 }),
+  people: cluster.entities(presenceEntity(People)),
+  readers: cluster.entities(reader),
+}));
 
+export function createGateway({ rooms, people, readers }: ReturnType<typeof app>, guests: Guests) {
   const web = gateway({ authenticate: ({ token }) => guests.verify(token) });
   web.expose(Room, {
     messages: ['post', 'stop', 'recent', 'history', 'lastId', 'host'],
@@ -27,5 +28,5 @@ export function chat(cluster: ClusterManager, node: string, guests: Guests, mode
   web.expose(People, { messages: ['join', 'list'], to: ({ key }) => isRoomName(key) && people.get(key) });
   // The key comes from the authenticated user, so each user can reach only their own entity.
   web.expose(Reader, { messages: ['read', 'marks'], to: ({ user }) => readers.get(user.subject) });
-  return { web, rooms };
+  return web;
 }
