@@ -41,10 +41,14 @@ const firstPages = ['README.md', ...guides];
 const tsc = (...args: readonly string[]): string =>
   spawnSync(join(root, 'node_modules/.bin/tsc'), args, { cwd: root, encoding: 'utf8' }).stdout;
 
-/** Starts a compiled example from the basic API guide as a separate process. */
-function startBasic(name: string) {
-  const file = join(scratch, 'dist/docs-guides-basic-api', `${name}.js`);
-  const child = spawn(process.execPath, [file], { stdio: ['ignore', 'pipe', 'inherit'] });
+/** Starts a compiled example as a separate process. */
+function start(name: string, env = process.env) {
+  const file = join(scratch, 'dist', `${name}.js`);
+  const child = spawn(process.execPath, [file], {
+    cwd: dirname(file),
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   onTestFinished(() => void child.kill('SIGKILL'));
   const printed: string[] = [];
   const lines = createInterface(child.stdout).on('line', (line) => {
@@ -61,6 +65,15 @@ function startBasic(name: string) {
       );
     });
   return { child, ended, prints };
+}
+
+/** Starts a compiled example that calls `serve`, and returns its origin. */
+async function startServer(name: string, clusterName: string): Promise<string> {
+  const [PORT, ADMIN_PORT] = (await freePorts(2)).map(String);
+  const origin = `http://127.0.0.1:${PORT}`;
+  const server = start(name, { NODE_ENV: 'development', PORT, ADMIN_PORT });
+  await server.prints(`${clusterName} is listening on ${origin}`);
+  return origin;
 }
 
 describe('the examples', () => {
@@ -130,12 +143,28 @@ describe('the examples', () => {
   });
 
   test('the basic API: my-node and other-node run as two processes over TCP', async () => {
-    const server = startBasic('other-node');
+    const server = start('docs-guides-basic-api/other-node');
     await server.prints('ready');
-    expect(await startBasic('my-node').ended).toEqual({ code: 0, printed: ['accepted'] });
+    expect(await start('docs-guides-basic-api/my-node').ended).toEqual({ code: 0, printed: ['accepted'] });
     await server.prints('Hello, Ada');
     server.child.kill('SIGTERM');
     expect(await server.ended).toEqual({ code: 0, printed: ['ready', 'Hello, Ada'] });
+  });
+
+  test("the README's counter has one total for each path", async () => {
+    const origin = await startServer('readme/counter', 'counters');
+    const add = async (id: string) => (await fetch(`${origin}/${id}`)).text();
+    expect([await add('ada'), await add('ada'), await add('bob')]).toEqual(['1\n', '2\n', '1\n']);
+  });
+
+  test("the HTTP guide's wallet pays once for each key, and rejects invalid requests", async () => {
+    const url = `${await startServer('docs-guides-http/main', 'wallets')}/wallets/ada/payments`;
+    const pay = (body: string, key: string) =>
+      fetch(url, { method: 'POST', body, headers: { 'idempotency-key': key } });
+    expect(await (await pay('900', 'a')).text()).toBe('100');
+    expect(await (await pay('900', 'a')).text()).toBe('100');
+    const rejected = await Promise.all([pay('900', 'b'), pay('-1', 'c'), pay('{', 'd'), pay('1', '')]);
+    expect(rejected.map(({ status }) => status)).toEqual([422, 400, 400, 400]);
   });
 
   test.each(guides)('the examples in %s avoid "using", so that Node.js can run them directly', (path) => {

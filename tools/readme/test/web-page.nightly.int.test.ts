@@ -17,10 +17,9 @@ import { read, root } from '../../workspace.ts';
 const scratch = join(root, 'tools/readme/node_modules/.cache/web-page');
 
 const serverEntry = `
-  import { members, server } from './server.ts';
+  import { members } from './server.ts';
   members.set('garden', new Set(['ada']));
-  if (!server.listening) await new Promise((resolve) => server.once('listening', resolve));
-  console.log('port', server.address().port);`;
+  console.log('ready');`;
 
 /** Mounts each component. `show(id, draft)` changes their props. */
 const pageEntry = `
@@ -79,8 +78,7 @@ function writeGuideFiles(): void {
     read(`docs/${page}.md`),
   );
   const blocks = text.join('\n').matchAll(/^```.*\n((?:\/\/|<!--) ([\w.-]+)[\s\S]*?)^```$/gm);
-  for (const [, code = '', name = ''] of blocks)
-    writeFileSync(join(scratch, name), code.replace('8080', '0'));
+  for (const [, code = '', name = ''] of blocks) writeFileSync(join(scratch, name), code);
   writeFileSync(join(scratch, 'server-entry.js'), serverEntry);
   writeFileSync(join(scratch, 'page-entry.js'), pageEntry);
 }
@@ -94,11 +92,13 @@ async function startServer(): Promise<string> {
     external: /^[@\w]/,
     output: { file },
   });
-  const child = spawn(process.execPath, [file], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const [PORT, ADMIN_PORT] = (await freePorts(2)).map(String);
+  const env = { NODE_ENV: 'development', PORT, ADMIN_PORT };
+  const child = spawn(process.execPath, [file], { cwd: scratch, env, stdio: ['ignore', 'pipe', 'inherit'] });
   const exited = once(child, 'exit');
   onTestFinished(async () => void (child.kill('SIGKILL'), await exited));
   for await (const line of createInterface(child.stdout))
-    if (line.startsWith('port ')) return `http://127.0.0.1:${line.slice(5)}`;
+    if (line === 'ready') return `http://127.0.0.1:${PORT}`;
   throw new Error("The guide's server exited.");
 }
 
@@ -187,7 +187,7 @@ test.skipIf(!hasChromium)(
     const [origin, browser, [port = 0]] = await Promise.all([startServer(), launch(), freePorts(1)]);
     onTestFinished(() => browser.close());
     const configFile = join(scratch, 'vite.config.mjs');
-    writeFileSync(configFile, readFileSync(configFile, 'utf8').replace('http://127.0.0.1:0', origin));
+    writeFileSync(configFile, readFileSync(configFile, 'utf8').replace('http://127.0.0.1:3000', origin));
     writeFileSync(
       join(scratch, 'index.html'),
       `<script type="module">
