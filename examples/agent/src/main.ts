@@ -1,6 +1,6 @@
 // The entry point of `npm run agent`: a node that also serves the page.
 
-import { serve } from '@actor/serve';
+import { type Listener, serve } from '@actor/serve';
 import { raftBackend } from '@actor/serve/raft';
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -21,16 +21,15 @@ const services: Services = {
 const pathOf = (path: string) => fileURLToPath(new URL(path, import.meta.url));
 const html = readFileSync(pathOf('../public/index.html'));
 const { output } = await build({ input: pathOf('page.js'), write: false, output: { minify: true } });
+const site: Listener = ({ url }, response) => {
+  if (url === '/page.js') response.setHeader('content-type', 'text/javascript').end(output[0].code);
+  else response.setHeader('content-type', 'text/html').end(html);
+};
 
 await serve(app, {
   name: 'agent',
   backend: raftBackend(),
   deps: services,
   gateway: createGateway,
-  routes:
-    () =>
-    ({ url }, response) => {
-      if (url === '/page.js') response.setHeader('content-type', 'text/javascript').end(output[0].code);
-      else response.setHeader('content-type', 'text/html').end(html);
-    },
+  routes: () => site,
 });
