@@ -27,7 +27,15 @@ import type { ManyEntities } from './many-entities.ts';
 import { type Fields, isRange } from './match-check.ts';
 import { checkingSchema, issueOf } from './stored-value.ts';
 import { undoLogEntity } from './undo-log.ts';
-import { type BulkProgress, type Input, noProgress, type Outcome, type Parts, runWaves } from './waves.ts';
+import {
+  type BulkProgress,
+  type Input,
+  noProgress,
+  type Outcome,
+  type Parts,
+  runWaves,
+  undoLogStep,
+} from './waves.ts';
 
 /** The options of {@link callEveryMatch}. A run keeps the options with which it has started. */
 export interface CallEveryMatchOptions<Call = string, Undo = string> {
@@ -86,13 +94,14 @@ export type BulkMessages<F, P> = {
 
 /** The runs of a bulk call. */
 export interface BulkCalls<F, P> extends Workflows<BulkMessages<F, P>> {
-  /** The workflow's protocol, for `run.child`. */
+  /** The workflow's protocol, for `run.child` or a gateway. */
   readonly protocol: Protocol<BulkMessages<F, P>>;
   /**
-   * Undoes a run, whether or not it has finished, and resolves when the undo has ended. It is safe to repeat.
-   * @throws {@link ActorError} ACTOR_CONFIG_INVALID if there is no `undo` option, or the run is not retained.
+   * Undoes a run, whether or not it has finished, and resolves with the counts of the `undo` asks. It is safe to repeat.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the run has no `undo` option, is not retained, or was cancelled
+   * with `undo: false`.
    */
-  undo(id: string, options?: WaitOptions): Promise<void>;
+  undo(id: string, options?: WaitOptions): Promise<BulkProgress>;
 }
 
 /** The names of the asks in `M` that accept the payload `P`. */
@@ -128,45 +137,46 @@ export function callEveryMatch(
   const Target = finder.protocol;
   requireAsks(Target, { call: settings.call, undo: settings.undo });
   const schema = checkingSchema<Input>((input) => findInputIssue(input, Target, settings.call));
-  const Self: Parts['Self'] = protocol(name, {
-    run: ask<Input, Outcome>(schema),
-    progress: view<void, BulkProgress>(),
-  });
-  const undoLog = undoLogEntity(`${name}-undo-log`);
+  const Self: Parts['Self'] = protocol(name, { run: ask<Input, Outcome>(schema), progress: view() });
+  const undoLog = undoLogEntity(`${name}-undo-log`, (id) => finder.exists(id));
   const { store, stateLoss, where, keepMs = 86_400_000 } = hosting;
-  if (settings.undo !== undefined) cluster.entities(undoLog, { store, stateLoss, where, shards: 4 });
+  // Even without the `undo` option, an open run may have started with it.
+  cluster.entities(undoLog, { store, stateLoss, where, shards: 4 });
 
-  const runUndoPass = (runId: string, undoId: string, wait: WaitOptions | undefined) =>
-    runs
-      .get(`${runId}/undo-${undoId}`)
-      .run({ undoPass: { undoId, progress: noProgress } }, { timeoutMs: Infinity, ...wait });
-  const parts: Parts = {
+  const undoPassOf: Parts['undoPassOf'] = (runId, undoId) =>
+    runs.get(`${Array.from(runId).slice(0, 40).join('')}/undo-${undoId}`);
+  const parts = {
     plan: { ...settings, keepMs },
     finder,
     Self,
     Target,
     UndoLog: undoLog.protocol,
-    runUndoPass,
+    undoPassOf,
   };
-  const runs = workflows(cluster, workflow(Self, runWaves, { strict: true }), {
-    ...hosting,
-    keepMs,
-    args: () => parts,
-  });
+  const definition = workflow(Self, runWaves, { strict: true });
+  const runs = workflows(cluster, definition, { ...hosting, keepMs, args: () => parts });
 
-  async function undo(id: string, wait?: WaitOptions): Promise<void> {
+  async function undo(id: string, given?: WaitOptions): Promise<BulkProgress> {
     const reject = (why: string) =>
       new ActorError('ACTOR_CONFIG_INVALID', `The run "${id}" of "${name}" can't be undone: ${why}.`);
     if (settings.undo === undefined) throw reject('callEveryMatch() has no undo option');
-    const run = runs.get(id);
+    const [run, wait] = [runs.get(id), { timeoutMs: Infinity, ...given }];
     if ((await run.cancel('undone', wait)).state === 'new')
       throw reject('it has not started, or is older than keepMs');
-    const outcome = await run.result({ timeoutMs: Infinity, ...wait }).catch((error: unknown) => {
+    await run.result(wait).catch((error: unknown) => {
       if (!(error instanceof WorkflowError && error.code === 'WORKFLOW_CANCELLED')) throw error;
     });
-    if (outcome === undefined) return;
-    if (outcome.undoId === undefined) throw reject('it has started without the undo option');
-    await runUndoPass(id, outcome.undoId, wait);
+    const { state, progress } = await run.status(wait);
+    const step = (await run.history(wait)).entries.find(
+      (one) => one.name === undoLogStep && one.is === 'done',
+    );
+    if (step === undefined && progress === undefined) return noProgress;
+    if (step?.value === undefined) throw reject('it has started without the undo option');
+    const undoId = JSON.parse(step.value) as string;
+    const pass = undoPassOf(id, undoId);
+    if (state === 'cancelled' && (await pass.status(wait)).state === 'new')
+      throw reject('it was cancelled with undo: false');
+    return pass.run({ undoPass: { undoId } }, wait);
   }
   return { ...runs, protocol: Self, undo };
 }
@@ -182,7 +192,8 @@ function requireAsks(Target: Protocol | undefined, asks: Record<string, string |
 /** An operator may type the input, and a mistake in it must not widen the query. */
 function findInputIssue(input: unknown, Target: Protocol, call: string): string | undefined {
   const { where, payload, ...others } = Object(input) as Fields;
-  if (where === undefined && ('callPass' in others || 'undoPass' in others)) return undefined;
+  // These inputs name an undo log, but no ask, so a caller gains nothing by imitating them.
+  if (['waves', 'undoPass'].includes(Object.keys(input ?? {}).join())) return undefined;
   if (!isRange(where) || Array.isArray(where)) return 'where: expected an object of conditions';
   const [other] = Object.keys(others);
   if (other !== undefined) return `${other}: expected only "where" and "payload"`;

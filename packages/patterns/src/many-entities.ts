@@ -10,7 +10,7 @@ import type {
 import { ActorError, type AskSpec, type Entity, type Messages, type Protocol, reliable } from '@actor/core';
 import { optionsError } from '@actor/core/plugin';
 import { type Fields, withMatchCheck } from './match-check.ts';
-import { type AnyTotal, expiryOf, withRecount, withTotals } from './total-member.ts';
+import { type AnyTotal, expiryOf, withReports, withTotalMessages } from './total-member.ts';
 import { groupEntity, type Total } from './total.ts';
 
 /** The entities that {@link manyEntities} hosts. */
@@ -44,29 +44,29 @@ export function manyEntities<
   options: IndexedEntityOptions<A, NoInfer<S>, F> & { readonly totals?: T | undefined },
 ): ManyEntities<M, F, T>;
 export function manyEntities(cluster: ClusterManager, entity: Entity, given: object): object {
-  const { totals, ...options } = given as IndexedEntityOptions<unknown, unknown, NoFields, false> & {
+  const { totals = {}, ...options } = given as IndexedEntityOptions<unknown, unknown, NoFields, false> & {
     totals?: Record<string, AnyTotal>;
   };
   if (!('isDurable' in entity))
     throw optionsError([{ path: 'entity', message: 'must be created by durable()' }]);
-  const all = Object.values(totals ?? {});
+  const all = Object.values(totals);
   const fieldsOf = (state: unknown): Fields => options.index?.fields(state) ?? {};
-  const checked = withMatchCheck(withRecount(entity, all), fieldsOf, (id) => entities.exists(id));
-  const hosted = totals === undefined ? checked : withTotals(checked, all);
+  const checked = withMatchCheck(withTotalMessages(entity, all), fieldsOf, (id) => entities.exists(id));
+  const hosted = withReports(checked, all);
   const entities: FindableEntities<Protocol> = cluster.entities(hosted, {
     ...options,
-    ...(totals && {
+    ...(all.length > 0 && {
       refuseDelete: () =>
         'its totals would keep counting it. Send it the ask "totals-delete", or call delete() on the result of manyEntities().',
     }),
   });
   const { store, stateLoss, where } = options;
-  const groups = Object.entries(totals ?? {}).map(
+  const groups = Object.entries(totals).map(
     ([name, one]) =>
       [name, cluster.entities(groupEntity(one, one.options), { store, stateLoss, where })] as const,
   );
   const handle = { ...entities, protocol: hosted.protocol, totals: Object.fromEntries(groups) };
-  if (totals === undefined) return handle;
+  if (all.length === 0) return handle;
   const members = entities as unknown as FindableEntities<Protocol<{ 'totals-delete': AskSpec<void, void> }>>;
   return {
     ...handle,

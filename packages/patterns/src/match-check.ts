@@ -10,7 +10,7 @@ import { type AnyContext, extendEntity, handlersOf } from './extend-entity.ts';
 export type Fields = Readonly<Record<string, unknown>>;
 
 /** An ask, and the condition under which an entity handles it. */
-export interface CheckedCall {
+interface CheckedCall {
   readonly ask: string;
   readonly payload: unknown;
   readonly where: Fields;
@@ -18,8 +18,10 @@ export interface CheckedCall {
   readonly undo?: string | undefined;
 }
 
+export type AddressedCall = CheckedCall & { readonly id: string };
 /** The reply is undefined if the entity doesn't match. */
-export type MatchMessages = { 'call-if-match': AskSpec<CheckedCall, { undo?: CheckedCall } | undefined> };
+export type MatchReply = { undo?: AddressedCall } | undefined;
+export type MatchMessages = { 'call-if-match': AskSpec<CheckedCall, MatchReply> };
 
 const undoMaxBytes = 10_000;
 
@@ -51,13 +53,11 @@ export function withMatchCheck(
   fieldsOf: (state: unknown) => Fields,
   exists: (id: string) => Promise<boolean>,
 ): Entity {
-  async function callIfMatch(
-    ctx: AnyContext,
-    call: CheckedCall,
-  ): Promise<{ undo?: CheckedCall } | undefined> {
+  async function callIfMatch(ctx: AnyContext, call: CheckedCall): Promise<MatchReply> {
     // A deleted entity starts again with the initial state, which may match.
     if (!matches(fieldsOf(ctx.state), call.where) || !(await exists(ctx.entityId))) return undefined;
-    const reply = await callHandler(entity, ctx, call);
+    const payload = parsePayload(entity, call);
+    const reply = await handlersOf(entity).on[call.ask]?.(ctx, payload as never);
     if (call.undo === undefined) return {};
     const fields = fieldsOf(ctx.state);
     const where = Object.fromEntries(Object.keys(call.where).map((name) => [name, fields[name] ?? null]));
@@ -67,15 +67,10 @@ export function withMatchCheck(
       throw new RangeError(
         `The reply of "${call.ask}" exceeds ${undoMaxBytes} bytes, so it can't be stored for the undo.`,
       );
-    return { undo };
+    return { undo: { ...undo, id: ctx.entityId } };
   }
   return extendEntity(entity, { 'call-if-match': ask() }, { on: { 'call-if-match': callIfMatch } });
 }
-
-const callHandler = (entity: Entity, ctx: AnyContext, call: CheckedCall): unknown => {
-  const payload = parsePayload(entity, call);
-  return handlersOf(entity).on[call.ask]?.(ctx, payload as never);
-};
 
 function parsePayload({ protocol }: Entity, call: CheckedCall): unknown {
   const method = protocol.methods.get(call.ask);

@@ -68,7 +68,7 @@ export interface Total<S = never, N extends string = never> extends Protocol<Gro
 }
 
 export type Values = Record<string, number>;
-export type Sums = { current: Values; cumulative: Values };
+type Sums = { current: Values; cumulative: Values };
 
 export interface Report extends Sums {
   readonly member: string;

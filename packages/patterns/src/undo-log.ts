@@ -1,35 +1,56 @@
 // A stack of the calls that would undo a bulk call. A run forgets its own undos when it starts over, so each finished
-// wave stores them here. An undo pass takes each page once, so passes may overlap or be repeated.
+// wave stores them here.
 
 import { Buffer } from 'node:buffer';
-import { ask, type AskSpec, collection, durable, type Entity, protocol } from '@actor/core';
+import {
+  ask,
+  type AskSpec,
+  collection,
+  durable,
+  type Entity,
+  protocol,
+  view,
+  type ViewSpec,
+} from '@actor/core';
 import { toTaggedJson } from '@actor/core/plugin';
 import { itemKeyOf } from './hosting.ts';
-import type { CheckedCall } from './match-check.ts';
+import type { AddressedCall } from './match-check.ts';
 
-/** A call to one entity. */
-export type AddressedCall = CheckedCall & { readonly id: string };
+type Page = { calls: AddressedCall[]; deleted: number };
 
 export type UndoLogMessages = {
+  /** Stores what the run's children must do. */
+  open: AskSpec<unknown, void>;
+  job: ViewSpec<void, unknown, object, false>;
   push: AskSpec<AddressedCall[], void>;
-  pop: AskSpec<void, AddressedCall[] | undefined>;
+  /** Takes the newest page. It omits the deleted entities, whose `onStart` could store them again. */
+  pop: AskSpec<void, Page | undefined>;
   /** Deletes the log after this many milliseconds. */
   expire: AskSpec<number, void>;
 };
+
+type State = { pages: number; job?: unknown };
 
 const Pages = collection<AddressedCall[]>('pages');
 /** A page must fit into an entity's reply to a run. */
 const pageMaxBytes = 50_000;
 
-export function undoLogEntity(name: string): Entity<UndoLogMessages, { pages: number }, void> {
+export function undoLogEntity(
+  name: string,
+  exists: (id: string) => Promise<boolean>,
+): Entity<UndoLogMessages, State, void> {
   const UndoLog = protocol<UndoLogMessages>(name, {
+    open: ask(),
+    job: view(),
     push: ask<AddressedCall[]>(),
-    pop: ask<void, AddressedCall[] | undefined>(),
+    pop: ask<void, Page | undefined>(),
     expire: ask<number>(),
   });
   return durable(UndoLog, {
-    state: () => ({ pages: 0 }),
+    state: (): State => ({ pages: 0 }),
+    views: { job: ({ state }) => state.job },
     on: {
+      open: ({ state }, job) => void (state.job = job),
       push: (ctx, page) => ctx.collection(Pages).put(itemKeyOf(++ctx.state.pages), page),
       async pop(ctx) {
         if (ctx.state.pages === 0) {
@@ -39,9 +60,11 @@ export function undoLogEntity(name: string): Entity<UndoLogMessages, { pages: nu
         // The undo may take longer than the log had left.
         ctx.deleteAfter(null);
         const key = itemKeyOf(ctx.state.pages--);
-        const page = await ctx.collection(Pages).get(key);
+        const page = (await ctx.collection(Pages).get(key)) ?? [];
         ctx.collection(Pages).delete(key);
-        return page;
+        const isStored = await Promise.all(page.map(({ id }) => exists(id)));
+        const calls = page.filter((_, at) => isStored[at]);
+        return { calls, deleted: page.length - calls.length };
       },
       expire: (ctx, afterMs) => ctx.deleteAfter(afterMs),
     },

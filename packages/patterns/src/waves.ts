@@ -5,9 +5,16 @@
 
 import type { EntityFinder } from '@actor/cluster';
 import { type AskSpec, isActorError, type Protocol } from '@actor/core';
-import { FinalError, type Run, type WaitOptions } from '@actor/workflow';
-import { type Fields, isRange, matches, type MatchMessages } from './match-check.ts';
-import { type AddressedCall, splitIntoPages, type UndoLogMessages } from './undo-log.ts';
+import { FinalError, type Run, type RunHandle, type RunUndoContext } from '@actor/workflow';
+import {
+  type AddressedCall,
+  type Fields,
+  isRange,
+  matches,
+  type MatchMessages,
+  type MatchReply,
+} from './match-check.ts';
+import { splitIntoPages, type UndoLogMessages } from './undo-log.ts';
 
 /** The progress and the result of a bulk call. */
 export interface BulkProgress {
@@ -22,7 +29,7 @@ export interface BulkProgress {
 }
 
 /** The options with which a run has started. A deploy doesn't change them, so that each replay takes the same steps. */
-export interface Plan {
+interface Plan {
   readonly call: string;
   readonly undo?: string | undefined;
   readonly waveSize: number;
@@ -31,17 +38,19 @@ export interface Plan {
   readonly keepMs: number;
 }
 
-export type Outcome = BulkProgress & { readonly after?: string | undefined; readonly undoId?: string };
+export type Outcome = BulkProgress & { readonly after?: string | undefined };
 type Request = { readonly where: Fields; readonly payload?: unknown };
-type CallPass = Request & {
-  readonly plan: Plan;
-  readonly progress: Outcome;
-  readonly wavesLeft: number;
-  readonly undoId?: string;
-};
-type UndoPass = { readonly undoId: string; readonly progress: BulkProgress };
-export type Input = Request | { readonly callPass: CallPass } | { readonly undoPass: UndoPass };
-export type WaveMessages = { run: AskSpec<Input, Outcome> };
+type Job = Request & { readonly plan: Plan };
+type Position = { readonly progress: Outcome; readonly wavesLeft: number };
+type CallPass = Job & Position & { readonly undoId?: string };
+type UndoPass = { readonly undoId: string; readonly progress?: BulkProgress };
+export type Input =
+  | Request
+  | { readonly waves: Position & { readonly undoId: string } }
+  | { readonly undoPass: UndoPass }
+  // The schema rejects this input, so only `run.again` can pass it.
+  | { readonly callPass: CallPass };
+type WaveMessages = { run: AskSpec<Input, Outcome> };
 type WaveRun = Run<WaveMessages>;
 
 export interface Parts {
@@ -50,10 +59,12 @@ export interface Parts {
   readonly Self: Protocol<WaveMessages>;
   readonly Target: Protocol<MatchMessages>;
   readonly UndoLog: Protocol<UndoLogMessages>;
-  /** Starts or joins the undo pass of a run, and waits for it. */
-  runUndoPass(runId: string, undoId: string, wait: WaitOptions): Promise<unknown>;
+  /** Returns the run that makes the calls in an undo log. */
+  undoPassOf(runId: string, undoId: string): RunHandle<WaveMessages>;
 }
 
+/** The result of this step is the id of the run's undo log. */
+export const undoLogStep = 'undo log';
 export const noProgress: BulkProgress = { total: 0, called: 0, skipped: 0, refused: 0 };
 /** A query rejects while a deploy rebuilds its index. These retries take about 15 minutes. */
 const queryRetry = { max: 20 };
@@ -61,6 +72,11 @@ const queryRetry = { max: 20 };
 export async function runWaves(run: WaveRun, input: Input, parts: Parts): Promise<Outcome> {
   if ('callPass' in input) return runCallPass(run, input.callPass, parts);
   if ('undoPass' in input) return runUndoPass(run, input.undoPass, parts);
+  if ('waves' in input) {
+    const job = await run.entities(parts.UndoLog).get(input.waves.undoId).read.job();
+    if (job === undefined) throw run.cancel('its undo log does not exist');
+    return runCallPass(run, { ...input.waves, ...(job as Job) }, parts);
+  }
   const { plan, total } = await run.step(
     'count',
     async ({ signal }) => {
@@ -70,41 +86,37 @@ export async function runWaves(run: WaveRun, input: Input, parts: Parts): Promis
     // An invalid query cancels the run before it has called any entity.
     { retry: { ...queryRetry, when: (error) => !isActorError(error, 'ACTOR_CONFIG_INVALID') } },
   );
-  const pass = { ...input, plan, progress: { ...noProgress, total }, wavesLeft: Infinity };
-  return plan.undo === undefined ? runCallPass(run, pass, parts) : runUndoable(run, pass, parts);
+  const job = { where: input.where, payload: input.payload, plan };
+  const progress = { ...noProgress, total };
+  if (plan.undo !== undefined) return runUndoable(run, job, progress, parts);
+  return runCallPass(run, { ...job, progress, wavesLeft: Infinity }, parts);
 }
 
-async function runUndoable(run: WaveRun, pass: CallPass, parts: Parts): Promise<Outcome> {
-  const undoId = await run.step('undo log', ({ key }) => key, {
+async function runUndoable(run: WaveRun, job: Job, atStart: Outcome, parts: Parts): Promise<Outcome> {
+  const undoId = await run.step(undoLogStep, ({ key }) => key, {
     timeoutMs: Infinity,
-    undo: (_, { key, signal }) => parts.runUndoPass(run.id, key, { signal }),
+    undo: (_, { key, signal }) =>
+      parts.undoPassOf(run.id, key).run({ undoPass: { undoId: key } }, { signal, timeoutMs: Infinity }),
   });
-  let { progress } = pass;
+  const log = run.entities(parts.UndoLog).get(undoId).ask;
+  await log.open(job);
+  let progress = atStart;
   for (let waves = 0; waves === 0 || progress.after !== undefined;) {
     showProgress(run, progress);
     // Each child takes a tenth of the waves so far, so that the history stays short and the progress current.
     const wavesLeft = Math.floor(waves / 10) + 1;
-    progress = await run.child('waves', parts.Self, { callPass: { ...pass, progress, wavesLeft, undoId } });
+    progress = await run.child('waves', parts.Self, { waves: { undoId, progress, wavesLeft } });
     waves += wavesLeft;
   }
   showProgress(run, progress);
   // The log outlasts its run, so that `undo()` finds it for as long as it finds the run.
-  if (pass.plan.keepMs !== Infinity)
-    await run
-      .entities(parts.UndoLog)
-      .get(undoId)
-      .ask.expire(pass.plan.keepMs + 86_400_000);
-  return { ...progress, undoId };
+  if (job.plan.keepMs !== Infinity) await log.expire(job.plan.keepMs + 86_400_000);
+  return progress;
 }
 
 async function runCallPass(run: WaveRun, pass: CallPass, parts: Parts): Promise<Outcome> {
-  const {
-    where,
-    payload,
-    plan,
-    undoId,
-    progress: { after, ...before },
-  } = pass;
+  const { where, payload, plan, undoId } = pass;
+  const { after, ...before } = pass.progress;
   showProgress(run, before);
   if (after !== undefined && plan.pauseMs > 0) await run.sleep('pause', plan.pauseMs);
   const { ids, next } = await run.step(
@@ -113,37 +125,25 @@ async function runCallPass(run: WaveRun, pass: CallPass, parts: Parts): Promise<
     { retry: queryRetry },
   );
   const calls = ids.map((id) => ({ id, ask: plan.call, undo: plan.undo, payload, where }));
-  const { progress, undos, refusal } = await callWave(run, calls, before, parts);
+  const { progress, refusal } = await callWave(run, calls, before, { ...parts, undoId });
   if (progress.refused > plan.refusalsMax)
     throw new FinalError(
       `${progress.refused} entities refused "${plan.call}", but refusalsMax is ${plan.refusalsMax}. ${refusal?.message}`,
       { cause: refusal },
     );
-  if (undoId !== undefined)
-    for (const page of splitIntoPages(undos))
-      // Until the run starts over, each call has its own undo.
-      await run
-        .entities(parts.UndoLog)
-        .get(undoId)
-        .ask.push(page, {
-          undo: async (_, { entities }) => void (await entities(parts.UndoLog).get(undoId).ask.pop()),
-        });
   if (next === undefined) return progress;
-  if (pass.wavesLeft === 1) return { ...progress, after: next };
-  return run.again({
-    callPass: { ...pass, progress: { ...progress, after: next }, wavesLeft: pass.wavesLeft - 1 },
-  });
+  const rest = { ...pass, progress: { ...progress, after: next }, wavesLeft: pass.wavesLeft - 1 };
+  return rest.wavesLeft === 0 ? rest.progress : run.again({ callPass: rest });
 }
 
-async function runUndoPass(
-  run: WaveRun,
-  { undoId, progress: before }: UndoPass,
-  parts: Parts,
-): Promise<Outcome> {
+async function runUndoPass(run: WaveRun, pass: UndoPass, parts: Parts): Promise<Outcome> {
+  const { undoId, progress: before = noProgress } = pass;
   showProgress(run, before);
-  const calls = await run.entities(parts.UndoLog).get(undoId).ask.pop();
-  if (calls === undefined) return before;
-  const { progress } = await callWave(run, calls, { ...before, total: before.total + calls.length }, parts);
+  const page = await run.entities(parts.UndoLog).get(undoId).ask.pop();
+  if (page === undefined) return before;
+  const total = before.total + page.calls.length + page.deleted;
+  const skipped = before.skipped + page.deleted;
+  const { progress } = await callWave(run, page.calls, { ...before, total, skipped }, parts);
   return run.again({ undoPass: { undoId, progress } });
 }
 
@@ -159,57 +159,40 @@ async function findPage(
   return { ids: items.filter((item) => matches(item, where)).map(({ id }) => id), next };
 }
 
+/** Makes the calls, and logs their undos. If the run is cancelled before it starts over, each call logs its own. */
 async function callWave(
   run: WaveRun,
   calls: readonly AddressedCall[],
   before: BulkProgress,
-  { Target }: Parts,
+  { Target, UndoLog, undoId = '' }: Parts & { readonly undoId?: string | undefined },
 ) {
-  const replies = await Promise.all(
-    calls.map(({ id, ...call }) =>
-      run
-        .entities(Target)
-        .get(id)
-        .ask['call-if-match'](call, {
-          undo:
-            call.undo === undefined
-              ? undefined
-              : (reply, { entities }) =>
-                  reply?.undo &&
-                  entities(Target)
-                    .get(id)
-                    .ask['call-if-match'](reply.undo)
-                    .then(
-                      () => {},
-                      (error) => void asRefusal(error),
-                    ),
-        })
-        .then(
-          (reply) => reply && { undos: reply.undo === undefined ? [] : [{ ...reply.undo, id }] },
-          asRefusal,
-        ),
-    ),
-  );
+  const logIn = ({ entities }: RunUndoContext) => entities(UndoLog).get(undoId).ask;
+  const undo = (reply: MatchReply, context: RunUndoContext) =>
+    reply?.undo && logIn(context).push([reply.undo]);
+  const send = ({ id, ...call }: AddressedCall) =>
+    run
+      .entities(Target)
+      .get(id)
+      .ask['call-if-match'](call, call.undo === undefined ? {} : { undo });
   const progress = { ...before };
   const undos: AddressedCall[] = [];
   let refusal: Error | undefined;
-  for (const reply of replies) {
-    if (reply === undefined) progress.skipped += 1;
-    else if ('undos' in reply) {
-      progress.called += 1;
-      undos.push(...reply.undos);
-    } else {
+  for (const reply of await Promise.allSettled(calls.map(send))) {
+    if (reply.status === 'fulfilled') {
+      progress[reply.value === undefined ? 'skipped' : 'called'] += 1;
+      if (reply.value?.undo !== undefined) undos.push(reply.value.undo);
+    } else if (isActorError(reply.reason, 'ACTOR_REFUSED')) {
       progress.refused += 1;
-      refusal ??= reply;
-    }
+      refusal ??= reply.reason;
+    } else throw reply.reason;
   }
   showProgress(run, progress);
-  return { progress, undos, refusal };
-}
-
-function asRefusal(error: unknown): Error {
-  if (isActorError(error, 'ACTOR_REFUSED')) return error;
-  throw error;
+  for (const page of splitIntoPages(undos))
+    await run
+      .entities(UndoLog)
+      .get(undoId)
+      .ask.push(page, { undo: (_, context) => logIn(context).pop() });
+  return { progress, refusal };
 }
 
 const showProgress = (run: WaveRun, { total, called, skipped, refused }: BulkProgress): void =>

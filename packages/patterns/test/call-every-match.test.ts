@@ -1,7 +1,8 @@
 import { type ClusterManager, defineApp } from '@actor/cluster';
-import { live } from '@actor/core';
+import { ask, durable, live, protocol, refuse } from '@actor/core';
 import { sleepOn, type TestCluster, testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
+import { z } from 'zod';
 import { callEveryMatch, manyEntities } from '../src/index.ts';
 import { device, index } from './fleet.ts';
 
@@ -113,6 +114,7 @@ test('a mistyped input names its cause, and changes nothing', () =>
         [{ payload: 32 }, /where: expected an object/],
         [{ where: { tenant: {} }, payload: 32 }, /where.tenant/],
         [{ where: { tenant: undefined }, payload: 32 }, /where.tenant/],
+        [{ where: { amps: { from: 1, to: 5 } }, payload: 32 }, /where.amps/],
         [{ where: {}, amps: 6, payload: 32 }, /amps: expected only/],
         [{ where: {}, payload: '32' }, /payload: .*number/],
         [{ where: { tennant: 'acme' }, payload: 32 }, /tennant/],
@@ -121,7 +123,7 @@ test('a mistyped input names its cause, and changes nothing', () =>
         await expect(app.repairs.get(`${at}`).run(input as never)).rejects.toThrow(cause);
       expect(await amps()).toEqual([6]);
     },
-    [/tennant/],
+    [/tennant|where.amps/],
   ));
 
 test('the types and the options reject entities without the check, and unsuitable asks', async () => {
@@ -144,3 +146,101 @@ test('the types and the options reject entities without the check, and unsuitabl
     }),
   ).rejects.toThrow(/must name an ask/);
 });
+
+test("a caller can't choose another ask by imitating the input of a child run", () =>
+  withDevices(['a'], async ({ app }) => {
+    const plan = { call: 'erase', waveSize: 1 };
+    const pass = { where: {}, plan, progress: {}, wavesLeft: 1, undoId: 'x' };
+    for (const input of [{ callPass: pass }, { waves: pass, callPass: pass }, { waves: pass }])
+      await expect(app.repairs.get('r').run(input as never)).rejects.toThrow(/where: expected|undo log/);
+    expect(await app.devices.exists('a')).toBe(true);
+  }));
+
+test('undo() rejects for a run that was cancelled without its undos', () =>
+  withDevices([...'abcdefg'], async ({ app, sleep }) => {
+    await app.repairs.get('r').start({ where: {}, payload: 32 });
+    await sleep(3_500);
+    await app.repairs.get('r').cancel('stop', { undo: false });
+    await expect(app.repairs.undo('r')).rejects.toThrow(/undo: false/);
+  }));
+
+test('a run with a reused id undoes only its own calls', () =>
+  withDevices(['a'], async ({ app }, amps) => {
+    for (const payload of [10, 20, 30]) {
+      await app.repairs.get('r').run({ where: {}, payload });
+      if (payload !== 20) await app.repairs.undo('r');
+      await app.repairs.get('r').delete();
+    }
+    expect(await amps()).toEqual([20]);
+  }));
+
+const Note = protocol('note', {
+  write: ask<string, string, { banned: void }>(),
+  read: ask(z.void(), z.string()),
+});
+const note = durable(Note, {
+  state: () => ({ text: '', starts: 0 }),
+  onStart: ({ state }) => void (state.starts += 1),
+  on: {
+    write({ state }, text) {
+      const before = state.text;
+      if (text === 'first' && before !== '') throw refuse(Note, 'banned');
+      state.text = text;
+      return before;
+    },
+    read: ({ state }) => state.text,
+  },
+});
+const hostNotes = (undo?: 'write') =>
+  defineApp({ edition: 2027 }, (cluster) => {
+    const notes = manyEntities(cluster, note, {});
+    const options = {
+      name: 'edit',
+      call: 'write',
+      undo,
+      waveSize: 12,
+      pauseMs: 60_000,
+      runs: { stepsMax: 1 },
+    } as const;
+    return { notes, edits: callEveryMatch(cluster, notes, options) };
+  });
+const withNotes = (
+  texts: Record<string, string>,
+  body: (sim: TestCluster<ReturnType<ReturnType<typeof hostNotes>>>) => Promise<void>,
+) =>
+  testCluster({ host: hostNotes('write'), standalone: true }, async (sim) => {
+    for (const [id, text] of Object.entries(texts)) await sim.app.notes.get(id).ask.write(text);
+    await body(sim);
+  });
+const twoWaves = [...'abcdefghijklm'];
+
+test("undo() counts refusals, and doesn't start a deleted entity whose onStart writes", () =>
+  withNotes({ a: 'old', b: 'first', c: 'old' }, async ({ app: { notes, edits } }) => {
+    const result = await edits.get('r').run({ where: {}, payload: 'new' });
+    await notes.delete('c');
+    const undone = await edits.undo('r');
+    expect(await notes.exists('c')).toBe(false);
+    expect(result).toEqual({ total: 3, called: 3, skipped: 0, refused: 0 });
+    expect(undone).toEqual({ total: 3, called: 1, skipped: 1, refused: 1 });
+  }));
+
+test('a run with the longest ids, payloads and replies is undone', () => {
+  const texts = Object.fromEntries(twoWaves.map((id) => [id.padStart(1_024, '-'), id.repeat(9_900)]));
+  return withNotes(texts, async ({ app: { notes, edits } }) => {
+    const run = edits.get('r'.repeat(1_024));
+    const input = { where: {}, payload: 'x'.repeat(9_960) };
+    expect(await run.run(input, { timeoutMs: Infinity })).toMatchObject({ called: 13 });
+    await edits.undo(run.id);
+    for (const [id, text] of Object.entries(texts)) expect(await notes.get(id).ask.read()).toBe(text);
+  });
+});
+
+test('a run keeps its undo when a deploy removes the option', () =>
+  withNotes(Object.fromEntries(twoWaves.map((id) => [id, 'old'])), async (sim) => {
+    await sim.app.edits.get('r').start({ where: {}, payload: 'new' });
+    await sim.sleep(1_000);
+    const { app } = await sim.deploy(hostNotes());
+    await app.edits.get('r').cancel();
+    await expect(app.edits.get('r').result()).rejects.toMatchObject({ code: 'WORKFLOW_CANCELLED' });
+    expect(await app.notes.get('a').ask.read()).toBe('old');
+  }));

@@ -102,3 +102,16 @@ export function withFaults<H>(
     });
   });
 }
+
+/** Maps the items, 500 at a time. */
+export async function inBatches<T, R>(
+  items: readonly T[],
+  map: (item: T, at: number) => Promise<R>,
+): Promise<R[]> {
+  const results: R[] = [];
+  for (let from = 0; from < items.length; from += 500)
+    results.push(
+      ...(await Promise.all(items.slice(from, from + 500).map((item, at) => map(item, from + at)))),
+    );
+  return results;
+}

@@ -1,5 +1,5 @@
 import { defineApp } from '@actor/cluster';
-import { live } from '@actor/core';
+import { ask, type ContextOf, durable, live, protocol } from '@actor/core';
 import { type TestCluster, testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import { callEveryMatch, manyEntities, total } from '../src/index.ts';
@@ -39,6 +39,7 @@ test('a meter that changes every second reports once a minute', () =>
 test('a moved meter takes its current values along, and leaves its readings with the old tenant', () =>
   simulate(async ({ app, sleep }) => {
     await app.meter.change({ tenant: 'old', wh: 100, amps: 6 });
+    await app.meter.recount();
     await app.meter.record({ tenant: 'old', wh: 20 });
     await app.meter.record({ tenant: 'new', wh: 3 });
     await sleep(61_000);
@@ -116,3 +117,67 @@ test('a recount adds the entities that are older than the total, also those with
       expect(await app.totals('acme')).toEqual({ count: 1, amps: 0, wh: 10 });
     },
   ));
+
+const withoutTotals = defineApp({ edition: 2027 }, (cluster) => manyEntities(cluster, device, { index }));
+
+test('an entity that stored a fraction before it had a total can be called and repaired', () =>
+  testCluster({ host: withoutTotals, standalone: true }, async (sim) => {
+    await sim.app.get('m').ask.change({ tenant: 'acme', amps: 0.5, wh: 0.5 });
+    const { app } = await sim.deploy(host);
+    await app.meter.endsIn(null);
+    await app.meter.change({ amps: 1, wh: 2 });
+    await sim.sleep(61_000);
+    expect(await app.totals('acme')).toEqual({ count: 1, amps: 1, wh: 2 });
+  }));
+
+test('an expiry can be removed, and otherwise happens, after a rollback to code without totals', () =>
+  simulate(async (sim) => {
+    for (const id of ['kept', 'expires']) {
+      await sim.app.meters.get(id).ask.record({ tenant: 'acme', wh: 5 });
+      await sim.app.meters.get(id).ask.endsIn(100_000);
+    }
+    const { app } = await sim.deploy(withoutTotals);
+    await app.get('kept').ask.endsIn(null);
+    await sim.sleep(120_000);
+    expect.soft(await app.exists('expires')).toBe(false);
+    await sim.deploy(host);
+    await sim.sleep(120_000);
+    expect(await sim.app.meters.exists('kept')).toBe(true);
+  }));
+
+test.each(['\ud800', 'a'.repeat(257)])("a handler can't join a group with an invalid id (%#)", (tenant) =>
+  simulate(({ app }) => expect(app.meter.change({ tenant })).rejects.toThrow(/usage.by/), /usage.by/),
+);
+
+const Account = protocol('account', { add: ask<number>(), forgetAll: ask() });
+async function forgetAll(ctx: ContextOf<typeof Account, { state: { cents: number }; event: number }>) {
+  for (const { name } of await ctx.reminders()) ctx.forget(name);
+}
+
+test.each([
+  ['an async handler', forgetAll],
+  ['a bound async handler', forgetAll.bind(undefined)],
+])('events count, also from onStart, although %s cancels all reminders', (_, handler) => {
+  const account = durable(Account, {
+    state: () => ({ cents: 0 }),
+    apply: (state, cents: number) => void (state.cents += cents),
+    onStart: (ctx) => ctx.record(1),
+    on: {
+      add: (ctx, cents) => ctx.record(cents),
+      forgetAll: handler,
+    },
+  });
+  const funds = total('funds', account, {
+    by: ({ cents }) => (cents > 0 ? 'all' : undefined),
+    current: { cents: ({ cents }) => cents },
+  });
+  const accounts = defineApp({ edition: 2027 }, (cluster) =>
+    manyEntities(cluster, account, { totals: { funds } }),
+  );
+  return testCluster({ host: accounts, standalone: true }, async ({ app, sleep }) => {
+    await app.get('a').ask.forgetAll();
+    await app.get('b').ask.add(10);
+    await sleep(61_000);
+    expect(await live(app.totals.funds.get('all')).totals().get()).toEqual({ count: 2, cents: 12 });
+  });
+});
