@@ -60,7 +60,8 @@ export function defineApp<H, D = void>(
   if (typeof host !== 'function') throw optionsError([{ path: 'host', message: 'must be a function' }]);
   return (cluster, store, deps) => {
     const storage = storageArguments.read(typeof store === 'function' ? { store } : store);
-    cluster.setAppDefaults({ edition, storage });
+    cluster.setAppDefaults({ edition, storage: { store: storage.store } });
+    if (storage.stateLoss === 'accepted') cluster.acceptStateLoss(storage.store);
     return host(cluster, deps);
   };
 }

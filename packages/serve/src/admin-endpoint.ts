@@ -3,8 +3,9 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { Metrics } from '@actor/core';
 import { type Admin, admin, type AdminOptions, type AdminUser, PrometheusMetrics } from '@actor/ops';
+import { exitWithError } from './exit.ts';
 import { withOverrides } from './overrides.ts';
-import { isDevelopment, isSet, readAdminPort, readHttpHost, readSecret } from './settings.ts';
+import { isDevelopment, isSet, readAdminPort, readHttpHost, readToken } from './settings.ts';
 
 /** The subject is the user's name in the audit log. */
 const operator: AdminUser = {
@@ -17,12 +18,15 @@ export function createAdminEndpoint(metrics: Metrics, overrides: AdminOptions): 
   // Without a token, the endpoint lets only this machine view the cluster. It shows no data and changes nothing.
   const isTokenOptional = isDevelopment() && host === '127.0.0.1';
   const usesToken = overrides.authenticate === undefined && (isSet('ADMIN_TOKEN') || !isTokenOptional);
+  const token = usesToken ? readToken('ADMIN_TOKEN') : undefined;
+  const metricsToken = isSet('METRICS_TOKEN') ? readToken('METRICS_TOKEN') : undefined;
+  if (usesToken && token === metricsToken) exitWithError('METRICS_TOKEN must differ from ADMIN_TOKEN.');
   const settings: AdminOptions = {
     host,
     port: readAdminPort(),
     metrics: metrics instanceof PrometheusMetrics ? metrics : undefined,
-    metricsToken: isSet('METRICS_TOKEN') ? readSecret('METRICS_TOKEN') : undefined,
-    authenticate: usesToken ? acceptToken(readSecret('ADMIN_TOKEN')) : undefined,
+    metricsToken,
+    authenticate: token === undefined ? undefined : acceptToken(token),
   };
   return admin(withOverrides(settings, overrides));
 }

@@ -1,7 +1,6 @@
 // The interface between `serve` and the plugins of a node.
 
-import type { ClusterConfig, ManagerConfig } from '@actor/cluster';
-import type { StateStoreFactory } from '@actor/core';
+import type { AppStorage, ClusterConfig, ManagerConfig } from '@actor/cluster';
 import type { StopOnSignalOptions } from '@actor/ops';
 
 /** The config of a `ClusterManager`, without the cluster's name. */
@@ -19,11 +18,9 @@ export type ShutdownOptions = Omit<StopOnSignalOptions, 'servers'>;
  *   store: db.state,
  * };
  */
-export interface Backend {
+export interface Backend extends AppStorage {
   /** The node's name, address and plugins. */
   readonly config: NodeConfig;
-  /** The store that the application receives. */
-  readonly store: StateStoreFactory;
   /** How the node shuts down. Its `afterStop` also runs if the start fails. */
   readonly shutdown?: ShutdownOptions | undefined;
 }

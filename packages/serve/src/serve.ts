@@ -1,19 +1,16 @@
 // Runs an application as a process: its node, its HTTP server and its admin endpoint, until a signal stops it.
 
-import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
+import type { Server } from 'node:http';
 import { type ClusterConfig, ClusterManager, type NodePart } from '@actor/cluster';
 import type { Overrides, StateStoreFactory } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { type AdminOptions, prometheus, stopOnSignal } from '@actor/ops';
 import { createAdminEndpoint } from './admin-endpoint.ts';
 import type { Backend, NodeConfig, ShutdownOptions } from './backend.ts';
-import { errorResponse } from './errors/error-response.ts';
 import { HttpServer } from './http-server.ts';
-import { withOverrides } from './overrides.ts';
+import { type Listener, notFound, withErrorResponse } from './listener.ts';
+import { optionsExcept, withOverrides } from './overrides.ts';
 import { httpUrl, isDevelopment, readHttpHost, readHttpPort, readMs, readSetting } from './settings.ts';
-
-/** A request listener of `node:http`, which may be asynchronous. */
-export type Listener = (request: IncomingMessage, response: ServerResponse) => unknown;
 
 /** The options of {@link serve}. `H` is what the application returns, and `D` is what it depends on. */
 export interface ServeOptions<H, D = void> {
@@ -61,9 +58,9 @@ const serveOptions: OptionTable<
     deps: { rule: rules.anything },
     routes: { rule: rules.callable },
     gateway: { rule: rules.callable },
-    config: { rule: rules.object },
+    config: { rule: optionsExcept('clusterName') },
     admin: { rule: rules.object },
-    shutdown: { rule: rules.object },
+    shutdown: { rule: optionsExcept('servers') },
   },
   { isUnsafeToIgnore: () => true },
 );
@@ -95,20 +92,19 @@ export async function serve<H, D = void>(
   serveOptions.check(options);
   const [host, port] = [readHttpHost(), readHttpPort()];
   const backend = await options.backend;
-  const metrics = options.config?.metrics ?? backend.config.metrics ?? options.admin?.metrics ?? prometheus();
-  const adminEndpoint = createAdminEndpoint(metrics, options.admin ?? {});
   const shutdown = readShutdownOptions(backend.shutdown, options.shutdown);
-  const config = withOverrides<NodeConfig>({ ...readConfig(), ...backend.config, metrics }, options.config);
-  const cluster = new ClusterManager({ ...config, clusterName: options.name } as ClusterConfig);
 
+  let cluster: ClusterManager | undefined;
   let removeSignalHandlers: (() => void) | undefined;
   try {
+    const config = readConfig(withOverrides(backend.config, options.config));
+    const metrics = config.metrics ?? options.admin?.metrics ?? prometheus();
+    const adminEndpoint = createAdminEndpoint(metrics, options.admin ?? {});
+    cluster = new ClusterManager({ ...config, metrics, clusterName: options.name } as ClusterConfig);
+    if (backend.stateLoss === 'accepted') cluster.acceptStateLoss(backend.store);
     const handles = await app(cluster, backend.store, options.deps as D);
-    const server = new HttpServer(
-      host,
-      port,
-      withErrorResponse((await options.routes?.(handles)) ?? notFound),
-    );
+    const listener = options.routes === undefined ? notFound : await options.routes(handles);
+    const server = new HttpServer(host, port, withErrorResponse(listener));
     const gateway = options.gateway?.(handles);
     gateway?.attach(server);
     // A node that can't serve must not join the cluster and take over entities first.
@@ -126,16 +122,24 @@ export async function serve<H, D = void>(
     removeSignalHandlers?.();
     // The node doesn't leave, because the start may have failed on a running node of the same name. The caller needs
     // the cause of the failed start, so a failed cleanup is only printed.
-    await cluster.stop().catch(console.error);
+    await cluster?.stop().catch(console.error);
     await Promise.resolve().then(shutdown.afterStop).catch(console.error);
     throw error;
   }
 }
 
-const readConfig = (): Pick<NodeConfig, 'appVersion' | 'logLevel'> => ({
-  appVersion: readSetting('APP_VERSION', (text) => text.length <= 100, 'a version such as 2 or 1.4.0', '1'),
-  logLevel: isDevelopment() ? 'warn' : 'info',
-});
+function readConfig(config: NodeConfig): NodeConfig {
+  const version = readSetting(
+    'APP_VERSION',
+    (text) => text.length <= 100,
+    'a version such as 2 or 1.4.0',
+    '1',
+  );
+  const level = isDevelopment() ? 'warn' : 'info';
+  // The application's own logger keeps its own level.
+  const logLevel = config.logLevel ?? (config.logger === undefined ? level : undefined);
+  return { ...config, appVersion: config.appVersion ?? version, logLevel };
+}
 
 function readShutdownOptions(ofBackend: ShutdownOptions = {}, ofApp: ShutdownOptions = {}): ShutdownOptions {
   // The drain gives a load balancer time to notice that this node is not ready.
@@ -151,26 +155,6 @@ function readShutdownOptions(ofBackend: ShutdownOptions = {}, ofApp: ShutdownOpt
   let cleanup: Promise<void> | undefined;
   const afterStop = () => (cleanup ??= cleanUp());
   return { ...withOverrides<ShutdownOptions>({ ...ofBackend, drainMs }, ofApp), afterStop };
-}
-
-const notFound: Listener = (_, response) => response.writeHead(404).end();
-
-/** Without this, a refusal that an asynchronous listener doesn't catch would end the process. */
-function withErrorResponse(listener: Listener): RequestListener {
-  const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    try {
-      await listener(request, response);
-    } catch (error) {
-      const reply = errorResponse(error);
-      const body = Buffer.from(await reply.arrayBuffer());
-      if (response.writableEnded) return;
-      // The client must not take half of a response for a whole one.
-      if (response.headersSent) return void response.destroy();
-      const headers = { ...Object.fromEntries(reply.headers), 'content-length': body.length };
-      response.writeHead(reply.status, headers).end(body);
-    }
-  };
-  return (request, response) => void handle(request, response);
 }
 
 /** A failed node can't recover, so the process ends and its supervisor restarts it. */

@@ -24,6 +24,9 @@ export function readSetting(
   fallback?: string,
 ): string {
   const value = valueOf(name) ?? fallback;
+  // Taken literally, `$(openssl rand …)` would be a secret that anyone can guess.
+  if (/\$\{\w+(:?[-?].*)?\}|^\$\(.+\)$/.test(value ?? ''))
+    exitWithError(`${name} contains \${…} or $(…), which is not expanded. Set it to the value itself.`);
   if (value !== undefined && isValid(value)) return value;
   return exitWithError(`${name} is ${value === undefined ? 'not set' : 'invalid'}. Set it to ${expected}.`);
 }
@@ -41,12 +44,11 @@ export const readMs = (name: string, fallback: number): number =>
 export const readSecret = (name: string): string =>
   readSetting(name, (text) => text.length >= 32, 'at least 32 random characters');
 
-const isHost = (text: string): boolean =>
-  isIPv6(text) ||
-  text
-    .replace(/\.$/, '')
-    .split('.')
-    .every((label) => /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/i.test(label));
+/** A token is a secret that an HTTP header must be able to carry. */
+export const readToken = (name: string): string =>
+  readSetting(name, (text) => /^[ -~\xa0-\xff]{32,}$/.test(text), 'at least 32 random ASCII characters');
+
+const isHost = (text: string): boolean => isIPv6(text) || /^\w[\w-]*(\.[\w-]+)*\.?$/.test(text);
 
 export const readHost = (name: string, expected: string, fallback?: string): string =>
   readSetting(name, isHost, expected, fallback);
@@ -59,9 +61,15 @@ export function readFlag(name: string, fallback: boolean): boolean {
 }
 
 /** `actor dev` and `actor cluster` set this mode. */
-export const isDevelopment = (): boolean => process.env['NODE_ENV'] === 'development';
+export const isDevelopment = (): boolean => valueOf('NODE_ENV') === 'development';
 
-export const readDataDir = (): string => process.env['DATA_DIR'] || 'data';
+/** A mistyped path would be created, and hold the data outside the persistent disk. */
+export function readDataDir(): string {
+  // The value is not trimmed, because a node may already have data under the untrimmed name.
+  const isPlain = () => !/^[\s~$"']|\n|\s$/.test(process.env['DATA_DIR'] ?? '');
+  const expected = 'a path without ~, variables, quotes, line breaks or surrounding spaces';
+  return readSetting('DATA_DIR', isPlain, expected, 'data');
+}
 
 /** The variable is not named HOST, because some shells and conda export HOST for their own use. */
 export const readHttpHost = (): string =>

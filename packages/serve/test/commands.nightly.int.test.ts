@@ -17,12 +17,34 @@ test('cluster runs three Raft nodes without any setting, which survive a kill an
   ]);
   expect((await run(cliFile, {}, 'status')).output).toMatch(/one.*three|three.*one/s);
   expect(readdirSync(join(cwd, 'data/one'))).toEqual(['raft', 'states']);
+  const second = await run(cliFile, {}, 'cluster', counterFile);
+  expect(second).toEqual({ code: 1, output: expect.stringMatching(/^Port \d+ is not free/) });
 
   process.kill(Number(/\[one, pid (\d+)\]/.exec(cluster.output)?.[1]), 'SIGKILL');
   await expect.poll(() => get('/members', 1), { timeout: 120_000 }).toBe('200 three,two');
   await expect.poll(() => get('/add', 1), { timeout: 120_000 }).toMatch(/^200 ([4-9]|\d\d)/);
   expect(await cluster.end('SIGINT')).toBe(0);
   expect(cluster.output.match(/exited with code 0/g)).toHaveLength(2);
+});
+
+test('cluster stops the other nodes and fails if one node fails to start', async () => {
+  const { cwd, run } = await createProject();
+  mkdirSync(join(cwd, 'data'));
+  writeFileSync(join(cwd, 'data/two'), '');
+  expect(await run(cliFile, {}, 'cluster', counterFile)).toEqual({
+    code: 1,
+    output: expect.stringContaining('ENOTDIR'),
+  });
+});
+
+test('Ctrl+C ends a cluster whose nodes are blocked', async () => {
+  const { cwd, spawn } = await createProject();
+  const block = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100_000)';
+  writeFileSync(join(cwd, 'main.mjs'), `console.log('blocked'); ${block};`);
+  const cluster = spawn(cliFile, {}, 'cluster', 'main.mjs');
+  await cluster.says('blocked');
+  await cluster.end('SIGINT');
+  expect(cluster.output).toContain('exited with SIGKILL');
 });
 
 test('dev needs no setting, and a restart sees an edit of .env', async () => {

@@ -38,6 +38,13 @@ test('a refusal gets the status 422, with its name and details', async () => {
   ]);
 });
 
+test("an error that carries a response, as Hono's HTTPException does, gets that response", async () => {
+  const error = Object.assign(new Error('x'), {
+    getResponse: () => new Response('Too large', { status: 413 }),
+  });
+  expect(await describeResponse(error)).toEqual([413, 'Too large', null]);
+});
+
 test('any other error is printed, and the client gets no details', async () => {
   const misconfigured = new ActorError('ACTOR_CONFIG_INVALID', 'x', { details: { path: 'store' } });
   const errors = [new Error('hush'), undefined, misconfigured, await refuseWith({ left: 0n })];

@@ -28,6 +28,7 @@ test.each([
   ],
   ['restore backup', script, "An npm script can't run this command"],
   ['restore backup', { ...npx, npm_config_verify: 'true' }, 'npm did not pass on --verify'],
+  ['dev src/main.ts', { ...script, npm_config_env_file: '.env.test' }, 'npm did not pass on --env-file'],
   ['dev src/main.ts', { ...script, npm_config_port: '4000' }, 'npm did not pass on --port'],
 ])('"%s" is refused with %j', (command, env, message) => {
   expect(findLostOption(command.split(' '), env)).toContain(message);

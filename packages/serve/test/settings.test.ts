@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { defineApp } from '@actor/cluster';
+import { silentLogger } from '@actor/core';
 import { staticDiscovery } from '@actor/discovery-static';
 import { memory } from '@actor/transport-memory';
 import pg from 'pg';
@@ -62,6 +63,7 @@ const secret = 's'.repeat(32);
 const node = { NODE_NAME: 'one', NODES: 'one:8081, two:8081', NODE_HOST: 'one', CLUSTER_SECRET: secret };
 const standalone = { nodeName: 'standalone' };
 const invalid = (name: string) => expect.stringMatching(`^${name} is invalid. Set it to `);
+const unexpanded = (name: string) => expect.stringMatching(`^${name} contains .* not expanded`);
 const missing = (name: string) => expect.stringMatching(`^${name} is not set. Set it to `);
 
 test.each<[NodeJS.ProcessEnv, unknown]>([
@@ -97,6 +99,18 @@ test.each<[NodeJS.ProcessEnv, unknown]>([
   [{ ...node, ADMIN_TOKEN: '' }, missing('ADMIN_TOKEN')],
   [{ ...node, METRICS_TOKEN: '' }, { nodeName: 'one' }],
   [{ ...node, METRICS_TOKEN: 'short' }, invalid('METRICS_TOKEN')],
+  [{ ...node, METRICS_TOKEN: secret }, 'METRICS_TOKEN must differ from ADMIN_TOKEN.'],
+  [{ ...node, ADMIN_TOKEN: `“${secret}”` }, invalid('ADMIN_TOKEN')],
+  [{ ...node, ADMIN_TOKEN: '$(head -c 32 /dev/urandom | base64)' }, unexpanded('ADMIN_TOKEN')],
+  [{ ...node, ADMIN_TOKEN: `$a$(\${${secret}` }, { nodeName: 'one' }],
+  [{ ...node, DATA_DIR: '/data/${NODE_NAME}' }, unexpanded('DATA_DIR')],
+  ...['~/data', '$HOME/data', '"data"', 'data\r', 'C:\new'].map((DATA_DIR): [NodeJS.ProcessEnv, unknown] => [
+    { ...node, DATA_DIR },
+    invalid('DATA_DIR'),
+  ]),
+  [{ ...node, DATA_DIR: "/Ada's data" }, { dataDir: "/Ada's data" }],
+  [{ ...node, NODE_HOST: 'shop_one' }, { host: 'shop_one' }], // the name of a Compose service
+  [{ NODE_ENV: 'development ' }, standalone], // as `set NODE_ENV=development && …` passes it
   [{ ...node, CLUSTER_SECRET: '' }, missing('CLUSTER_SECRET')],
   [{ ...node, CLUSTER_CERT_FILE: 'one.pem' }, expect.stringMatching(/^Both CLUSTER_SECRET and certificate/)],
 ])('the variables %j are applied, or end the process with a message', async (env, result) => {
@@ -132,6 +146,12 @@ test('with other plugins, the Raft backend needs neither NODES nor CLUSTER_SECRE
 const database = { ...node, DATABASE_URL: 'postgresql://shop@127.0.0.1/shop' };
 test.each<[NodeJS.ProcessEnv, unknown]>([
   [database, { config: { nodeName: 'one-8081' }, shutdown: { leave: true } }],
+  [{ ...database, NODE_HOST: '::1' }, { config: { nodeName: '__1-8081' } }],
+  [{ ...database, NODE_HOST: '0.0.0.0' }, invalid('NODE_HOST')],
+  [{ ...node, DATABASE_URL: 'postgres://shop@/shop?host=/tmp' }, { shutdown: { leave: true } }],
+  [{ ...node, DATABASE_URL: 'postgres://shop:a/b@127.0.0.1/shop' }, invalid('DATABASE_URL')],
+  [{ ...node, DATABASE_URL: 'postgres://shop:1#b@127.0.0.1/shop' }, invalid('DATABASE_URL')],
+  [{ ...node, DATABASE_URL: 'postgres://shop:${PASSWORD}@127.0.0.1/shop' }, unexpanded('DATABASE_URL')],
   [node, missing('DATABASE_URL')],
   [{ ...node, DATABASE_URL: 'jdbc:postgresql://127.0.0.1/shop' }, invalid('DATABASE_URL')],
   [{ ...database, NODE_NAME: '', CLUSTER_SECRET: '', CLUSTER_CERT_FILE: pemFile }, missing('NODE_NAME')],
@@ -153,9 +173,47 @@ test("the PostgreSQL backend validates the options of postgres(), and doesn't en
   );
 });
 
-test('serve rejects an option that it would ignore', async () => {
-  const options = { name: 'shop', backend: {} as Backend, port: 4_000 };
-  await expect(serve(() => {}, options)).rejects.toThrow('port is not an option');
+test.each<[object, string]>([
+  [{ pool: new pg.Pool(), connectionsMax: 20 }, "connectionsMax can't be combined with pool"],
+  [{ postgres: { connectionsMax: 20 } }, "postgres can't contain connectionsMax"],
+  [{ postgres: { pool: new pg.Pool() } }, "postgres can't contain pool"],
+])('the PostgreSQL backend rejects an option that it would ignore (%#)', async (options, message) => {
+  await expect(withSettings(database, () => postgresBackend(options))).rejects.toThrow(message);
+});
+
+test('a standalone process warns that it ignores NODES', async () => {
+  using warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  await withSettings({ ...node, STANDALONE: 'true' }, raftBackend);
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('ignores NODES'));
+});
+
+const serveWith = (options: object) =>
+  withSettings({ NODE_ENV: 'development' }, () =>
+    serve(() => {}, { name: 'shop', backend: raftBackend(), ...options }),
+  );
+
+test.each<[object, string]>([
+  [{ port: 4_000 }, 'port is not an option'],
+  [{ config: { clusterName: 'other' } }, "config can't contain clusterName"],
+  [{ shutdown: { servers: [] } }, "shutdown can't contain servers"],
+  [{ routes: () => {} }, 'routes must return a request listener'],
+  [{ routes: () => ({ fetch }) }, 'routes must return a request listener'],
+])('serve rejects an option that it would ignore (%#)', async (options, message) => {
+  await expect(serveWith(options)).rejects.toThrow(message);
+});
+
+test('afterStop runs if the config of the node is invalid', async () => {
+  const afterStop = vi.fn();
+  await expect(serveWith({ config: { leaseMs: -1 }, shutdown: { afterStop } })).rejects.toThrow('leaseMs');
+  expect(afterStop).toHaveBeenCalledOnce();
+});
+
+test("the application's logger keeps its level", async () => {
+  const info = vi.fn();
+  const logger = { ...silentLogger, info, child: () => logger };
+  const routes = () => Promise.reject(new Error('no routes'));
+  await expect(serveWith({ config: { logger }, routes })).rejects.toThrow('no routes');
+  expect(info).toHaveBeenCalledWith(expect.anything(), 'the node is stopped');
 });
 
 test('the types of the handles and the dependencies come from the application', () => {

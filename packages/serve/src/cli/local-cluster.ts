@@ -9,12 +9,15 @@ import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { exitWithError } from '../exit.ts';
+import { HttpServer } from '../http-server.ts';
 import { usesCertificates } from '../node-network.ts';
 import { isSet, readAdminPort, readDataDir, readHttpPort, readNodePort } from '../settings.ts';
 import { readOperand } from './operand.ts';
 
 const names = ['one', 'two', 'three'];
 const pollIntervalMs = 500;
+/** This is longer than the default deadline of a shutdown. A node whose event loop is blocked would never stop. */
+const killAfterMs = 30_000;
 /**
  * A second signal makes a node exit without handing over. So the nodes are detached from the terminal, and only this
  * command stops them. On Windows, detached processes would open windows, so Ctrl+C reaches them directly.
@@ -31,6 +34,11 @@ export async function runLocalCluster(args: string[], nodeProgram: URL): Promise
     );
   const nodeArgs = [...loaderOptions(file), fileURLToPath(nodeProgram), resolve(file)];
   const [httpPort, adminPort, nodePort] = [readHttpPort(), readAdminPort(), readNodePort()];
+  // The nodes of an earlier command would answer the readiness checks.
+  for (const port of names.map((_, index) => adminPort + index))
+    await new HttpServer('127.0.0.1', port, () => {})
+      .requireFreePort()
+      .catch(() => exitWithError(`Port ${port} is not free. Stop the other nodes, or set ADMIN_PORT.`));
   const shared = {
     ...process.env,
     ...(!isSet('CLUSTER_SECRET') && { CLUSTER_SECRET: randomUUID() }),
@@ -50,16 +58,20 @@ export async function runLocalCluster(args: string[], nodeProgram: URL): Promise
       DATA_DIR: `${readDataDir()}/${name}`,
     }),
   );
-  for (const signal of ['SIGINT', 'SIGTERM'] as const)
-    process.on(signal, () => {
-      if (detached) for (const node of nodes) node.stdin.destroy();
-    });
+  const stopNodes = async (): Promise<void> => {
+    for (const node of nodes) node.stdin.destroy();
+    await setTimeout(killAfterMs, undefined, { ref: false });
+    for (const node of nodes) node.kill('SIGKILL');
+  };
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => detached && void stopNodes());
 
   while (nodes.every((node) => node.exitCode === null && node.signalCode === null)) {
     const answers = await Promise.all(names.map((_, index) => isReady(adminPort + index)));
     if (answers.every(Boolean)) return console.log('All three nodes are ready.');
     await setTimeout(pollIntervalMs);
   }
+  // A node has failed to start, and a new cluster would wait for it forever.
+  if (nodes.some((node) => node.exitCode)) void stopNodes();
 }
 
 function startNode(

@@ -10,6 +10,7 @@ const reportedOptions: readonly string[] =
   `abandon accept-loss after all allow-inconsistent allow-steps-after-failure
   deadline-ms drain-ms dry-run error id interval-ms json label limit message messages reason receiver-type replace
   replace-registry-host since state step token token-description type url user verify`.split(/\s+/);
+const devOptions = ['port', 'inspect', 'inspect-brk', 'inspect-wait', 'env-file', 'import', 'watch-path'];
 
 const advice = 'Run the command with "npx @actor/serve", or without npm as "node_modules/.bin/actor".';
 
@@ -28,7 +29,7 @@ export function findLostOption(args: readonly string[], env: NodeJS.ProcessEnv):
   if (!isUnderNpm(env)) return undefined;
   const [command] = args;
   const isForScripts = command === 'dev' || command === 'cluster';
-  const lost = (isForScripts ? ['port', 'inspect'] : reportedOptions).find(
+  const lost = (isForScripts ? devOptions : reportedOptions).find(
     (name) => env[`npm_config_${name.replaceAll('-', '_')}`],
   );
   if (lost !== undefined) return `npm did not pass on --${lost}. ${advice}`;

@@ -4,12 +4,12 @@
 import { isActorError } from '@actor/core';
 
 /**
- * Returns the HTTP response for an error of a call to an actor or a workflow. Any other error is printed, and gets the
- * status 500 without details. `serve` applies this function to the errors that `routes` lets through, so call it only
- * in a framework that catches errors itself.
+ * Returns the HTTP response for an error of a call to an actor or a workflow, or for one that carries its own, such as
+ * Hono's `HTTPException`. Any other error is printed, and gets the status 500 without details. `serve` applies this
+ * function to the errors that `routes` lets through, so call it only in a framework that catches errors itself.
  *
  * @example
- * hono.onError((error) => (error instanceof HTTPException ? error.getResponse() : errorResponse(error)));
+ * hono.onError(errorResponse);
  */
 export function errorResponse(error: unknown): Response {
   try {
@@ -28,9 +28,11 @@ const json = (status: number, body: object, headers: Record<string, string> = {}
 
 function describe(error: unknown): Response | undefined {
   if (!isActorError(error)) {
-    // The class is not imported, because an application without workflows doesn't install @actor/workflow.
-    const { name, code } = Object(error) as { readonly name?: unknown; readonly code?: unknown };
-    return name === 'WorkflowError' ? json(409, { code }) : undefined;
+    // The classes are not imported, because an application may install neither @actor/workflow nor Hono.
+    const other = Object(error) as { name?: unknown; code?: unknown; getResponse?(): unknown };
+    if (other.name === 'WorkflowError') return json(409, { code: other.code });
+    const own = other.getResponse?.();
+    return own instanceof Response ? own : undefined;
   }
   const { code, details, refusal, outcome, retryable } = error;
   if (refusal) return json(422, { code, refusal: refusal.name, details });

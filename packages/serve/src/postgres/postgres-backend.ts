@@ -1,10 +1,12 @@
 // The backend that stores states in PostgreSQL. All processes that use the same database form one cluster.
 
-import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
 import { type ConnectionOf, type Postgres, postgres, type PostgresOptions } from '@actor/postgres';
 import pg from 'pg';
 import type { Backend, NodeConfig } from '../backend.ts';
+import { exitWithError } from '../exit.ts';
 import { readNodeAddress, readTransport, usesCertificates } from '../node-network.ts';
+import { optionsExcept } from '../overrides.ts';
 import { readSetting } from '../settings.ts';
 
 /** The options of {@link postgresBackend}. */
@@ -37,7 +39,7 @@ const postgresBackendOptions: OptionTable<
   {
     pool: { rule: rules.has('connect'), secret: true },
     connectionsMax: { rule: rules.whole(1), default: 5 },
-    postgres: { rule: rules.object, secret: true },
+    postgres: { rule: optionsExcept('connectionString', 'connectionsMax', 'pool'), secret: true },
     discovery: { rule: rules.callable },
     transport: { rule: rules.callable },
   },
@@ -64,18 +66,16 @@ export interface PostgresBackend extends Backend {
 export function postgresBackend(options: PostgresBackendOptions = {}): PostgresBackend {
   const { connectionsMax, discovery, transport } = postgresBackendOptions.read(options);
   const ownsPool = options.pool === undefined;
+  if (!ownsPool && options.connectionsMax !== undefined)
+    throw optionsError([{ path: 'connectionsMax', message: "can't be combined with pool" }]);
   const pool = options.pool ?? createPool(connectionsMax);
   const db = postgres({ ...options.postgres, pool });
   const { host, port } = readNodeAddress();
-  // The address is unique even if all replicas have the same settings, but a certificate is issued for a name.
-  const nodeName = usesCertificates()
-    ? readSetting('NODE_NAME', Boolean, "the node's name in its certificate")
-    : `${host}-${port}`;
   return {
     db,
     pool,
     config: {
-      nodeName,
+      nodeName: readNodeName(host, port),
       host,
       port,
       transport: transport ?? readTransport(),
@@ -88,10 +88,24 @@ export function postgresBackend(options: PostgresBackendOptions = {}): PostgresB
   };
 }
 
+/** The address is unique even if all replicas have the same settings, but a certificate is issued for a name. */
+function readNodeName(host: string, port: number): string {
+  if (usesCertificates()) return readSetting('NODE_NAME', Boolean, "the node's name in its certificate");
+  if (host === '0.0.0.0' || host === '::')
+    exitWithError('NODE_HOST is invalid. Set it to the address of this machine, because it names the node.');
+  return `${host.replaceAll(':', '_')}-${port}`;
+}
+
 function createPool(max: number): pg.Pool {
-  const isUrl = (text: string) => /^postgres(ql)?:\/\//.test(text);
+  // Unlike the URL standard, pg allows a user without a host, for a Unix socket.
+  const isUrl = (text: string) =>
+    /^postgres(ql)?:\/\/[^#]*$/.test(text) && URL.canParse(text.replace('@/', '@host/'));
   return new pg.Pool({
-    connectionString: readSetting('DATABASE_URL', isUrl, 'a postgres:// URL'),
+    connectionString: readSetting(
+      'DATABASE_URL',
+      isUrl,
+      'a postgres:// URL, with a percent-encoded password',
+    ),
     max,
     connectionTimeoutMillis: 5_000,
     query_timeout: 10_000, // the client stops waiting

@@ -7,7 +7,7 @@ import { lmdbReplica, lmdbStateStore } from '@actor/storage-lmdb';
 import { memory } from '@actor/transport-memory';
 import type { Backend, NodeConfig } from '../backend.ts';
 import { readNodeAddress, readTransport } from '../node-network.ts';
-import { isDevelopment, readDataDir, readFlag, readSetting } from '../settings.ts';
+import { isDevelopment, isSet, readDataDir, readFlag, readSetting } from '../settings.ts';
 
 /** The options of {@link raftBackend}. A standalone process uses none of them. */
 export interface RaftBackendOptions {
@@ -82,11 +82,16 @@ export async function raftBackend(options: RaftBackendOptions = {}): Promise<Bac
   return { config, store: replicatedState({ storage }) };
 }
 
-const standalone = (dataDir: string): Backend => ({
-  config: { nodeName: 'standalone', transport: memory() },
-  store: Object.assign(lmdbStateStore({ dir: `${dataDir}/standalone` }), { stateLoss: 'accepted' } as const),
-  shutdown: { drainMs: 0 },
-});
+function standalone(dataDir: string): Backend {
+  if (isSet('NODES'))
+    console.warn('This process is standalone, and ignores NODES. To join those nodes, set STANDALONE=false.');
+  return {
+    config: { nodeName: 'standalone', transport: memory() },
+    store: lmdbStateStore({ dir: `${dataDir}/standalone` }),
+    stateLoss: 'accepted',
+    shutdown: { drainMs: 0 },
+  };
+}
 
 function readNodes(): string[] {
   const split = (text: string) => text.split(',').map((address) => address.trim());

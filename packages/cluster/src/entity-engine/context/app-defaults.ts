@@ -16,7 +16,7 @@ export type Edition = 2027;
 
 export interface AppDefaults {
   readonly edition: Edition;
-  readonly storage: AppStorage;
+  readonly storage: Pick<AppStorage, 'store'>;
 }
 
 /** An edition never changes. A new one may set only options that can differ between nodes in a rolling deploy. */
@@ -36,8 +36,7 @@ export function withAppDefaults(
 ): AnyEntityOptions {
   // The option table rejects options that are not an object.
   if (app === undefined || !('isDurable' in actor) || typeof options !== 'object') return options;
-  // `stateLoss` confirms the risk of one store, so it never applies to another.
-  const defaults = { ...editions[app.edition], ...(options.store === undefined && app.storage) };
+  const defaults = { ...editions[app.edition], ...app.storage };
   const merged: Record<string, unknown> = { ...options };
   for (const name of Object.keys(entityOptions.rows)) {
     const own: unknown = Reflect.get(options, name);

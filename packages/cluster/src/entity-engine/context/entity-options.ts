@@ -87,8 +87,7 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
   readonly deduplicateBy?: 'time' | 'time-and-count' | undefined;
   /**
    * Required with a node-local store such as `memoryStateStore()`, to confirm that states are lost with the
-   * node and don't follow an entity that moves. As a property of the store's factory, it confirms this for every
-   * entity type that uses the store.
+   * node and don't follow an entity that moves.
    */
   readonly stateLoss?: 'accepted' | undefined;
   /**

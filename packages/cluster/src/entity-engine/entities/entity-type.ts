@@ -38,8 +38,7 @@ export function createEntityType<M extends Messages, S, A>(
       { path: 'store', message: `is required, because "${name}" is defined with durable()`, hint },
     ]);
   }
-  const mayLose = stateLoss === 'accepted' || (store && Reflect.get(store, 'stateLoss')) === 'accepted';
-  const opened = store && open(store, mayLose);
+  const opened = store && open(store, stateLoss === 'accepted');
   if (index !== undefined && opened?.indexed === undefined) {
     const hint = 'use replicatedState(), postgres().state or another built-in store';
     throw optionsError([{ path: 'index', message: 'needs a store that supports queries', hint }]);
@@ -49,7 +48,7 @@ export function createEntityType<M extends Messages, S, A>(
     name,
     actor: actor as unknown as Actor,
     args: args ?? (() => undefined),
-    balanceBy: balanceBy ?? (store !== undefined && !mayLose ? 'load' : 'count'),
+    balanceBy: balanceBy ?? (opened && opened.scope !== 'node' && stateLoss === undefined ? 'load' : 'count'),
     singletonId: undefined,
     hooks: checked.hooks ?? hooksOfEarlierWorkflow(actor.protocol),
     store: opened,

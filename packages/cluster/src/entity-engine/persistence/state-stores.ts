@@ -30,6 +30,7 @@ export class StateStores {
   readonly #options: StateStoresOptions;
   /** One store for each factory. Several entity types may share a store. */
   readonly #stores = new Map<StateStoreFactory, StoreAdapter>();
+  readonly #acceptedLosses = new Set<StateStoreFactory>();
   readonly #stopping = new AbortController();
   readonly #joinedGroups = new Map<string, Promise<ConsensusGroup>>();
   /**
@@ -50,13 +51,18 @@ export class StateStores {
    */
   open(factory: StateStoreFactory, mayLose: boolean): StoreAdapter {
     const store = this.#stores.get(factory) ?? this.#createStore(factory);
-    if (store.scope === 'node' && !mayLose) {
+    if (store.scope === 'node' && !mayLose && !this.#acceptedLosses.has(factory)) {
       const why =
         'store: this store is local to one node, so its states are lost with that node. Use replicatedState() or a database, or pass stateLoss: "accepted".';
       throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
     }
     this.#stores.set(factory, store);
     return store;
+  }
+
+  /** Lets every entity type open this store, even if it is node-local. */
+  acceptLoss(factory: StateStoreFactory): void {
+    this.#acceptedLosses.add(factory);
   }
 
   /** Aborts when the stores begin to stop. */
