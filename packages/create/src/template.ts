@@ -1,13 +1,11 @@
-// Renders the files of `template/` for one combination of features. Directives in the template's comments
-// select the lines:
+// Renders the files of `template/` for one combination of features. Every project gets the files of `base`. Each other
+// folder is named after a condition, and adds or replaces whole files. Directives in comments select lines of a file:
 //
-// - `#if web` on its own comment line starts a block that runs to `#else` or `#end`. `#if !web` and
-//   `#if web|postgres` work too.
+// - `#if web` or `#if !web` on its own comment line starts a block that runs to `#else` or `#end`.
 // - `code // #if web` applies to that line only.
 // - `__name__` is replaced with a value.
 //
-// A file that renders to nothing is omitted. `_gitignore` becomes `.gitignore`, because npm would not pack a
-// file with that name.
+// `_gitignore` becomes `.gitignore`, because npm would not pack a file with that name.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -19,25 +17,26 @@ export interface TemplateVariant {
 }
 
 const templateFolder = fileURLToPath(new URL('../template', import.meta.url));
-const directivePattern = /^(.*?)\s*(?:\/\/ |# |<!-- )#(if|else|end)(?: ([\w!|]+))?(?: -->)?$/;
+const directivePattern = /^(.*?)\s*(?:\/\/ |# |<!-- )#(if|else|end)(?: (!?\w+))?(?: -->)?$/;
 
 /** Returns the rendered files, keyed by their path in the generated project. */
 export function renderTemplate(variant: TemplateVariant): Map<string, string> {
   const files = new Map<string, string>();
-  for (const entry of readdirSync(templateFolder, { recursive: true, withFileTypes: true })) {
-    if (!entry.isFile()) continue;
-    const path = join(entry.parentPath, entry.name);
-    const text = render(readFileSync(path, 'utf8'), variant);
-    if (text.trim() !== '') files.set(relative(templateFolder, path).replace(/^_/, '.'), text);
+  const layers = readdirSync(templateFolder).filter((name) => variant.conditions[name]);
+  for (const layer of ['base', ...layers]) {
+    const folder = join(templateFolder, layer);
+    for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
+      if (!entry.isFile()) continue;
+      const path = join(entry.parentPath, entry.name);
+      files.set(relative(folder, path).replace(/^_/, '.'), render(readFileSync(path, 'utf8'), variant));
+    }
   }
   return files;
 }
 
 function render(text: string, { conditions, values }: TemplateVariant): string {
   const evaluate = (condition: string): boolean =>
-    condition
-      .split('|')
-      .some((name) => lookUpOrThrow(conditions, name.replace('!', '')) !== name.startsWith('!'));
+    lookUpOrThrow(conditions, condition.replace('!', '')) !== condition.startsWith('!');
   const blockStack: boolean[] = [];
   const lines: string[] = [];
   for (const line of text.split(/\r?\n/)) {

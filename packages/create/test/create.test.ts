@@ -192,12 +192,12 @@ describe.each(variants.map((flags) => [flags]))('a project generated with %j', (
     }
   });
 
-  test('the files that start and test the application have at most 40 lines of code', () => {
+  test('the files that start and test the application have at most 40 lines, with comments and blank lines', () => {
     runCreate(['.', ...flags]);
     const application = /^(app|cart|database|gateway|order|page|payments|product|protocol|routes)\./;
     const others = readdirSync(join(cwd, 'src')).filter((name) => !application.test(name));
-    const lines = others.flatMap((name) => read('src', name).split('\n'));
-    expect(lines.filter((line) => !/^\s*(\/\/|$)/.test(line)).length).toBeLessThanOrEqual(40);
+    const lines = others.flatMap((name) => read('src', name).trimEnd().split('\n'));
+    expect(lines.length).toBeLessThanOrEqual(40);
   });
 
   test('the scripts use no syntax that only a POSIX shell understands', () => {

@@ -1,4 +1,3 @@
-// #if postgres
 // The database at DATABASE_URL, and the application's own table. The cluster's tables are in the `actor` schema.
 // Always name the schema of your tables: for a role named `actor`, PostgreSQL would default to that schema.
 
@@ -34,4 +33,3 @@ export async function popularProducts(): Promise<{ product: string; count: numbe
     group by product order by count desc limit 10`);
   return rows;
 }
-// #end

@@ -3,8 +3,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isRefusal, live } from '@actor/core';
-import { type TestCluster, testCluster } from '@actor/testkit'; // #if !postgres
-import { fakePostgres, type TestCluster, testCluster } from '@actor/testkit'; // #if postgres
+// #if postgres
+import { fakePostgres, type TestCluster, testCluster } from '@actor/testkit';
+// #else
+import { type TestCluster, testCluster } from '@actor/testkit';
+// #end
 import { type App, app } from './app.ts';
 import { payments } from './payments.ts'; // #if workflow
 import { Cart } from './protocol.ts';
@@ -12,12 +15,22 @@ import { Cart } from './protocol.ts';
 const minuteMs = 60_000;
 const tea = { product: 'tea' };
 
-function testShop(body: (shop: TestCluster<App>) => Promise<void>) { // #if !postgres
-function testShop(body: (shop: TestCluster<App>) => Promise<void>, db = fakePostgres()) { // #if postgres
-  payments.reset(); // every test gets the same idempotency keys // #if workflow
-  return testCluster({ host: app }, body); // #if !postgres
-  return testCluster({ host: (cluster) => app(cluster, db.state, { db }) }, body); // #if postgres
+// #if postgres
+function testShop(body: (shop: TestCluster<App>) => Promise<void>, db = fakePostgres()) {
+  return testCluster({ host: (cluster) => app(cluster, db.state, { db }) }, body);
 }
+
+test('adding an item inserts a row into the addition table', async () => {
+  const db = fakePostgres();
+  await testShop(async (shop) => void (await shop.app.carts.get('ada').ask.add(tea)), db);
+
+  assert.deepEqual(db.committed[0].values, ['ada', 'tea']);
+});
+// #else
+function testShop(body: (shop: TestCluster<App>) => Promise<void>) {
+  return testCluster({ host: app }, body);
+}
+// #end
 
 test('a cart keeps its items for 15 minutes, even after a crash', () =>
   testShop(async (shop) => {
@@ -39,10 +52,8 @@ test('a full cart refuses another item', () =>
     await assert.rejects(ada.ask.add(tea), (error) => isRefusal(error, Cart, 'full'));
   }));
 
-test('a repeated checkout places only one order', () => // #if !workflow
-test('a repeated checkout places only one order', (t) => // #if workflow
+test('a repeated checkout places only one order', () =>
   testShop(async (shop) => {
-    const charge = t.mock.method(payments, 'charge'); // #if workflow
     const ada = shop.app.carts.get('ada');
     await ada.ask.add(tea);
 
@@ -52,9 +63,24 @@ test('a repeated checkout places only one order', (t) => // #if workflow
 
     await shop.drainOutbox(); // the outbox delivers its messages in the background
     assert.deepEqual(await live(shop.app.products.get('tea')).sales().get(), { sold: 1 });
-    assert.equal(charge.mock.callCount(), 1); // #if workflow
   }));
 // #if workflow
+
+// Every test gets the same idempotency keys, so reset the fake provider.
+test.beforeEach(() => payments.reset());
+
+test('a repeated checkout charges only once', (t) =>
+  testShop(async (shop) => {
+    const charge = t.mock.method(payments, 'charge');
+    const ada = shop.app.carts.get('ada');
+    await ada.ask.add(tea);
+    await ada.ask.checkOut();
+    await assert.rejects(ada.ask.checkOut(), (error) => isRefusal(error, Cart, 'empty'));
+
+    await shop.drainOutbox();
+    await shop.skip(minuteMs);
+    assert.equal(charge.mock.callCount(), 1);
+  }));
 
 test('a declined card cancels the order, refills the cart and takes back the sale', () =>
   testShop(async (shop) => {
@@ -67,13 +93,4 @@ test('a declined card cancels the order, refills the cart and takes back the sal
     assert.deepEqual(await live(ada).items().get(), [tea]);
     assert.deepEqual(await live(shop.app.products.get('tea')).sales().get(), { sold: 0 });
   }));
-// #end
-// #if postgres
-
-test('adding an item inserts a row into the addition table', async () => {
-  const db = fakePostgres();
-  await testShop(async (shop) => void (await shop.app.carts.get('ada').ask.add(tea)), db);
-
-  assert.deepEqual(db.committed[0].values, ['ada', 'tea']);
-});
 // #end

@@ -1,17 +1,21 @@
 // The application: the entity types and workflows that each node hosts. `main.ts` and the tests both run it.
 
 import { defineApp } from '@actor/cluster';
-import { workflows } from '@actor/workflow'; // #if workflow
-import { cart } from './cart.ts'; // #if !postgres
-import { cart, type CartArgs } from './cart.ts'; // #if postgres
-import { order } from './order.ts'; // #if workflow
+// #if workflow
+import { workflows } from '@actor/workflow';
+import { order } from './order.ts';
+// #end
 import { product } from './product.ts';
+// #if postgres
+import { cart, type CartArgs } from './cart.ts';
 
 // The edition selects the defaults, such as a handler's timeout and how long idempotency keys are remembered.
-// #if postgres
 export const app = defineApp({ edition: 2027 }, (cluster, deps: CartArgs) => ({
   carts: cluster.entities(cart, { args: () => deps }),
 // #else
+import { cart } from './cart.ts';
+
+// The edition selects the defaults, such as a handler's timeout and how long idempotency keys are remembered.
 export const app = defineApp({ edition: 2027 }, (cluster) => ({
   carts: cluster.entities(cart),
 // #end

@@ -20,7 +20,7 @@ COPY --from=build /app/package.json ./
 COPY --from=build /app/node_modules node_modules
 COPY --from=build /app/dist dist
 COPY --from=build /app/public public # #if web
-RUN install -d -o node -g node data # #if !postgres
+RUN install -d -o node -g node data
 USER node
 ENV NODE_ENV=production HTTP_HOST=0.0.0.0
 EXPOSE 3000

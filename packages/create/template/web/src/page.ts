@@ -1,4 +1,3 @@
-// #if web
 // The browser script. It imports only the protocol's types, so the schemas stay out of the bundle.
 
 import { connect, reliable } from '@actor/client';
@@ -42,4 +41,3 @@ document.querySelector('#check-out')!.addEventListener('click', () => {
   const receipt = reliable(cart).ask.checkOut();
   receipt.then(({ orderId, cents }) => show(`Order ${orderId} costs ${cents} cents.`), showError);
 });
-// #end

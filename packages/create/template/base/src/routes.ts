@@ -7,11 +7,16 @@ import { HTTPException } from 'hono/http-exception';
 import type { App } from './app.ts';
 import { popularProducts } from './database.ts'; // #if postgres
 
-export function routes({ carts, products }: App): Hono { // #if !workflow
-export function routes({ carts, products, orders }: App): Hono { // #if workflow
+export function routes(handles: App): Hono {
+  const { carts, products } = handles;
   const app = new Hono().use(bodyLimit({ maxSize: 100_000 }));
 
   app.get('/', (c) => c.redirect('/carts/ada')); // #if !web
+  app.get('/products/:id', async (c) => {
+    const product = live(products.get(c.req.param('id')));
+    return c.json(await product.sales().get());
+  });
+  app.get('/popular', async (c) => c.json(await popularProducts())); // #if postgres
   app.get('/carts/:id', async (c) => {
     const cart = live(carts.get(c.req.param('id')));
     return c.json(await cart.items().get());
@@ -20,10 +25,11 @@ export function routes({ carts, products, orders }: App): Hono { // #if workflow
     const cart = reliable(carts.get(c.req.param('id')));
     return c.json(await cart.ask.add(await readJson(c), callOptions(c)));
   });
+  // #if workflow
+
+  const { orders } = handles;
   app.post('/carts/:id/checkout', async (c) => {
     const cart = reliable(carts.get(c.req.param('id')));
-    return c.json(await cart.ask.checkOut(undefined, callOptions(c))); // #if !workflow
-    // #if workflow
     const receipt = await cart.ask.checkOut(c.req.query('card'), callOptions(c));
     const order = orders.get(receipt.orderId);
     // Wait briefly for the payment. If the wait fails or times out, the order continues in the background.
@@ -37,14 +43,7 @@ export function routes({ carts, products, orders }: App): Hono { // #if workflow
       if (!signal.aborted) console.error(error);
     }
     return c.json(receipt, 202);
-    // #end
   });
-  app.get('/products/:id', async (c) => {
-    const product = live(products.get(c.req.param('id')));
-    return c.json(await product.sales().get());
-  });
-  app.get('/popular', async (c) => c.json(await popularProducts())); // #if postgres
-  // #if workflow
 
   app.get('/orders/:id', async (c) => {
     const status = await orders.get(c.req.param('id')).status();
@@ -56,6 +55,11 @@ export function routes({ carts, products, orders }: App): Hono { // #if workflow
     if ((await order.status()).state === 'new') return c.notFound();
     await order.tell.shipped();
     return c.body(null, 202);
+  });
+  // #else
+  app.post('/carts/:id/checkout', async (c) => {
+    const cart = reliable(carts.get(c.req.param('id')));
+    return c.json(await cart.ask.checkOut(undefined, callOptions(c)));
   });
   // #end
 

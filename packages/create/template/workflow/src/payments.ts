@@ -1,4 +1,3 @@
-// #if workflow
 // A fake payment provider. Like a real one, it deduplicates requests by idempotency key.
 // Unlike a real one, it keeps its records in the memory of one process.
 // It declines the card "declined", and is down while the file `payments.down` exists.
@@ -47,4 +46,3 @@ export const payments = {
     refunds.clear();
   },
 };
-// #end

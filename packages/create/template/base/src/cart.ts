@@ -4,15 +4,29 @@
 
 import { durable, message, refuse } from '@actor/core';
 import type { Postgres } from '@actor/postgres'; // #if postgres
-import { Cart, type Item, Product, type Receipt } from './protocol.ts'; // #if !workflow
-import { Cart, type Item, Order, Product, type Receipt } from './protocol.ts'; // #if workflow
+// #if workflow
+import { Cart, type Item, Order, Product, type Receipt } from './protocol.ts';
 
 interface State {
   items: Item[];
   lastReceipt: Receipt | null;
-  /** The items of each order that is not yet shipped or cancelled. */ // #if workflow
-  openOrders: Record<string, Item[]>; // #if workflow
+  /** The items of each order that is not yet shipped or cancelled. */
+  openOrders: Record<string, Item[]>;
 }
+
+const emptyCart = (): State => ({ items: [], lastReceipt: null, openOrders: {} });
+// #else
+import { Cart, type Item, Product, type Receipt } from './protocol.ts';
+
+interface State {
+  items: Item[];
+  lastReceipt: Receipt | null;
+}
+
+const emptyCart = (): State => ({ items: [], lastReceipt: null });
+// #end
+const itemsMax = 20;
+const expireAfterMs = 15 * 60_000;
 
 // #if postgres
 /** The dependencies in `ctx.args`. */
@@ -20,18 +34,12 @@ export interface CartArgs {
   db: Pick<Postgres, 'onCommit'>;
 }
 
-// #end
-const itemsMax = 20;
-const expireAfterMs = 15 * 60_000;
-
 export const cart = durable(Cart, {
-  // #if workflow
-  state: (): State => ({ items: [], lastReceipt: null, openOrders: {} }), // #if !postgres
-  state: (_: CartArgs): State => ({ items: [], lastReceipt: null, openOrders: {} }), // #if postgres
-  // #else
-  state: (): State => ({ items: [], lastReceipt: null }), // #if !postgres
-  state: (_: CartArgs): State => ({ items: [], lastReceipt: null }), // #if postgres
-  // #end
+  state: (_: CartArgs) => emptyCart(),
+// #else
+export const cart = durable(Cart, {
+  state: emptyCart,
+// #end
   views: { items: ({ state }) => state.items },
   on: {
     add(ctx, item) {
@@ -46,8 +54,11 @@ export const cart = durable(Cart, {
       return ctx.state.items;
     },
 
-    async checkOut(ctx) { // #if !workflow
-    async checkOut(ctx, card) { // #if workflow
+    // #if workflow
+    async checkOut(ctx, card) {
+    // #else
+    async checkOut(ctx) {
+    // #end
       const { items, lastReceipt } = ctx.state;
       // A caller that retries after a lost reply gets its receipt here, instead of a second order.
       if (items.length === 0) throw refuse(Cart, 'empty', { lastReceipt });
@@ -62,8 +73,10 @@ export const cart = durable(Cart, {
 
       // To change another entity, use the outbox. A crash can neither lose nor repeat its messages.
       for (const { product } of items) ctx.outbox(Product, product).tell.sold();
-      ctx.state.openOrders[receipt.orderId] = items; // #if workflow
-      ctx.outbox(Order, receipt.orderId).start({ ...receipt, cartId: ctx.entityId, card }); // #if workflow
+      // #if workflow
+      ctx.state.openOrders[receipt.orderId] = items;
+      ctx.outbox(Order, receipt.orderId).start({ ...receipt, cartId: ctx.entityId, card });
+      // #end
       ctx.forget('abandoned');
       return receipt;
     },

@@ -1,4 +1,3 @@
-// #if workflow
 // An order is a workflow: an async function whose step results are stored, so it survives crashes and deploys.
 // To resume, the function is replayed with the stored results. So put I/O, time and randomness inside steps.
 
@@ -45,4 +44,3 @@ export const order = workflow(
   },
   { strict: true },
 );
-// #end

@@ -1,5 +1,4 @@
-# A local cluster of three nodes. Any node can serve any cart, and the cluster survives one node failure. # #if !postgres
-# Three local nodes and their database. Any node can serve any cart, and the cluster survives two node failures. # #if postgres
+# Three local nodes and their database. Any node can serve any cart, and the cluster survives two node failures.
 name: '__name__'
 
 x-node: &node
@@ -7,10 +6,8 @@ x-node: &node
   init: true
   restart: on-failure
   stop_grace_period: 30s # gives a node time to hand over its entities
-  # #if postgres
   depends_on:
     db: { condition: service_healthy }
-  # #end
   healthcheck:
     test: [CMD, node, -e, "fetch('http://127.0.0.1:9464/health/ready').then((r) => process.exit(+!r.ok))"]
     interval: 5s
@@ -24,30 +21,21 @@ x-environment: &environment
   APP_VERSION: ${APP_VERSION:-}
   ACTOR_MAINTENANCE: ${ACTOR_MAINTENANCE:-}
   ACTOR_START_PAUSED: ${ACTOR_START_PAUSED:-}
-  STATES_ON_DISK: ${STATES_ON_DISK:-} # #if !postgres
-  NODES: one:8081,two:8081,three:8081 # #if !postgres
-  DATABASE_URL: postgres://postgres:${POSTGRES_PASSWORD}@db/postgres # #if postgres
+  DATABASE_URL: postgres://postgres:${POSTGRES_PASSWORD}@db/postgres
 
 services:
   one:
     <<: *node
-    environment: { <<: *environment, NODE_NAME: one, NODE_HOST: one } # #if !postgres
-    environment: *environment # #if postgres
+    environment: *environment
     ports: ['127.0.0.1:3001:3000']
-    volumes: ['one:/app/data'] # #if !postgres
   two:
     <<: *node
-    environment: { <<: *environment, NODE_NAME: two, NODE_HOST: two } # #if !postgres
-    environment: *environment # #if postgres
+    environment: *environment
     ports: ['127.0.0.1:3002:3000']
-    volumes: ['two:/app/data'] # #if !postgres
   three:
     <<: *node
-    environment: { <<: *environment, NODE_NAME: three, NODE_HOST: three } # #if !postgres
-    environment: *environment # #if postgres
+    environment: *environment
     ports: ['127.0.0.1:3003:3000']
-    volumes: ['three:/app/data'] # #if !postgres
-  # #if postgres
   db:
     image: postgres:18
     environment:
@@ -58,7 +46,5 @@ services:
       test: [CMD, pg_isready, --host=127.0.0.1, --username=postgres]
       interval: 2s
       start_period: 30s
-  # #end
 
-volumes: { one: {}, two: {}, three: {} } # #if !postgres
-volumes: { db: {} } # #if postgres
+volumes: { db: {} }

@@ -15,12 +15,20 @@ const Card = z.string().max(100).optional();
 
 const ClosedOrder = z.object({ orderId: z.string(), isShipped: z.boolean() });
 
+export const Order = protocol('order', {
+  run: ask(Receipt.extend({ cartId: z.string(), card: Card }), z.string()), // the input and the result
+  shipped: tell(), // a message that the workflow waits for
+});
+
 // #end
 export const Cart = protocol('cart', {
   add: ask(Item, z.array(Item), refusals<{ full: { atMost: number } }>()),
-  checkOut: ask(z.void(), Receipt, refusals<{ empty: { lastReceipt: Receipt | null } }>()), // #if !workflow
-  checkOut: ask(Card, Receipt, refusals<{ empty: { lastReceipt: Receipt | null } }>()), // #if workflow
-  closeOrder: ask(ClosedOrder, z.void()), // #if workflow
+  // #if workflow
+  checkOut: ask(Card, Receipt, refusals<{ empty: { lastReceipt: Receipt | null } }>()),
+  closeOrder: ask(ClosedOrder, z.void()),
+  // #else
+  checkOut: ask(z.void(), Receipt, refusals<{ empty: { lastReceipt: Receipt | null } }>()),
+  // #end
   clear: tell(),
   items: view(undefined, z.array(Item)), // callers can read a view once, or watch it
 });
@@ -31,10 +39,3 @@ export const Product = protocol('product', {
   returned: tell(), // #if workflow
   sales: view(undefined, z.object({ sold: z.int() })),
 });
-// #if workflow
-
-export const Order = protocol('order', {
-  run: ask(Receipt.extend({ cartId: z.string(), card: Card }), z.string()), // the input and the result
-  shipped: tell(), // a message that the workflow waits for
-});
-// #end

@@ -1,4 +1,3 @@
-// #if workflow
 // These tests use simulated time. With `crashes`, a test is repeated with a crash at each workflow write.
 
 import assert from 'node:assert/strict';
@@ -90,4 +89,3 @@ test('cancelling a stuck order refunds a charge whose reply was lost', async (t)
   );
   assert.equal(refund.mock.callCount(), 1);
 });
-// #end
