@@ -25,7 +25,7 @@ Usage: pnpm nemesis raft|postgres --planned [--disk] [--seed N] [--keep] [option
   --operations A,B          runs only these operations, in this order
   --entities N              the number of entities (default: 50000)
   --state-bytes N           the size of each state (default: 100, or 10000 with --disk, which makes 500 MB)
-  --rate N                  calls per second (default: a third of the measured capacity)
+  --rate N                  calls per second (default: 60 % of the measured capacity)
   --sabotage                freezes a node in the operation "baseline", to show that the run then fails`;
 
 export interface Options {

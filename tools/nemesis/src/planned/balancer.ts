@@ -1,4 +1,4 @@
-// A load balancer with the algorithm and the health checks of examples/production/haproxy.cfg.
+// A round-robin load balancer with the health checks of examples/production/haproxy.cfg. A slow node keeps its share.
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Routes } from './bank.ts';
@@ -18,10 +18,9 @@ export interface RequestError extends Error {
 }
 
 export class Balancer {
-  // Idle connections close well before the server's five seconds, so that no request races with its close.
+  // Idle connections close early, so a node that falls behind must also accept a burst of new ones.
   readonly #agent = new Agent({ keepAlive: true, timeout: 2_000 });
   readonly #ready = new Set<Machine>();
-  readonly #openRequests = new Map<Machine, number>();
   #requestCount = 0;
 
   /** Checks the machine's health until the signal aborts. */
@@ -35,9 +34,8 @@ export class Balancer {
 
   /** Sends a request once, and rejects with a {@link RequestError}. */
   async send<R extends keyof Routes>(route: R, input: Input<R>, timeout: number): Promise<Output<R>> {
-    const machine = this.#leastBusy();
+    const machine = [...this.#ready][this.#requestCount++ % this.#ready.size];
     if (machine === undefined) throw new Error('no ready node');
-    this.#openRequests.set(machine, this.#openRequestsOf(machine) + 1);
     const target = { host: '127.0.0.1', port: machine.env.PORT, method: 'POST', path: `/${route}` };
     const body = await new Promise<string>((resolve, reject) => {
       const fail = (code: string, status?: number): void =>
@@ -53,7 +51,7 @@ export class Balancer {
       };
       const outgoing = request({ ...target, agent: this.#agent, timeout }, onResponse).on('error', onError);
       outgoing.on('timeout', () => outgoing.destroy(new Error('no response'))).end(JSON.stringify(input));
-    }).finally(() => this.#openRequests.set(machine, this.#openRequestsOf(machine) - 1));
+    });
     return JSON.parse(body) as Output<R>;
   }
 
@@ -67,16 +65,5 @@ export class Balancer {
         if (status < 503 || nowMs() > endMs) throw error;
       }
     }
-  }
-
-  /** Returns the ready machine with the fewest open requests. Machines with equally few take turns. */
-  #leastBusy(): Machine | undefined {
-    const fewest = Math.min(...[...this.#ready].map((machine) => this.#openRequestsOf(machine)));
-    const machines = [...this.#ready].filter((machine) => this.#openRequestsOf(machine) === fewest);
-    return machines[this.#requestCount++ % machines.length];
-  }
-
-  #openRequestsOf(machine: Machine): number {
-    return this.#openRequests.get(machine) ?? 0;
   }
 }

@@ -17,7 +17,7 @@ export interface Plan {
   readonly entities: number;
   /** The size of the random string in each entity's state. */
   readonly noteBytes: number;
-  /** Undefined for a third of the measured capacity. */
+  /** Undefined for 60 % of the measured capacity. */
   readonly callsPerSecond: number | undefined;
   readonly operations: readonly Operation[];
 }

@@ -1,4 +1,4 @@
-// A run with `--planned`: fills a cluster, measures its capacity, operates it under a third of that, and audits.
+// A run with `--planned`: fills a cluster, measures its capacity, operates it under 60 % of that, and audits.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RandomStream } from '@actor/core/testkit';
 import { Books, type CallBounds } from '../checks/books.ts';
@@ -12,6 +12,8 @@ import { Deployment } from './deployment.ts';
 import { Meter } from './meter.ts';
 import type { Operation, Plan } from './plan.ts';
 import { Traffic } from './traffic.ts';
+
+const loadPercent = 60;
 
 export class PlannedRun {
   readonly #options: Options;
@@ -66,8 +68,7 @@ export class PlannedRun {
       inBatches(this.#books.ids, (ids) => this.#balancer.sendWithRetries('open', { ids, noteBytes })),
     );
     await this.#step('set the rate', async () => {
-      const rate = callsPerSecond ?? Math.ceil((await traffic.measureCapacity()) / 3);
-      if (callsPerSecond === undefined) console.log(`A third of the capacity is --rate ${rate}.`);
+      const rate = callsPerSecond ?? (await this.#measureRate());
       await deployment.settle();
       traffic.start(rate);
     });
@@ -85,6 +86,15 @@ export class PlannedRun {
     this.#isStuck = true;
     this.#traffic.stop();
     await this.#deployment.close();
+  }
+
+  async #measureRate(): Promise<number> {
+    const capacity = Math.round(await this.#traffic.measureCapacity());
+    const rate = Math.ceil((capacity * loadPercent) / 100);
+    console.log(
+      `The capacity is ${capacity} calls per second, and ${loadPercent} % of it is --rate ${rate}.`,
+    );
+    return rate;
   }
 
   async #audit(): Promise<void> {
