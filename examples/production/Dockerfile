@@ -1,4 +1,4 @@
-FROM node:22-slim
+FROM node:24-slim
 WORKDIR /app
 # The lockfile installs the cluster packages from local tarballs.
 COPY package.json package-lock.json ./
@@ -9,5 +9,6 @@ COPY src src
 RUN npm run build && npm prune --omit=dev --ignore-scripts
 RUN install -d -o node /data
 USER node
+ENV HTTP_HOST=::
 # Run Node.js directly as PID 1, because npm and shells forward signals late or not at all.
 CMD ["node", "dist/main.js"]

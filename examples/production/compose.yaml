@@ -20,7 +20,6 @@ x-environment: &environment
   CLUSTER_SECRET: ${CLUSTER_SECRET:?openssl rand -base64 32}
   ADMIN_TOKEN: ${ADMIN_TOKEN:?openssl rand -base64 32}
   METRICS_TOKEN: ${METRICS_TOKEN:-}
-  BACKUP_TOKEN: ${BACKUP_TOKEN:-}
 
 services:
   one:

@@ -1,13 +1,4 @@
-# Three nodes without volumes, for data in PostgreSQL: add DATABASE_URL. For data in Raft, use statefulset.yaml.
-apiVersion: v1
-kind: Service
-metadata: { name: shop-nodes }
-spec:
-  clusterIP: None # headless: the name resolves to the addresses of all pods
-  publishNotReadyAddresses: true # nodes must find each other before they are ready
-  selector: { app: shop }
-  ports: [{ name: cluster, port: 8081 }]
----
+# Three nodes without volumes, for data in PostgreSQL. For data in Raft, use statefulset.yaml.
 apiVersion: v1
 kind: Service
 metadata: { name: shop }
@@ -51,12 +42,10 @@ spec:
         - name: shop
           image: example/shop
           env:
-            - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
-            - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: NODE_HOST, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - name: NODE_ZONE # Kubernetes 1.35 and later copy this label from the machine to the pod
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
-            - { name: NODES_NAME, value: shop-nodes.$(NAMESPACE).svc.cluster.local }
+            - { name: DATABASE_URL, valueFrom: { secretKeyRef: { name: shop, key: database } } }
             - { name: DRAIN_MS, value: '5000' }
             - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: shop, key: cluster } } }
             - { name: ADMIN_TOKEN, valueFrom: { secretKeyRef: { name: shop, key: admin } } }

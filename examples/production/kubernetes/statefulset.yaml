@@ -1,4 +1,4 @@
-# Three nodes, each with a persistent volume. Use this for data that must survive the loss of all nodes.
+# Three nodes, each with a persistent volume, for data in Raft.
 apiVersion: v1
 kind: Service
 metadata: { name: shop-nodes }
@@ -65,7 +65,6 @@ spec:
                 name: METRICS_TOKEN,
                 valueFrom: { secretKeyRef: { name: shop, key: metrics, optional: true } },
               }
-            - { name: BACKUP_TOKEN, valueFrom: { secretKeyRef: { name: shop, key: backup, optional: true } } }
           ports:
             - { name: http, containerPort: 3000 }
             - { name: cluster, containerPort: 8081 }

@@ -2,20 +2,27 @@
 // later ones.
 
 import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
+import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { ClusterManager } from '@actor/cluster';
-import { memoryStateStore, silentLogger } from '@actor/core';
+import { ClusterManager, replicatedState } from '@actor/cluster';
+import { silentLogger } from '@actor/core';
+import { raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { api } from '../src/api.ts';
-import { cart } from '../src/cart.ts';
-import { answering } from '../src/http.ts';
+import { app } from '../src/app.ts';
 
 const transport = tcp({ secret: 'a secret of sixteen bytes or more' });
-const cluster = new ClusterManager({ clusterName: 'shop', nodeName: 'a', transport, logger: silentLogger });
-const carts = cluster.entities(cart, { store: memoryStateStore(), stateLoss: 'accepted' });
-const server = createServer(api(carts));
+const cluster = new ClusterManager({
+  clusterName: 'shop',
+  nodeName: 'a',
+  transport,
+  consensus: raft(),
+  bootstrapExpect: 1,
+  logger: silentLogger,
+});
+const listener = api(app(cluster, replicatedState()));
+const server = createServer((request, response) => void listener(request, response));
 
 beforeAll(async () => {
   await cluster.start();
@@ -26,9 +33,9 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-async function ask(path: string, init?: RequestInit, of: Server = server): Promise<[number, unknown]> {
-  const response = await fetch(`http://127.0.0.1:${(of.address() as AddressInfo).port}${path}`, init);
-  return [response.status, await response.json()];
+async function ask(path: string, init?: RequestInit): Promise<[number, unknown]> {
+  const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`, init);
+  return [response.status, await (response.ok ? response.json() : response.text())];
 }
 const post = (body: string): RequestInit => ({ method: 'POST', body });
 
@@ -37,31 +44,14 @@ test('POST adds an item to a cart, and GET lists the items', async () => {
   expect(await ask('/carts/ada-1')).toEqual([200, ['a book']]);
 });
 
-test('an invalid cart name or method gets a 4xx response, and the node keeps serving', async () => {
-  expect(await ask(`/carts/${'a'.repeat(1_025)}`)).toEqual([
-    400,
-    { code: 'ACTOR_CONFIG_INVALID', outcome: 'none' },
-  ]);
-  expect(await ask('/carts/%zz')).toEqual([404, expect.any(String)]);
-  expect(await ask('/carts/ada', { method: 'DELETE' })).toEqual([405, expect.any(String)]);
+test('an invalid cart name, path or method gets a 4xx response, and the node keeps serving', async () => {
+  expect(await ask(`/carts/${'a'.repeat(1_025)}`)).toEqual([400, '{"code":"ACTOR_CONFIG_INVALID"}']);
+  expect(await ask('/carts/ada/items')).toEqual([404, expect.any(String)]);
+  expect(await ask('/carts/ada', { method: 'DELETE' })).toEqual([404, expect.any(String)]);
   expect(await ask('/carts/ada')).toEqual([200, []]);
 });
 
 test('an oversized body gets a 413 response and is not stored', async () => {
-  expect(await ask('/carts/bob', post('a'.repeat(5_000_000)))).toEqual([
-    413,
-    { code: 'ACTOR_FRAME_TOO_LARGE', outcome: 'none' },
-  ]);
+  expect(await ask('/carts/bob', post('a'.repeat(5_000_000)))).toEqual([413, 'The body is too large.']);
   expect(await ask('/carts/bob')).toEqual([200, []]);
-});
-
-test('a reply that cannot be serialized as JSON gets a 500 response, and the next request succeeds', async () => {
-  const odd = createServer(answering(async ({ url }) => ({ status: 200, body: url === '/odd' ? 1n : 'ok' })));
-  await once(odd.listen(0, '127.0.0.1'), 'listening');
-  try {
-    expect(await ask('/odd', {}, odd)).toEqual([500, { code: 'INTERNAL', outcome: 'unknown' }]);
-    expect(await ask('/', {}, odd)).toEqual([200, 'ok']);
-  } finally {
-    odd.close();
-  }
 });

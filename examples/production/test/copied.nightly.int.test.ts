@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { runInstaller } from '../../../tools/release/packing.ts';
-import { command, read } from './recipe.ts';
+import { command, imageEnvironment, read } from './recipe.ts';
 
 // The timeouts are long because the setup installs packages from a registry.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 600_000 });
@@ -29,7 +29,7 @@ function copy(): void {
       cpSync(join(root, 'examples/production', name), join(shop, name), { recursive: true });
   const { dependencies } = JSON.parse(read('package.json')) as { dependencies: Record<string, string> };
   const pnpm = join(root, 'node_modules/.bin/pnpm');
-  for (const name of Object.keys(dependencies))
+  for (const name of Object.keys(dependencies).filter((one) => one.startsWith('@actor/')))
     run(
       join(root, 'packages', name.replace('@actor/', '')),
       `'${pnpm}' pack --pack-destination '${shop}/tarballs'`,
@@ -61,7 +61,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test('the image contains the built application and no build-only dependencies', () => {
   expect(readdirSync(join(image, 'node_modules'))).not.toContain('typescript');
-  expect(readFileSync(join(image, 'dist/main.js'), 'utf8')).toContain('stopOnSignal(');
+  expect(readFileSync(join(image, 'dist/server.js'), 'utf8')).toContain('serve(');
 });
 
 /**
@@ -85,7 +85,12 @@ async function runInContainer(backgroundCommand = ''): Promise<readonly [code: u
   const { PATH } = process.env;
   const env = {
     PATH,
-    CLUSTER_SECRET: 'a secret of sixteen bytes or more',
+    ...imageEnvironment(),
+    NODE_NAME: 'one',
+    NODE_HOST: '127.0.0.1',
+    NODES: '127.0.0.1:8081',
+    CLUSTER_SECRET: 'a secret of thirty-two characters or more',
+    ADMIN_TOKEN: 'a token of thirty-two characters or more',
     DRAIN_MS: '0',
     CUSTOMER: customer,
   };
@@ -108,11 +113,11 @@ test.runIf(canCreateNamespaces)(
   'the application exits on a SIGTERM that arrives while its modules are loading',
   async () => {
     const module = join(image, 'node_modules/@actor/cluster/dist/esm/index.js');
-    const text = readFileSync(module);
+    const text = readFileSync(module, 'utf8');
     // This module never finishes loading, so only the signal can end the process.
     writeFileSync(
       module,
-      "setInterval(() => {}, 1_000); process.kill(1, 'SIGTERM'); await new Promise(() => {});",
+      `setInterval(() => {}, 1_000); process.kill(1, 'SIGTERM'); await new Promise(() => {});${text}`,
     );
     try {
       expect(await runInContainer()).toEqual([0, '']);

@@ -2,7 +2,8 @@
 // second, and allows no failed request. By default the test only checks that no data is lost, because the
 // machine may be busy. The cluster package checks for failed requests in simulated time.
 
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
 import { Customers } from './customers.int.ts';
 import { Kubernetes } from './kubernetes.int.ts';
 
@@ -13,10 +14,21 @@ const variables = rounds > 0 ? {} : { DRAIN_MS: '1000', REQUEST_TIMEOUT_MS: '600
 const probeTimeoutMs = rounds > 0 ? 1_000 : 60_000;
 const canCreateNamespaces = process.platform === 'linux' && process.getuid?.() === 0;
 
-test.runIf(canCreateNamespaces).each(['statefulset', 'deployment'])(
+/** Returns the URL of a new database. The pods reach its Unix socket from their own network namespaces. */
+async function startDatabase(): Promise<string> {
+  const server = new PostgresServer();
+  onTestFinished(() => server.remove());
+  await server.start();
+  return server.connectionString;
+}
+
+test.runIf(canCreateNamespaces).for(['statefulset', 'deployment'])(
   'a rolling update of the %s loses no saved data, and every process exits with code 0',
-  async (recipe) => {
-    const kubernetes = new Kubernetes(recipe, variables, probeTimeoutMs);
+  { timeout: (rounds + 1) * 600_000 },
+  async (recipe, context) => {
+    context.skip(recipe === 'deployment' && !hasPostgres);
+    const database = recipe === 'deployment' && { DATABASE_URL: await startDatabase() };
+    const kubernetes = new Kubernetes(recipe, { ...variables, ...database }, probeTimeoutMs);
     const reports: object[] = [];
     const failures: string[] = [];
     try {
@@ -37,5 +49,4 @@ test.runIf(canCreateNamespaces).each(['statefulset', 'deployment'])(
     console.table(reports);
     expect(failures).toEqual([]);
   },
-  (rounds + 1) * 600_000,
 );

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NameServer } from '../../../packages/discovery-dns/test/name-server.int.ts';
 import { ip, Pod } from './pod.int.ts';
-import { command, manifest, type Service, type Workload } from './recipe.ts';
+import { command, imageEnvironment, manifest, type Service, type Workload } from './recipe.ts';
 import { type Endpoint, ServiceProxy } from './service.int.ts';
 
 const namespace = 'default';
@@ -131,7 +131,7 @@ export class Kubernetes {
       for (const [key, value] of Object.entries(values))
         if (`${value}/`.startsWith(`${mountPath}/`)) values[key] = value.replace(mountPath, disk);
     }
-    return { ...values, ...this.#variables };
+    return { ...imageEnvironment(), ...values, ...this.#variables };
   }
 
   /** Updates the DNS records of the headless service immediately. */

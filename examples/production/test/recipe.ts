@@ -78,3 +78,9 @@ export function manifest(name: string): {
 /** Returns the command that starts the application, from the Dockerfile's CMD. */
 export const command = (): readonly string[] =>
   JSON.parse(/^CMD (.*)$/m.exec(read('Dockerfile'))?.[1] ?? '[]') as readonly string[];
+
+/** Returns the environment variables that the Dockerfile sets. */
+export const imageEnvironment = (): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    [...read('Dockerfile').matchAll(/^ENV (\w+)=(.*)$/gm)].map(([, name = '', value = '']) => [name, value]),
+  );

@@ -5,11 +5,11 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { command, manifest, read, yaml } from './recipe.ts';
 
-const program = read('src/main.ts');
+const program = read('src/server.ts');
+const settings = read('../../docs/reference/serve.md');
+/** The variables that the application reads, and the documented ones of `serve`. */
 const variables = new Set(
-  [...(/^const \{(.*?)^\} = process\.env;/ms.exec(program)?.[1]?.matchAll(/^ {2}(\w+)/gm) ?? [])].map(
-    ([, name]) => name,
-  ),
+  [...program.matchAll(/^ {2}([A-Z_]+)/gm), ...settings.matchAll(/`([A-Z_]+)`/g)].map(([, name]) => name),
 );
 const ops = (file: string): string =>
   readFileSync(new URL(`../../../packages/ops/src/${file}`, import.meta.url), 'utf8');
@@ -52,8 +52,8 @@ describe.each(['statefulset', 'deployment'])('kubernetes/%s.yaml', (name) => {
   test('the manifest declares the ports on which the application listens', () => {
     const ports = Object.fromEntries(container.ports.map((port) => [port.name, port.containerPort]));
     expect(ports).toEqual({ http: 3_000, cluster: 8_081, admin: adminPort });
-    expect(program).toContain(`server.listen(${ports['http']}, HTTP_HOST);`);
-    expect(program).toContain(`port: ${ports['cluster']},`);
+    expect(settings).toMatch(new RegExp(`\`PORT\`.*${ports['http']}`));
+    expect(program).toContain(`port: ${ports['cluster']} `);
   });
 
   test('the probes use existing health routes of the admin endpoint', () => {
@@ -72,10 +72,7 @@ describe.each(['statefulset', 'deployment'])('kubernetes/%s.yaml', (name) => {
     expect(template.spec.terminationGracePeriodSeconds).toBeGreaterThan(longestStop(value('DRAIN_MS')));
   });
 
-  test('the headless service publishes unready pods under the name in NODES_NAME', () => {
-    const [nodes] = services.filter(({ spec }) => spec.clusterIP === 'None');
-    expect(nodes?.spec.publishNotReadyAddresses).toBe(true);
-    expect(value('NODES_NAME')).toBe(`${nodes?.metadata.name}.$(NAMESPACE).svc.cluster.local`);
+  test('the services select the pods', () => {
     for (const { spec } of services) expect(spec.selector).toEqual(template.metadata.labels);
   });
 
@@ -101,6 +98,16 @@ describe.each(['statefulset', 'deployment'])('kubernetes/%s.yaml', (name) => {
     if (workload.kind === 'Deployment')
       expect(workload.spec.strategy?.rollingUpdate).toEqual({ maxSurge: 1, maxUnavailable: 0 });
     else expect(workload.spec.podManagementPolicy).toBe('Parallel');
+  });
+});
+
+test("the StatefulSet's headless service publishes unready pods under the name in NODES_NAME", () => {
+  const { workload, services } = manifest('statefulset');
+  const nodes = services.find(({ spec }) => spec.clusterIP === 'None');
+  expect(nodes?.spec.publishNotReadyAddresses).toBe(true);
+  expect(workload.spec.template.spec.containers[0].env).toContainEqual({
+    name: 'NODES_NAME',
+    value: `${nodes?.metadata.name}.$(NAMESPACE).svc.cluster.local`,
   });
 });
 

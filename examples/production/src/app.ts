@@ -1,10 +1,11 @@
-// A shopping cart entity that persists each added item before it replies.
+// The application: a shopping cart entity that persists each added item before it replies.
 
+import { defineApp } from '@actor/cluster';
 import { ask, durable, protocol } from '@actor/core';
 
 export const Cart = protocol('cart', { add: ask<string, number>(), items: ask<void, readonly string[]>() });
 
-export const cart = durable(Cart, {
+const cart = durable(Cart, {
   state: () => ({ items: [] as string[] }),
   apply: (state, item: string) => void state.items.push(item),
   on: {
@@ -15,3 +16,5 @@ export const cart = durable(Cart, {
     items: (ctx) => ctx.state.items,
   },
 });
+
+export const app = defineApp({ edition: 2027 }, (cluster) => cluster.entities(cart));
