@@ -151,6 +151,16 @@ describe('testCluster with restarts and failures', () => {
       expect(v3.app.cluster.inspect().appVersion).toBe('3');
     }));
 
+  test('the rollback of an additive step does not leave all entities to the last node', () =>
+    testCluster({ host: hostV2(true) }, async (t) => {
+      await t.deploy(host, { nodes: ['node-1', 'node-2'] });
+      await t.sleep(30_000);
+      await Promise.all(Array.from({ length: 60 }, (_, id) => t.app.wallets.get(`${id}`).ask.topUp(1)));
+      const { appVersion, entities } = t.app.cluster.inspect();
+      expect(appVersion).toBe('1');
+      expect(entities[0]?.count).toBeLessThan(30);
+    }));
+
   test('a rollback fails if the old code cannot read the new state', async () => {
     const run = testCluster({ host, nodes: 1, seed: 5 }, async (t) => {
       const v2 = await t.deploy(hostV2(false));

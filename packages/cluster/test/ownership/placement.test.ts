@@ -114,6 +114,19 @@ describe('placement', () => {
     expect(new Set(moves.map(([, , , to]) => to))).toEqual(new Set([2]));
   });
 
+  test.for([
+    { appVersion: '2', stateVersion: 2, target: 2 },
+    { appVersion: '2', stateVersion: 1, target: 1 },
+    { appVersion: '1', stateVersion: 2, target: 1 },
+  ])('a lower state version gets shards only if it is deployed later and can read them: %o', (other) => {
+    const hosts = [
+      host(1, { appVersion: '1', stateVersions: { cart: 3 }, readerVersions: { cart: 2 } }),
+      host(2, { appVersion: other.appVersion, stateVersions: { cart: other.stateVersion } }),
+    ];
+    const moves = planPlacement({ spec: kind, shards: free(4), hosts });
+    expect(new Set(moves.map(([, , , to]) => to))).toEqual(new Set([other.target]));
+  });
+
   test('placement prefers the hosts that can read the highest state version of the entity type', () => {
     const hosts = [
       host(1, { appVersion: '2', stateVersions: { order: 3 } }),

@@ -418,8 +418,8 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#leaseHolder = undefined;
   }
 
-  async host(spec: EntityTypeSpec, stateVersion?: number): Promise<void> {
-    const registering = this.#leaseHolder?.addEntityType(spec, stateVersion);
+  async host(spec: EntityTypeSpec, stateVersion?: number, readerVersion?: number): Promise<void> {
+    const registering = this.#leaseHolder?.addEntityType(spec, stateVersion, readerVersion);
     // A withdrawn node must return if no other node can host the new type.
     this.#withdrawal?.review();
     await registering;

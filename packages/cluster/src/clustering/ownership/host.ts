@@ -31,6 +31,11 @@ export interface Host {
   /** The highest state version that the node can read, by entity type. Types at version 1 are omitted. */
   readonly stateVersions?: Readonly<Record<string, number>> | undefined;
   /**
+   * The lowest state version that can read what the node stores, for the entity types whose last migration is
+   * additive. Earlier releases don't set this field, but preserve it.
+   */
+  readonly readerVersions?: Readonly<Record<string, number>> | undefined;
+  /**
    * The machine and port on which the process listens. After a restart, the new process uses them to check
    * that this one is dead. Nodes of the oldest supported release don't set this field, but preserve it.
    */
@@ -58,6 +63,12 @@ export const noStateVersion = 0;
 
 export function stateVersionOf({ stateVersions }: Pick<Host, 'stateVersions'>, type: string): number {
   return stateVersions?.[type] ?? 1;
+}
+
+/** Returns the lowest state version that can read the states that the host stores. */
+export function readerVersionOf(host: Host, type: string): number {
+  // The state version is the lower one if the host accepts no shards.
+  return Math.min(host.readerVersions?.[type] ?? Infinity, stateVersionOf(host, type));
 }
 
 const entityTypeSetCache = new WeakMap<readonly string[], ReadonlySet<string>>();

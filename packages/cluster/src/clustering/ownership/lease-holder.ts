@@ -51,6 +51,7 @@ export class LeaseHolder {
   readonly #stopController = new AbortController();
   readonly #entityTypes = new Map<string, EntityTypeSpec>();
   readonly #stateVersions = new Map<string, number>();
+  #readerVersions: Host['readerVersions'];
   /** The entity types whose shards this node doesn't accept. Each change replaces the array. */
   #declinedTypes: readonly string[] = [];
   readonly #offeredBindings = new Map<string, StoreBinding>();
@@ -98,9 +99,15 @@ export class LeaseHolder {
    * Registers an entity type. @throws {@link ActorError} ACTOR_CONFIG_INVALID if the cluster uses a different
    * shard count for it.
    */
-  async addEntityType(spec: EntityTypeSpec, stateVersion = 1): Promise<void> {
+  async addEntityType(
+    spec: EntityTypeSpec,
+    stateVersion = 1,
+    readerVersion: number = stateVersion,
+  ): Promise<void> {
     // Omit version 1, so that an application without migrations writes the same command as earlier releases.
     if (stateVersion > 1) this.#stateVersions.set(spec.name, stateVersion);
+    if (readerVersion < stateVersion)
+      this.#readerVersions = { ...this.#readerVersions, [spec.name]: readerVersion };
     this.#rejectionsByEntityType.delete(spec.name);
     this.#entityTypes.set(spec.name, spec);
     try {
@@ -186,7 +193,9 @@ export class LeaseHolder {
   canBeReplacedBy(hosts: readonly Host[]): boolean {
     return [...this.#entityTypes.values()].every((spec) =>
       targetHosts(this.#options.getAgreedSpec(spec.name) ?? spec, hosts).some(
-        (other) => stateVersionOf(other, spec.name) >= (this.#stateVersions.get(spec.name) ?? 1),
+        (other) =>
+          stateVersionOf(other, spec.name) >=
+          (this.#readerVersions?.[spec.name] ?? this.#stateVersions.get(spec.name) ?? 1),
       ),
     );
   }
@@ -322,7 +331,8 @@ export class LeaseHolder {
         declinedTypes,
         bindingChanges: this.#bindingChanges,
       };
-      const host = { ...this.#options.host, metadata, stateVersions, supersedes };
+      const readerVersions = this.#readerVersions;
+      const host = { ...this.#options.host, metadata, stateVersions, readerVersions, supersedes };
       const command = { do: 'enter', host, kinds: types, replaces } satisfies TableCommand;
       try {
         const receipt = await consensus.propose(encode(command), { signal, timeoutMs: leaseMs });

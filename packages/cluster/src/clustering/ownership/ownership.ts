@@ -34,10 +34,11 @@ export interface Ownership {
   /**
    * Registers an additional entity type that this node can host.
    * @param stateVersion - The highest state version that the application can read. The default is 1.
+   * @param readerVersion - The lowest state version that can read what it stores. The default is `stateVersion`.
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the cluster uses a different shard count for the
    * entity type.
    */
-  host(spec: EntityTypeSpec, stateVersion?: number): Promise<void>;
+  host(spec: EntityTypeSpec, stateVersion?: number, readerVersion?: number): Promise<void>;
   /**
    * Checks an entity type before it is registered, and throws synchronously for problems that would make
    * `host` reject later. Implementations that need a reply from other nodes omit this method.

@@ -7,7 +7,7 @@ import { homeOf } from '@actor/core/internal';
 import type { Shard } from './shard-table.ts';
 import { ShardTotals, countShardsByHost } from './shard-totals.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
-import { hostsEntityType, type Host, noStateVersion, stateVersionOf } from './host.ts';
+import { hostsEntityType, type Host, noStateVersion, readerVersionOf, stateVersionOf } from './host.ts';
 import type { Move } from './table-command.ts';
 
 /** The maximum number of concurrent moves for one entity type. */
@@ -156,17 +156,19 @@ export function eligibleHosts(spec: EntityTypeSpec, hosts: readonly Host[]): rea
 
 /**
  * Returns the hosts with the newest application version, so that a rolling deploy moves no shard to a node
- * that is about to be replaced. The readable state version takes priority, because an older application can't
- * load what a newer one has stored.
+ * that is about to be replaced. Only hosts that can read what all others store are considered. If a deploy keeps the
+ * application version, the state version tells which hosts are new.
  */
 function newestHosts(hosts: readonly Host[], type: string): readonly Host[] {
-  const readable = hosts.reduce((limit, host) => Math.max(limit, stateVersionOf(host, type)), noStateVersion);
-  const eligible = hosts.filter((host) => stateVersionOf(host, type) === readable);
+  const required = Math.max(...hosts.map((host) => readerVersionOf(host, type)));
+  const eligible = hosts.filter((host) => stateVersionOf(host, type) >= required);
   const version = eligible
     .map(({ appVersion }) => appVersion)
     .toSorted(compareVersions)
     .at(-1);
-  return eligible.filter(({ appVersion }) => appVersion === version);
+  const newest = eligible.filter(({ appVersion }) => appVersion === version);
+  const stateVersion = Math.max(...newest.map((host) => stateVersionOf(host, type)));
+  return newest.filter((host) => stateVersionOf(host, type) === stateVersion);
 }
 
 /**

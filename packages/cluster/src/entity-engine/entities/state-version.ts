@@ -1,6 +1,6 @@
-// The state version that a node announces for an entity type.
+// The state versions that a node announces for an entity type.
 
-import { versionAfter } from '@actor/core/internal';
+import { readableSince, versionAfter } from '@actor/core/internal';
 
 interface VersionedType {
   readonly store?: object | undefined;
@@ -10,4 +10,9 @@ interface VersionedType {
 /** Returns the highest state version that this application can read. */
 export function stateVersionOf({ store, actor }: VersionedType): number {
   return store === undefined ? 1 : versionAfter(actor.definition.migrate);
+}
+
+/** Returns the lowest state version that can read what this application stores. */
+export function readerVersionOf({ store, actor }: VersionedType): number {
+  return store === undefined ? 1 : readableSince(actor.definition.migrate);
 }
