@@ -1,6 +1,7 @@
 // Tests which entities move during the `drainMs` of a stopping node.
 
 import { actor, ask, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { expect, onTestFinished, test } from 'vitest';
 import { World } from '../world.ts';
 
@@ -56,5 +57,32 @@ test('a draining node keeps declining shards when it finds its store readable', 
   host('b', memoryStateStore());
   await simulation.advance(4_000);
   expect(world.node('a').inspect().shards?.[0]?.owned).toBe(0);
+  await simulation.settle(stopping);
+});
+
+test('a node stops only after the asks that it forwarded during its drain are answered', async () => {
+  const world = new World();
+  onTestFinished(() => world.stop());
+  const { simulation } = world;
+  await world.of('ab', {}, { a: world.withRaft('a'), b: world.withRaft('b') });
+  const runtime = simulation.runtime('oven');
+  const Oven = protocol('oven', { bake: ask<number, string>() });
+  const host = (name: string) =>
+    world
+      .node(name)
+      .entities(actor(Oven, { on: { bake: (_, ms) => pause(runtime, ms).then(() => name) } }), { shards: 4 });
+  host('a');
+  const ovens = host('b');
+  await simulation.advance(3_000);
+  const owners = await simulation.settle(
+    Promise.all(Array.from({ length: 2_400 }, (_, id) => ovens.get(`${id}`).ask.bake(0))),
+  );
+
+  // The second ask is still queued when the shard moves, and its reply comes after the drain.
+  const oven = ovens.get(`${owners.indexOf('a')}`);
+  const replies = Promise.all([oven.ask.bake(1_000), oven.ask.bake(3_000)]);
+  await simulation.advance(100);
+  const stopping = world.node('a').stop({ drainMs: 2_000 });
+  expect(await simulation.settle(replies)).toEqual(['a', 'b']);
   await simulation.settle(stopping);
 });

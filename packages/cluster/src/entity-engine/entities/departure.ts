@@ -76,7 +76,9 @@ export class Departure {
    * moves all shards at once, and their calls wait for a time that grows with the number of entities.
    */
   drain(): void {
-    const { hosts, ownerships } = this.#options;
+    const { hosts, ownerships, router } = this.#options;
+    // The reply to an ask that follows a moved shard returns through this node.
+    router.trackForwardedRequests({ includesLocalRefs: false });
     for (const [type, { size }] of hosts)
       if (size > entitiesStoppedTogetherMax && ownerships.usesConsensusFor(type)) {
         this.#drainingTypes.add(type);
@@ -93,7 +95,7 @@ export class Departure {
     if (this.#options.hosts.size === 0 || this.#hasFinishedWork) return;
     const { members, runtime, router, stopTimeouts } = this.#options;
     if (this.#entitiesStoppedPromise === undefined) {
-      router.trackForwardedRequests();
+      router.trackForwardedRequests({ includesLocalRefs: true });
       this.#entitiesStoppedPromise = this.#start(members().length <= 1);
     }
     const hosts = [...this.#options.hosts.values()];

@@ -131,8 +131,9 @@ export class EntityRouter {
   readonly #deadlines: Deadlines;
   #bufferedMessages = new Set<BufferedMessage>();
   readonly #bufferQuota = new BufferQuota();
-  /** The pending requests that this node has forwarded since it started to leave. */
+  /** The pending requests that this node has forwarded since it started to drain or leave. */
   #forwardedRequests: Set<ReplySink | StreamSink> | undefined;
+  #tracksLocalRefs = false;
   /** The time at which a buffered message was last forwarded, by entity type and shard. */
   readonly #lastForwardedAtMs = new Map<string, Map<number, number>>();
   #isStopped = false;
@@ -233,8 +234,9 @@ export class EntityRouter {
   }
 
   /** Starts tracking forwarded requests, so that the node can wait for their replies before it stops. */
-  trackForwardedRequests(): void {
-    this.#forwardedRequests = new Set();
+  trackForwardedRequests({ includesLocalRefs }: { readonly includesLocalRefs: boolean }): void {
+    this.#forwardedRequests ??= new Set();
+    this.#tracksLocalRefs ||= includesLocalRefs;
   }
 
   /**
@@ -279,7 +281,8 @@ export class EntityRouter {
     if ((owner.announcedEpoch ?? owner.epoch ?? epoch) < epoch) return false;
     if (recipient !== undefined) {
       if (reply instanceof Delivery) return false;
-      if (this.#forwardedRequests !== undefined && reply !== undefined) this.#forwardedRequests.add(reply);
+      if (reply !== undefined && (name.isLocalRef !== true || this.#tracksLocalRefs))
+        this.#forwardedRequests?.add(reply);
       recipient.send(this.#prepareForForwarding(name.type, route, envelope));
       return true;
     }
