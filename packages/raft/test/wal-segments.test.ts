@@ -292,3 +292,15 @@ describe('valid data in the wrong position', () => {
     expect((await machine.open()).damage()).not.toEqual([]);
   });
 });
+
+test('a large segment is created with few writes, because each waits for the event loop of a busy node', async () => {
+  let writes = 0;
+  const counted = withHandles((file) => ({
+    write(bytes, position) {
+      writes += 1;
+      return file.write(bytes, position);
+    },
+  }));
+  await new Machine(1, { segmentBytes: 16 * 1_048_576 }).open(counted);
+  expect(writes).toBeLessThan(8);
+});
