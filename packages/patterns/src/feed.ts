@@ -65,12 +65,14 @@ export interface FeedItem<T> {
 
 /** The messages of a feed whose writers pass an `I`, and whose readers get a `T`. */
 export type FeedMessages<T, I = T> = {
-  /** Appends a value, and replies with its position. */
+  /** Appends a value, and replies with its position. The value counts as having the `version` of the feed's node. */
   append: AskSpec<I, string, { closed: void }, T>;
   /** Appends a value through the outbox. */
   publish: TellSpec<I, { closed: void }, T>;
   /** Ends the feed. Each reader finishes after the last item. */
   close: AskSpec<void, void>;
+  /** Closes the feed through the outbox, after the values that the sender has published. */
+  end: TellSpec<void>;
   /**
    * Yields the items after a position, or from the oldest retained one, and then each new item. It refuses with
    * `expired` if an item that the reader needs has been deleted.
@@ -91,8 +93,11 @@ export interface Feeds<T, I = T> extends FindableEntities<Protocol<FeedMessages<
 
 /** The protocol of a feed, which can also host its entities. */
 export interface DurableFeed<T, I = T> extends Protocol<FeedMessages<T, I>> {
-  /** Hosts the feeds on this node. */
-  host(cluster: ClusterManager, options?: HostOptions): Feeds<T, I>;
+  /** Hosts the feeds on this node. With `inspect: false`, the console doesn't show them. */
+  host(
+    cluster: ClusterManager,
+    options?: HostOptions & { readonly inspect?: false | undefined },
+  ): Feeds<T, I>;
   /** Returns the feeds for a node that doesn't host them. */
   connect(cluster: ClusterManager): Feeds<T, I>;
 }
@@ -134,10 +139,15 @@ export function feed(name: string, given?: FeedOptions): DurableFeed<unknown> {
     append: ask(schema),
     publish: tell(schema, {}, { version, migrate }),
     close: ask(),
+    end: tell(),
     read: stream(positionSchema),
     head: view<void, { position: string | undefined; isClosed: boolean }>(),
     trim: tell(),
   });
+  const close = (ctx: Context): void => {
+    if (!ctx.state.isClosed) ctx.deleteAfter(keepMs);
+    ctx.state.isClosed = true;
+  };
   const entity = durable(Feed, {
     state: (_: ClusterManager): State => ({ generation: '', first: 1, last: 0, isClosed: false }),
     streamsMax: options.readersMax,
@@ -150,10 +160,8 @@ export function feed(name: string, given?: FeedOptions): DurableFeed<unknown> {
     on: {
       append: (ctx, value) => append(ctx, value, Feed, options),
       publish: (ctx, value) => void append(ctx, value, Feed, options),
-      close(ctx) {
-        if (!ctx.state.isClosed) ctx.deleteAfter(keepMs);
-        ctx.state.isClosed = true;
-      },
+      close,
+      end: close,
       async *read(ctx, after) {
         yield* read(ctx, after, Feed, options);
       },

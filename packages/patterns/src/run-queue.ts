@@ -1,33 +1,26 @@
-// What `oneAtATime` and `debounce` share: an entity for each key stores inputs, and starts one run at a time.
+// The API that `oneAtATime` and `debounce` share. The sender of an input validates it.
 
 import { Buffer } from 'node:buffer';
 import type { ClusterManager, EntityFinder } from '@actor/cluster';
 import {
   ActorError,
-  ask,
-  type AskSpec,
   type DurableContext,
-  type Entity,
   live,
   type LiveView,
   type Messages,
   type OutboxOptions,
   type Protocol,
-  protocol,
   reliable,
   type ReliableOptions,
-  type RunEnded,
-  tell,
   type TellsAccepting,
-  type TellSpec,
   type Undelivered,
-  view,
   type ViewSpec,
 } from '@actor/core';
-import { optionRules as rules, type OptionRows, shown, toTaggedJson } from '@actor/core/plugin';
+import { optionRules as rules, type OptionRows, optionsError, shown, toTaggedJson } from '@actor/core/plugin';
 import type { InputOf, WorkflowMessages } from '@actor/workflow';
 import { type HostOptions, randomIdOn, workflowRule } from './hosting.ts';
-import { checkingSchema, issueOf, type StoredValue, type Versioned, versionRows } from './stored-value.ts';
+import { queueEntity, type QueueSettings, type RunQueueStatus, statusOf } from './queue-entity.ts';
+import { issueOf, type Versioned, versionRows } from './stored-value.ts';
 
 /** The options that {@link oneAtATime} and {@link debounce} share. */
 export interface RunQueueOptions<M extends WorkflowMessages = WorkflowMessages> extends Versioned<
@@ -44,21 +37,11 @@ export interface RunQueueOptions<M extends WorkflowMessages = WorkflowMessages> 
   readonly label?: ((input: InputOf<M>) => string) | undefined;
 }
 
-/** The state of one key's queue. */
-export interface RunQueueStatus {
-  /** The number of inputs that wait behind the current run. */
-  readonly waiting: number;
-  /** The id of the current run, if there is one. */
-  readonly runId?: string | undefined;
-  /** The reason why that run could not start. */
-  readonly startError?: string | undefined;
-}
-
 /** The queues of all keys. `find({ orderBy: 'waiting', descending: true })` lists the longest first. */
 export interface RunQueueHandle<I> extends Pick<EntityFinder<{ waiting: number }>, 'find' | 'count'> {
   /**
    * Stores an input, and resolves with the id of the run that it gets. The call is retried through crashes, and takes
-   * effect once. Pass an idempotency `key` if you may repeat it.
+   * effect once. Pass an idempotency `key` if you may repeat it. A repeat gets the same reply, even `full`.
    * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID for an invalid or oversized input, or the refusal `full`.
    */
   add(input: I, options?: ReliableOptions): Promise<string>;
@@ -89,32 +72,6 @@ export interface RunQueue<I> extends Protocol<{
   ): void;
 }
 
-export type QueueMessages = {
-  add: AskSpec<unknown, string, { full: void }>;
-  submit: TellSpec<unknown, { full: void }>;
-  cancel: AskSpec<string, void>;
-  clear: AskSpec<void, void>;
-  wake: TellSpec<void>;
-  ended: TellSpec<RunEnded>;
-  notStarted: TellSpec<Undelivered<unknown>>;
-  status: ViewSpec<void, RunQueueStatus, { full: void }, false>;
-};
-
-/** An input with the run that it gets. */
-export interface Job extends StoredValue {
-  readonly runId: string;
-  readonly subject: string | undefined;
-}
-
-export interface QueueState {
-  waiting: number;
-  current?: { job: Job; startError?: string | undefined; isCancelled?: boolean } | undefined;
-}
-
-/** `randomId` makes run ids unique, also after the entity was deleted and has started to count again. */
-export type QueueArgs = { randomId(): string };
-export type QueueContext<S extends QueueState = QueueState> = DurableContext<QueueMessages, S, QueueArgs>;
-
 /** The workflow package's limits of an input and a label. Checking them early keeps a start from failing. */
 const [inputMaxBytes, labelMaxChars] = [100_000, 256];
 
@@ -124,21 +81,6 @@ export const runQueueRows: OptionRows<RunQueueOptions, 'label' | 'migrate'> = {
   label: { rule: rules.callable },
   ...versionRows,
 };
-
-export function queueProtocol(name: string, options: RunQueueOptions): Protocol<QueueMessages> {
-  const { version, migrate } = options;
-  const input = checkingSchema((value) => findInputIssue(value, options));
-  return protocol<QueueMessages>(name, {
-    add: ask(input),
-    submit: tell(input, { version, migrate }),
-    cancel: ask<string>(),
-    clear: ask(),
-    wake: tell(),
-    ended: tell<RunEnded>(),
-    notStarted: tell<Undelivered<unknown>>(),
-    status: view<void, RunQueueStatus, { full: void }>(),
-  });
-}
 
 function findInputIssue(input: unknown, { workflow, by, label = by }: RunQueueOptions): string | undefined {
   const issue = issueOf(workflow.messages.run.payload, input);
@@ -150,16 +92,14 @@ function findInputIssue(input: unknown, { workflow, by, label = by }: RunQueueOp
   return bytes > inputMaxBytes ? `it has ${bytes} bytes, but the limit is ${inputMaxBytes}` : undefined;
 }
 
-export const statusOf = ({ waiting, current }: Readonly<QueueState>): RunQueueStatus => ({
-  waiting,
-  runId: current?.job.runId,
-  startError: current?.startError,
-});
+function keyOfRun(runId: string): string {
+  const key = /^(.+)\/[\da-f]{16}-\d+$/s.exec(runId)?.[1];
+  if (key !== undefined) return key;
+  throw optionsError([{ path: 'runId', message: `must be a result of add(), not ${shown(runId)}` }]);
+}
 
-export function createRunQueue<S extends QueueState>(
-  entity: Entity<QueueMessages, S, QueueArgs>,
-  options: RunQueueOptions,
-): RunQueue<unknown> {
+export function createRunQueue(name: string, options: RunQueueOptions & QueueSettings): RunQueue<unknown> {
+  const entity = queueEntity(name, options);
   const Queue = entity.protocol;
   const keyOf = (input: unknown): string => {
     const why = findInputIssue(input, options);
@@ -171,8 +111,8 @@ export function createRunQueue<S extends QueueState>(
     const queues = cluster.entities<typeof Queue, { waiting: number }>(Queue);
     const asksOf = (key: string) => reliable(queues.get(key)).ask;
     return {
-      add: async (input, call) => asksOf(keyOf(input)).add(input, call),
-      cancel: async (runId, call) => asksOf(runId.replace(/\/[^/]*$/, '')).cancel(runId, call),
+      add: async (value, call) => asksOf(keyOf(value)).add({ value, version: options.version }, call),
+      cancel: async (runId, call) => asksOf(keyOfRun(runId)).cancel(runId, call),
       clear: async (key, call) => asksOf(key).clear(undefined, call),
       status: (key) => live(queues.get(key)).status(),
       find: (query, call) => queues.find(query, call),
@@ -186,7 +126,7 @@ export function createRunQueue<S extends QueueState>(
     host(cluster, hosting) {
       cluster.entities(entity, {
         ...hosting,
-        args: () => ({ randomId: () => randomIdOn(cluster) }),
+        args: () => ({ ...options, randomId: () => randomIdOn(cluster) }),
         index: { fields: ({ waiting }) => ({ waiting }), lists: [['waiting']] },
         // The console shows an input with its run, where the workflow's `inspect` option can hide it.
         inspect: statusOf,

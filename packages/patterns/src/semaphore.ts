@@ -46,8 +46,9 @@ export interface Semaphore {
   /** Hosts the slots on this node. */
   host(cluster: ClusterManager, options?: HostOptions): SemaphoreHandle;
   /**
-   * Waits for a slot, calls `body`, and releases the slot when `body` returns or throws. A run that is cancelled inside
-   * `body` first undoes the steps of `body`. A stuck run keeps its slot. Each call adds up to four steps to the history.
+   * Waits for a slot, calls `body`, and releases the slot when `body` returns, or throws an error that the run catches.
+   * A run that fails or is cancelled inside `body` first undoes the steps of `body`. A stuck run keeps its slot. Each
+   * call adds up to four steps to the history.
    * @param name - The prefix of those steps' names. Give parallel calls different names.
    * @param key - The tenant of a fair queue, or the resource of a mutex, with 1 to 256 characters.
    */
@@ -92,12 +93,19 @@ export function createSemaphore(
           undo: (queued, { entities }) => entities(Slots).get(entityId).ask.release({ id, itemKey: queued }),
         },
       );
+      const releaseSlot = () => release({ id, itemKey }, { name: `${step}: release`, retry });
+      let result: Awaited<T>;
       try {
         if (itemKey !== undefined) await run.child(`${step}: wait`, Wait, entityId, { id });
-        return await body();
-      } finally {
-        await release({ id, itemKey }, { name: `${step}: release`, retry });
+        result = await body();
+      } catch (error) {
+        // A run whose function throws starts no further call. So without an `await`, the slot is released only if the
+        // error is caught. Otherwise the run still needs it, for its undo or its retry.
+        void releaseSlot();
+        throw error;
       }
+      await releaseSlot();
+      return result;
     },
     host(cluster, hosting) {
       const runs = new Map(options.workflows.map((one) => [one.name, workflows(cluster, one)]));

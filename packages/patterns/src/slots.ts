@@ -60,7 +60,7 @@ export interface SlotArgs {
 }
 
 export interface SlotState {
-  holders: (Ticket & { sinceMs: number })[];
+  holders: Ticket[];
   /** The tenants with waiting tickets, in the order of their turns. The keys of their items start with `prefix`. */
   queues: { tenant: string; waiting: number; prefix: string }[];
   lastNumber: number;
@@ -71,7 +71,6 @@ type Context = DurableContext<SlotMessages, SlotState, SlotArgs>;
 const Waiting = collection<Ticket>('waiting');
 const waitingTenantsMax = 1_000;
 const grantsPerWriteMax = 100;
-const checkAfterMs = 30_000;
 
 export function slotsEntity(
   name: string,
@@ -113,17 +112,11 @@ export function slotsEntity(
         await grantFreeSlots(ctx, Wait, limits);
       },
       async check(ctx) {
-        const { stopping: signal } = ctx;
-        for (const holder of ctx.copy(ctx.state.holders))
-          if (ctx.now() - holder.sinceMs >= checkAfterMs)
-            ctx.afterCommit(async () => {
-              if (await ctx.args.isAbandoned(holder, signal))
-                await ctx.self.ask.release({ id: holder.id }, { signal });
-            });
+        for (const holder of ctx.state.holders) releaseIfAbandoned(ctx, holder);
         // A deploy may have raised the limits.
         await grantFreeSlots(ctx, Wait, limits);
       },
-      // The wait was cancelled, so its run releases the slot.
+      // The wait was cancelled, so its run releases the slot or has ended.
       notGranted() {},
     },
   });
@@ -139,7 +132,7 @@ function acquire(ctx: Context, ticket: Ticket, limits: SlotLimits): string | und
   const queue = queues.find((one) => one.tenant === tenant);
   const held = holders.filter((holder) => holder.tenant === tenant).length;
   if (queue === undefined && holders.length < limits.atOnce && held < limits.perTenant) {
-    holders.push({ ...ticket, sinceMs: ctx.now() });
+    holders.push(ticket);
     return undefined;
   }
   // A refusal would cancel the run, whereas an error makes it try again.
@@ -155,40 +148,44 @@ function acquire(ctx: Context, ticket: Ticket, limits: SlotLimits): string | und
   return prefix + itemKeyOf(number);
 }
 
-/** Removes a waiting ticket, and gives its tenant the last turn. */
 function dequeue(ctx: Context, itemKey: string, { tenant }: Ticket): void {
   const { queues } = ctx.state;
+  const queue = queues.find((one) => one.tenant === tenant);
+  if (queue !== undefined && --queue.waiting === 0) queues.splice(queues.indexOf(queue), 1);
   ctx.collection(Waiting).delete(itemKey);
-  const [queue] = queues.splice(
-    queues.findIndex((one) => one.tenant === tenant),
-    1,
-  );
-  if (queue !== undefined && --queue.waiting > 0) queues.push(queue);
+}
+
+function releaseIfAbandoned(ctx: Context, ticket: Ticket): void {
+  const { stopping: signal } = ctx;
+  ctx.afterCommit(async () => {
+    if (await ctx.args.isAbandoned(ticket, signal)) await ctx.self.ask.release({ id: ticket.id }, { signal });
+  });
 }
 
 async function grantFreeSlots(ctx: Context, Wait: Protocol<WaitMessages>, limits: SlotLimits): Promise<void> {
   const { holders } = ctx.state;
   for (let grants = 0; grants < grantsPerWriteMax && holders.length < limits.atOnce; grants += 1) {
-    const after = chooseQueue(ctx.state, limits)?.prefix;
-    const [next] =
-      after === undefined ? [] : (await ctx.collection(Waiting).range({ after, limit: 1 })).items;
+    const after = takeTurn(ctx.state, limits);
+    const [next] = after ? (await ctx.collection(Waiting).range({ after, limit: 1 })).items : [];
     if (next === undefined) break;
     dequeue(ctx, next.key, next.value);
-    holders.push({ ...next.value, sinceMs: ctx.now() });
+    holders.push(next.value);
     ctx.outbox(Wait, next.value.id).tell.granted(undefined, { onFailure: 'notGranted' });
+    // Otherwise each run that has given up waiting would block the slot until the next check.
+    releaseIfAbandoned(ctx, next.value);
   }
   if (holders.length > 0) return;
   ctx.forget('check');
   ctx.deleteAfter(idleQueueKeepMs);
 }
 
-function chooseQueue(
-  { holders, queues }: SlotState,
-  { perTenant }: SlotLimits,
-): { prefix: string } | undefined {
+/** Returns the prefix of the tenant that gets the next slot, and moves that tenant behind the others. */
+function takeTurn({ holders, queues }: SlotState, { perTenant }: SlotLimits): string | undefined {
   const held = new Map<string, number>();
   for (const { tenant } of holders) held.set(tenant, (held.get(tenant) ?? 0) + 1);
   const counts = queues.map(({ tenant }) => held.get(tenant) ?? 0);
   const fewest = Math.min(...counts);
-  return fewest < perTenant ? queues[counts.indexOf(fewest)] : undefined;
+  if (fewest >= perTenant) return undefined;
+  queues.push(...queues.splice(counts.indexOf(fewest), 1));
+  return queues.at(-1)?.prefix;
 }

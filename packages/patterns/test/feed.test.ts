@@ -1,5 +1,5 @@
 import { defineApp } from '@actor/cluster';
-import { live } from '@actor/core';
+import { ask, durable, live, protocol } from '@actor/core';
 import { testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import { feed, type FeedItem, type FeedOptions } from '../src/index.ts';
@@ -63,3 +63,33 @@ test('the items of an earlier version are migrated', () =>
     await app.get('f').ask.append(250);
     expect(await collect(app.read('f'), 2)).toEqual([100, 250]);
   }));
+
+test('a slow reader is refused if its closed feed is deleted before it has finished', () =>
+  testCluster(setUp({ keepMs: 1_000 }), async ({ app, sleep }) => {
+    await Promise.all(Array.from({ length: 150 }, (_, value) => app.get('f').ask.append(value)));
+    await app.get('f').ask.close();
+    const read = async () => {
+      for await (const { value } of app.read('f')) if (value === 0) await sleep(20_000);
+    };
+    await expect(read()).rejects.toMatchObject(refusal('expired'));
+  }));
+
+test('an entity closes a feed after the values that it has published', () => {
+  const Numbers = feed<number>('numbers');
+  const writer = durable(protocol('writer', { write: ask() }), {
+    on: {
+      write(ctx) {
+        for (const value of [1, 2]) ctx.outbox(Numbers, 'f').tell.publish(value);
+        ctx.outbox(Numbers, 'f').tell.end();
+      },
+    },
+  });
+  const host = defineApp({ edition: 2027 }, (cluster) => ({
+    feeds: Numbers.host(cluster, { inspect: false }),
+    writers: cluster.entities(writer),
+  }));
+  return testCluster({ host, standalone: true }, async ({ app }) => {
+    await app.writers.get('w').ask.write();
+    expect(await collect(app.feeds.read('f'))).toEqual([1, 2]);
+  });
+});

@@ -1,5 +1,5 @@
 import { defineApp } from '@actor/cluster';
-import { ask, durable, isRefusal, protocol, tell, type Undelivered } from '@actor/core';
+import { ask, durable, isRefusal, protocol, tell, type Undelivered, withHeaders } from '@actor/core';
 import { sleepOn, testCluster } from '@actor/testkit';
 import { FinalError, workflow, workflows } from '@actor/workflow';
 import { describe, expect, test } from 'vitest';
@@ -35,10 +35,13 @@ function setUp(Queue: RunQueue<string>, { stepMs = 3_000, Hosted = Job, log = []
         ),
       { strict: true },
     );
+    const ref = cluster.entities(sender).get('s');
     return {
       queue: Queue.host(cluster),
+      entities: cluster.entities(Queue),
       runs: workflows(cluster, job),
-      sender: cluster.entities(sender).get('s').ask,
+      sender: ref.ask,
+      sendAs: (subject: string, text: string) => withHeaders(ref, { subject }).ask.send(text),
     };
   });
   return { log, options: { host, standalone: true } };
@@ -78,6 +81,15 @@ describe('oneAtATime', () => {
     });
   });
 
+  test('each run has the user of its own input', () =>
+    testCluster(setUp(oneAtATime('queue', { workflow: Job, by })).options, async ({ app, sleep }) => {
+      await app.sendAs('ada', 'a1');
+      await app.sender.send('a2');
+      await app.sendAs('bob', 'a3');
+      await sleep(10_000);
+      for (const startedBy of ['ada', 'bob']) expect(await app.runs.count({ where: { startedBy } })).toBe(1);
+    }));
+
   test('clear() discards more inputs than one write can delete, but no later one', async () => {
     const { log, options } = setUp(oneAtATime('queue', { workflow: Job, by }));
     await testCluster(options, async ({ app, sleep, storedBytes }) => {
@@ -114,6 +126,16 @@ describe('debounce', () => {
     });
   });
 
+  test('the newest input runs although its reminder never fires', async () => {
+    const { log, options } = setUp(debounce('queue', { workflow: Job, by, waitMs: 2_000 }));
+    await testCluster(options, async ({ app, sleep }) => {
+      await app.queue.add('a1');
+      await app.entities.forget('a', 'due');
+      await sleep(70_000);
+      expect(log).toEqual(['a1']);
+    });
+  });
+
   test('inputs without a pause postpone a run only for waitMaxMs', async () => {
     const { log, options } = setUp(debounce('queue', { workflow: Job, by, waitMs: 2_000, waitMaxMs: 4_500 }));
     await testCluster(options, async ({ app, sleep }) => {
@@ -132,6 +154,7 @@ describe.each<[string, typeof oneAtATime]>([
     testCluster(setUp(define('queue', { workflow: Job, by })).options, async ({ app }) => {
       await expect(app.queue.add('')).rejects.toThrow(/by\(\) must return a string/);
       await expect(app.queue.add('a'.repeat(100_000))).rejects.toThrow(/limit is 100000/);
+      await expect(app.queue.cancel('a')).rejects.toThrow(/must be a result of add/);
       expect(await app.queue.count()).toBe(0);
     }));
 
@@ -177,6 +200,20 @@ describe.each<[string, typeof oneAtATime]>([
       );
     },
   );
+
+  test('after a rollback, an input of the newer version waits until it is cancelled', async () => {
+    const newer = define('queue', { workflow: Job, by, version: 2, migrate: String });
+    const { log, options } = setUp(newer, { stepMs: 30_000 });
+    await testCluster({ ...options, expectedErrors: [/could not start/] }, async (sim) => {
+      const [, runId] = [await sim.app.queue.add('a1'), await sim.app.queue.add('a2')];
+      await sim.deploy(setUp(define('queue', { workflow: Job, by }), { log }).options.host);
+      await sim.sleep(100_000);
+      expect((await sim.app.queue.status('a').get()).startError).toMatch(/has version 2/);
+      await sim.app.queue.cancel(runId);
+      await sim.app.runs.get(await sim.app.queue.add('a3')).result();
+      expect(log).toEqual(['a1', 'a3']);
+    });
+  });
 
   test('an idle queue is deleted', () =>
     testCluster(setUp(define('queue', { workflow: Job, by })).options, async ({ app, sleep, skip }) => {

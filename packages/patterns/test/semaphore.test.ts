@@ -114,3 +114,16 @@ test('a run that finds the queue full tries again', async () => {
     expect(log).toEqual(['+a', '-a', '+b', '-b', '+c', '-c']);
   });
 });
+
+test('a tenant keeps its turn when one of its waiting runs is cancelled', async () => {
+  const { log, options } = setUp(fairQueue('fair', { workflows: [Job], atOnce: 1 }));
+  await testCluster(options, async ({ app, sleep }) => {
+    for (const id of ['a0', 'b0', 'b1', 'c0']) {
+      await app.runs.get(id).start({ key: id.slice(0, 1) });
+      await sleep(100);
+    }
+    await app.runs.get('b1').cancel();
+    await app.end('c0');
+    expect(log).toEqual(['+a0', '-a0', '+b0', '-b0', '+c0', '-c0']);
+  });
+});

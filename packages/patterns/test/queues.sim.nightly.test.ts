@@ -1,0 +1,146 @@
+// The queues, the locks and the feeds at their default limits through faults, and with a crash at every write.
+import { defineApp } from '@actor/cluster';
+import { ask, protocol, reliable } from '@actor/core';
+import { sleepOn, testCrashes } from '@actor/testkit';
+import { FinalError, workflow, workflows } from '@actor/workflow';
+import { expect, test } from 'vitest';
+import { fairQueue, feed, mutex, oneAtATime } from '../src/index.ts';
+import { withFaults } from './faults.ts';
+
+const size = 10_000;
+const numbers = Array.from({ length: size }, (_, number) => number);
+const patient = { timeoutMs: 120_000 };
+const Job = protocol('job', { run: ask<number>() });
+const options = { seed: 1, writeMeanMs: 2 };
+
+/** Makes a call for each number, and returns the numbers in the order of the counters with which the replies end. */
+async function sendAll(send: (number: number) => Promise<string>): Promise<number[]> {
+  const replies: string[] = [];
+  for (let from = 0; from < size; from += 500)
+    replies.push(...(await Promise.all(numbers.slice(from, from + 500).map(send))));
+  const counters = replies.map((reply) => Number(reply.split('-').at(-1)));
+  return numbers.toSorted((a, b) => (counters[a] ?? 0) - (counters[b] ?? 0));
+}
+
+test('10,000 waiting inputs run in order', () => {
+  const Queue = oneAtATime('queue', { workflow: Job, by: () => 'key' });
+  const ran: number[] = [];
+  const job = workflow(
+    Job,
+    (run, number) =>
+      number < 0
+        ? run.sleep('block', 3_600_000)
+        : run.step('work', () => void (ran.at(-1) === number || ran.push(number))),
+    { strict: true },
+  );
+  const host = defineApp({ edition: 2027 }, (cluster) => ({
+    queue: Queue.host(cluster),
+    runs: workflows(cluster, job),
+  }));
+  return withFaults({ ...options, host }, async ({ call, disrupt, until }) => {
+    const blocker = await call((app) => app.queue.add(-1));
+    const order = await sendAll((number) => call((app) => app.queue.add(number)));
+    await expect(call((app) => app.queue.add(0))).rejects.toMatchObject({ refusal: { name: 'full' } });
+    await call((app) => app.queue.cancel(blocker));
+    await disrupt(3, 20_000);
+    await until(() => ran.length >= size);
+    expect(ran).toEqual(order);
+  });
+});
+
+test('10,000 waiting runs of one tenant all get a slot, and do not delay another tenant', () => {
+  const Slots = fairQueue('slots', { workflows: [Job], atOnce: 2 });
+  const ran = new Set<number>();
+  const job = workflow(
+    Job,
+    (run, number) =>
+      Slots.hold(run, 'slot', number === size ? 'light' : 'heavy', () =>
+        number < 0 ? run.sleep('block', 3_600_000) : run.step('work', () => void ran.add(number)),
+      ),
+    { strict: true },
+  );
+  const host = defineApp({ edition: 2027 }, (cluster) => ({
+    slots: Slots.host(cluster),
+    runs: workflows(cluster, job),
+  }));
+  return withFaults({ ...options, host }, async ({ call, disrupt, until, now }) => {
+    const status = () => call((app) => app.slots.status('heavy').get(patient));
+    await call((app) => app.runs.get('blocker').start(-1));
+    await until(async () => (await status()).holders.length === 1);
+    await call((app) => app.runs.startAll(numbers, patient));
+    await until(async () => (await status()).waiting === size);
+    await call((app) => app.runs.get('blocker').cancel());
+    const startMs = now();
+    await call((app) => app.runs.get('light').run(size));
+    expect(now() - startMs).toBeLessThan(1_000);
+    await disrupt(3, 20_000);
+    await until(async () => (await status()).holders.length === 0);
+    expect(ran.size).toBe(size + 1);
+  });
+});
+
+test('a reader gets 10,000 items in order, and then they expire', () => {
+  const host = defineApp({ edition: 2027 }, (cluster) => ({
+    cluster,
+    feeds: feed<number>('numbers').host(cluster),
+  }));
+  return withFaults({ ...options, host }, async ({ call, disrupt, skip, sleep }) => {
+    const values: number[] = [];
+    const positions: string[] = [];
+    const read = () =>
+      call(async ({ feeds, cluster }) => {
+        for await (const { value, position } of feeds.read('f', { after: positions.at(-1) })) {
+          positions.push(position);
+          if (values.push(value) >= size) return;
+          await sleepOn(cluster, 4);
+        }
+      });
+    const append = (number: number) =>
+      call((app, key) => reliable(app.feeds.get('f')).ask.append(number, { key, ...patient }));
+    const [order] = await Promise.all([sendAll(append), read(), disrupt(3, 5_000)]);
+    expect(values).toEqual(order);
+    await skip(86_400_000);
+    await sleep(120_000);
+    positions.pop();
+    await expect(read()).rejects.toMatchObject({ refusal: { name: 'expired' } });
+  });
+});
+
+test('after a crash at any write, queued runs that fail or are cancelled hold a lock one at a time', async () => {
+  const Queue = oneAtATime('queue', { workflow: Job, by: (number) => `${number % 2}` });
+  const Lock = mutex('lock', { workflows: [Job] });
+  let log: number[] = [];
+  const job = workflow(
+    Job,
+    (run, number) =>
+      Lock.hold(run, 'lock', 'db', async () => {
+        const record = () => void (log.at(-1) === number || log.push(number));
+        await run.step('enter', record, { undo: record });
+        await run.sleep('work', number === 0 ? 3_600_000 : 1_000);
+        if (number === 1) throw new FinalError('failed');
+        await run.step('leave', record);
+      }),
+    { strict: true },
+  );
+  await testCrashes({
+    host: defineApp({ edition: 2027 }, (cluster) => ({
+      cluster,
+      queue: Queue.host(cluster),
+      locks: Lock.host(cluster),
+      runs: workflows(cluster, job),
+    })),
+    rerun: true,
+    async run({ queue, runs, cluster }) {
+      const add = (number: number) => queue.add(number, { key: `${number}` });
+      const [first, , last] = [await add(0), await add(1), await add(3)];
+      await sleepOn(cluster, 500);
+      await queue.cancel(first, { key: 'cancel' });
+      await runs.get(last).result({ timeoutMs: 600_000 });
+    },
+    async invariant({ locks }) {
+      expect(log.join('')).toMatch(/^(0?13|103)$/);
+      expect(await locks.status('db').get()).toEqual({ holders: [], waiting: 0 });
+      log = [];
+    },
+  });
+});

@@ -1,0 +1,145 @@
+// A random workload for `oneAtATime` or `debounce`, and the model that its runs must match.
+import type { ClusterManager } from '@actor/cluster';
+import { ask, durable, isRefusal, protocol, reliable, tell, type Undelivered } from '@actor/core';
+import type { RandomStream } from '@actor/core/testkit';
+import { workflow, workflows } from '@actor/workflow';
+import { expect } from 'vitest';
+import { debounce, oneAtATime } from '../src/index.ts';
+import type { Faults } from './faults.ts';
+import { failSometimes, retryStuckRuns, WorkLog } from './work-log.ts';
+
+type Input = { key: string; index: number };
+/** What the sender knows of an input. An entity learns neither its run nor when it was stored. */
+type Sent = Input & { sender: string; sentMs: number; storedMs?: number; runId?: string; isOptional?: true };
+
+const [waitingMax, waitMs, waitMaxMs] = [4, 1_500, 4_000];
+const precedes = (a: Sent, b: Sent): boolean =>
+  a.sender === b.sender ? a.index < b.index : (a.storedMs ?? Infinity) < b.sentMs;
+
+export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
+  const Job = protocol(`${kind}-job`, { run: ask<Input>() });
+  const options = { workflow: Job, by: ({ key }: Input) => key };
+  const Queue =
+    kind === 'fifo'
+      ? oneAtATime(kind, { ...options, waitingMax })
+      : debounce(kind, { ...options, waitMs, waitMaxMs });
+  const log = new WorkLog<Input & { startMs: number }>(random);
+  const sent: Sent[] = [];
+  const [refused, cancelled] = [new Set<number>(), new Set<string | undefined>()];
+  /** For each run that has left its queue after a cancellation, the length of the log at that time. */
+  const goneAt = new Map<string, number>();
+
+  const job = workflow(Job, (run, input) => log.work(run, { ...input, startMs: run.now() }), {
+    strict: true,
+  });
+  const sender = durable(
+    protocol(`${kind}-sender`, {
+      send: tell<Input>(),
+      post: ask<Input>(),
+      refused: tell<Undelivered<Input, { full: void }>>(),
+    }),
+    {
+      on: {
+        post: (ctx, input): void =>
+          ctx
+            .outbox(protocol(`${kind}-sender`, { send: tell<Input>() }), `relay-${input.key}`)
+            .tell.send(input),
+        send(ctx, input) {
+          Queue.add(ctx, input, { onFailure: 'refused' });
+          failSometimes(random);
+        },
+        refused: (_, { payload }) => void refused.add(payload.index),
+      },
+    },
+  );
+  const host = (cluster: ClusterManager) => ({
+    queue: Queue.host(cluster),
+    runs: workflows(cluster, job),
+    senders: cluster.entities(sender),
+  });
+  type Sim = Omit<Faults<ReturnType<typeof host>>, 'deploy'>;
+
+  async function send({ call, now }: Sim, key: string, name: string): Promise<void> {
+    const input = { key, index: sent.length };
+    const record: Sent = { ...input, sender: name, sentMs: now() };
+    sent.push(record);
+    if (name === 'entity')
+      return call((app, id) => reliable(app.senders.get(key)).ask.post(input, { key: id }));
+    try {
+      record.runId = await call((app, id) => app.queue.add(input, { key: id }));
+      record.storedMs = now();
+    } catch (error) {
+      if (kind !== 'fifo' || !isRefusal(error, Queue, 'full')) throw error;
+      refused.add(input.index);
+    }
+  }
+
+  const statusOf = ({ call }: Sim, key: string) =>
+    call((app) => app.queue.status(key).get({ timeoutMs: 120_000 }));
+
+  async function interfere(sim: Sim, key: string): Promise<void> {
+    const { runId } = random.pick(sent.filter((one) => one.key === key).slice(-3));
+    if (random.chance(0.1)) {
+      await sim.call((app, id) => app.queue.clear(key, { key: id }));
+      for (const one of sent) if (one.key === key) one.isOptional = true;
+    } else if (runId !== undefined) {
+      cancelled.add(runId);
+      await sim.call((app, id) => app.queue.cancel(runId, { key: id }));
+      const status = await statusOf(sim, key);
+      expect(status.waiting, 'the length').toBeLessThanOrEqual(kind === 'fifo' ? waitingMax : 1);
+      if (status.runId !== runId) goneAt.set(runId, log.length);
+    }
+  }
+
+  function check(key: string): void {
+    const runs = log.spans().filter((span) => span.key === key);
+    const inputs = sent.filter((one) => one.key === key && !refused.has(one.index));
+    for (const [position, run] of runs.entries()) {
+      const input = sent[run.index] as Sent;
+      expect(inputs, 'only an accepted input runs').toContain(input);
+      expect(run.runId, 'add() names the run').toBe(input.runId ?? run.runId);
+      expect(run.hasLeft || run.isUndone, 'a run finishes or is undone').toBe(true);
+      expect(run.last, 'a cancelled input never runs').toBeLessThan(goneAt.get(run.runId) ?? Infinity);
+      for (const earlier of runs.slice(0, position)) {
+        expect(earlier.last, 'runs do not overlap').toBeLessThan(run.first);
+        expect(earlier.index, 'an input runs once').not.toBe(run.index);
+        expect(precedes(input, sent[earlier.index] as Sent), 'runs are in order').toBe(false);
+      }
+      if (kind === 'fifo') continue;
+      const merged = inputs.filter(({ runId }) => runId === run.runId);
+      expect(
+        merged.filter((one) => precedes(input, one)),
+        'the newest input runs',
+      ).toEqual([]);
+      const dueMs = Math.min(input.sentMs + waitMs, ...merged.map(({ sentMs }) => sentMs + waitMaxMs));
+      expect(run.startMs, 'a run waits for a pause').toBeGreaterThanOrEqual(dueMs);
+    }
+    const hasRun = (one: Sent) =>
+      runs.some((run) => (kind === 'fifo' ? run.index === one.index : run.runId === one.runId));
+    const lost = inputs.filter((one) => !hasRun(one) && !one.isOptional && !cancelled.has(one.runId));
+    expect(lost, 'no input is lost').toEqual([]);
+  }
+
+  async function useKey(sim: Sim, key: string): Promise<void> {
+    const names = kind === 'fifo' ? ['ada', 'bob', 'entity'] : ['ada', 'bob'];
+    await Promise.all(
+      names.map(async (name) => {
+        for (let count = 0; count < (kind === 'fifo' ? 4 : 8); count++) {
+          await send(sim, key, name);
+          await sim.sleep(random.below(random.pick([500, 8_000])));
+          // The other key is a bystander, which must get every run.
+          if (key === 'a/1' && random.chance(0.3)) await interfere(sim, key);
+        }
+      }),
+    );
+    await sim.drainOutbox({ timeoutMs: 600_000 });
+    await sim.until(async () => {
+      await sim.call((app) => retryStuckRuns(app.runs));
+      const { waiting, runId } = await statusOf(sim, key);
+      return waiting === 0 && runId === undefined;
+    }, 5_000);
+    check(key);
+  }
+
+  return { host, run: (sim: Sim) => Promise.all(['a/1', 'b'].map((key) => useKey(sim, key))) };
+}
