@@ -5,7 +5,7 @@ import { sleepOn, testCrashes } from '@actor/testkit';
 import { FinalError, workflow, workflows } from '@actor/workflow';
 import { expect, test } from 'vitest';
 import { fairQueue, feed, mutex, oneAtATime } from '../src/index.ts';
-import { withFaults } from './faults.ts';
+import { inBatches, withFaults } from './faults.ts';
 
 const size = 10_000;
 const numbers = Array.from({ length: size }, (_, number) => number);
@@ -15,9 +15,7 @@ const options = { seed: 1, writeMeanMs: 2 };
 
 /** Makes a call for each number, and returns the numbers in the order of the counters with which the replies end. */
 async function sendAll(send: (number: number) => Promise<string>): Promise<number[]> {
-  const replies: string[] = [];
-  for (let from = 0; from < size; from += 500)
-    replies.push(...(await Promise.all(numbers.slice(from, from + 500).map(send))));
+  const replies = await inBatches(numbers, send);
   const counters = replies.map((reply) => Number(reply.split('-').at(-1)));
   return numbers.toSorted((a, b) => (counters[a] ?? 0) - (counters[b] ?? 0));
 }
@@ -122,13 +120,14 @@ test('after a crash at any write, queued runs that fail or are cancelled hold a 
       }),
     { strict: true },
   );
+  const host = defineApp({ edition: 2027 }, (cluster) => ({
+    cluster,
+    queue: Queue.host(cluster),
+    locks: Lock.host(cluster),
+    runs: workflows(cluster, job),
+  }));
   await testCrashes({
-    host: defineApp({ edition: 2027 }, (cluster) => ({
-      cluster,
-      queue: Queue.host(cluster),
-      locks: Lock.host(cluster),
-      runs: workflows(cluster, job),
-    })),
+    host,
     rerun: true,
     async run({ queue, runs, cluster }) {
       const add = (number: number) => queue.add(number, { key: `${number}` });

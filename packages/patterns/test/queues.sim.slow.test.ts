@@ -1,5 +1,6 @@
 // Checks the queues, the locks and the feeds against their models, on one cluster that crashes and is deployed.
 import { type ClusterManager, defineApp } from '@actor/cluster';
+import { isActorError } from '@actor/core';
 import { RandomStream } from '@actor/core/testkit';
 import { test } from 'vitest';
 import { seeds } from '../../testkit/test/seeds.ts';
@@ -11,6 +12,13 @@ import { semaphoreModel } from './semaphore-model.ts';
 interface Model {
   host(cluster: ClusterManager): unknown;
   run(sim: Omit<Faults<unknown>, 'deploy'>): Promise<unknown>;
+}
+
+/** A call whose own node has stopped stays pending, so that `call` repeats it on another node. */
+function awaitNextNode(error: unknown): Promise<never> {
+  if (isActorError(error, 'ACTOR_LINK_LOST') && error.details['reason'] === 'stopped')
+    return new Promise(() => {});
+  throw error;
 }
 
 test.each(seeds({ first: 1, count: 20, always: 1 }))(
@@ -28,7 +36,10 @@ test.each(seeds({ first: 1, count: 20, always: 1 }))(
     const host = defineApp({ edition: 2027 }, (cluster) => models.map((model) => model.host(cluster)));
     return withFaults({ seed, host, expectedErrors: [/injected failure/] }, async (sim) => {
       const workloads = models.map((model, index) =>
-        model.run({ ...sim, call: (send) => sim.call((apps, key) => send(apps[index], key)) }),
+        model.run({
+          ...sim,
+          call: (send) => sim.call((apps, key) => send(apps[index], key).catch(awaitNextNode)),
+        }),
       );
       await Promise.all([sim.disrupt(3, 12_000), ...workloads]);
     });

@@ -1,0 +1,69 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { connect } from '@actor/client';
+import { live } from '@actor/client/live';
+import { ClusterManager } from '@actor/cluster';
+import { ask, memoryStateStore, protocol, silentLogger } from '@actor/core';
+import { gateway } from '@actor/gateway';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import { workflow, workflows } from '@actor/workflow';
+import { expect, onTestFinished, test } from 'vitest';
+import { WebSocket } from 'ws';
+import { z } from 'zod';
+import { feed, oneAtATime } from '../src/index.ts';
+
+const Log = feed('log', { schema: z.string().transform((text) => ({ text })), itemsMax: 2 });
+const Job = protocol('job', { run: ask<string>() });
+const Queue = oneAtATime('queue', { workflow: Job, by: (key) => key });
+
+async function start() {
+  const transport = memory({ fabric: memoryFabric() });
+  const cluster = new ClusterManager({ clusterName: 'test', nodeName: 'a', transport, logger: silentLogger });
+  const storage = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
+  const [logs, queue] = [Log.host(cluster, storage), Queue.host(cluster, storage)];
+  workflows(
+    cluster,
+    workflow(Job, (run) => run.sleep('work', 3_600_000), { strict: true }),
+    storage,
+  );
+  const web = gateway({ authenticate: () => ({ subject: 'ada' }) });
+  web.expose(Log, { messages: ['read'], to: ({ key }) => logs.get(key) });
+  web.expose(Queue, { messages: ['status'], to: ({ key }) => cluster.entities(Queue).get(key) });
+  const server = createServer();
+  web.attach(server);
+  await Promise.all([cluster.start(), cluster.open(web), once(server.listen(0, '127.0.0.1'), 'listening')]);
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/actors`;
+  const client = connect({ url, token: 'ada', WebSocket, askTimeoutMs: 30_000 });
+  onTestFinished(async () => {
+    await client.close();
+    await cluster.stop({ deadlineMs: 2_000 });
+    server.close().closeAllConnections();
+  });
+  return { logs, queue, client, url };
+}
+
+test('a client reads a feed from a position, and learns that one has expired', async () => {
+  const { logs, client, url } = await start();
+  const positions = await Promise.all([...'abcd'].map((text) => logs.get('7').ask.append(text)));
+  await logs.get('7').ask.close();
+  const log = client.ref<typeof Log>('log', '7');
+  const read = async (after?: string) => {
+    let text = '';
+    for await (const { value } of log.stream.read(after, { resume: (last) => last?.position ?? after }))
+      text += value.text;
+    return text;
+  };
+  expect([await read(), await read(positions[2])]).toEqual(['cd', 'd']);
+  await expect(read(positions[0])).rejects.toSatisfy((error) => log.isRefusal(error, 'expired'));
+  await expect(read('3')).rejects.toMatchObject({ code: 'ACTOR_PAYLOAD_INVALID' });
+  const events = await fetch(`${url}/stream/log/read?key=7`, { method: 'POST' });
+  expect(await events.text()).toContain(positions[3]);
+  expect(await (await fetch(`${url}/openapi.json`)).text()).toContain('/stream/log/read');
+});
+
+test('a client sees the length of a queue', async () => {
+  const { queue, client } = await start();
+  const [runId] = [await queue.add('a'), await queue.add('a')];
+  expect(await live(client.ref<typeof Queue>('queue', 'a')).status().get()).toEqual({ waiting: 1, runId });
+});
