@@ -6,7 +6,7 @@ import { sleepOn } from '@actor/testkit';
 import { expect } from 'vitest';
 import { feed } from '../src/index.ts';
 import type { Faults } from './faults.ts';
-import { failSometimes } from './work-log.ts';
+import { fewShards, failSometimes } from './work-log.ts';
 
 const writers = ['ada', 'bob', 'entity'];
 const valuesOf = (writer: string) => Array.from({ length: 12 }, (_, number) => `${writer} ${number}`);
@@ -27,8 +27,8 @@ export function feedModel(itemsMax: number, random: RandomStream) {
   });
   const host = (cluster: ClusterManager) => ({
     cluster,
-    feeds: Feed.host(cluster),
-    writers: cluster.entities(writer),
+    feeds: Feed.host(cluster, fewShards),
+    writers: cluster.entities(writer, fewShards),
   });
   type Sim = Omit<Faults<ReturnType<typeof host>>, 'deploy'>;
   const list: string[] = [];

@@ -3,9 +3,11 @@ import { defineApp } from '@actor/cluster';
 import { ask, protocol, reliable } from '@actor/core';
 import { sleepOn, testCrashes } from '@actor/testkit';
 import { FinalError, workflow, workflows } from '@actor/workflow';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { fairQueue, feed, mutex, oneAtATime } from '../src/index.ts';
 import { inBatches, withFaults } from './faults.ts';
+
+vi.setConfig({ testTimeout: 1_800_000 });
 
 const size = 10_000;
 const numbers = Array.from({ length: size }, (_, number) => number);

@@ -6,7 +6,7 @@ import { workflow, workflows } from '@actor/workflow';
 import { expect } from 'vitest';
 import { debounce, oneAtATime } from '../src/index.ts';
 import type { Faults } from './faults.ts';
-import { failSometimes, retryStuckRuns, WorkLog } from './work-log.ts';
+import { fewShards, failSometimes, retryStuckRuns, WorkLog } from './work-log.ts';
 
 type Input = { key: string; index: number };
 /** What the sender knows of an input. An entity learns neither its run nor when it was stored. */
@@ -53,9 +53,9 @@ export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
     },
   );
   const host = (cluster: ClusterManager) => ({
-    queue: Queue.host(cluster),
-    runs: workflows(cluster, job),
-    senders: cluster.entities(sender),
+    queue: Queue.host(cluster, fewShards),
+    runs: workflows(cluster, job, fewShards),
+    senders: cluster.entities(sender, fewShards),
   });
   type Sim = Omit<Faults<ReturnType<typeof host>>, 'deploy'>;
 

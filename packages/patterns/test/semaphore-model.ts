@@ -7,7 +7,7 @@ import { workflow, workflows } from '@actor/workflow';
 import { expect } from 'vitest';
 import { fairQueue, mutex } from '../src/index.ts';
 import type { Faults } from './faults.ts';
-import { retryStuckRuns, WorkLog } from './work-log.ts';
+import { fewShards, retryStuckRuns, WorkLog } from './work-log.ts';
 
 const styles = ['plain', 'plain', 'plain', 'catch', 'race'] as const;
 type Input = { key: string; style: (typeof styles)[number] };
@@ -29,7 +29,10 @@ export function semaphoreModel(kind: 'fair' | 'mutex', random: RandomStream) {
     },
     { strict: true },
   );
-  const host = (cluster: ClusterManager) => ({ slots: Slots.host(cluster), runs: workflows(cluster, job) });
+  const host = (cluster: ClusterManager) => ({
+    slots: Slots.host(cluster, fewShards),
+    runs: workflows(cluster, job, fewShards),
+  });
   type Sim = Omit<Faults<ReturnType<typeof host>>, 'deploy'>;
   const statusOf = ({ call }: Sim, key: string) =>
     call((app) => app.slots.status(key).get({ timeoutMs: 120_000 }));

@@ -12,6 +12,9 @@ type Span = {
   isUndone: boolean;
 };
 
+/** With the default number of shards, moving them takes most of the time of a simulation. */
+export const fewShards = { shards: 3 };
+
 export function failSometimes(random: RandomStream): void {
   if (random.chance(0.15)) throw new Error('injected failure');
 }
