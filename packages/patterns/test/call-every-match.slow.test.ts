@@ -48,7 +48,8 @@ test.runIf(isNightly)('a refused run is undone, whichever write a crash interrup
     rerun: true,
     async run({ raises, create }) {
       for (const id of ['a', 'locked']) await create(id);
-      await expect(raises.get('r').run(input, { timeoutMs: Infinity })).rejects.toThrow(/refused/);
+      // Vitest would wait forever for a `rejects` whose node has crashed.
+      expect(await raises.get('r').run(input, { timeoutMs: Infinity }).catch(String)).toMatch(/refused/);
     },
     invariant: async ({ amps }) => expect(await amps()).toEqual([6, 6]),
   }),
