@@ -4,6 +4,8 @@ import { once } from 'node:events';
 
 /** Options for running a file with a specific working directory and environment. */
 export interface StartOptions {
+  /** The program that gets `file` as its first argument. The default is this Node.js. */
+  readonly executable?: string | undefined;
   readonly file: string;
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
@@ -16,8 +18,12 @@ export class Program {
   output = '';
 
   constructor(start: string | StartOptions, ...args: readonly string[]) {
-    const { file, ...where } = typeof start === 'string' ? { file: start } : start;
-    this.process = spawn(process.execPath, [file, ...args], { ...where, stdio: ['ignore', 'pipe', 'pipe'] });
+    const {
+      executable = process.execPath,
+      file,
+      ...where
+    } = typeof start === 'string' ? { file: start } : start;
+    this.process = spawn(executable, [file, ...args], { ...where, stdio: ['ignore', 'pipe', 'pipe'] });
     const append = (chunk: Buffer): void => void (this.output += chunk.toString());
     this.process.stdout?.on('data', append);
     this.process.stderr?.on('data', append);
