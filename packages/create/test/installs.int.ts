@@ -14,10 +14,16 @@ export function generate(scratch: string, name: string, enabled: readonly Featur
   run(scratch, 'env', 'npm_config_user_agent=npm/', process.execPath, ...command);
 }
 
-/** Packs all packages, and runs `npm install` in a generated application, as a user does. */
-export function installTarballs(scratch: string): void {
+/** Packs all packages and unpacks the command, but installs nothing. Returns the paths of the tarballs. */
+export function packTarballs(scratch: string): readonly string[] {
   const tarballs = pack(join(scratch, 'tarballs'));
   run(scratch, 'tar', '-xf', tarballs.find((path) => path.includes('actor-create-')) ?? '');
+  return tarballs;
+}
+
+/** Packs all packages, and runs `npm install` in a generated application, as a user does. */
+export function installTarballs(scratch: string): void {
+  const tarballs = packTarballs(scratch);
   generate(scratch, 'install', ['postgres', 'web']);
   const embeddedStore = tarballs.filter((path) => /actor-(discovery-static|storage-lmdb)-/.test(path));
   npmInstall(join(scratch, 'install'), '--no-save', ...embeddedStore);
