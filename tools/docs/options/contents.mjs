@@ -4,6 +4,9 @@
 /** @type {import('./pages.mjs').Contents} */
 export const contents = {
   sections: {
+    'ai/chat.ts chatOptions': '`chat()`',
+    'ai/mcp/mcp-handler.ts mcpOptions': '`mcpHandler()`',
+
     'client/options.ts ClientOptions': '`connect()`',
     'client/client.ts SubscribeOptions': '`client.subscribe()`',
     'client/react/use-view.ts UseViewOptions': '`useView()`',

@@ -1,0 +1,123 @@
+// Defines a chat, and hosts its three parts: the transcripts, the runs that answer, and the answers' feeds.
+
+import type { ClusterManager, FindableEntities } from '@actor/cluster';
+import { ask, type Protocol, protocol, systemRuntime, type Runtime, type User } from '@actor/core';
+import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { feed } from '@actor/patterns';
+import {
+  type AppWorkflowsOptions,
+  type Fit,
+  fits,
+  type InputOf,
+  type ResultOf,
+  type RunHistory,
+  workflow,
+  type Workflows,
+  workflows,
+} from '@actor/workflow';
+import { AnswerWriter } from './answer-feed.ts';
+import { chatEntity, chatProtocol } from './chat-entity.ts';
+import type { ChatMessages } from './transcript.ts';
+import { type Answer, runTurn, type Turn, type TurnMessages } from './turn.ts';
+
+/** The options of {@link chat}. */
+export interface ChatOptions {
+  /**
+   * How long a chat is retained after its last answer, in milliseconds.
+   * @defaultValue Infinity
+   */
+  readonly keepMs?: number | undefined;
+  /**
+   * The time after which an unfinished answer fails, in milliseconds. Waiting for an approval doesn't count.
+   * @defaultValue 3_600_000
+   */
+  readonly deadlineMs?: number | undefined;
+  /**
+   * The version of the answer's workflow, for `turn.run.since`.
+   * @defaultValue 1
+   */
+  readonly version?: number | undefined;
+}
+
+const chatOptions: OptionTable<ChatOptions> = new OptionTable({
+  keepMs: {
+    rule: rules.that((ms) => typeof ms === 'number' && ms > 0, 'a positive number, or Infinity'),
+    default: Infinity,
+  },
+  deadlineMs: { rule: rules.whole(1), default: 3_600_000 },
+  version: { rule: rules.whole(1), default: 1 },
+});
+
+/** The chats of all users. */
+export interface Chats extends FindableEntities<Protocol<ChatMessages>> {
+  /** The runs that write the answers. */
+  readonly runs: Workflows<TurnMessages>;
+  /** Pass this to a gateway's `expose`. A user then reaches only the ids `SUBJECT/KEY`, with the subject percent-encoded. */
+  readonly perUser: {
+    readonly messages: readonly (keyof ChatMessages)[];
+    readonly to: (access: { user: User; key: string }) => ReturnType<Chats['get']>;
+  };
+}
+
+/** The protocol of a chat, which can also host its entities. */
+export interface DurableChat<D> extends Protocol<ChatMessages> {
+  /**
+   * Hosts the chats on this node.
+   * @param options - The options of the runs. Here, `stepsMax` is 1,000, `deployGapMs` 0, and `keepMs` ten minutes.
+   */
+  host(cluster: ClusterManager, deps: D, options?: AppWorkflowsOptions): Chats;
+  /** Checks whether this code can continue the run of an answer. */
+  fits(history: RunHistory, deps: D): Promise<Fit>;
+}
+
+/**
+ * Defines a chat whose answers continue through a reload, a crash and a deploy.
+ * @param name - The entity type of the chats. The types `NAME-turn` and `NAME-feed` hold the answers in progress.
+ * @param answer - Runs as a workflow function, so it may do I/O only in steps. The user sees the message of a `FinalError`.
+ * @example
+ * const Support = chat('support', async (turn) =>
+ *   streamText({ model: turn.model(model), messages: await convertToModelMessages(turn.messages) }),
+ * );
+ * web.expose(Support, Support.host(cluster).perUser);
+ */
+export function chat<D = void>(
+  name: string,
+  answer: (turn: Turn, deps: D) => Answer | PromiseLike<Answer>,
+  options?: ChatOptions,
+): DurableChat<D> {
+  const { keepMs, deadlineMs, version } = chatOptions.read(options);
+  const Chat = chatProtocol(name);
+  const Turn = protocol<TurnMessages>(`${name}-turn`, { run: ask<InputOf<TurnMessages>, ResultOf<TurnMessages>>() });
+  // The chat deletes each feed, and the size of an answer limits its items.
+  const Feed = feed<string>(`${name}-feed`, { keepMs: deadlineMs + 86_400_000, itemsMax: 1_000_000 });
+  const workflowOf = (deps: D, runtime: Runtime, resultMaxBytes = 100_000) =>
+    workflow(
+      Turn,
+      (run, input) => {
+        const writer = new AnswerWriter(Feed, run.id, runtime);
+        return runTurn(run, input, { Chat, writer, resultMaxBytes }, (turn) => answer(turn, deps));
+      },
+      { strict: true, deadlineMs, version },
+    );
+
+  function host(cluster: ClusterManager, deps: D, given: AppWorkflowsOptions = {}): Chats {
+    const { store, stateLoss, shards, where, resultMaxBytes } = given;
+    const hosting = { store, stateLoss, shards, where };
+    const feeds = Feed.host(cluster, hosting);
+    cluster.entities(chatEntity(Chat), { ...hosting, args: () => ({ feeds, Turn, keepMs }) });
+    const chats = cluster.entities<Protocol<ChatMessages>>(Chat);
+    const defaults = { stepsMax: 1_000, deployGapMs: 0, keepMs: 600_000 };
+    return {
+      ...chats,
+      runs: workflows(cluster, workflowOf(deps, cluster.system.runtime, resultMaxBytes), {
+        ...defaults,
+        ...given,
+      }),
+      perUser: {
+        messages: ['send', 'stop', 'follow', 'transcript'],
+        to: ({ user, key }) => chats.get(`${encodeURIComponent(user.subject)}/${key}`),
+      },
+    };
+  }
+  return { ...Chat, host, fits: (history, deps) => fits(workflowOf(deps, systemRuntime()), history) };
+}

@@ -1,0 +1,123 @@
+// Connects the SDK's `Chat` to a stored chat.
+//
+// A `ChatTransport` alone is not enough. It can't set the messages, and its signal aborts both for Stop and for an
+// unmounted component, which must not end the answer. So this transport also owns its `Chat`.
+
+import type { ClientRef } from '@actor/client';
+import { live, type LiveView } from '@actor/client/live';
+import type { Protocol } from '@actor/core';
+import type { AbstractChat, ChatInit, ChatTransport, UIMessage, UIMessageChunk } from 'ai';
+import { type ChatMessages, responsesIn, type Transcript, withResponses } from '../transcript.ts';
+
+/**
+ * Creates a `Chat` for `useChat({ chat })`. It loads the stored messages, and follows every answer, also those that
+ * another tab asks for. `stop()` ends the answer on the server, and `dispose()` only disconnects this object.
+ * @param Chat - The class from your framework's package, such as `@ai-sdk/react`.
+ * @example
+ * const chat = connectChat(Chat, client.ref('support', 'order-7'));
+ */
+export function connectChat<M extends UIMessage, C extends AbstractChat<M>>(
+  Chat: new (init: ChatInit<M>) => C,
+  ref: ClientRef<Protocol<ChatMessages>>,
+  init: Omit<ChatInit<M>, 'transport'> = {},
+): C {
+  return new Transport(Chat, ref, init).chat;
+}
+
+/** Longer than a failover. */
+const callOptions = { timeoutMs: 60_000 };
+
+class Transport<M extends UIMessage, C extends AbstractChat<M>> implements ChatTransport<M> {
+  readonly chat: C;
+  readonly #ref: ClientRef<Protocol<ChatMessages>>;
+  readonly #view: LiveView<Transcript>;
+  /** The newest revision that the page shows. After a `send`, it is ahead of the view. */
+  #shownRevision = 0;
+  #sending: Promise<unknown> | undefined;
+  #stopping: Promise<unknown> | undefined;
+
+  constructor(Chat: new (init: ChatInit<M>) => C, ref: ClientRef<Protocol<ChatMessages>>, init: ChatInit<M>) {
+    this.#ref = ref;
+    this.#view = live(ref).transcript();
+    const onFinish: typeof init.onFinish = (event) => {
+      void Promise.resolve().then(() => this.#showTranscript());
+      init.onFinish?.(event);
+    };
+    this.chat = new Chat({ ...init, transport: this, onFinish });
+    let wasStored = false;
+    const unsubscribe = this.#view.subscribe(({ status, value }) => {
+      // A chat that has been deleted starts again at revision 0.
+      if (wasStored && value?.revision === 0) this.#shownRevision = -1;
+      wasStored = Boolean(value?.revision);
+      // Only a request can set the error of a `Chat`.
+      if (status === 'failed' && this.chat.status === 'ready') void this.chat.resumeStream();
+      else this.#showTranscript();
+    });
+    const disconnect = this.chat.stop;
+    this.chat.dispose = () => (unsubscribe(), disconnect());
+    this.chat.stop = async () => {
+      const stopping = this.#stopAnswer();
+      this.#stopping = stopping.catch((error: Error) => {
+        this.#shownRevision = -1;
+        this.#showTranscript();
+        init.onError?.(error);
+      });
+      await Promise.all([disconnect(), this.#stopping]);
+    };
+  }
+
+  readonly sendMessages: ChatTransport<M>['sendMessages'] = async ({ messages, body, abortSignal }) => {
+    const message = messages.at(-1);
+    await this.#stopping;
+    const request =
+      message?.role === 'assistant'
+        ? { responses: responsesIn(message, (await this.#view.get(callOptions)).messages.at(-1)) }
+        : { message };
+    abortSignal?.throwIfAborted();
+    const sending = this.#ref.reliable.ask.send({ ...request, body }, callOptions);
+    this.#sending = sending.then(
+      (revision) => (this.#shownRevision = revision),
+      () => {},
+    );
+    return this.#read(await sending, abortSignal);
+  };
+
+  readonly reconnectToStream: ChatTransport<M>['reconnectToStream'] = async ({ abortSignal }) => {
+    const { status, value, error } = this.#view.current;
+    if (status === 'failed') throw error;
+    return value?.isAnswering ? this.#read(value.revision, abortSignal) : null;
+  };
+
+  #showTranscript(): void {
+    const { chat } = this;
+    const { value } = this.#view.current;
+    if (chat.status === 'submitted' || chat.status === 'streaming') return;
+    if (value === undefined || value.revision <= this.#shownRevision) return;
+    this.#shownRevision = value.revision;
+    // The page may have responses that it hasn't sent yet.
+    chat.messages = value.messages.map((one) => withResponses(one, responsesIn(chat.lastMessage, one)) as M);
+    if (value.isAnswering) void chat.resumeStream();
+  }
+
+  /** Resolves when the chat accepts the next message. */
+  async #stopAnswer(): Promise<void> {
+    await this.#sending;
+    const revision = this.#shownRevision;
+    await this.#ref.reliable.ask.stop(revision, callOptions);
+    const request = { revision, after: Number.MAX_SAFE_INTEGER };
+    for await (const _ of this.#ref.stream.follow(request, { resume: () => request }));
+  }
+
+  #read(revision: number, signal: AbortSignal | undefined): ReadableStream<UIMessageChunk> {
+    const items = this.#ref.stream.follow(
+      { revision },
+      { signal, resume: (last) => ({ revision, after: last?.count }) },
+    );
+    return new ReadableStream({
+      async start(controller) {
+        for await (const { chunks } of items) for (const chunk of chunks) controller.enqueue(chunk);
+        controller.close();
+      },
+    });
+  }
+}

@@ -1,0 +1,108 @@
+// Makes each call of a language model a step. The SDK receives only a complete, stored response, so it never runs a
+// tool for an attempt that is repeated, and a replay gives it the same parts as the first execution.
+
+import type { Run, RunStepContext, StepOptions } from '@actor/workflow';
+import { APICallError, gateway, type LanguageModel, type UIMessageChunk, wrapLanguageModel } from 'ai';
+
+type Model = ReturnType<typeof wrapLanguageModel>;
+type CallOptions = Parameters<Model['doStream']>[0];
+export type ModelPart =
+  Awaited<ReturnType<Model['doStream']>>['stream'] extends ReadableStream<infer P> ? P : never;
+
+/** The options of a model's steps. `name` is `model` by default. Give concurrent loops different names. */
+export type ModelStepOptions = Omit<StepOptions<unknown>, 'undo'> & { readonly name?: string | undefined };
+
+/** Observes one attempt of a streaming call. The step awaits `end` before it stores the response. */
+export type Observer = (step: RunStepContext) => { add(part: ModelPart): void; end(): Promise<void> };
+
+/**
+ * Returns a model whose calls are steps of this run. The step retries a failed or incomplete response, unless the
+ * provider says that a retry can't help. `streamText` receives each response at once, when it is complete.
+ * @example
+ * const { text } = await generateText({ model: durableModel(run, model), prompt });
+ */
+export function durableModel(
+  run: Pick<Run, 'step'>,
+  model: LanguageModel,
+  options?: ModelStepOptions,
+): Exclude<LanguageModel, string> {
+  return observedModel(run, model, options);
+}
+
+export function observedModel(
+  run: Pick<Run, 'step'>,
+  given: LanguageModel,
+  { name = 'model', ...options }: ModelStepOptions = {},
+  observe?: Observer,
+): Model {
+  const retry = { when: isRetryable, delayMs: retryAfterMs, ...options.retry };
+  const call = <T>(params: CallOptions, body: (params: CallOptions, step: RunStepContext) => Promise<T>) => {
+    const attempt = async (step: RunStepContext): Promise<T> => {
+      const request = new AbortController();
+      const abortSignal = AbortSignal.any([step.signal, request.signal]);
+      return body({ ...params, abortSignal }, step).finally(() => request.abort());
+    };
+    return run.step(name, attempt, { ...options, retry });
+  };
+  return wrapLanguageModel({
+    model:
+      typeof given === 'string'
+        ? (globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given)
+        : given,
+    middleware: {
+      wrapGenerate: ({ model, params }) =>
+        call(params, async (params) => {
+          // The raw request and response would store the prompt and the answer again with each step.
+          const { request: _, response, ...result } = await model.doGenerate(params);
+          return { ...result, response: { ...response, headers: {}, body: undefined } };
+        }),
+      wrapStream: async ({ model, params }) => ({
+        stream: ReadableStream.from(
+          await call(params, (params, step) => collect(model, params, step, observe)),
+        ),
+      }),
+    },
+  });
+}
+
+async function collect(model: Model, params: CallOptions, step: RunStepContext, observe?: Observer) {
+  const parts: ModelPart[] = [];
+  const observer = observe?.(step);
+  for await (let part of (await model.doStream(params)).stream) {
+    step.signal.throwIfAborted();
+    if (part.type === 'error') throw part.error;
+    // The `tool-call` part has the whole input.
+    if (part.type === 'ping' || part.type === 'raw' || part.type === 'tool-input-delta') continue;
+    // The SDK replaces an id that an earlier call has used with a random one, which would differ in a replay.
+    if (isTextPart(part)) part = { ...part, id: `${params.prompt.length}-${part.id}` };
+    pushMerged(parts, part);
+    observer?.add(part);
+  }
+  // Providers report a stream that was cut off as `other`, without a reason of their own.
+  const { unified = 'other', raw } = parts.find((part) => part.type === 'finish')?.finishReason ?? {};
+  if (unified === 'error' || (unified === 'other' && raw === undefined))
+    throw new Error(`The model's stream ended early, with the reason "${raw ?? unified}".`);
+  await observer?.end();
+  return parts;
+}
+
+export const isTextPart = (
+  part: ModelPart,
+): part is Extract<ModelPart, { type: `${'text' | 'reasoning'}-${'start' | 'delta' | 'end'}` }> =>
+  /^(text|reasoning)-(start|delta|end)$/.test(part.type);
+
+/** Appends a part, or joins it with the last one if both are deltas of the same text. */
+export function pushMerged<P extends ModelPart | UIMessageChunk>(parts: P[], part: P): void {
+  const last = parts.at(-1);
+  if (last?.type === part.type && 'delta' in last && 'delta' in part && last.id === part.id)
+    parts[parts.length - 1] = { ...(part.providerMetadata ? part : last), delta: last.delta + part.delta };
+  else parts.push(part);
+}
+
+const isRetryable = (error: unknown): boolean =>
+  (error as { isRetryable?: unknown } | null)?.isRetryable !== false;
+
+function retryAfterMs(error: unknown): number | undefined {
+  const seconds = APICallError.isInstance(error) ? Number(error.responseHeaders?.['retry-after']) : 0;
+  return seconds > 0 ? Math.ceil(Math.min(seconds, 60) * 1_000) : undefined;
+}

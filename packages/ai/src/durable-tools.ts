@@ -1,0 +1,63 @@
+// Makes each call of a tool a step. The step is named after the call's id, which is part of the model's stored response.
+
+import { ActorError } from '@actor/core';
+import { messageOf } from '@actor/core/plugin';
+import { FinalError, type Run, type RunStepContext, type StepOptions } from '@actor/workflow';
+import type { ToolExecutionOptions, ToolSet } from 'ai';
+
+/** The options of the tools' steps. By default, a tool is retried twice, and then the model gets its error. */
+export type ToolStepOptions = StepOptions<unknown>;
+
+type Execute = (input: unknown, call: ToolExecutionOptions<unknown>) => unknown;
+const stepKey = Symbol.for('@actor/ai step');
+
+/**
+ * Returns tools whose calls are steps of this run. A call can execute more than once, so pass the `key` of
+ * {@link stepOf} to the system that it changes. A tool declines by throwing a `FinalError`. Of a tool that yields
+ * several results, only the last is used.
+ * @example
+ * await generateText({ model: durableModel(run, model), tools: durableTools(run, { refund }), prompt });
+ */
+export function durableTools<T extends ToolSet>(
+  run: Pick<Run, 'step'>,
+  tools: T,
+  options: ToolStepOptions = {},
+): T {
+  const retry = { max: 2, exhausted: 'throw', ...options.retry } as const;
+  const entries = Object.entries(tools).map(([name, tool]) => {
+    const execute: Execute = (input, call) => {
+      async function attempt(step: RunStepContext): Promise<unknown> {
+        const withStep = { ...call, abortSignal: step.signal, [stepKey]: step };
+        let output = await (tool.execute as Execute)(input, withStep);
+        if (Symbol.asyncIterator in Object(output)) for await (output of output as AsyncIterable<unknown>);
+        return output;
+      }
+      return run
+        .step(`${name} ${call.toolCallId}`.slice(0, 200), attempt, { ...options, retry })
+        .catch(explain);
+    };
+    return [name, tool.execute === undefined ? tool : { ...tool, execute }];
+  });
+  return Object.fromEntries(entries) as T;
+}
+
+/** A model that takes a timeout for a rejection would call the tool again, with a new key. */
+function explain(cause: Error & { code?: unknown }): never {
+  if (cause instanceof FinalError || cause.code === 'ACTOR_REFUSED') throw cause;
+  throw new Error(`The tool failed, and may have taken effect: ${messageOf(cause)}`, { cause });
+}
+
+/**
+ * Returns the step in which a tool executes, with its idempotency `key` and its `entities`.
+ * @param call - The second argument of the tool's `execute`.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the tool doesn't run as a step.
+ * @example
+ * tool({ inputSchema, execute: ({ cents }, call) => payments.refund(cents, stepOf(call).key) });
+ */
+export function stepOf(call: { readonly toolCallId: string }): RunStepContext {
+  if (stepKey in call) return call[stepKey] as RunStepContext;
+  throw new ActorError(
+    'ACTOR_CONFIG_INVALID',
+    'This tool does not run as a step. Pass it through durableTools() or turn.tools().',
+  );
+}

@@ -1,0 +1,118 @@
+// The workflow function that runs the application's `streamText` for one answer.
+
+import { Buffer } from 'node:buffer';
+import type { AskSpec, Protocol, ViewSpec } from '@actor/core';
+import { messageOf } from '@actor/core/plugin';
+import { FinalError, type InputOf, type ResultOf, type Run, type RunStepContext } from '@actor/workflow';
+import {
+  type LanguageModel,
+  type TextStreamPart,
+  type ToolSet,
+  toUIMessageStream,
+  type UIMessage,
+  type UIMessageChunk,
+} from 'ai';
+import { type AnswerWriter, sizeOf } from './answer-feed.ts';
+import { type ModelStepOptions, observedModel } from './durable-model.ts';
+import { durableTools, type ToolStepOptions } from './durable-tools.ts';
+
+/** The protocol of an answer's run. If the answer has failed, its result has a `text` for the user, and a `cause` for the log. */
+export type TurnMessages = {
+  run: AskSpec<
+    { chatId: string; messageId: string | undefined; bytes: number; body: unknown },
+    { text: string; cause: string } | undefined
+  >;
+};
+
+/** What the application needs to write one answer. */
+export interface Turn {
+  /** The answer's run. `run.startedBy` is the user. */
+  readonly run: Run<TurnMessages>;
+  readonly chatId: string;
+  /** The stored messages, for `convertToModelMessages`. */
+  readonly messages: UIMessage[];
+  /** The `body` option of the page's `sendMessage`. Validate it before you use it. */
+  readonly body: unknown;
+  /** Works like {@link durableModel}, and shows the model's text to the user while it arrives. */
+  readonly model: (model: LanguageModel, options?: ModelStepOptions) => Exclude<LanguageModel, string>;
+  /** Works like {@link durableTools}, and adds each call to the answer before it executes. */
+  readonly tools: <T extends ToolSet>(tools: T, options?: ToolStepOptions) => T;
+}
+
+/** The result of `streamText`, or a UI message stream. Only the former shows reasoning while it arrives. */
+export type Answer = { readonly stream: AsyncIterable<{ type: string }> } | ReadableStream<UIMessageChunk>;
+
+/** A run reads the transcript in slices, each of which fits into a step's result. */
+export const sliceBytes = 60_000;
+export const failureText = 'The answer failed. Try again.';
+export type SliceMessages = { slice: ViewSpec<number, Uint8Array, object, false> };
+
+export async function runTurn(
+  run: Run<TurnMessages>,
+  { chatId, messageId, bytes, body }: InputOf<TurnMessages>,
+  setup: { Chat: Protocol<SliceMessages>; writer: AnswerWriter; resultMaxBytes: number },
+  answer: (turn: Turn) => Answer | PromiseLike<Answer>,
+): Promise<ResultOf<TurnMessages>> {
+  const { Chat, writer, resultMaxBytes } = setup;
+  const slices: Uint8Array[] = [];
+  for (let from = 0; from < bytes; from += sliceBytes)
+    slices.push(await run.entities(Chat).get(chatId).read.slice(from, { name: 'transcript' }));
+
+  // A user is waiting, so a step fails in the cases that would make another run stuck.
+  const step: Run['step'] = (name, work, options) => {
+    async function attempt(context: RunStepContext) {
+      await writer.flush(context);
+      const result = await work(context);
+      // The margin is for the type tags of the stored form.
+      if (sizeOf(result) <= 0.9 * resultMaxBytes) return result;
+      throw new FinalError(`"${name}" has run, but its result is too large to store (resultMaxBytes).`);
+    }
+    return run.step(name, attempt as typeof work, { ...options, retry: { exhausted: 'throw', ...options?.retry } });
+  };
+  let failure: ResultOf<TurnMessages>;
+  const fail = (error: unknown): void => {
+    const cause = messageOf(error).slice(0, 1_000);
+    failure ??= { text: error instanceof FinalError ? cause : failureText, cause };
+  };
+  const flushes: Promise<void>[] = [];
+  const flush = () => flushes.push(step('show', () => {}).catch(fail));
+
+  // An answer that continues after an approval keeps its message, and has no id of its own.
+  if (messageId !== undefined) writer.chunks.push({ type: 'start', messageId });
+  try {
+    const result = await answer({
+      run,
+      chatId,
+      body,
+      messages: JSON.parse(Buffer.concat(slices).toString()) as UIMessage[],
+      model: (model, options) => observedModel({ step }, model, options, writer.draft),
+      tools: (tools, options) => durableTools({ step }, tools, options),
+    });
+    writer.showsReasoning = 'stream' in result;
+    for await (const chunk of 'stream' in result ? chunksOf(result.stream, fail) : result) {
+      if (chunk.type === 'error') fail(new FinalError(chunk.errorText));
+      else if (chunk.type !== 'start') writer.chunks.push(chunk);
+      else if (chunk.messageMetadata)
+        writer.chunks.push({ type: 'message-metadata', messageMetadata: chunk.messageMetadata });
+      // The next model call would write this too, but only after the slowest of several tools.
+      if (chunk.type.startsWith('tool-output')) flush();
+    }
+  } catch (error) {
+    fail(error);
+  }
+  flush();
+  await Promise.all(flushes);
+  return failure;
+}
+
+function chunksOf(
+  parts: AsyncIterable<unknown>,
+  fail: (error: unknown) => void,
+): ReadableStream<UIMessageChunk> {
+  async function* withoutErrors() {
+    for await (const part of parts as AsyncIterable<TextStreamPart<ToolSet>>)
+      if (part.type === 'error') fail(part.error);
+      else yield part;
+  }
+  return toUIMessageStream({ stream: ReadableStream.from(withoutErrors()) });
+}

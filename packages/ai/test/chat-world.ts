@@ -1,0 +1,115 @@
+// A chat on a simulated cluster, with tabs that use the SDK's chat class, the client and a gateway.
+import { connect } from '@actor/client';
+import { type ClusterManager, defineApp } from '@actor/cluster';
+import { live, type StateStoreFactory } from '@actor/core';
+import { Simulation } from '@actor/core/testkit';
+import { sleepOn, type TestCluster, testCluster, type TestClusterOptions } from '@actor/testkit';
+import { FinalError } from '@actor/workflow';
+import { AbstractChat, type ChatInit, type ChatState, convertToModelMessages, stepCountIs, streamText, tool, type UIMessage } from 'ai';
+import { expect, vi } from 'vitest';
+import { z } from 'zod';
+import { Internet, SimulatedGateway } from '../../gateway/test/internet.ts';
+import { connectChat } from '../src/client/index.ts';
+import { chat, type Chats, stepOf } from '../src/index.ts';
+import { Script } from './scripted-model.ts';
+
+/** Returns the texts of a message, and the states of its tool calls. */
+export const outline = (message: UIMessage | undefined) =>
+  (message?.parts ?? []).flatMap((part) => ('text' in part ? part.text : 'toolCallId' in part ? part.state : []));
+
+export class Tab extends AbstractChat<UIMessage> {
+  /** Every state of an answer that a stream has shown. */
+  readonly frames: string[][] = [];
+
+  constructor(init: ChatInit<UIMessage>) {
+    const state: ChatState<UIMessage> = {
+      status: 'ready',
+      error: undefined,
+      messages: [],
+      pushMessage: (message) => void (state.messages = [...state.messages, structuredClone(message)]),
+      popMessage: () => void state.messages.pop(),
+      replaceMessage: (index, message) => {
+        state.messages = state.messages.with(index, structuredClone(message));
+        this.frames.push(outline(message));
+      },
+      snapshot: (value) => structuredClone(value),
+    };
+    super({ ...init, state });
+  }
+
+  get outlines(): string[][] {
+    return this.messages.map(outline);
+  }
+}
+
+export function supportApp() {
+  const script = new Script();
+  /** The tool call of each idempotency key. */
+  const payments = new Map<string, string>();
+  const inputSchema = z.object({ index: z.int() });
+  const Support = chat(
+    'support',
+    async (turn, sleep: (ms: number, signal?: AbortSignal) => Promise<void>) => {
+      if (turn.body !== undefined) throw new FinalError(`${turn.run.startedBy} sent ${JSON.stringify(turn.body)}`);
+      const pay = tool({
+        inputSchema,
+        async execute({ index }, call) {
+          payments.set(stepOf(call).key, call.toolCallId);
+          await sleep(500 + 2_000 * index);
+          return 'paid';
+        },
+      });
+      const [locate, dump] = [tool({ inputSchema, outputSchema: z.string() }), tool({ inputSchema, execute: () => 'x'.repeat(200_000) })];
+      return streamText({
+        model: turn.model(script.model((signal) => sleep(200, signal))),
+        tools: turn.tools({ pay, refund: pay, locate, dump }),
+        toolApproval: { refund: 'user-approval' },
+        messages: await convertToModelMessages(turn.messages),
+        stopWhen: stepCountIs(5),
+        onError() {},
+      });
+    },
+    { keepMs: 86_400_000 },
+  );
+  const app = defineApp({ edition: 2027 }, (cluster) => Support.host(cluster, (ms, signal) => sleepOn(cluster, ms, signal)));
+  return { script, payments, Support, app };
+}
+
+export async function inWorld(options: Partial<TestClusterOptions<Chats>>, body: (world: ReturnType<typeof supportApp> & ReturnType<typeof controlsOf>) => Promise<void>): Promise<void> {
+  const support = supportApp();
+  // The tabs need a runtime that outlives the nodes, and `testCluster` doesn't expose its simulation.
+  const spy = vi.spyOn(Simulation.prototype, 'runtime');
+  let internet: Internet;
+  async function host(cluster: ClusterManager, store: StateStoreFactory): Promise<Chats> {
+    internet ??= new Internet(spy.mock.contexts[0] as Simulation);
+    spy.mockRestore();
+    internet.reset();
+    const chats = support.app(cluster, store);
+    const web = new SimulatedGateway(cluster.inspect().nodeId, { authenticate: ({ token = '' }) => ({ subject: token }) });
+    web.exposures.add(support.Support, chats.perUser);
+    internet.gateways.set(web.nodeId, web);
+    await cluster.open(web);
+    return chats;
+  }
+  await testCluster({ ...options, host }, (test) => body({ ...support, ...controlsOf(test, internet, host) }));
+}
+
+function controlsOf(cluster: TestCluster<Chats>, internet: Internet, host: TestClusterOptions<Chats>['host']) {
+  const runtime = internet.simulation.runtime('browser');
+  const ref = (token = 'ada', key = 'one') =>
+    connect({ url: 'http://shop.test/actors', token, runtime, WebSocket: internet.socketClass(runtime) }).ref<ReturnType<typeof supportApp>['Support']>('support', key);
+  async function until(isReached: () => unknown): Promise<void> {
+    for (const endMs = cluster.now() + 120_000; !(await isReached()); await cluster.sleep(50))
+      expect(cluster.now(), String(isReached)).toBeLessThan(endMs);
+  }
+  return {
+    cluster,
+    internet,
+    ref,
+    until,
+    random: () => runtime.random(),
+    deploy: () => cluster.deploy(host),
+    open: (init: ChatInit<UIMessage> = {}, to = ref()) => connectChat(Tab, to, init),
+    stored: () => live(cluster.app.get('ada/one')).transcript().get({ timeoutMs: 60_000 }),
+  };
+}

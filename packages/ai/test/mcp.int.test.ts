@@ -1,0 +1,107 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+import { ClusterManager } from '@actor/cluster';
+import { ask, durable, memoryStateStore, protocol, refusals, refuse, silentLogger, tell, view } from '@actor/core';
+import { gateway } from '@actor/gateway';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import { Client, type ClientOptions, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
+import { expect, onTestFinished, test } from 'vitest';
+import { z } from 'zod';
+import { mcpHandler, type McpOptions } from '../src/mcp/index.ts';
+
+const Wallet = protocol('wallet', {
+  pay: ask(z.object({ cents: z.int(), note: z.json().optional() }), z.int(), refusals<{ tooLow: void }>()),
+  empty: tell(),
+  balance: view(undefined, z.int()),
+  mint: ask(),
+});
+const wallet = durable(Wallet, {
+  state: () => ({ cents: 100 }),
+  views: { balance: ({ state }) => state.cents },
+  on: {
+    pay(ctx, { cents }) {
+      if (cents > ctx.state.cents) throw refuse(Wallet, 'tooLow');
+      return (ctx.state.cents -= cents);
+    },
+    empty: (ctx) => void (ctx.state.cents = 0),
+    mint: (ctx) => void ctx.state.cents++,
+  },
+});
+
+async function start(options?: McpOptions) {
+  const transport = memory({ fabric: memoryFabric() });
+  const cluster = new ClusterManager({ clusterName: 'shop', nodeName: 'one', transport, logger: silentLogger });
+  const wallets = cluster.entities(wallet, { store: memoryStateStore(), stateLoss: 'accepted' });
+  const addresses = new Set<unknown>();
+  const web = gateway({ authenticate: ({ token, remoteAddress }) => (addresses.add(remoteAddress), token ? { subject: token } : undefined) });
+  web.expose(Wallet, { messages: ['pay', 'empty', 'balance'], to: ({ user, key }) => key === user.subject && wallets.get(key) });
+  const mcp = mcpHandler(web, options);
+  const server = createServer((request, response) => {
+    const parsing = request.url === '/parsed' && request.method === 'POST' ? json(request) : Promise.resolve(undefined);
+    parsing.then((body) => mcp(Object.assign(request, { body }), response)).catch((error: Error) => response.writeHead(500).end(error.message));
+  });
+  onTestFinished(() => (server.close().closeAllConnections(), cluster.stop()));
+  await cluster.open(web);
+  await cluster.start();
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  async function connect(user: string, clientOptions?: ClientOptions, path = '/mcp') {
+    const client = new Client({ name: 'test', version: '1' }, clientOptions);
+    const requestInit = { headers: { authorization: `Bearer ${user}` } };
+    await client.connect(new StreamableHTTPClientTransport(new URL(path, origin), { requestInit }));
+    onTestFinished(() => client.close());
+    async function call(name: string, input: Record<string, unknown>) {
+      const { isError, content } = await client.callTool({ name: `wallet_${name}`, arguments: input });
+      const value: unknown = JSON.parse((content[0] as { text: string }).text);
+      return isError ? { error: value } : value;
+    }
+    return { client, call };
+  }
+  const post = (headers: object, body = '{}') =>
+    fetch(origin, { method: 'POST', body, headers: { 'content-type': 'application/json', accept: 'application/json, text/event-stream', ...headers } });
+  return { connect, post, addresses };
+}
+
+test.each(['legacy', 'auto'] as const)('the official client lists and calls the tools, with %s version negotiation', async (mode) => {
+  const { client, call } = await (await start()).connect('ada', { versionNegotiation: { mode } });
+  const { tools } = await client.listTools();
+  expect(tools.map(({ name, annotations }) => [name, annotations?.readOnlyHint])).toEqual([['wallet_pay', false], ['wallet_empty', false], ['wallet_balance', true]]);
+  const schema = z.fromJSONSchema(tools[0]?.inputSchema as never);
+  const inputs = [{ payload: { cents: 1, note: [{ a: 1 }] } }, { payload: { cents: '1' } }, {}];
+  expect(inputs.map((input) => schema.safeParse(input).success)).toEqual([true, false, false]);
+
+  const payment = { key: 'ada', payload: { cents: 70 } };
+  expect(await call('pay', { ...payment, idempotencyKey: 'a' })).toBe(30);
+  expect(await call('pay', { ...payment, idempotencyKey: 'a' })).toBe(30);
+  expect(await call('pay', payment)).toMatchObject({ error: { refusal: 'tooLow' } });
+  expect(await call('pay', { key: 'ada', payload: 7 })).toMatchObject({ error: { code: 'ACTOR_PAYLOAD_INVALID' } });
+  expect(await call('pay', { key: 'ada', payload: 'x'.repeat(200_000) })).toMatchObject({ error: { code: 'ACTOR_FRAME_TOO_LARGE' } });
+  expect(await call('empty', { key: 'ada', idempotencyKey: 'b' })).toBeNull();
+  expect(await call('balance', { key: 'ada' })).toBe(0);
+});
+
+test("a client can't reach another user's entity, or a message that is not exposed", async () => {
+  const { connect, addresses } = await start();
+  const [ada, bob] = await Promise.all([connect('ada'), connect('bob', {}, '/parsed')]);
+  const forbidden = { error: { code: 'ACTOR_FORBIDDEN' } };
+  expect(await ada.call('pay', { key: 'bob', payload: { cents: 1 } })).toMatchObject(forbidden);
+  expect(await ada.call('balance', { key: 'bob' })).toMatchObject(forbidden);
+  await expect(bob.call('mint', { key: 'bob' })).rejects.toThrow('not found');
+  expect(await bob.call('balance', { key: 'bob' })).toBe(100);
+  expect([...addresses]).toEqual(['127.0.0.1']);
+});
+
+test('a request without a token, from another origin, or with a bad body gets its HTTP status', async () => {
+  const { post } = await start();
+  const authorization = 'Bearer ada';
+  const replies = [await post({}), await post({ authorization, origin: 'https://other.test' }), await post({ authorization }, '{'), await post({ authorization }, ' '.repeat(1_100_000))];
+  expect(replies.map(({ status }) => status)).toEqual([401, 403, 400, 413]);
+  expect(replies[0]?.headers.get('www-authenticate')).toBe('Bearer');
+});
+
+test('a wrong gatewayPath is named', async () => {
+  const { post } = await start({ gatewayPath: '/other' });
+  expect(await (await post({})).text()).toContain('gatewayPath');
+});
