@@ -143,7 +143,12 @@ export const violations: readonly Violation[] = [
     "export * from '@actor/core/internal';",
     imports,
   ),
-  violation('an internal API in @actor/ai', 'packages/ai/src', "export * from '@actor/core/internal';", imports),
+  violation(
+    'an internal API in @actor/ai',
+    'packages/ai/src',
+    "export * from '@actor/core/internal';",
+    imports,
+  ),
   violation('Date.now in core', core, 'export const a = Date.now();', globals),
   violation('Date.now in the testkit of core', `${core}/testkit`, 'export const a = Date.now();', globals),
   violation('Math.random in a plugin', plugin, 'export const a = Math.random();', properties),

@@ -13,11 +13,7 @@ const textOf = ({ content }: Message) =>
   typeof content === 'string' ? content : content.map((part) => ('text' in part ? part.text : '')).join('');
 
 function planReply(prompt: readonly Message[]): { text: string; tools: readonly string[] } {
-  const [previous = '', last = ''] = ['', ...prompt.map(textOf)].slice(-2);
-  if (last.startsWith('You were interrupted.')) {
-    const { text, tools } = planReply(prompt.slice(0, -2));
-    return { text: text.slice(previous.length), tools };
-  }
+  const last = prompt.map(textOf).at(-1) ?? '';
   if (prompt.at(-1)?.role === 'tool') return { text: 'Is there anything else?', tools: [] };
   const tools = last.toLowerCase().match(/ticket|refund/g) ?? [];
   if (tools.length > 0) return { text: 'I can do that.', tools };

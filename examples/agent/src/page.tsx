@@ -1,87 +1,76 @@
-// The page. It shows only what the conversation has stored, so all tabs agree.
+// The page: an ordinary `useChat` component.
 
-import { connect, reliable } from '@actor/client';
+import { connectChat } from '@actor/ai/client';
+import { connect } from '@actor/client';
 import { live } from '@actor/client/live';
 import { useView } from '@actor/client/react';
-import { useEffect, useState } from 'react';
+import { Chat, useChat } from '@ai-sdk/react';
+import {
+  getToolName,
+  isToolUIPart,
+  lastAssistantMessageIsCompleteWithApprovalResponses,
+  type UIMessage,
+} from 'ai';
 import { createRoot } from 'react-dom/client';
-import type { Budget, Conversation, Exchange, Part } from './protocol.ts';
+import type { Budget } from './budget.ts';
 
 const query = new URLSearchParams(location.search);
 const client = connect({ url: '/actors', token: query.get('user') ?? 'ada' });
 const budget = client.ref<typeof Budget>('budget');
-const conversation = client.ref<typeof Conversation>('conversation', query.get('chat') ?? 'first');
-const { ask } = reliable(conversation);
-
-/** Loads the exchanges before a turn, because a view can't read a collection. */
-function useExchangesBefore(turn: number, isLive: boolean) {
-  const [loaded, setLoaded] = useState<readonly Exchange[]>([]);
-  useEffect(() => {
-    const outdated = new AbortController();
-    const { signal } = outdated;
-    const load = (): void => {
-      if (!signal.aborted)
-        conversation.ask.transcript(undefined, { signal }).then(setLoaded, () => setTimeout(load, 1_000));
-    };
-    if (isLive) load();
-    return () => outdated.abort();
-  }, [turn, isLive]);
-  return loaded.filter((exchange) => exchange.turn < turn);
-}
+const chat = connectChat(Chat, client.ref('support', query.get('chat') ?? 'first'), {
+  sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithApprovalResponses,
+});
 
 function Agent() {
-  const { value: latest, status: connection } = useView(live(conversation).latest());
-  const { value: tokens } = useView(live(budget).tokens());
-  const earlier = useExchangesBefore(latest?.turn ?? 0, connection === 'live');
-  const [error, setError] = useState('');
-  const report = (call: Promise<void>) => void call.then(() => '', String).then(setError);
-
-  function renderPart(part: Part, isOpen: boolean) {
-    if (typeof part === 'string') return part;
-    const { toolCallId, toolName, input } = part.call;
-    return (
-      <>
-        <code>{`${toolName} ${JSON.stringify(input)}: ${part.outcome}`}</code>
-        {isOpen && part.outcome === 'needs approval' && (
-          <>
-            <button onClick={() => report(ask.decide({ toolCallId, isApproved: true }))}>Approve</button>
-            <button onClick={() => report(ask.decide({ toolCallId, isApproved: false }))}>Deny</button>
-          </>
-        )}
-      </>
-    );
-  }
-
+  const { messages, status, error, sendMessage, stop } = useChat({ chat });
+  const { value: tokens, status: connection } = useView(live(budget).tokens());
+  const isBusy = status === 'submitted' || status === 'streaming';
   return (
     <>
       <header>
         <b>Support agent</b>
-        {connection === 'live' ? `${tokens ?? '…'} tokens left` : 'Connecting…'}
+        {connection === 'live' ? `${tokens} tokens left` : 'Connecting…'}
       </header>
-      <main>
+      <main aria-busy={isBusy}>
         <div>
-          {(latest?.turn ? [...earlier, latest] : []).map(({ turn, question, answer, status }) => (
-            <article key={turn}>
-              <h2>{question}</h2>
-              {answer.map((part, index) => (
-                <p key={index}>{renderPart(part, status === 'writing')}</p>
+          {messages.map(({ id, role, parts }) => (
+            <article key={id} className={role}>
+              {parts.map((part, index) => (
+                <Part key={index} part={part} isLatest={id === messages.at(-1)?.id} />
               ))}
-              <small>{status}</small>
             </article>
           ))}
         </div>
       </main>
-      <output role="alert">{error}</output>
-      <form action={(form) => report(ask.send(form.get('question') as string))}>
+      <output role="alert">{error?.message}</output>
+      <form action={(form) => void sendMessage({ text: form.get('question') as string })}>
         <input name="question" aria-label="Question" placeholder="Count to 200" maxLength={4_000} required />
-        <button disabled={latest?.status === 'writing' || latest?.status === 'stopping'}>Send</button>
-        {latest?.status === 'writing' && (
-          <button type="button" onClick={() => report(ask.stop(latest.turn))}>
-            Stop
-          </button>
-        )}
+        <button disabled={isBusy}>Send</button>
+        <button type="button" hidden={!isBusy} onClick={() => void stop()}>
+          Stop
+        </button>
       </form>
     </>
+  );
+}
+
+function Part({ part, isLatest }: { part: UIMessage['parts'][number]; isLatest: boolean }) {
+  if (!isToolUIPart(part)) return part.type === 'text' && <p>{part.text}</p>;
+  const outcome = typeof part.output === 'string' ? part.output : (part.errorText ?? part.state);
+  return (
+    <p>
+      <code>{`${getToolName(part)} ${JSON.stringify(part.input)}: ${outcome}`}</code>
+      {isLatest &&
+        part.state === 'approval-requested' &&
+        [true, false].map((approved) => (
+          <button
+            key={`${approved}`}
+            onClick={() => void chat.addToolApprovalResponse({ id: part.approval.id, approved })}
+          >
+            {approved ? 'Approve' : 'Deny'}
+          </button>
+        ))}
+    </p>
   );
 }
 

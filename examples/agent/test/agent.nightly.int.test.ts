@@ -10,13 +10,14 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { faultyProxy } from '../../../packages/gateway/test/faulty-proxy.int.ts';
 import { hasChromium, launch } from '../../../packages/ops/test/chromium.int.ts';
 import { freePorts } from '../../../tools/testing/free-port.mjs';
+import { mockProvider } from './mock-provider.int.ts';
 
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 const timeout = 150_000;
 const until = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout, interval: 200 });
 
 /** Starts three nodes behind a load balancer. */
-async function startNodes() {
+async function startNodes(provider: string) {
   const ports = await freePorts(9);
   const dir = mkdtempSync(join(tmpdir(), 'agent-test-'));
   const children: ChildProcess[] = [];
@@ -37,6 +38,8 @@ async function startNodes() {
       CLUSTER_SECRET: 'a secret that only this test uses',
       DATA_DIR: join(dir, `${index}`),
       APP_VERSION: version,
+      OPENAI_API_KEY: 'for the mock',
+      OPENAI_BASE_URL: `${provider}/${index}`,
     };
     const child = spawn(process.execPath, [main], { env, stdio: ['ignore', 'pipe', 'inherit'] });
     children[index] = child;
@@ -66,28 +69,19 @@ async function startNodes() {
   return { start, stop, toolCalls, origin: proxy.origin };
 }
 
-/** A page script that records when the text of an answer changes. */
-const recorderScript = `
-  window.times = [];
-  new MutationObserver((records) => {
-    if (records.some(({ target }) => target.parentNode?.tagName === 'P')) times.push(performance.now());
-  }).observe(document, { characterData: true, subtree: true });`;
-const longestPauseScript =
-  'Math.round(Math.max(...times.splice(0).map((ms, at, all) => ms - (all[at - 1] ?? ms))))';
-
 test.skipIf(!hasChromium)(
-  'two tabs follow an answer through kills and a deploy',
+  'two useChat tabs show one answer through a kill and a deploy, and each tool runs once',
   { timeout: 600_000 },
   async () => {
-    const nodes = await startNodes();
+    const provider = await mockProvider();
+    const nodes = await startNodes(provider.origin);
     const browser = await launch();
     onTestFinished(() => browser.close());
     const errors: unknown[] = [];
     async function openTab(width: number) {
-      const page = await browser.newPage({ viewport: { width, height: 700 } });
+      const page = await browser.newPage({ viewport: { width, height: 600 } });
       page.setDefaultTimeout(timeout);
-      await page.on('pageerror', (error) => errors.push(error)).addInitScript(recorderScript);
-      await page.goto(nodes.origin);
+      await page.on('pageerror', (error) => errors.push(error)).goto(nodes.origin);
       return page;
     }
     const [desktop, phone] = await Promise.all([openTab(1_000), openTab(390)]);
@@ -98,54 +92,62 @@ test.skipIf(!hasChromium)(
       for (const [name, tab] of Object.entries({ desktop, phone }))
         await tab.screenshot({ path: join(SCREENSHOTS, `${stage}-${name}.png`) });
     }
-    async function bothShow(text: RegExp): Promise<void> {
+    /** The paragraphs that will not change. */
+    const settled: string[] = [];
+    async function bothShow(...rest: string[]): Promise<void> {
       for (const tab of [desktop, phone])
-        await tab.locator('article').last().filter({ hasText: text }).waitFor();
+        await until(async () =>
+          expect(await tab.locator('p, output:not(:empty)').allTextContents()).toEqual([...settled, ...rest]),
+        );
     }
     async function send(question: string): Promise<void> {
       await desktop.fill('input', question);
       await desktop.click('button:text-is("Send")');
-      await bothShow(new RegExp(`^${question}`));
+      settled.push(question);
     }
-    const words = async () => (await desktop.textContent('article:last-child p'))?.split(' ') ?? [];
-    /** Waits for ten more numbers, or for the end of the answer, which a slow machine may reach first. */
-    const bothContinue = async () => bothShow(new RegExp(` ${(await words()).length + 10} |done$`));
+    async function modelWrites(text: string) {
+      const call = await provider.nextCall();
+      call.write(text);
+      await bothShow(text);
+      return call;
+    }
 
-    // Every node takes its turn, so both the run and the conversation are interrupted.
-    for (const [stage, signal, version] of [
-      ['kill', 'SIGKILL', '1'],
-      ['deploy', 'SIGTERM', '2'],
+    await send('My lamp is broken');
+    (await modelWrites('I will open a ticket.')).finish('ticket', { title: 'Lamp' });
+    settled.push('I will open a ticket.', 'ticket {"title":"Lamp"}: succeeded');
+    let call = await modelWrites('This text is lost in a');
+    for (const [signal, version] of [
+      ['SIGKILL', '1'],
+      ['SIGTERM', '2'],
     ] as const) {
-      await send(`Count to 4000 during a ${stage}`);
-      await bothContinue();
-      await desktop.evaluate(longestPauseScript);
-      for (const index of [0, 1, 2]) {
-        await nodes.stop(index, signal);
-        await screenshot(`${stage}-${index + 1}`);
-        await nodes.start(index, version);
-        await bothContinue();
-      }
-      console.log(
-        `The longest pause in the ${stage} was ${await desktop.evaluate<number>(longestPauseScript)} ms.`,
-      );
-      await phone.evaluate('document.querySelector("form [type=button]")?.click()');
-      await bothShow(/(stopped|done)$/);
-      const numbers = await words();
-      expect(numbers).toEqual(numbers.map((_, index) => `${index + 1}`));
+      const { node, prompt } = call;
+      await nodes.stop(node, signal);
+      await nodes.start(node, version);
+      call = await modelWrites(`After ${signal}, the model starts`);
+      expect(call.prompt).toBe(prompt);
+      await screenshot(signal);
     }
-
-    await send('Open a ticket and refund me');
-    await bothShow(/Approve/);
-    await screenshot('approval');
+    call.cutOff();
+    call = await modelWrites('Your ticket');
     await phone.reload();
+    await bothShow('Your ticket');
+    call.write(' is open.');
+    call.finish();
+    settled.push('Your ticket is open.');
+
+    await send('Refund me');
+    (await provider.nextCall()).finish('refund', { cents: 500 });
+    await bothShow('refund {"cents":500}: approval-requestedApproveDeny');
+    await screenshot('approval');
     await phone.click('button:text-is("Approve")');
-    await bothShow(/succeeded.*succeeded.*done$/);
-    await until(async () => expect(await phone.textContent('main')).toBe(await desktop.textContent('main')));
+    settled.push('refund {"cents":500}: succeeded');
+    call = await modelWrites('Done. By the way');
+    await desktop.click('button:text-is("Stop")');
+    await call.closed;
+    await phone.waitForSelector('main[aria-busy=false]');
+    await desktop.reload();
+    await bothShow('Done. By the way');
     await screenshot('end');
-    expect([await phone.locator('article').count(), new Set(nodes.toolCalls).size, errors]).toEqual([
-      3,
-      2,
-      [],
-    ]);
+    expect([await phone.locator('article').count(), nodes.toolCalls.length, errors]).toEqual([4, 2, []]);
   },
 );

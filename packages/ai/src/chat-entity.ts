@@ -160,7 +160,8 @@ export const chatEntity = (Chat: Protocol<Messages>): Entity<Messages, State, Ar
           end.id,
           end.state === 'done' ? end.result : { text: failureText, cause: end.cancelled },
         ),
-      notStarted: async (ctx, { to, failure }) => endAnswer(ctx, to, { text: failureText, cause: failure.message }),
+      notStarted: async (ctx, { to, failure }) =>
+        endAnswer(ctx, to, { text: failureText, cause: failure.message }),
       deleteFeed: async (ctx, id) => void (await ctx.args.feeds.delete(id)),
     },
   });

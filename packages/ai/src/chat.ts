@@ -87,7 +87,9 @@ export function chat<D = void>(
 ): DurableChat<D> {
   const { keepMs, deadlineMs, version } = chatOptions.read(options);
   const Chat = chatProtocol(name);
-  const Turn = protocol<TurnMessages>(`${name}-turn`, { run: ask<InputOf<TurnMessages>, ResultOf<TurnMessages>>() });
+  const Turn = protocol<TurnMessages>(`${name}-turn`, {
+    run: ask<InputOf<TurnMessages>, ResultOf<TurnMessages>>(),
+  });
   // The chat deletes each feed, and the size of an answer limits its items.
   const Feed = feed<string>(`${name}-feed`, { keepMs: deadlineMs + 86_400_000, itemsMax: 1_000_000 });
   const workflowOf = (deps: D, runtime: Runtime, resultMaxBytes = 100_000) =>

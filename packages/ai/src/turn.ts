@@ -67,7 +67,10 @@ export async function runTurn(
       if (sizeOf(result) <= 0.9 * resultMaxBytes) return result;
       throw new FinalError(`"${name}" has run, but its result is too large to store (resultMaxBytes).`);
     }
-    return run.step(name, attempt as typeof work, { ...options, retry: { exhausted: 'throw', ...options?.retry } });
+    return run.step(name, attempt as typeof work, {
+      ...options,
+      retry: { exhausted: 'throw', ...options?.retry },
+    });
   };
   let failure: ResultOf<TurnMessages>;
   const fail = (error: unknown): void => {

@@ -5,7 +5,16 @@ import { live, type StateStoreFactory } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { sleepOn, type TestCluster, testCluster, type TestClusterOptions } from '@actor/testkit';
 import { FinalError } from '@actor/workflow';
-import { AbstractChat, type ChatInit, type ChatState, convertToModelMessages, stepCountIs, streamText, tool, type UIMessage } from 'ai';
+import {
+  AbstractChat,
+  type ChatInit,
+  type ChatState,
+  convertToModelMessages,
+  stepCountIs,
+  streamText,
+  tool,
+  type UIMessage,
+} from 'ai';
 import { expect, vi } from 'vitest';
 import { z } from 'zod';
 import { Internet, SimulatedGateway } from '../../gateway/test/internet.ts';
@@ -15,7 +24,9 @@ import { Script } from './scripted-model.ts';
 
 /** Returns the texts of a message, and the states of its tool calls. */
 export const outline = (message: UIMessage | undefined) =>
-  (message?.parts ?? []).flatMap((part) => ('text' in part ? part.text : 'toolCallId' in part ? part.state : []));
+  (message?.parts ?? []).flatMap((part) =>
+    'text' in part ? part.text : 'toolCallId' in part ? part.state : [],
+  );
 
 export class Tab extends AbstractChat<UIMessage> {
   /** Every state of an answer that a stream has shown. */
@@ -50,7 +61,8 @@ export function supportApp() {
   const Support = chat(
     'support',
     async (turn, sleep: (ms: number, signal?: AbortSignal) => Promise<void>) => {
-      if (turn.body !== undefined) throw new FinalError(`${turn.run.startedBy} sent ${JSON.stringify(turn.body)}`);
+      if (turn.body !== undefined)
+        throw new FinalError(`${turn.run.startedBy} sent ${JSON.stringify(turn.body)}`);
       const pay = tool({
         inputSchema,
         async execute({ index }, call) {
@@ -59,7 +71,10 @@ export function supportApp() {
           return 'paid';
         },
       });
-      const [locate, dump] = [tool({ inputSchema, outputSchema: z.string() }), tool({ inputSchema, execute: () => 'x'.repeat(200_000) })];
+      const [locate, dump] = [
+        tool({ inputSchema, outputSchema: z.string() }),
+        tool({ inputSchema, execute: () => 'x'.repeat(200_000) }),
+      ];
       return streamText({
         model: turn.model(script.model((signal) => sleep(200, signal))),
         tools: turn.tools({ pay, refund: pay, locate, dump }),
@@ -71,11 +86,16 @@ export function supportApp() {
     },
     { keepMs: 86_400_000 },
   );
-  const app = defineApp({ edition: 2027 }, (cluster) => Support.host(cluster, (ms, signal) => sleepOn(cluster, ms, signal)));
+  const app = defineApp({ edition: 2027 }, (cluster) =>
+    Support.host(cluster, (ms, signal) => sleepOn(cluster, ms, signal)),
+  );
   return { script, payments, Support, app };
 }
 
-export async function inWorld(options: Partial<TestClusterOptions<Chats>>, body: (world: ReturnType<typeof supportApp> & ReturnType<typeof controlsOf>) => Promise<void>): Promise<void> {
+export async function inWorld(
+  options: Partial<TestClusterOptions<Chats>>,
+  body: (world: ReturnType<typeof supportApp> & ReturnType<typeof controlsOf>) => Promise<void>,
+): Promise<void> {
   const support = supportApp();
   // The tabs need a runtime that outlives the nodes, and `testCluster` doesn't expose its simulation.
   const spy = vi.spyOn(Simulation.prototype, 'runtime');
@@ -85,19 +105,29 @@ export async function inWorld(options: Partial<TestClusterOptions<Chats>>, body:
     spy.mockRestore();
     internet.reset();
     const chats = support.app(cluster, store);
-    const web = new SimulatedGateway(cluster.inspect().nodeId, { authenticate: ({ token = '' }) => ({ subject: token }) });
+    const web = new SimulatedGateway(cluster.inspect().nodeId, {
+      authenticate: ({ token = '' }) => ({ subject: token }),
+    });
     web.exposures.add(support.Support, chats.perUser);
     internet.gateways.set(web.nodeId, web);
     await cluster.open(web);
     return chats;
   }
-  await testCluster({ ...options, host }, (test) => body({ ...support, ...controlsOf(test, internet, host) }));
+  await testCluster({ ...options, host }, (test) =>
+    body({ ...support, ...controlsOf(test, internet, host) }),
+  );
 }
 
-function controlsOf(cluster: TestCluster<Chats>, internet: Internet, host: TestClusterOptions<Chats>['host']) {
+function controlsOf(
+  cluster: TestCluster<Chats>,
+  internet: Internet,
+  host: TestClusterOptions<Chats>['host'],
+) {
   const runtime = internet.simulation.runtime('browser');
   const ref = (token = 'ada', key = 'one') =>
-    connect({ url: 'http://shop.test/actors', token, runtime, WebSocket: internet.socketClass(runtime) }).ref<ReturnType<typeof supportApp>['Support']>('support', key);
+    connect({ url: 'http://shop.test/actors', token, runtime, WebSocket: internet.socketClass(runtime) }).ref<
+      ReturnType<typeof supportApp>['Support']
+    >('support', key);
   async function until(isReached: () => unknown): Promise<void> {
     for (const endMs = cluster.now() + 120_000; !(await isReached()); await cluster.sleep(50))
       expect(cluster.now(), String(isReached)).toBeLessThan(endMs);

@@ -1,11 +1,21 @@
-import { APICallError, lastAssistantMessageIsCompleteWithApprovalResponses, lastAssistantMessageIsCompleteWithToolCalls, isToolUIPart, type UIMessage } from 'ai';
+import {
+  APICallError,
+  lastAssistantMessageIsCompleteWithApprovalResponses,
+  lastAssistantMessageIsCompleteWithToolCalls,
+  isToolUIPart,
+  type UIMessage,
+} from 'ai';
 import { expect, test } from 'vitest';
 import { inWorld, outline } from './chat-world.ts';
 import { words } from './scripted-model.ts';
 
 const alone = { standalone: true };
 const text = (call: number, length: number) => words(call, length).join('');
-const question = (id: string, ...texts: string[]): UIMessage => ({ id, role: 'user', parts: texts.map((text) => ({ type: 'text', text })) });
+const question = (id: string, ...texts: string[]): UIMessage => ({
+  id,
+  role: 'user',
+  parts: texts.map((text) => ({ type: 'text', text })),
+});
 
 test('a reloaded tab and a second tab continue the same answer, whose text only grows', () =>
   inWorld(alone, async ({ open, until, script }) => {
@@ -17,7 +27,12 @@ test('a reloaded tab and a second tab continue the same answer, whose text only 
     const reloaded = open();
     await until(() => outline(reloaded.lastMessage)[0] === text(2, 4));
     await until(() => reloaded.status === 'ready' && second.status === 'ready');
-    expect(reloaded.outlines).toEqual([['1'], [text(1, 1)], ['6 pay'], [text(2, 6), 'output-available', text(3, 6)]]);
+    expect(reloaded.outlines).toEqual([
+      ['1'],
+      [text(1, 1)],
+      ['6 pay'],
+      [text(2, 6), 'output-available', text(3, 6)],
+    ]);
     expect(second.outlines).toEqual(reloaded.outlines);
     const lengths = reloaded.frames.map((frame) => frame.join('').length);
     expect(lengths).toEqual(lengths.toSorted((a, b) => a - b));
@@ -55,7 +70,10 @@ test('Stop aborts the model and keeps the text, and the next question can follow
 
 test('after Stop in another tab, the model learns which tool has finished, and which may have', () =>
   inWorld(alone, async ({ open, until, script }) => {
-    const [tab, other] = [open({ sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithToolCalls }), open()];
+    const [tab, other] = [
+      open({ sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithToolCalls }),
+      open(),
+    ];
     const sending = tab.sendMessage({ text: '1 pay pay' });
     await until(() => outline(other.lastMessage).includes('output-available'));
     await Promise.all([other.stop(), sending]);
@@ -72,12 +90,17 @@ test('an approval survives a crash, takes effect once, and continues the same me
     const tab = open({ sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithApprovalResponses });
     await until(() => tab.messages.length === 2);
     const calls = tab.lastMessage?.parts.filter(isToolUIPart) ?? [];
-    const respond = (response: object) => ref().ask.send({ responses: calls.map(({ toolCallId }) => ({ toolCallId, ...response }) as never) });
+    const respond = (response: object) =>
+      ref().ask.send({ responses: calls.map(({ toolCallId }) => ({ toolCallId, ...response }) as never) });
     await expect(respond({ state: 'output-available', output: 'paid' })).rejects.toThrow('mismatch');
     expect(payments.size).toBe(0);
-    for (const [index, { approval }] of calls.entries()) await tab.addToolApprovalResponse({ id: approval?.id ?? '', approved: index === 0 });
-    await until(() => [first, tab].every((one) => one.status === 'ready' && outline(one.lastMessage).length === 4));
-    for (const one of [first, tab]) expect(one.outlines.slice(1)).toEqual([[text(1, 2), 'output-available', 'output-denied', text(2, 2)]]);
+    for (const [index, { approval }] of calls.entries())
+      await tab.addToolApprovalResponse({ id: approval?.id ?? '', approved: index === 0 });
+    await until(() =>
+      [first, tab].every((one) => one.status === 'ready' && outline(one.lastMessage).length === 4),
+    );
+    for (const one of [first, tab])
+      expect(one.outlines.slice(1)).toEqual([[text(1, 2), 'output-available', 'output-denied', text(2, 2)]]);
     await expect(respond({ state: 'approval-responded', approved: true })).rejects.toThrow('mismatch');
     expect([...payments.values()]).toEqual(['call-1-0']);
   }));
@@ -86,7 +109,8 @@ test('the output of a tool that runs in the page reaches the model', () =>
   inWorld(alone, async ({ open, script }) => {
     const tab = open({
       sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithToolCalls,
-      onToolCall: ({ toolCall: { toolCallId } }): void => void tab.addToolOutput({ tool: 'locate', toolCallId, output: 'Oslo' }),
+      onToolCall: ({ toolCall: { toolCallId } }): void =>
+        void tab.addToolOutput({ tool: 'locate', toolCallId, output: 'Oslo' }),
     });
     await tab.sendMessage({ text: '1 locate' });
     expect(tab.outlines).toEqual([['1 locate'], [text(1, 1), 'output-available', text(2, 1)]]);
@@ -94,18 +118,32 @@ test('the output of a tool that runs in the page reaches the model', () =>
   }));
 
 test("a provider's error is retried after its delay, or hidden from the user, who can regenerate or edit", () =>
-  inWorld({ ...alone, expectedErrors: [/secret/, /an answer failed/] }, async ({ open, script, stored, cluster }) => {
-    const errorOf = (statusCode: number) => new APICallError({ message: 'secret', url: '', requestBodyValues: {}, statusCode, responseHeaders: { 'retry-after': '20' } });
-    script.edit = (parts, call) => (call > 2 ? parts : parts.with(2, { type: 'error', error: errorOf(call === 1 ? 429 : 401) }));
-    const [tab, startMs] = [open(), cluster.now()];
-    await tab.sendMessage({ text: '3' });
-    expect(cluster.now() - startMs).toBeGreaterThan(20_000);
-    expect([tab.error?.message, outline(tab.lastMessage)]).toEqual(['The answer failed. Try again.', [text(2, 1)]]);
-    await tab.regenerate();
-    expect((await stored()).messages.map(outline)).toEqual([['3'], [text(3, 3)]]);
-    await tab.sendMessage({ text: '1', messageId: tab.messages[0]?.id ?? '' });
-    expect((await stored()).messages.map(outline)).toEqual([['1'], [text(4, 1)]]);
-  }));
+  inWorld(
+    { ...alone, expectedErrors: [/secret/, /an answer failed/] },
+    async ({ open, script, stored, cluster }) => {
+      const errorOf = (statusCode: number) =>
+        new APICallError({
+          message: 'secret',
+          url: '',
+          requestBodyValues: {},
+          statusCode,
+          responseHeaders: { 'retry-after': '20' },
+        });
+      script.edit = (parts, call) =>
+        call > 2 ? parts : parts.with(2, { type: 'error', error: errorOf(call === 1 ? 429 : 401) });
+      const [tab, startMs] = [open(), cluster.now()];
+      await tab.sendMessage({ text: '3' });
+      expect(cluster.now() - startMs).toBeGreaterThan(20_000);
+      expect([tab.error?.message, outline(tab.lastMessage)]).toEqual([
+        'The answer failed. Try again.',
+        [text(2, 1)],
+      ]);
+      await tab.regenerate();
+      expect((await stored()).messages.map(outline)).toEqual([['3'], [text(3, 3)]]);
+      await tab.sendMessage({ text: '1', messageId: tab.messages[0]?.id ?? '' });
+      expect((await stored()).messages.map(outline)).toEqual([['1'], [text(4, 1)]]);
+    },
+  ));
 
 test('the answer gets the user and the body, and the page gets its FinalError', () =>
   inWorld(alone, async ({ open }) => {
@@ -127,7 +165,9 @@ test("a user can't reach another user's chat, or write anything but a user's mes
     await until(() => outline(tab.lastMessage)[0] === text(1, 9));
     const file = { type: 'file', mediaType: 'image/png', url: 'https://shop.test/a.png' } as const;
     for (const change of [{ role: 'system' as const }, { role: 'assistant' as const }, { parts: [file] }])
-      await expect(ref().ask.send({ message: { ...question('c', '1'), ...change } })).rejects.toMatchObject({ code: 'ACTOR_PAYLOAD_INVALID' });
+      await expect(ref().ask.send({ message: { ...question('c', '1'), ...change } })).rejects.toMatchObject({
+        code: 'ACTOR_PAYLOAD_INVALID',
+      });
     expect(script.calls).toHaveLength(1);
     const guest = open({}, ref('ada', 'x'.repeat(300)));
     await until(() => guest.status === 'error');
@@ -136,7 +176,8 @@ test("a user can't reach another user's chat, or write anything but a user's mes
 test('the model gets all of a long chat, and what is too large fails with its cause', () =>
   inWorld(alone, async ({ open, cluster, script, stored, until }) => {
     const long = '😀'.repeat(100_000);
-    const send = (id: string) => cluster.app.get('ada/one').ask.send({ message: question(id, '1 dump', long) });
+    const send = (id: string) =>
+      cluster.app.get('ada/one').ask.send({ message: question(id, '1 dump', long) });
     await send('a');
     await until(async () => (await cluster.sleep(1_000), !(await stored()).isAnswering));
     expect(JSON.stringify(script.calls[0]?.prompt).includes(long)).toBe(true);

@@ -23,13 +23,17 @@ test('with a crash before and after each write, a chat stores one whole answer, 
     host: app,
     async run(chats) {
       payments.clear();
-      await chats.get('a').ask.send({ message: { id: 'q', role: 'user', parts: [{ type: 'text', text: '1 pay pay' }] } });
+      await chats
+        .get('a')
+        .ask.send({ message: { id: 'q', role: 'user', parts: [{ type: 'text', text: '1 pay pay' }] } });
       for await (const { isAnswering } of live(chats.get('a')).transcript()) if (!isAnswering) break;
     },
     async invariant(chats) {
       const { messages, isAnswering } = await live(chats.get('a')).transcript().get();
       const found = [isAnswering, messages.length, payments.size, ...shapeOf(outline(messages[1]))];
-      expect(found).toEqual(messages.length === 0 ? [false, 0, 0] : [false, 2, 2, 1, 'output-available', 'output-available', 1]);
+      expect(found).toEqual(
+        messages.length === 0 ? [false, 0, 0] : [false, 2, 2, 1, 'output-available', 'output-available', 1],
+      );
     },
   });
   expect(crashes).toBeGreaterThan(20);
@@ -47,42 +51,55 @@ test("an answer's history fits its own code, and not code with another step", as
   expect(await Changed.fits(history)).toMatchObject({ ok: false, step: 'model' });
 });
 
-test.each(seeds({ first: 1, count: 20, always: 2 }))('seed %i: through crashes, deploys, reloads and stops, every tab agrees with a list of the expected answers', (seed) =>
-  inWorld({ seed }, async ({ open, cluster, deploy, internet, random, stored, until, payments }) => {
-    const below = (max: number) => Math.floor(random() * max);
-    const errors: Error[] = [];
-    const openTab = () => open({ onError: (error) => errors.push(error) });
-    const asker = openTab();
-    let watcher = openTab();
-    const expected: string[][] = [];
-    const faults = [
-      () => cluster.crash(`node-${1 + below(3)}`),
-      () => cluster.crash(),
-      deploy,
-      async () => internet.open.forEach((socket) => socket.cut()),
-      () => watcher.dispose().then(() => (watcher = openTab())),
-    ];
-    for (let turn = 0; turn < 5; turn++) {
-      const [length, toolCount, isStopped] = [5 + below(20), below(3), below(3) === 0];
-      const text = `${length}${' pay'.repeat(toolCount)}`;
-      const whole = toolCount === 0 ? [length] : [length, ...Array<string>(toolCount).fill('output-available'), length];
-      const sending = asker.sendMessage({ text });
-      const stopping = isStopped && cluster.sleep(1 + below(8_000)).then(() => asker.stop());
-      await cluster.sleep(below(length * 300));
-      await Promise.all([faults[(seed + turn) % faults.length]?.(), sending, stopping]);
+test.each(seeds({ first: 1, count: 20, always: 2 }))(
+  'seed %i: through crashes, deploys, reloads and stops, every tab agrees with a list of the expected answers',
+  (seed) =>
+    inWorld({ seed }, async ({ open, cluster, deploy, internet, random, stored, until, payments }) => {
+      const below = (max: number) => Math.floor(random() * max);
+      const errors: Error[] = [];
+      const openTab = () => open({ onError: (error) => errors.push(error) });
+      const asker = openTab();
+      let watcher = openTab();
+      const expected: string[][] = [];
+      const faults = [
+        () => cluster.crash(`node-${1 + below(3)}`),
+        () => cluster.crash(),
+        deploy,
+        async () => internet.open.forEach((socket) => socket.cut()),
+        () => watcher.dispose().then(() => (watcher = openTab())),
+      ];
+      for (let turn = 0; turn < 5; turn++) {
+        const [length, toolCount, isStopped] = [5 + below(20), below(3), below(3) === 0];
+        const text = `${length}${' pay'.repeat(toolCount)}`;
+        const whole =
+          toolCount === 0 ? [length] : [length, ...Array<string>(toolCount).fill('output-available'), length];
+        const sending = asker.sendMessage({ text });
+        const stopping = isStopped && cluster.sleep(1 + below(8_000)).then(() => asker.stop());
+        await cluster.sleep(below(length * 300));
+        await Promise.all([faults[(seed + turn) % faults.length]?.(), sending, stopping]);
 
-      const { messages, isAnswering } = await stored();
-      const answer = outline(messages[expected.push([text])]);
-      if (messages.length > expected.length) expected.push(answer);
-      expect([isAnswering, errors, messages.map(outline)]).toEqual([false, [], expected]);
-      const partly = whole.slice(0, answer.length).map((part) => (part === length ? expect.any(Number) : expect.stringMatching(/^output-/)));
-      expect(shapeOf(answer)).toEqual(isStopped ? partly : whole);
-      await until(() => [asker, watcher].every((tab) => JSON.stringify(tab.messages) === JSON.stringify(messages)));
-      for (const tab of [asker, watcher]) tab.frames.splice(0).forEach(shapeOf);
+        const { messages, isAnswering } = await stored();
+        const answer = outline(messages[expected.push([text])]);
+        if (messages.length > expected.length) expected.push(answer);
+        expect([isAnswering, errors, messages.map(outline)]).toEqual([false, [], expected]);
+        const partly = whole
+          .slice(0, answer.length)
+          .map((part) => (part === length ? expect.any(Number) : expect.stringMatching(/^output-/)));
+        expect(shapeOf(answer)).toEqual(isStopped ? partly : whole);
+        await until(() =>
+          [asker, watcher].every((tab) => JSON.stringify(tab.messages) === JSON.stringify(messages)),
+        );
+        for (const tab of [asker, watcher]) tab.frames.splice(0).forEach(shapeOf);
 
-      // Each effect belongs to one call in the transcript, and each successful call has an effect.
-      const [calls, paid] = [messages.flatMap(({ parts }) => parts.filter(isToolUIPart)), [...payments.values()]];
-      const effective = calls.filter(({ state, toolCallId }) => state === 'output-available' || paid.includes(toolCallId));
-      expect(paid.toSorted()).toEqual(effective.map(({ toolCallId }) => toolCallId).toSorted());
-    }
-  }));
+        // Each effect belongs to one call in the transcript, and each successful call has an effect.
+        const [calls, paid] = [
+          messages.flatMap(({ parts }) => parts.filter(isToolUIPart)),
+          [...payments.values()],
+        ];
+        const effective = calls.filter(
+          ({ state, toolCallId }) => state === 'output-available' || paid.includes(toolCallId),
+        );
+        expect(paid.toSorted()).toEqual(effective.map(({ toolCallId }) => toolCallId).toSorted());
+      }
+    }),
+);

@@ -3,7 +3,17 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { ClusterManager } from '@actor/cluster';
-import { ask, durable, memoryStateStore, protocol, refusals, refuse, silentLogger, tell, view } from '@actor/core';
+import {
+  ask,
+  durable,
+  memoryStateStore,
+  protocol,
+  refusals,
+  refuse,
+  silentLogger,
+  tell,
+  view,
+} from '@actor/core';
 import { gateway } from '@actor/gateway';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client, type ClientOptions, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
@@ -32,15 +42,31 @@ const wallet = durable(Wallet, {
 
 async function start(options?: McpOptions) {
   const transport = memory({ fabric: memoryFabric() });
-  const cluster = new ClusterManager({ clusterName: 'shop', nodeName: 'one', transport, logger: silentLogger });
+  const cluster = new ClusterManager({
+    clusterName: 'shop',
+    nodeName: 'one',
+    transport,
+    logger: silentLogger,
+  });
   const wallets = cluster.entities(wallet, { store: memoryStateStore(), stateLoss: 'accepted' });
   const addresses = new Set<unknown>();
-  const web = gateway({ authenticate: ({ token, remoteAddress }) => (addresses.add(remoteAddress), token ? { subject: token } : undefined) });
-  web.expose(Wallet, { messages: ['pay', 'empty', 'balance'], to: ({ user, key }) => key === user.subject && wallets.get(key) });
+  const web = gateway({
+    authenticate: ({ token, remoteAddress }) => (
+      addresses.add(remoteAddress),
+      token ? { subject: token } : undefined
+    ),
+  });
+  web.expose(Wallet, {
+    messages: ['pay', 'empty', 'balance'],
+    to: ({ user, key }) => key === user.subject && wallets.get(key),
+  });
   const mcp = mcpHandler(web, options);
   const server = createServer((request, response) => {
-    const parsing = request.url === '/parsed' && request.method === 'POST' ? json(request) : Promise.resolve(undefined);
-    parsing.then((body) => mcp(Object.assign(request, { body }), response)).catch((error: Error) => response.writeHead(500).end(error.message));
+    const parsing =
+      request.url === '/parsed' && request.method === 'POST' ? json(request) : Promise.resolve(undefined);
+    parsing
+      .then((body) => mcp(Object.assign(request, { body }), response))
+      .catch((error: Error) => response.writeHead(500).end(error.message));
   });
   onTestFinished(() => (server.close().closeAllConnections(), cluster.stop()));
   await cluster.open(web);
@@ -60,27 +86,46 @@ async function start(options?: McpOptions) {
     return { client, call };
   }
   const post = (headers: object, body = '{}') =>
-    fetch(origin, { method: 'POST', body, headers: { 'content-type': 'application/json', accept: 'application/json, text/event-stream', ...headers } });
+    fetch(origin, {
+      method: 'POST',
+      body,
+      headers: {
+        'content-type': 'application/json',
+        accept: 'application/json, text/event-stream',
+        ...headers,
+      },
+    });
   return { connect, post, addresses };
 }
 
-test.each(['legacy', 'auto'] as const)('the official client lists and calls the tools, with %s version negotiation', async (mode) => {
-  const { client, call } = await (await start()).connect('ada', { versionNegotiation: { mode } });
-  const { tools } = await client.listTools();
-  expect(tools.map(({ name, annotations }) => [name, annotations?.readOnlyHint])).toEqual([['wallet_pay', false], ['wallet_empty', false], ['wallet_balance', true]]);
-  const schema = z.fromJSONSchema(tools[0]?.inputSchema as never);
-  const inputs = [{ payload: { cents: 1, note: [{ a: 1 }] } }, { payload: { cents: '1' } }, {}];
-  expect(inputs.map((input) => schema.safeParse(input).success)).toEqual([true, false, false]);
+test.each(['legacy', 'auto'] as const)(
+  'the official client lists and calls the tools, with %s version negotiation',
+  async (mode) => {
+    const { client, call } = await (await start()).connect('ada', { versionNegotiation: { mode } });
+    const { tools } = await client.listTools();
+    expect(tools.map(({ name, annotations }) => [name, annotations?.readOnlyHint])).toEqual([
+      ['wallet_pay', false],
+      ['wallet_empty', false],
+      ['wallet_balance', true],
+    ]);
+    const schema = z.fromJSONSchema(tools[0]?.inputSchema as never);
+    const inputs = [{ payload: { cents: 1, note: [{ a: 1 }] } }, { payload: { cents: '1' } }, {}];
+    expect(inputs.map((input) => schema.safeParse(input).success)).toEqual([true, false, false]);
 
-  const payment = { key: 'ada', payload: { cents: 70 } };
-  expect(await call('pay', { ...payment, idempotencyKey: 'a' })).toBe(30);
-  expect(await call('pay', { ...payment, idempotencyKey: 'a' })).toBe(30);
-  expect(await call('pay', payment)).toMatchObject({ error: { refusal: 'tooLow' } });
-  expect(await call('pay', { key: 'ada', payload: 7 })).toMatchObject({ error: { code: 'ACTOR_PAYLOAD_INVALID' } });
-  expect(await call('pay', { key: 'ada', payload: 'x'.repeat(200_000) })).toMatchObject({ error: { code: 'ACTOR_FRAME_TOO_LARGE' } });
-  expect(await call('empty', { key: 'ada', idempotencyKey: 'b' })).toBeNull();
-  expect(await call('balance', { key: 'ada' })).toBe(0);
-});
+    const payment = { key: 'ada', payload: { cents: 70 } };
+    expect(await call('pay', { ...payment, idempotencyKey: 'a' })).toBe(30);
+    expect(await call('pay', { ...payment, idempotencyKey: 'a' })).toBe(30);
+    expect(await call('pay', payment)).toMatchObject({ error: { refusal: 'tooLow' } });
+    expect(await call('pay', { key: 'ada', payload: 7 })).toMatchObject({
+      error: { code: 'ACTOR_PAYLOAD_INVALID' },
+    });
+    expect(await call('pay', { key: 'ada', payload: 'x'.repeat(200_000) })).toMatchObject({
+      error: { code: 'ACTOR_FRAME_TOO_LARGE' },
+    });
+    expect(await call('empty', { key: 'ada', idempotencyKey: 'b' })).toBeNull();
+    expect(await call('balance', { key: 'ada' })).toBe(0);
+  },
+);
 
 test("a client can't reach another user's entity, or a message that is not exposed", async () => {
   const { connect, addresses } = await start();
@@ -96,7 +141,12 @@ test("a client can't reach another user's entity, or a message that is not expos
 test('a request without a token, from another origin, or with a bad body gets its HTTP status', async () => {
   const { post } = await start();
   const authorization = 'Bearer ada';
-  const replies = [await post({}), await post({ authorization, origin: 'https://other.test' }), await post({ authorization }, '{'), await post({ authorization }, ' '.repeat(1_100_000))];
+  const replies = [
+    await post({}),
+    await post({ authorization, origin: 'https://other.test' }),
+    await post({ authorization }, '{'),
+    await post({ authorization }, ' '.repeat(1_100_000)),
+  ];
   expect(replies.map(({ status }) => status)).toEqual([401, 403, 400, 413]);
   expect(replies[0]?.headers.get('www-authenticate')).toBe('Bearer');
 });

@@ -5,7 +5,8 @@ import type { ModelPart } from '../src/durable-model.ts';
 
 export type ModelCall = Parameters<MockLanguageModelV4['doStream']>[0];
 
-export const words = (call: number, length: number) => Array.from({ length }, (_, index) => `${call}.${index} `);
+export const words = (call: number, length: number) =>
+  Array.from({ length }, (_, index) => `${call}.${index} `);
 
 const usage = {
   inputTokens: { total: 1, noCache: 1, cacheRead: 0, cacheWrite: 0 },
@@ -22,7 +23,13 @@ export class Script {
       doGenerate: async (call) => {
         const { deltas, toolCalls, finish } = this.#plan(call);
         const content = [{ type: 'text' as const, text: deltas.join('') }, ...toolCalls];
-        return { ...finish, content, warnings: [], request: { body: 'x'.repeat(200_000) }, response: { timestamp: new Date(0) } };
+        return {
+          ...finish,
+          content,
+          warnings: [],
+          request: { body: 'x'.repeat(200_000) },
+          response: { timestamp: new Date(0) },
+        };
       },
       doStream: async (call) => {
         const { deltas, toolCalls, finish } = this.#plan(call);
@@ -55,6 +62,10 @@ export class Script {
       input: JSON.stringify({ index }),
     }));
     const unified = toolCalls.length > 0 ? ('tool-calls' as const) : ('stop' as const);
-    return { deltas: words(number, Number(length)), toolCalls, finish: { usage, finishReason: { unified, raw: unified } } };
+    return {
+      deltas: words(number, Number(length)),
+      toolCalls,
+      finish: { usage, finishReason: { unified, raw: unified } },
+    };
   }
 }
