@@ -21,6 +21,8 @@ test('with a crash before and after each write, a chat stores one whole answer, 
   const { app, payments } = supportApp();
   const { crashes } = await testCrashes({
     host: app,
+    // A crash ends `run`, and the answer alone takes five seconds.
+    waitMs: 20_000,
     async run(chats) {
       payments.clear();
       await chats

@@ -45,12 +45,13 @@ class Transport<M extends UIMessage, C extends AbstractChat<M>> implements ChatT
     };
     this.chat = new Chat({ ...init, transport: this, onFinish });
     let wasStored = false;
-    const unsubscribe = this.#view.subscribe(({ status, value }) => {
+    const unsubscribe = this.#view.subscribe(({ status, value, error }) => {
       // A chat that has been deleted starts again at revision 0.
       if (wasStored && value?.revision === 0) this.#shownRevision = -1;
       wasStored = Boolean(value?.revision);
+      const isFinal = status === 'failed' && !(error as { retryable?: boolean }).retryable;
       // Only a request can set the error of a `Chat`.
-      if (status === 'failed' && this.chat.status === 'ready') void this.chat.resumeStream();
+      if (isFinal && this.chat.status === 'ready') void this.chat.resumeStream();
       else this.#showTranscript();
     });
     const disconnect = this.chat.stop;
