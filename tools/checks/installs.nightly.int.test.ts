@@ -54,7 +54,7 @@ describe('with pnpm', () => {
     ({ path, manifest }) => {
       const folder = installAsInReadme(path, 0);
       // These entry points need optional peers.
-      const optional = ['@actor/client/react', '@actor/serve/postgres'];
+      const optional = ['@actor/ai/client', '@actor/ai/mcp', '@actor/client/react', '@actor/serve/postgres'];
       const names = entryPoints.filter((name) => name.startsWith(manifest.name) && !optional.includes(name));
       writeFileSync(join(folder, 'main.js'), `${importsOf(names)}console.log('loaded');`);
       expect(run(folder, process.execPath, 'main.js')).toBe('loaded\n');
@@ -74,6 +74,7 @@ test("the lowest TypeScript version in the manual compiles the tutorial and ever
     ...tarballs,
     ...thirdParty,
     `typescript@${version}`,
+    '@types/json-schema@7',
     '@types/node@20',
     '@types/pg@8',
     '@types/react@18',

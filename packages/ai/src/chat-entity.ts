@@ -162,7 +162,7 @@ export const chatEntity = (Chat: Protocol<Messages>): Entity<Messages, State, Ar
         ),
       notStarted: async (ctx, { to, failure }) =>
         endAnswer(ctx, to, { text: failureText, cause: failure.message }),
-      deleteFeed: async (ctx, id) => void (await ctx.args.feeds.delete(id)),
+      deleteFeed: async (ctx, id) => ctx.args.feeds.delete(id),
     },
   });
 

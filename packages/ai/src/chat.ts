@@ -104,7 +104,13 @@ export function chat<D = void>(
 
   function host(cluster: ClusterManager, deps: D, given: AppWorkflowsOptions = {}): Chats {
     const { store, stateLoss, shards, where, resultMaxBytes } = given;
-    const hosting = { store, stateLoss, shards, where };
+    const hosting = {
+      store,
+      stateLoss,
+      shards,
+      where,
+      ...(given.inspect === false && { inspect: given.inspect }),
+    };
     const feeds = Feed.host(cluster, hosting);
     cluster.entities(chatEntity(Chat), { ...hosting, args: () => ({ feeds, Turn, keepMs }) });
     const chats = cluster.entities<Protocol<ChatMessages>>(Chat);

@@ -150,7 +150,9 @@ test('next build starts no node, and next start serves a live page and stops its
 
 test('with "module": "commonjs", every entry point has types and loads in Jest without configuration', async () => {
   const app = await project('counter.test.ts');
-  const imports = entryPoints.map(
+  // The AI SDK is published only as ES modules.
+  const names = entryPoints.filter((name) => !name.startsWith('@actor/ai'));
+  const imports = names.map(
     (name, index) =>
       `import * as m${index} from '${name}';\ntest('${name}', () => expect(Object.keys(m${index})).not.toEqual([]));\n`,
   );
@@ -159,7 +161,7 @@ test('with "module": "commonjs", every entry point has types and loads in Jest w
   app.compile('commonjs', 'counter.test.ts', 'entry-points.test.ts');
 
   const report = run(app.cwd, process.execPath, installed('jest/bin/jest.js'), '--json', '-i', 'test.js');
-  expect(JSON.parse(report)).toMatchObject({ success: true, numPassedTests: entryPoints.length + 1 });
+  expect(JSON.parse(report)).toMatchObject({ success: true, numPassedTests: names.length + 1 });
 
   // The guide's simulation also runs if Jest installs its fake timers before any import.
   const withFakeTimers = ['--config', '{"fakeTimers":{"enableGlobally":true}}', '--json', 'counter.test.js'];

@@ -3,7 +3,6 @@
 
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
 import { duplexPair } from 'node:stream';
 import { ActorError } from '@actor/core';
 
@@ -41,9 +40,7 @@ export function gatewayCaller(web: HttpGateway, base: string): (client: Incoming
           Object.entries(all).filter(([name]) => !requestHeader.test(name)),
         );
         const options = { method, path: base + path, headers: { ...credentials, ...headers } };
-        const sent = request({ ...options, createConnection: () => near as Socket }).end(
-          JSON.stringify(body),
-        );
+        const sent = request({ ...options, createConnection: () => near }).end(JSON.stringify(body));
         const [reply] = (await once(sent, 'response')) as [IncomingMessage];
         const text = (await reply.setEncoding('utf8').toArray()).join('');
         if (reply.statusCode !== 421)
