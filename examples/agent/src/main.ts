@@ -23,7 +23,12 @@ const services: Services = {
 
 const pathOf = (path: string) => fileURLToPath(new URL(path, import.meta.url));
 const html = readFileSync(pathOf('../public/index.html'));
-const { output } = await build({ input: pathOf('page.js'), write: false, output: { minify: true } });
+const { output } = await build({
+  input: pathOf('page.js'),
+  write: false,
+  checks: { moduleLevelDirective: false },
+  output: { minify: true },
+});
 const site: Listener = ({ url }, response) => {
   if (url === '/page.js') response.setHeader('content-type', 'text/javascript').end(output[0].code);
   else response.setHeader('content-type', 'text/html').end(html);

@@ -20,6 +20,7 @@ import {
   type Undelivered,
   view,
 } from '@actor/core';
+import { messageOf } from '@actor/core/plugin';
 import type { Feeds } from '@actor/patterns';
 import type { ResultOf } from '@actor/workflow';
 import { readUIMessageStream, type UIMessage, type UIMessageChunk } from 'ai';
@@ -181,7 +182,7 @@ async function endAnswer(
 
   const messages = messagesOf(state);
   let answer = messages.at(-1)?.role === 'assistant' ? messages.pop() : undefined;
-  const onError = (error: unknown) => (failure ??= { text: failureText, cause: String(error) });
+  const onError = (error: unknown) => (failure ??= { text: failureText, cause: messageOf(error) });
   for await (answer of readUIMessageStream({
     ...(answer && { message: answer }),
     stream: ReadableStream.from(chunks),

@@ -125,9 +125,13 @@ function controlsOf(
 ) {
   const runtime = internet.simulation.runtime('browser');
   const ref = (token = 'ada', key = 'one') =>
-    connect({ url: 'http://shop.test/actors', token, runtime, WebSocket: internet.socketClass(runtime) }).ref<
-      ReturnType<typeof supportApp>['Support']
-    >('support', key);
+    connect({
+      url: 'http://shop.test/actors',
+      token,
+      runtime,
+      onError: (error) => expect(error).toMatchObject({ code: 'ACTOR_NO_ROUTE' }),
+      WebSocket: internet.socketClass(runtime),
+    }).ref<ReturnType<typeof supportApp>['Support']>('support', key);
   async function until(isReached: () => unknown): Promise<void> {
     for (const endMs = cluster.now() + 120_000; !(await isReached()); await cluster.sleep(50))
       expect(cluster.now(), String(isReached)).toBeLessThan(endMs);
