@@ -48,6 +48,7 @@ async function startNodes(provider: string) {
       createInterface(child.stdout).on('line', (line) => {
         if (line.startsWith('agent is listening')) resolve(serving.add(index));
         if (line.startsWith('Running the tool')) toolCalls.push(line);
+        if (line.includes('support')) console.log(line);
       });
     });
   }

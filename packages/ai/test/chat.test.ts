@@ -1,3 +1,4 @@
+import { ActorError } from '@actor/core';
 import {
   APICallError,
   lastAssistantMessageIsCompleteWithApprovalResponses,
@@ -50,6 +51,21 @@ test('a model call that a crash repeats replaces its partial text, and keeps the
     expect(tab.frames).toContainEqual([text(1, 6), 'output-available', text(3, 1)]);
     expect(tab.frames.at(-1)).toEqual([text(1, 6), 'output-available', text(3, 6)]);
     expect([tab.error, payments.size]).toEqual([undefined, 1]);
+  }));
+
+test('a tab continues from its position after the handler of its stream has failed', () =>
+  inWorld(alone, async ({ open, ref }) => {
+    const to = ref();
+    const { stream } = to;
+    async function* follow(...args: Parameters<typeof stream.follow>) {
+      for await (const item of stream.follow(...args)) {
+        yield item;
+        if (item.count === 3) throw new ActorError('ACTOR_REMOTE', 'The feed could not be reopened.');
+      }
+    }
+    const tab = open({}, Object.assign(to, { stream: { follow } }));
+    await tab.sendMessage({ text: '6' });
+    expect([tab.error, tab.frames.at(-1)]).toEqual([undefined, [text(1, 6)]]);
   }));
 
 test('Stop aborts the model and keeps the text, and the next question can follow at once', () =>

@@ -26,6 +26,8 @@ export function connectChat<M extends UIMessage, C extends AbstractChat<M>>(
 
 /** Longer than a failover. */
 const callOptions = { timeoutMs: 60_000 };
+const resumeTimeoutMs = 3_600_000;
+const reopensMax = 10;
 
 class Transport<M extends UIMessage, C extends AbstractChat<M>> implements ChatTransport<M> {
   readonly chat: C;
@@ -105,18 +107,30 @@ class Transport<M extends UIMessage, C extends AbstractChat<M>> implements ChatT
     await this.#sending;
     const revision = this.#shownRevision;
     await this.#ref.reliable.ask.stop(revision, callOptions);
-    const request = { revision, after: Number.MAX_SAFE_INTEGER };
-    for await (const _ of this.#ref.stream.follow(request, { resume: () => request }));
+    for await (const _ of this.#follow(revision, Number.MAX_SAFE_INTEGER));
+  }
+
+  async *#follow(revision: number, after: number, signal?: AbortSignal): AsyncIterable<UIMessageChunk[]> {
+    const resume = () => ({ revision, after });
+    for (let failures = 0; ;) {
+      try {
+        for await (const item of this.#ref.stream.follow(resume(), { signal, resume, resumeTimeoutMs })) {
+          [after, failures] = [item.count, 0];
+          yield item.chunks;
+        }
+        return;
+      } catch (error) {
+        // A chat that loses its node or lease can't reopen its feed. Its handler then fails, which `resume` doesn't retry.
+        if ((error as { code?: unknown }).code !== 'ACTOR_REMOTE' || ++failures > reopensMax) throw error;
+      }
+    }
   }
 
   #read(revision: number, signal: AbortSignal | undefined): ReadableStream<UIMessageChunk> {
-    const items = this.#ref.stream.follow(
-      { revision },
-      { signal, resume: (last) => ({ revision, after: last?.count }) },
-    );
+    const items = this.#follow(revision, 0, signal);
     return new ReadableStream({
       async start(controller) {
-        for await (const { chunks } of items) for (const chunk of chunks) controller.enqueue(chunk);
+        for await (const chunks of items) for (const chunk of chunks) controller.enqueue(chunk);
         controller.close();
       },
     });
