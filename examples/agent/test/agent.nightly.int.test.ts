@@ -48,7 +48,7 @@ async function startNodes(provider: string) {
       createInterface(child.stdout).on('line', (line) => {
         if (line.startsWith('agent is listening')) resolve(serving.add(index));
         if (line.startsWith('Running the tool')) toolCalls.push(line);
-        if (line.includes('support')) console.log(line);
+        if (line.startsWith('{"level":50')) console.log(line);
       });
     });
   }
@@ -107,10 +107,15 @@ test.skipIf(!hasChromium)(
       settled.push(question);
     }
     async function modelWrites(text: string) {
-      const call = await provider.nextCall();
-      call.write(text);
-      await bothShow(text);
-      return call;
+      let shown: Promise<void> | undefined;
+      for (;;) {
+        const call = await provider.nextCall();
+        call.write(text);
+        shown ??= bothShow(text);
+        if (await Promise.race([shown.then(() => true), call.closed.then(() => false)])) return call;
+        // A run that moves or loses its lease aborts its call, and repeats it.
+        console.log(`Node ${call.node} aborted the call for "${text}".`);
+      }
     }
 
     await send('My lamp is broken');

@@ -12,7 +12,10 @@ export async function mockProvider() {
   onTestFinished(() => server.close().closeAllConnections());
 
   async function nextCall() {
-    const [request, response] = (await requests.next()).value as [IncomingMessage, ServerResponse];
+    let request: IncomingMessage, response: ServerResponse;
+    // A node may have aborted a call before the test asks for it.
+    do [request, response] = (await requests.next()).value;
+    while (request.destroyed);
     response.setHeader('content-type', 'text/event-stream');
     const send = (choice: object, usage?: object) =>
       response.write(`data: ${JSON.stringify({ choices: [{ index: 0, ...choice }], usage })}\n\n`);

@@ -53,6 +53,8 @@ type Args = { feeds: Feeds<string>; Turn: Protocol<TurnMessages>; keepMs: number
 /** A feed is deleted this long after its answer has ended. Readers may start during the first half. */
 const feedKeepMs = 120_000;
 
+/** Declares that a client may see all of a value. A gateway warns about a value without a schema. */
+const whole = <T>() => z.unknown() as StandardSchema<T>;
 const toolCallId = z.string();
 const body = z.unknown().optional();
 // The SDK would download any other URL on the server.
@@ -85,8 +87,11 @@ export const chatProtocol = (name: string): Protocol<Messages> =>
   protocol<Messages>(name, {
     send: ask(request as StandardSchema<ChatRequest>, z.int()),
     stop: ask(z.int(), z.void()),
-    follow: stream(z.object({ revision: z.int(), after: z.int().optional() })),
-    transcript: view<void, Transcript>(),
+    follow: stream(
+      z.object({ revision: z.int(), after: z.int().optional() }),
+      whole<{ count: number; chunks: UIMessageChunk[] }>(),
+    ),
+    transcript: view(undefined, whole<Transcript>()),
     slice: view<number, Uint8Array>(),
     ended: tell<RunEnded<ResultOf<TurnMessages>>>(),
     notStarted: tell<Undelivered<unknown>>(),
