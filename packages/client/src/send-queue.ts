@@ -57,6 +57,8 @@ interface QueueEntry {
 }
 
 const queueMaxBytes = 1_048_576;
+/** Tells can fill the queue during an outage. This further space lets other calls start right after the reconnect. */
+const reserveBytes = 65_536;
 
 export class SendQueue {
   /** True while new calls are held back because the client is moving to another node. */
@@ -80,6 +82,11 @@ export class SendQueue {
     this.#send = send;
   }
 
+  /** The number of frames that the gateway has not acknowledged. */
+  get length(): number {
+    return this.#queue.length;
+  }
+
   /** True if the session could end now without losing a tell or a reply. */
   get isSettled(): boolean {
     const isPending = ({ sink, sent }: QueueEntry): unknown => sink && !sink.next && (sent || !this.isHeld);
@@ -92,7 +99,7 @@ export class SendQueue {
    * @throws {@link ActorError} ACTOR_SEND_QUEUE_FULL, ACTOR_NOT_SERIALIZABLE, ACTOR_FRAME_TOO_LARGE
    */
   add([kind, fields]: CallHeader, payload: unknown, sink: CallCallbacks): number | null {
-    if (this.#queuedBytes >= queueMaxBytes)
+    if (this.#queuedBytes >= queueMaxBytes + (sink.resolve && this.#gatewayLimits ? reserveBytes : 0))
       throw new ActorError(
         'ACTOR_SEND_QUEUE_FULL',
         "The client's send queue is full. Wait for earlier calls, then retry.",

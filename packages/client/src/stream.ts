@@ -93,7 +93,7 @@ export function stream(
     try {
       while (!signal?.aborted) {
         const openedMs = nowMs();
-        const attempt = new StreamAttempt(session, target, payload, {
+        const attempt = new StreamAttempt(session, { ...target, resumes: resume && 1 }, payload, {
           aheadMax,
           timeoutMs: Math.max(1, deadlineMs - openedMs),
           signal: controller.signal,

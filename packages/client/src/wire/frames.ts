@@ -30,6 +30,8 @@ export interface Hello {
    * authenticates a different user.
    */
   readonly subject?: string | undefined;
+  /** The number of frames that a reconnecting client has queued. The gateway may exempt them from its rate limit. */
+  readonly backlog?: number | undefined;
 }
 
 /**

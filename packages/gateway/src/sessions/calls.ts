@@ -64,6 +64,8 @@ interface OpenCall {
   readonly exposed: ExposedMessage;
   readonly key: string;
   readonly ref: ActorRef;
+  /** True for a stream that the client opens again after a reconnect. */
+  readonly resumes?: boolean;
 }
 
 const limitErrorCodes: readonly string[] = ['ACTOR_FRAME_TOO_LARGE', 'ACTOR_SEND_QUEUE_FULL'];
@@ -154,11 +156,13 @@ export class SessionCalls implements ServingLine {
       ref = await authorizer.authorizeCall(exposed, user, key);
       if (call.isCancelled) return;
       this.#throwIfExpired(call);
-      if (this.#caller.isDisconnected && isPresenceJoin(exposed.method)) throw disconnectedError();
+      const resumes = kind === 'stream' && (fields['resumes'] === 1 || isPresenceJoin(exposed.method));
+      if (this.#caller.isDisconnected && resumes) throw disconnectedError();
       const { subject } = user;
       if (view !== undefined) return this.#readView(call, { exposed, key, ref, params: payload, subject });
       const delivery = prepareDelivery(ref, exposed.method, payload, { subject });
-      const sink = id === null ? undefined : this.#registerCall(id, call, { exposed, key, ref }, once);
+      const sink =
+        id === null ? undefined : this.#registerCall(id, call, { exposed, key, ref, resumes }, once);
       this.#send(delivery.ref, new Envelope(exposed.method, delivery.payload, undefined, sink));
     } catch (error) {
       // The client gets only the code of any other error, so the log is the only place that shows the cause.
@@ -172,14 +176,14 @@ export class SessionCalls implements ServingLine {
   }
 
   /**
-   * Ends the streams that keep the client in presence lists. The client reopens them if it reconnects.
+   * Ends the streams that the client reopens if it reconnects, so that entities and presence lists learn that it has gone.
    *
    * A lost connection may be a closed tab: a browser drops the socket right after its close frame, and the frame
-   * is lost if the gateway is writing at that moment. Waiting for the session to expire would keep that user listed.
+   * is lost if the gateway is writing at that moment. Waiting for the session to expire would report that too late.
    */
-  leavePresenceLists(): void {
-    for (const { sink, exposed } of this.#openCalls.values())
-      if (sink.kind === 'stream' && isPresenceJoin(exposed.method)) sink.breakOff(disconnectedError());
+  endResumableStreams(): void {
+    for (const { sink, resumes } of this.#openCalls.values())
+      if (sink.kind === 'stream' && resumes === true) sink.breakOff(disconnectedError());
   }
 
   /** Ends the streams that the user is no longer allowed to read. */

@@ -127,7 +127,7 @@ export class Handshake implements ConnectionListener {
     await authenticator.authenticate(authenticator.readCredentials(headers, token), (user) => {
       if (this.#isFinished) return;
       requireExpectedUser(fields, user);
-      sessions.attachConnection(connection, user, headers, resume);
+      sessions.attachConnection(connection, user, headers, resume, fields['backlog']);
       this.#isFinished = true;
     });
   }

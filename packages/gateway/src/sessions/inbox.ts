@@ -49,6 +49,8 @@ export class Inbox {
   #receivedFrameCount = 0;
   /** The number of upcoming frames on the current connection that are retransmissions. */
   #expectedRetransmissionCount = 0;
+  /** The number of upcoming calls that the client has made while it was offline. They skip the rate limit. */
+  #catchUpCallCount = 0;
   #queuedBytes = 0;
   #isProcessing = false;
 
@@ -70,7 +72,8 @@ export class Inbox {
    * Prepares for a new connection, on which the client resends all unacknowledged frames. Returns the number
    * of acknowledged frames.
    */
-  prepareForResend(): number {
+  prepareForResend(catchUpCalls: number): number {
+    this.#catchUpCallCount = catchUpCalls;
     this.#expectedRetransmissionCount = this.#receivedFrameCount - this.acknowledgedFrameCount;
     return this.acknowledgedFrameCount;
   }
@@ -148,6 +151,10 @@ export class Inbox {
     if (blocker !== undefined) {
       if (blocker !== 'other') this.#reportDelay(call, blocker);
       return false;
+    }
+    if (this.#catchUpCallCount > 0) {
+      this.#catchUpCallCount -= 1;
+      return true;
     }
     const { runtime, settings } = this.#context;
     const isExempt = this.#reader.isExemptFromCallRate(call);

@@ -8,6 +8,7 @@ import type { Connection } from '../connection.ts';
 import { randomId } from '../context.ts';
 import type { ViewsContext } from '../views/shared-views.ts';
 import { Broadcasts } from './broadcasts.ts';
+import { CatchUpAllowances } from './catch-up.ts';
 import { hashSubjectToUserId } from './identity.ts';
 import { Login } from './login.ts';
 import { Session, type SessionContext } from './session.ts';
@@ -36,12 +37,14 @@ export class Sessions {
   readonly gatewayId: string;
   readonly #context: SessionContext;
   readonly #sessionsById = new Map<string, Session>();
+  readonly #allowances: CatchUpAllowances;
   #timer: Timer | undefined;
   #isDraining = false;
 
   constructor(context: ViewsContext) {
     const [deadlines, broadcasts] = [new Deadlines(context.runtime), new Broadcasts(context)];
     this.#context = { ...context, deadlines, broadcasts, ended: (session) => this.#removeSession(session) };
+    this.#allowances = new CatchUpAllowances(context);
     this.gatewayId = randomId(context.runtime, 9);
   }
 
@@ -76,10 +79,13 @@ export class Sessions {
     user: User,
     headers: RequestHeaders,
     resume: ResumeRequest | undefined,
+    backlog: unknown,
   ): void {
     const login = new Login(user, headers, this.#context.runtime.wallMs());
     const existing = resume && this.#sessionsById.get(resume.session);
-    if (existing?.isOpen !== true) return this.#createSession(login).connect(connection, login);
+    const connect = (session: Session): void =>
+      session.connect(connection, login, this.#allowances.take(user.subject, backlog));
+    if (existing?.isOpen !== true) return connect(this.#createSession(login));
     if (existing.user.subject !== user.subject)
       throw unauthenticatedError('The session belongs to a different user.');
     // The hello frame says how many frames the client has received. If the client has already acknowledged
@@ -87,7 +93,7 @@ export class Sessions {
     // the session on a newer connection. Refuse the stale connection.
     if (!existing.sendQueue.acknowledge(resume?.seen))
       throw unavailable('This hello frame is stale: the session has continued on another connection.');
-    existing.connect(connection, login);
+    connect(existing);
   }
 
   /** Asks all clients to move to another node, and rejects new sessions from now on. */
