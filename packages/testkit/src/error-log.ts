@@ -23,8 +23,13 @@ export class ErrorLog {
 
   /** Returns a logger for one process. It ignores what the process logs once `isRunning` returns false. */
   logger(isRunning: () => boolean, bindings: object = {}): Logger {
-    return {
+    const logger: Logger = {
       ...silentLogger,
+      // A node moves the repeated failures of a handler to this level.
+      debug: (fields: object | string, message?: string) => {
+        if (typeof fields === 'object' && 'suppressedLevel' in fields)
+          logger[fields.suppressedLevel === 'error' ? 'error' : 'warn'](fields, message);
+      },
       warn: (fields: object | string, message?: string) => {
         if (!isRunning() || typeof fields === 'string' || !('err' in fields)) return;
         const line = formatLine(bindings, fields, message);
@@ -36,6 +41,7 @@ export class ErrorLog {
       },
       child: (more) => this.logger(isRunning, { ...bindings, ...more }),
     };
+    return logger;
   }
 }
 

@@ -240,6 +240,15 @@ export interface DurableDefinition<M extends Messages, S, A, L = unknown, E = ne
   /** Creates `ctx.local` at each activation, for values that are never stored: feeds, sockets and caches. */
   readonly local?: (() => L) | undefined;
   /**
+   * The fields of `ctx.local` that survive a planned move, such as in a deploy. The next instance has them before its
+   * `onStart`, if it starts within five minutes. A crash or a passivation loses them. They pass through the store, so
+   * they must be plain data that fits into one write. When a field's type changes, rename the field.
+   * @defaultValue none
+   * @example
+   * handover: ['positions']
+   */
+  readonly handover?: readonly (keyof NoInfer<L> & string)[] | undefined;
+  /**
    * Applies an event from `ctx.record`, by changing the state or returning a new one. It must be deterministic,
    * because the events are replayed when the entity is loaded.
    */

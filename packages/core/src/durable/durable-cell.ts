@@ -27,9 +27,11 @@ import type { MessageCounts } from '../kernel/counts.ts';
 import type { ChangeStager, Tenure } from '../kernel/tenure.ts';
 import { type Caller, type OutputGate, Run } from '../kernel/run.ts';
 import type { ReplyLookup } from '../kernel/transaction-store.ts';
+import { storeHandover, takeHandover } from './handover.ts';
 import type { InitialStateCheck } from './initial-state-check.ts';
 import { type GatedEntity, TransactionGate } from './output-gate.ts';
 import { plainValuesOf, ReadContext } from './read-context.ts';
+import type { TransactionContext } from './transaction-context.ts';
 import { type DurableSettings, type RunnerHost, TransactionRunner } from './transaction-runner.ts';
 import type { Transaction } from './transaction.ts';
 
@@ -41,6 +43,7 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
   readonly outputGate: OutputGate = new TransactionGate(this);
   readonly #initialStateCheck: InitialStateCheck;
   readonly #runner: TransactionRunner;
+  readonly #handover: DurableSettings['handover'];
   /** The context keeps the last state for `onStop`, but views must not show it after a deletion. */
   #isDeleted = false;
   /**
@@ -56,6 +59,7 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
     }
     super(init);
     this.#initialStateCheck = initialStateCheck;
+    this.#handover = settings.handover;
     this.#runner = new TransactionRunner(this, settings);
   }
 
@@ -179,8 +183,36 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
     const { definition } = this;
     const hook = (definition[name] as Handler).bind(definition);
     const scope = new MessageScope(this, this.runId, noSender);
-    const run = (): unknown => this.#runner.runHook(name, context, scope, (ctx) => hook(ctx, argument));
-    return this.kernel.runAs(this.getRun(), run);
+    const fields = this.#handover;
+    const callBody = (ctx: object): unknown =>
+      fields !== undefined && name === 'onStart'
+        ? takeHandover(ctx as TransactionContext, fields).then(() => hook(ctx, argument))
+        : hook(ctx, argument);
+    const run = (): unknown => this.#runner.runHook(name, context, scope, callBody);
+    const handsOver = fields !== undefined && name === 'onStop' && this.stopReason?.kind === 'moved';
+    return this.kernel.runAs(
+      this.getRun(),
+      handsOver ? () => this.#handOver(context, scope, fields).then(run) : run,
+    );
+  }
+
+  async #handOver(context: CellContext, scope: MessageScope, fields: readonly string[]): Promise<void> {
+    try {
+      await this.#runner.runHook('handover', context, scope, (ctx) => {
+        if (!this.#isDeleted) storeHandover(ctx as TransactionContext, fields);
+      });
+    } catch (err) {
+      if (this.#isDeleted || this.logIfReadOnly(err)) return;
+      const isApplicationError =
+        isActorError(err, 'ACTOR_NOT_SERIALIZABLE') || isActorError(err, 'ACTOR_STORAGE_FULL');
+      const level = isApplicationError ? 'error' : 'warn';
+      this.kernel.logFailure(
+        this.protocol.name,
+        { ...this.logFields, err },
+        'failed to hand over ctx.local',
+        level,
+      );
+    }
   }
 
   protected override streamHandlerOf(handler: Handler): Handler {

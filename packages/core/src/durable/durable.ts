@@ -26,8 +26,8 @@ const absentOptions = {
   module: 'remove it: an entity never runs in a pool',
 } as const;
 
-const durableOptions = new OptionTable<Pick<AnyDefinition, 'runAhead'>>(
-  { runAhead: { rule: rules.flag, default: true } },
+const durableOptions = new OptionTable<Pick<AnyDefinition, 'runAhead' | 'handover'>, 'handover'>(
+  { runAhead: { rule: rules.flag, default: true }, handover: { rule: rules.listOf(rules.string) } },
   { others: Object.keys(actorOptions.rows) },
 );
 
@@ -70,18 +70,22 @@ export function durable<
       readonly migrate?: (G & MigrationsTo<G, NoInfer<S>>) | undefined;
     },
 ): Entity<M, S, A> {
-  const { runAhead } = durableOptions.read(definition);
+  const { runAhead, handover } = durableOptions.read(definition as unknown as AnyDefinition);
+  if (handover !== undefined && definition.local === undefined)
+    throw optionsError([{ path: 'handover', message: 'names fields of local, which is missing' }]);
   rejectAbsentOptions(definition);
-  const { runAhead: _, ...shared } = definition as unknown as AnyDefinition;
+  const { runAhead: _, handover: __, ...shared } = definition as unknown as AnyDefinition;
   const checked = actor<M, S, A>(protocol, shared as never).definition;
   const { state: create, apply } = shared;
   const initialState = new InitialStateCheck();
   const state = create && ((args: A) => initialState.check(create(args)));
-  const settings = { runAhead, apply };
+  const settings = { runAhead, apply, handover };
   const created = {
     protocol,
     definition: {
       ...checked,
+      // The cell hands over within these hooks, and calls a hook only if it is defined.
+      ...(handover && ({ onStart: shared.onStart ?? noHook, onStop: shared.onStop ?? noHook } as object)),
       supervise: resume(),
       state: state && ((args: A) => toState(state(args)) as S),
       apply:
@@ -95,6 +99,8 @@ export function durable<
   } as const;
   return created;
 }
+
+const noHook = (): void => {};
 
 function rejectAbsentOptions(definition: object): void {
   const issues = Object.entries(absentOptions)

@@ -255,7 +255,11 @@ export class TransactionContext
     const { kernel } = this.#host;
     const caller = this.#host.createCaller();
     const logFailure = (error: unknown): void =>
-      this.log.warn({ err: error }, 'a function that runs after the commit failed');
+      kernel.logFailure(
+        this.#host.protocol.name,
+        { ...this.#host.logFields, err: error },
+        'a function that runs after the commit failed',
+      );
     return () => {
       const before = kernel.currentCaller;
       kernel.currentCaller = caller;
