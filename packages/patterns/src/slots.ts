@@ -33,7 +33,7 @@ export interface SlotLimits {
 }
 
 /** One call of `hold`. */
-export interface Ticket {
+interface Ticket {
   readonly id: string;
   readonly tenant: string;
   readonly workflow: string;

@@ -10,7 +10,7 @@ const hostWith = (usage: typeof Usage) =>
     const meters = manyEntities(cluster, device, { index, totals: { usage } });
     return {
       meters,
-      meter: meters.get('m').ask,
+      meter: meters.get('m').as(meters.protocol).ask,
       plain: cluster.entities(device.protocol),
       recounts: callEveryMatch(cluster, meters, { name: 'recount', call: 'recount' }),
       totals: (tenant: string) => live(meters.totals.usage.get(tenant)).totals().get(),
