@@ -79,9 +79,9 @@ async function collect(model: Model, params: CallOptions, step: RunStepContext, 
     pushMerged(parts, part);
     observer?.add(part);
   }
-  // Providers report a stream that was cut off as `other`, without a reason of their own.
+  // Providers report a stream that was cut off as `interrupted`, or as `other` without a reason of their own.
   const { unified = 'other', raw } = parts.find((part) => part.type === 'finish')?.finishReason ?? {};
-  if (unified === 'error' || (unified === 'other' && raw === undefined))
+  if (unified === 'error' || unified === 'interrupted' || (unified === 'other' && raw === undefined))
     throw new Error(`The model's stream ended early, with the reason "${raw ?? unified}".`);
   await observer?.end();
   return parts;

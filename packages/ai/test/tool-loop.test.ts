@@ -66,6 +66,10 @@ test.each(['generateText', 'streamText'])(
 
 test.each<[string, (parts: ModelPart[]) => ModelPart[]]>([
   ['has an error', (parts) => parts.with(-1, { type: 'error', error: new Error('overloaded') })],
+  [
+    'is interrupted',
+    (parts) => parts.map((part) => ({ ...part, finishReason: { unified: 'interrupted', raw: undefined } })),
+  ],
   ['is cut off', (parts) => parts.slice(0, -1)],
   [
     'ends without a reason',
