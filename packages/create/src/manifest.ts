@@ -69,14 +69,14 @@ export function buildManifest(
     // tarball of a package only if the package is listed here.
     dependencies: ranges(
       ...['@actor/client', '@actor/cluster', '@actor/core', '@actor/gateway', '@actor/ops'],
-      ...['@actor/postgres', '@actor/raft', '@actor/serve', '@actor/transport-memory'],
+      ...['@actor/postgres', '@actor/serve', '@actor/transport-memory'],
       ...['@actor/transport-tcp', '@actor/workflow', '@hono/node-server', 'hono', 'jose', 'zod'],
-      ...(postgres ? ['pg'] : ['@actor/discovery-static', '@actor/storage-lmdb']),
+      ...(postgres ? ['pg'] : ['@actor/discovery-static', '@actor/raft', '@actor/storage-lmdb']),
     ),
     devDependencies: ranges(
       '@actor/create', // contains the manual
       ...['@actor/testkit', '@types/node', '@types/ws', 'tsx', 'typescript', 'ws'],
-      ...(postgres ? ['@types/pg'] : []),
+      ...(postgres ? ['@actor/raft', '@types/pg'] : []), // the testkit simulates its cluster on Raft
       ...(web ? ['esbuild'] : []),
     ),
     engines: { node: '>=20.19' },
