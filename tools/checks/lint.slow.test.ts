@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { folderImports } from '../../oxlint.config.mjs';
+import { folderImports } from './folder-imports.mjs';
 import { allowed, plugin, violations } from './lint-cases.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -40,7 +40,9 @@ describe('the linter', () => {
 
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'actor-lint-'));
-    copyFileSync(join(root, config), join(folder, config));
+    mkdirSync(join(folder, 'tools/checks'), { recursive: true });
+    for (const file of [config, 'tools/checks/folder-imports.mjs'])
+      copyFileSync(join(root, file), join(folder, file));
     symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
     write(
       'tsconfig.json',

@@ -28,7 +28,7 @@ export const outline = (message: UIMessage | undefined) =>
     'text' in part ? part.text : 'toolCallId' in part ? part.state : [],
   );
 
-export class Tab extends AbstractChat<UIMessage> {
+class Tab extends AbstractChat<UIMessage> {
   /** Every state of an answer that a stream has shown. */
   readonly frames: string[][] = [];
 

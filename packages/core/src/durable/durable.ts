@@ -85,7 +85,8 @@ export function durable<
     definition: {
       ...checked,
       // The cell hands over within these hooks, and calls a hook only if it is defined.
-      ...(handover && ({ onStart: shared.onStart ?? noHook, onStop: shared.onStop ?? noHook } as object)),
+      ...(handover && !shared.onStart && { onStart: noHook }),
+      ...(handover && !shared.onStop && { onStop: noHook }),
       supervise: resume(),
       state: state && ((args: A) => toState(state(args)) as S),
       apply:
