@@ -63,7 +63,7 @@ export interface Chats extends FindableEntities<Protocol<ChatMessages>> {
 export interface DurableChat<D> extends Protocol<ChatMessages> {
   /**
    * Hosts the chats on this node.
-   * @param options - The options of the runs. Here, `stepsMax` is 1,000, `deployGapMs` 0, and `keepMs` ten minutes.
+   * @param options - The options of the runs. Here, `stepsMax` is 1,000, and `keepMs` ten minutes.
    */
   host(cluster: ClusterManager, deps: D, options?: AppWorkflowsOptions): Chats;
   /** Checks whether this code can continue the run of an answer. */
@@ -114,7 +114,7 @@ export function chat<D = void>(
     const feeds = Feed.host(cluster, hosting);
     cluster.entities(chatEntity(Chat), { ...hosting, args: () => ({ feeds, Turn, keepMs }) });
     const chats = cluster.entities<Protocol<ChatMessages>>(Chat);
-    const defaults = { stepsMax: 1_000, deployGapMs: 0, keepMs: 600_000 };
+    const defaults = { stepsMax: 1_000, keepMs: 600_000 };
     return {
       ...chats,
       runs: workflows(cluster, workflowOf(deps, cluster.system.runtime, resultMaxBytes), {
