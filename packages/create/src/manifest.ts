@@ -69,7 +69,7 @@ export function buildManifest(
     // tarball of a package only if the package is listed here.
     dependencies: ranges(
       ...['@actor/client', '@actor/cluster', '@actor/core', '@actor/gateway', '@actor/ops'],
-      ...['@actor/postgres', '@actor/serve', '@actor/transport-memory'],
+      ...['@actor/patterns', '@actor/postgres', '@actor/serve', '@actor/transport-memory'],
       ...['@actor/transport-tcp', '@actor/workflow', '@hono/node-server', 'hono', 'jose', 'zod'],
       ...(postgres ? ['pg'] : ['@actor/discovery-static', '@actor/raft', '@actor/storage-lmdb']),
     ),

@@ -230,7 +230,7 @@ describe.each(variants.map((flags) => [flags]))('a project generated with %j', (
       expect(read(range.slice('file:'.length))).toBe(short);
       for (const dependency of Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies }))
         if (dependency.startsWith('@actor/') && !manifest.peerDependenciesMeta?.[dependency]?.optional)
-          expect(dependencies).toHaveProperty([dependency]);
+          expect(name in dependencies ? dependencies : overrides).toHaveProperty([dependency]);
     }
   });
 });
