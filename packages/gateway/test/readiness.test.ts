@@ -48,7 +48,7 @@ test('a client that is relayed through a node that becomes unready reconnects el
   world.internet.only = 'b';
   fail('a');
   await world.pass(7_500);
-  expect([world.wire.gateway?.nodeId, world.controls.signals.length]).toEqual(['b', 1]);
+  expect([world.wire.gateway?.nodeId, world.sessionCount]).toEqual(['b', 1]);
 });
 
 test('short readiness outages do not move any client', async () => {

@@ -142,7 +142,7 @@ describe('node failures and shutdowns', () => {
       await world.settle(reliable(lobby).tell.post('hi'));
       await world.pass(30_000);
       expect(lines.values).toMatchObject([{ text: 'hi' }]);
-      expect(world.controls.signals).toHaveLength(lost === 'b' ? 2 : 1);
+      expect(world.sessionCount).toBe(lost === 'b' ? 2 : 1);
       if (lost === 'b') expect(world.service('c').inspect()['relayed']).toBe(0);
     },
   );

@@ -92,6 +92,12 @@ export class World {
     return this.internet.wires.at(-1) as SimulatedSocket;
   }
 
+  /** The number of different sessions to which clients were welcomed. */
+  get sessionCount(): number {
+    const frames = this.internet.wires.flatMap(({ down }) => down.map((text) => JSON.parse(text) as Frame));
+    return new Set(frames.flatMap((frame) => frame['welcome'] ?? [])).size;
+  }
+
   get texts(): string[] {
     return this.controls.lines.map(({ text }) => text);
   }
