@@ -44,6 +44,7 @@ export class TransactionContext
   readonly #host: TransactionHost;
   readonly #context: CellContext;
   readonly #transaction: Transaction;
+  #deferredCount = 0;
 
   static {
     bindOnRead(this, [
@@ -254,9 +255,11 @@ export class TransactionContext
   ): () => void {
     const { kernel } = this.#host;
     const caller = this.#host.createCaller();
+    // The first functions of a transaction are throttled separately, so that one failure doesn't hide another.
+    const position = Math.min(++this.#deferredCount, 4);
     const logFailure = (error: unknown): void =>
       kernel.logFailure(
-        this.#host.protocol.name,
+        `${this.#host.protocol.name} ${position}`,
         { ...this.#host.logFields, err: error },
         'a function that runs after the commit failed',
       );
