@@ -83,7 +83,7 @@ const callEveryMatchOptions: OptionTable<CallEveryMatchOptions, 'undo'> = new Op
 
 /** The input of a bulk call: a query of the fields `F`, and the payload of the ask. */
 export type BulkInput<F, P> = { readonly where: Where<F> } & (undefined extends P
-  ? { readonly payload?: P }
+  ? { readonly payload?: P | undefined }
   : { readonly payload: P });
 
 /** The messages of the workflow of a bulk call. */
