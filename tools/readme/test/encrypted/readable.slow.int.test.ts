@@ -139,13 +139,15 @@ describe.each([
       const db = postgres({ connectionString, schema: 'clinic' });
       return { consensus: db.consensus, store: wrap(db.state) };
     });
-    const pool = new pg.Pool({ connectionString });
-    onTestFinished(() => pool.end());
+    // A pool's end() resolves before its connections have closed, so stopping the server would break them.
+    const client = new pg.Client({ connectionString });
+    await client.connect();
+    onTestFinished(() => client.end());
     const select = async (sql: string) =>
-      (await pool.query<{ text: string }>(sql)).rows.map(({ text }) => text);
+      (await client.query<{ text: string }>(sql)).rows.map(({ text }) => text);
     const tables = await select("select tablename as text from pg_tables where schemaname = 'clinic'");
-    const rows = await Promise.all(
-      tables.map((name) => select(`select t::text as text from clinic."${name}" t`)),
+    const rows = await select(
+      tables.map((name) => `select t::text as text from clinic."${name}" t`).join(' union all '),
     );
     const dump = rows
       .join()
