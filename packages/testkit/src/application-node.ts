@@ -27,6 +27,12 @@ export interface Environment {
   readonly onSendAfterExit: (nodeName: string) => void;
 }
 
+/** The options with which a node runs a `host` of the testkit itself, such as maintenance mode for a rehearsal's import. */
+export const configByHost: WeakMap<
+  object,
+  Pick<ClusterConfig, 'logger' | 'maintenance' | 'startPaused'>
+> = new WeakMap();
+
 /** An idle cluster spends its time on heartbeats and lease renewals, so the test makes them less frequent. */
 const timing = {
   heartbeatIntervalMs: 2_000,
@@ -119,6 +125,7 @@ export class ApplicationNode {
             hasContext: () => false,
           },
         ],
+        ...configByHost.get(this.release.host),
       });
       this.#process = { cluster, run };
       const connection = store.connect(undefined, () => {});
