@@ -51,6 +51,7 @@ interface AuthOptions {
    * instead of `token` and `authenticate`.
    */
   readonly key?: string | undefined;
+  readonly accessAdvice?: string | undefined;
   /** True if the node was started in maintenance mode, which lets the token move data. */
   readonly isInMaintenance?: boolean | undefined;
 }
@@ -121,7 +122,7 @@ export class AccessControl {
     if (backupUser.may.includes(permission) && secretsMatch(this.#auth.backupToken?.trim(), token))
       return backupUser;
     if (secretsMatch(this.#auth.metricsToken?.trim(), token)) return checkMetricsUser(route);
-    if (!this.requiresAuthentication) return authorizeLocalRequest(headers, permission, this.#auth.key);
+    if (!this.requiresAuthentication) return authorizeLocalRequest(headers, permission, this.#auth);
     const { authenticate } = this.#auth;
     const site = classifyOrigin(headers);
     // Browsers send no `Origin` header with a same-origin GET request, so the origin of a legitimate request
@@ -208,13 +209,13 @@ const unauthenticatedReason = (headers: IncomingHttpHeaders): Denial['reason'] =
 function authorizeLocalRequest(
   headers: IncomingHttpHeaders,
   permission: AdminRight,
-  key: string | undefined,
+  { key, accessAdvice }: AuthOptions,
 ): AdminUser | Denial {
   if (permission === 'change')
     return denyAccess(
       403,
       'missing permission',
-      'Changes are disabled on this endpoint. Pass a `token` to admin() to enable them.',
+      `Changes are disabled on this endpoint. ${(key === undefined && accessAdvice) || 'Pass a `token` to admin() to enable them.'}`,
     );
   if (!localHostPattern.test(headers.host ?? ''))
     return denyAccess(403, 'foreign host', 'This endpoint only accepts requests for localhost or 127.0.0.1.');
@@ -224,12 +225,12 @@ function authorizeLocalRequest(
     ? denyAccess(
         403,
         'missing permission',
-        `The "${permission}" permission is not available on this endpoint. Run the application with "actor-ops dev", or pass \`authenticate\` to admin().`,
+        `The "${permission}" permission is not available on this endpoint. ${accessAdvice ?? 'Run the application with "actor-ops dev", or pass `authenticate` to admin().'}`,
       )
     : denyAccess(
         401,
         unauthenticatedReason(headers),
-        'Open the link that "actor-ops dev" printed. It contains the console key.',
+        accessAdvice ?? 'Open the link that "actor-ops dev" printed. It contains the console key.',
       );
 }
 

@@ -70,6 +70,11 @@ export interface AdminOptions {
    * admin({ authenticate: ({ cookies }) => isAnn(cookies['session']) && { subject: 'ann', may: ['see', 'change'] } });
    */
   readonly authenticate?: Authenticate<AdminUser> | undefined;
+  /**
+   * What to tell an operator who is denied because the endpoint has neither `token` nor `authenticate`, such as which
+   * variable your application reads. By default, the message names these options.
+   */
+  readonly accessAdvice?: string | undefined;
 }
 
 /** The methods of a node that the admin endpoint uses. `ClusterManager` implements them. */
@@ -112,7 +117,7 @@ const tokenRule: OptionRule = (value, show) =>
 
 const adminOptions: OptionTable<
   AdminOptions,
-  'metrics' | 'token' | 'backupToken' | 'metricsToken' | 'authenticate'
+  'metrics' | 'token' | 'backupToken' | 'metricsToken' | 'authenticate' | 'accessAdvice'
 > = new OptionTable(
   {
     host: { rule: rules.string, default: '127.0.0.1' },
@@ -122,6 +127,7 @@ const adminOptions: OptionTable<
     backupToken: { rule: tokenRule, secret: true },
     metricsToken: { rule: tokenRule, secret: true },
     authenticate: { rule: rules.callable },
+    accessAdvice: { rule: rules.string },
   },
   {
     together: ({ host, token, backupToken, metricsToken, authenticate }) => ({

@@ -71,7 +71,7 @@ test('a call and a start need the call permission, and are audited without their
 
 test.each([
   ['add', '5\n'],
-  ['bump', 'meter/a has handled "bump".\n'],
+  ['bump', 'meter/a has handled "bump", or ignored it if this key was used before.\n'],
 ])(
   'a call of %s whose response was lost takes effect once if it is repeated as advised',
   async (name, out) => {
@@ -117,6 +117,8 @@ test('a mistake in a command names its cause, and changes nothing', async () => 
   await command('entities call meter a add 1 --key=k');
   for (const [line, code, cause] of [
     ['entities', 2, 'Usage'],
+    ['entities show meter', 2, 'Usage'],
+    ['entities show metre a', 3, 'hosts the entity type "metre"'],
     ['entities call meter  add 1', 2, 'Usage'],
     ['entities call metre a add 1', 3, 'hosts the entity type "metre"'],
     ['entities call meter a ad 1', 2, 'It has add, bump'],

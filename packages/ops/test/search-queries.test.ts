@@ -15,6 +15,7 @@ test.each([
   ['a..b', ['a..b']],
   [day, [{ $date: day }, day]],
   [`${day}..`, [{ from: { $date: day } }, `${day}..`]],
+  ['2026-02-30', ['2026-02-30']],
   ['2026-13-45', ['2026-13-45']],
 ])('the input %s is searched for as each of %j', (text, conditions) => {
   const expected = conditions.map((field) => expect.objectContaining({ where: { field } }));

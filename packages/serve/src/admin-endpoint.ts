@@ -27,6 +27,8 @@ export function createAdminEndpoint(metrics: Metrics, overrides: AdminOptions): 
     metrics: metrics instanceof PrometheusMetrics ? metrics : undefined,
     metricsToken,
     authenticate: token === undefined ? undefined : acceptToken(token),
+    accessAdvice:
+      'Set ADMIN_TOKEN in .env, and restart the node. The console of "npx @actor/serve dev" shows data without a token.',
   };
   return admin(withOverrides(settings, overrides));
 }

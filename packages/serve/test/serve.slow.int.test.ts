@@ -59,3 +59,20 @@ test('a second process on the same HTTP port fails before its node starts, even 
   expect(output).not.toContain('"running"');
   expect(await get('/add')).toBe('200 1');
 });
+
+test("the command's help and errors name only the commands and settings of serve", async () => {
+  const { start, run } = await createProject();
+  async function outputOf(line: string): Promise<string> {
+    const { output } = await run(cliFile, {}, ...line.split(' '));
+    expect(output).not.toMatch(/admin\(\)|actor-ops|ACTOR_OPS/);
+    return output;
+  }
+  expect((await outputOf('--help')).match(/serve dev /g)).toHaveLength(1);
+  expect(await outputOf('status')).toContain('refused the connection');
+  for (const variables of [{ NODE_ENV: 'development' }, standalone]) {
+    const node = await start(variables);
+    for (const line of ['entities show counter ada', 'upgrade', 'backup file --token=wrong'])
+      expect(await outputOf(line)).toContain('ADMIN_TOKEN');
+    await node.end();
+  }
+});

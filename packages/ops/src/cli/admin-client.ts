@@ -14,6 +14,7 @@ import type {
 import { isError, messageOf } from '@actor/core/plugin';
 import type { Snapshot } from '../page/snapshot.ts';
 import type { Command } from './arguments.ts';
+import { describeLauncher } from './launcher.ts';
 import { exitCode, CliError } from './shell.ts';
 
 /**
@@ -29,10 +30,10 @@ const cancelTimeoutMs = 2_000;
 export class RejectedRequest extends CliError {}
 
 export class AdminClient {
-  readonly #command: Pick<Command, 'url' | 'token'>;
+  readonly #command: Pick<Command, 'url' | 'token' | 'wrapper'>;
   readonly #signal: AbortSignal;
 
-  constructor(command: Pick<Command, 'url' | 'token'>, signal: AbortSignal) {
+  constructor(command: Pick<Command, 'url' | 'token' | 'wrapper'>, signal: AbortSignal) {
     this.#command = command;
     this.#signal = signal;
   }
@@ -143,7 +144,8 @@ export class AdminClient {
     } finally {
       clearTimeout(timer);
     }
-    if (response.status !== 401 && response.status !== 403)
+    const isDenied = response.status === 401 || response.status === 403;
+    if (!isDenied || describeLauncher(this.#command.wrapper).isServe)
       throw this.#toStatusError(response.status, refusal);
     throw this.#createError(
       'denied the backup. Set the backupToken option of admin(), and pass that token with --token or ACTOR_OPS_TOKEN',
@@ -222,11 +224,12 @@ export class AdminClient {
   }
 
   #toStatusError(status: number, body: string, json?: object): CliError {
+    const { isServe, tokenVariable } = describeLauncher(this.#command.wrapper);
     if (status === 401)
       return this.#createError(
         this.#command.token === undefined
-          ? 'requires a token. Pass --token or set ACTOR_OPS_TOKEN'
-          : 'rejected the token. Use the token that this node passes to admin()',
+          ? `requires a token. Pass --token or set ${tokenVariable}`
+          : `rejected the token. Use ${isServe ? "this node's ADMIN_TOKEN" : 'the token that this node passes to admin()'}`,
       );
     if (status === 404 || status === 405)
       return this.#createError('is not an @actor/ops admin endpoint, or is too old for this command');
@@ -257,7 +260,7 @@ function parseResponse<T>(text: string, arrayField: keyof T & string): T | undef
 
 const networkErrorMessages: Readonly<Record<string, string>> = {
   ECONNREFUSED:
-    'refused the connection. Check that the node is running and opens admin(), or try another node with --url',
+    'refused the connection. Check that the node is running and that this is its admin port, or try another node with --url',
   ENOTFOUND: 'has an unknown host name. Check --url',
   EAI_AGAIN: "has a host name that can't be resolved right now. Check --url and the network",
   ECONNRESET: 'closed the connection. The node may be stopping, or the endpoint may require https',

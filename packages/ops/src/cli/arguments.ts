@@ -1,8 +1,9 @@
 // Parses and validates the command-line arguments. Each usage error shows the correct form.
 
+import type { ConsoleEntity } from '@actor/cluster';
 import { messageOf } from '@actor/core/plugin';
 import { parseArgs } from 'node:util';
-import { type CallCommand, readCallCommand } from './call-arguments.ts';
+import { type CallCommand, readEntitiesCommand } from './call-arguments.ts';
 import { listOptions, rejectUnsupportedOptions } from './list-arguments.ts';
 import { type DeadLetterCommand, readDeadLetterCommand } from './outbox-arguments.ts';
 import { parseSettingChanges } from './setting-arguments.ts';
@@ -45,6 +46,10 @@ export interface Command {
   readonly deadLetters?: DeadLetterCommand | undefined;
   /** The operands of `entities call`. */
   readonly call?: CallCommand | undefined;
+  /** The operands of `entities show`. */
+  readonly entity?: ConsoleEntity | undefined;
+  /** The command with which the user starts the CLI, if another program wraps it. */
+  readonly wrapper?: string | undefined;
   /** The file and the options of `export` or `import`. */
   readonly transfer?: TransferCommand | undefined;
   readonly url: URL;
@@ -95,8 +100,8 @@ export function readArguments(args: readonly string[], env: Shell['env']): Comma
   const run = commandName === 'workflows' && rest.length > 0 ? readRunCommand(rest, values) : undefined;
   const deadLetters =
     commandName === 'outbox' && rest.length > 0 ? readDeadLetterCommand(rest, values) : undefined;
-  const call = commandName === 'entities' ? readCallCommand(rest, values) : undefined;
-  const subcommand = (run && { run }) ?? (call && { call }) ?? (deadLetters && { deadLetters });
+  const entities = commandName === 'entities' ? readEntitiesCommand(rest, values) : undefined;
+  const subcommand = (run && { run }) ?? entities ?? (deadLetters && { deadLetters });
   if (subcommand === undefined) rejectUnsupportedOptions(values, commandName, ['dry-run']);
   // `--dry-run` is also an option of `import`. A subcommand has already checked whether it supports it.
   const { 'dry-run': _, ...otherValues } = values;
@@ -106,6 +111,7 @@ export function readArguments(args: readonly string[], env: Shell['env']): Comma
   return {
     name: commandName,
     ...operands,
+    wrapper: env['ACTOR_OPS_COMMAND'],
     isJson: values.json === true,
     url: readUrl(values.url ?? (env['ACTOR_OPS_URL'] || 'http://127.0.0.1:9464')),
     token: readToken(values.token ?? (env['ACTOR_OPS_TOKEN'] || undefined)),

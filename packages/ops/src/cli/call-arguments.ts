@@ -1,4 +1,4 @@
-// Parses the operands and options of `entities call` and `workflows start`.
+// Parses the operands and options of `entities` and `workflows start`.
 
 import type { ConsoleEntity } from '@actor/cluster';
 import { messageOf } from '@actor/core/plugin';
@@ -21,12 +21,24 @@ const keyMaxChars = 256;
 const quotingAdvice = `Put the JSON in single quotes, as in '{"limit": 16}' or '"text"'.`;
 
 /** @throws {@link CliError} for a usage error. */
-export function readCallCommand(
-  [action, kind, id, message, json, ...surplus]: readonly string[],
+export function readEntitiesCommand(
+  [action, ...operands]: readonly string[],
+  values: OptionValues,
+): { readonly call: CallCommand } | { readonly entity: ConsoleEntity } {
+  if (action === 'call') return { call: readCallCommand(operands, values) };
+  const [kind, id, ...surplus] = operands;
+  if (action !== 'show' || !kind || !id || surplus.length > 0)
+    throw usageError('Usage: "entities show TYPE ID", or "entities call TYPE ID MESSAGE [JSON]".');
+  rejectUnsupportedOptions(values, 'entities show', []);
+  return { entity: { kind, id } };
+}
+
+function readCallCommand(
+  [kind, id, message, json, ...surplus]: readonly string[],
   values: OptionValues,
 ): CallCommand {
   // An empty operand usually comes from an unset shell variable.
-  if (action !== 'call' || !kind || !id || !message || surplus.length > 0)
+  if (!kind || !id || !message || surplus.length > 0)
     throw usageError(`Usage: "entities call TYPE ID MESSAGE [JSON]". ${quotingAdvice}`);
   rejectUnsupportedOptions(values, 'entities call', ['key']);
   const { key } = values;

@@ -54,8 +54,14 @@ export async function callEntity(
   if (outcome.kind === 'streamed' && !outcome.isOver)
     shell.printError(`Stopped reading the stream after ${pluralize(outcome.values.length, 'value')}.\n`);
   const reply = replyOf(outcome);
-  const text = reply === undefined ? `${kind}/${id} has handled "${message}".` : JSON.stringify(reply);
-  shell.print(`${isJson ? JSON.stringify({ reply, key }) : sanitizeText(text)}\n`);
+  // The receiver of a tell doesn't compare payloads, and doesn't report a repeat.
+  const mayBeDuplicate = givenKey !== undefined && method.kind === 'tell' ? true : undefined;
+  const caveat = mayBeDuplicate ? ', or ignored it if this key was used before' : '';
+  const text =
+    reply === undefined
+      ? sanitizeText(`${kind}/${id} has handled "${message}"${caveat}.`)
+      : JSON.stringify(reply);
+  shell.print(`${isJson ? JSON.stringify({ reply, key, mayBeDuplicate }) : text}\n`);
   return exitCode.ok;
 }
 

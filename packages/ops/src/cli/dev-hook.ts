@@ -15,7 +15,11 @@ function attachWebConsoleToNodes(key: string, port: number): void {
   subscribe('actor:node:start', (message) => {
     const { node } = message as { readonly node: ClusterManager };
     shutdown.addNode(node);
-    const endpoint = new Admin({ port }, { key });
+    const wrapper = process.env['ACTOR_OPS_COMMAND'];
+    const accessAdvice = wrapper
+      ? `Open the link that "${wrapper} dev" printed. It contains the console key.`
+      : undefined;
+    const endpoint = new Admin({ port, accessAdvice }, { key });
     node.open(endpoint).then(
       () => process.stderr.write(`Console for ${node.system.name}: ${endpoint.url}/#key=${key}\n`),
       // Ignore a failure to open the console, because the node has already logged it.

@@ -1,6 +1,15 @@
 // The text of `--help`.
 
-const help = `Inspect and manage a cluster through the admin endpoint of any of its nodes.
+import { describeLauncher, type Launcher } from './launcher.ts';
+
+const devHelp = `  npx @actor/ops dev [--port 9800] FILE    run FILE with a console for each node, and restart it
+                                           on changes; Node options go before FILE
+`;
+
+const helpFor = ({
+  isServe,
+  tokenVariable,
+}: Launcher): string => `Inspect and manage a cluster through the admin endpoint of any of its nodes.
 
   npx @actor/ops status        show problems, nodes and their components
   npx @actor/ops top           show live activity, refreshed every two seconds (q quits)
@@ -13,6 +22,7 @@ const help = `Inspect and manage a cluster through the admin endpoint of any of 
   npx @actor/ops workflows start WORKFLOW ID [JSON]     start a run, unless ID has one
   npx @actor/ops workflows retry WORKFLOW ID            retry a stuck run
   npx @actor/ops workflows cancel WORKFLOW ID [REASON]  cancel a run
+  npx @actor/ops entities show TYPE ID                  show its state, owner, reminders and messages
   npx @actor/ops entities call TYPE ID MESSAGE [JSON]   send one message, and print the reply
   npx @actor/ops outbox        count waiting outbox messages and dead letters in each store
   npx @actor/ops outbox dead-letters STORE   list dead letters, oldest first
@@ -28,22 +38,22 @@ const help = `Inspect and manage a cluster through the admin endpoint of any of 
   npx @actor/ops resume                    start the reminders and workflows of a paused cluster
   npx @actor/ops export FILE               write all stored data to FILE, as JSON Lines
   npx @actor/ops import FILE               check FILE, and write it to the cluster's stores
-  npx @actor/ops dev [--port 9800] FILE    run FILE with a console for each node, and restart it
-                                           on changes; Node options go before FILE
-
+${isServe ? '' : devHelp}
 Pass secrets and certificates as files: transport.secret=@new.txt,@old.txt
 
 Options:
 
-  --url URL          the admin endpoint (default: ACTOR_OPS_URL or http://127.0.0.1:9464)
-  --token TOKEN      the admin token (default: ACTOR_OPS_TOKEN); required for every change
+  --url URL          the admin endpoint (default: ${isServe ? 'ADMIN_PORT on this machine' : 'ACTOR_OPS_URL or http://127.0.0.1:9464'})
+  --token TOKEN      the admin token (default: ${tokenVariable}); required for every change
   --json             print JSON; top and watch print one line per update
   --interval-ms MS   the polling interval; status polls twice (default: 2000)
   --drain-ms MS      leave: how long to keep serving while not ready (default: 5000)
   --deadline-ms MS   leave: how long leaving may take after the drain (default: 20000)
                      set-cluster, upgrade, resume: how long to wait for all nodes
                      backup: how long the node may take to capture its state
+`;
 
+const subcommandHelp = `
 Options for workflows, entities and outbox:
 
   --all              retry, cancel: act on all that match the filter instead of one ID
@@ -52,7 +62,8 @@ Options for workflows, entities and outbox:
   --yes              confirm --all without prompting
   --limit N          the size of a page (default: 50 runs or 20 dead letters)
   --after CURSOR     continue a list from this cursor
-  --key KEY          call: the idempotency key, to repeat a call safely (default: a new key)
+  --key KEY          call: the idempotency key, to repeat a call safely; use a new one for each
+                     new call (default: a random key; npx may require the option)
   --label LABEL      start: the run's label
   --reason REASON    cancel: the reason to store with each run
   --allow-steps-after-failure
@@ -100,5 +111,7 @@ Exit codes:
 `;
 
 /** @param command - How the user starts the CLI, if an application's script wraps it. */
-export const formatHelp = (command: string | undefined): string =>
-  command ? help.replaceAll('npx @actor/ops', () => command.padEnd('npx @actor/ops'.length)) : help;
+export function formatHelp(command: string | undefined): string {
+  const help = helpFor(describeLauncher(command)) + subcommandHelp;
+  return command ? help.replaceAll('npx @actor/ops', () => command.padEnd('npx @actor/ops'.length)) : help;
+}

@@ -5,15 +5,18 @@ import { runBackup, runResume } from './backup.ts';
 import { callEntity } from './calls.ts';
 import { dev } from './dev.ts';
 import { AdminClient } from './admin-client.ts';
+import { withFailureMessages } from './failure-messages.ts';
 import { formatHelp } from './help.ts';
+import { withWrapper } from './launcher.ts';
 import { type WatchEvent, diffReports } from './watch-events.ts';
 import { runOutboxCommand } from './outbox.ts';
 import { pollReports } from './poll.ts';
 import type { ClusterReport } from '../page/report.ts';
 import { exitCode, CliError, type Screen, type Shell } from './shell.ts';
+import { showEntity } from './show-entity.ts';
 import { formatStatus, formatStatusJson } from './status.ts';
 import { raftNodesPanel, shardsPanel, shardRows } from './tables.ts';
-import { colourize, plainOutputFormat, formatPanelLines, sanitizeText } from './text.ts';
+import { colourize, escapeHighControls, plainOutputFormat, formatPanelLines, sanitizeText } from './text.ts';
 import { formatTopLines } from './top.ts';
 import { runExport } from './transfer/export-command.ts';
 import { runImport } from './transfer/import-command.ts';
@@ -22,31 +25,42 @@ import { runWorkflowsCommand } from './workflows.ts';
 import { raftGroups } from '../page/raft-groups.ts';
 
 export async function run(args: readonly string[], shell: Shell): Promise<number> {
+  const wrapper = shell.env['ACTOR_OPS_COMMAND'];
   if (args.length === 0) {
-    shell.printError(formatHelp(shell.env['ACTOR_OPS_COMMAND']));
+    shell.printError(formatHelp(wrapper));
     return exitCode.usageError;
   }
   try {
     // The arguments after `dev` belong to Node and to the application, so they are not parsed here.
     if (args[0] === 'dev' && args[1] !== '--help') return await dev(args.slice(1), shell);
     const command = readArguments(args, shell.env);
-    if (command !== undefined) return await execute(command, shell);
-    shell.print(formatHelp(shell.env['ACTOR_OPS_COMMAND']));
+    if (command !== undefined) return await execute(command, withEscapedOutput(shell));
+    shell.print(formatHelp(wrapper));
     return exitCode.ok;
   } catch (error) {
     // An interrupted command must not look like a success.
     if (shell.signal.aborted) return exitCode.interrupted;
     if (!(error instanceof CliError)) throw error;
-    shell.printError(`${sanitizeText(error.message)}\n`);
+    shell.printError(`${sanitizeText(withWrapper(error.message, wrapper))}\n`);
     return error.exitCode;
   }
 }
 
+/** Escapes all output in one place, so that no command can forget to. */
+const withEscapedOutput = (shell: Shell): Shell => ({
+  env: shell.env,
+  screen: shell.screen,
+  signal: shell.signal,
+  confirm: shell.confirm?.bind(shell),
+  print: (text) => shell.print(escapeHighControls(text)),
+  printError: (text) => shell.printError(text.split('\n').map(sanitizeText).join('\n')),
+});
+
 async function execute(command: Command, shell: Shell): Promise<number> {
   if (command.name === 'top') return runTop(command, shell);
   if (command.name === 'watch') return runWatch(command, shell);
-  if (command.name === 'status') return printStatus(command, shell);
   const endpoint = new AdminClient(command, shell.signal);
+  if (command.name === 'status') return printStatus(command, endpoint, shell);
   if (command.name === 'leave') return runLeave(command, endpoint, shell);
   if (command.name === 'set') return runSet(command, endpoint, shell);
   if (command.name === 'set-cluster') return runSetCluster(command, endpoint, shell);
@@ -60,6 +74,7 @@ async function execute(command: Command, shell: Shell): Promise<number> {
   if (command.name === 'backup') return runBackup(command, endpoint, shell);
   if (command.name === 'resume') return runResume(command, endpoint, shell);
   if (command.name === 'workflows') return runWorkflowsCommand(command, endpoint, shell);
+  if (command.entity !== undefined) return showEntity(command.entity, command.isJson, endpoint, shell);
   if (command.call !== undefined) return callEntity(command.call, command.isJson, endpoint, shell);
   if (command.name === 'outbox') return runOutboxCommand(command, endpoint, shell);
   const snapshot = await endpoint.fetchSnapshot();
@@ -74,8 +89,8 @@ async function execute(command: Command, shell: Shell): Promise<number> {
   return exitCode.ok;
 }
 
-async function printStatus(command: Command, shell: Shell): Promise<number> {
-  const report = await fetchReportWithRates(command, shell);
+async function printStatus(command: Command, endpoint: AdminClient, shell: Shell): Promise<number> {
+  const report = await withFailureMessages(await fetchReportWithRates(command, shell), endpoint);
   const { text, code } = command.isJson
     ? formatStatusJson(report)
     : formatStatus(report, shell.screen ?? plainOutputFormat);
@@ -92,7 +107,7 @@ async function fetchReportWithRates(command: Command, shell: Shell): Promise<Clu
   for await (const report of pollReports(command, shell)) {
     if (report instanceof CliError) throw report;
     first ??= report;
-    if (report !== first) return report;
+    if (report.snapshot !== first.snapshot) return report;
   }
   throw shell.signal.reason;
 }

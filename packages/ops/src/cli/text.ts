@@ -26,6 +26,10 @@ export function colourize(text: string, name: keyof typeof colours, { hasColours
 export const sanitizeText = (text: unknown): string =>
   typeof text === 'string' ? text.replaceAll(/\p{Cc}/gu, '�') : '';
 
+/** Escapes the control characters that `JSON.stringify` leaves as they are. JSON stays valid, with the same value. */
+export const escapeHighControls = (text: string): string =>
+  text.replaceAll(/[\u007F-\u009F]/g, (char) => `\\u00${char.charCodeAt(0).toString(16)}`);
+
 function truncate(text: string, chars: number): string {
   return text.length <= chars ? text : `${text.slice(0, Math.max(0, chars - 1))}…`;
 }

@@ -225,6 +225,7 @@ function failureRateFindings(item: ProtocolTraffic, { nodes = [] }: Snapshot): r
         last === undefined
           ? 'The handlers are throwing errors. See the log for details.'
           : `Latest failure: ${actorName(last.actor)} threw ${last.error}${messageSuffix}.`,
+      failure: last && { ...last, protocol },
       ...(last && { actors: [last.actor], more: { href: linkTo({ view: 'errors' }), title: 'Errors' } }),
     },
   ];

@@ -43,10 +43,15 @@ export function parseTimeRange(
 
 const msByUnit: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** Parses an age, or an ISO time in the user's time zone unless it names another. Returns NaN for any other text. */
+/** Parses an age or an ISO time. Returns NaN for any other text. */
 function parseTime(text: string, nowMs: number): number {
   const [, amount, unit = ''] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
   if (amount !== undefined) return nowMs - Number(amount) * (msByUnit[unit] ?? NaN);
+  return parseIsoTime(text);
+}
+
+/** Parses an ISO time in the user's time zone unless it names another. Returns NaN for any other text. */
+export function parseIsoTime(text: string): number {
   const [, day = '', time = 'T00:00'] = /^(\d{4}-\d\d-\d\d)(T.+)?$/.exec(text) ?? [];
   // `Date` would read February 30 as a day in March.
   const isRealDay = new Date(day).getUTCDate() === Number(day.slice(-2));

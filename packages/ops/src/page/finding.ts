@@ -30,6 +30,15 @@ export interface Finding {
   readonly more?: { readonly href: string; readonly title: string } | undefined;
   /** The addresses of the actors that the text mentions. */
   readonly actors?: readonly string[] | undefined;
+  /** The handler's failure that the advice mentions. `error` is the name of the error. */
+  readonly failure?:
+    | {
+        readonly protocol: string;
+        readonly message?: string | undefined;
+        readonly actor: string;
+        readonly error: string;
+      }
+    | undefined;
 }
 
 /** The icon for each level, so that colour is not the only indicator. */

@@ -35,6 +35,7 @@ export function handlerFindings({ nodes = [], atMs: nowMs = 0 }: Snapshot): read
         text: `The handler "${message}" of ${protocol} has failed ${formatCount(failed)} of ${formatCount(failed + succeeded)} times in ${ageOf(sinceMs)}`,
         advice: `Latest failure: ${actorName(actor)} threw ${error} ${ageOf(atMs)} ago.`,
         actors: [actor],
+        failure: { protocol, message, actor, error },
         more: { href: linkTo({ view: 'errors' }), title: 'Errors' },
       };
     });

@@ -49,13 +49,15 @@ export function outboxFindings(now: Snapshot): readonly Finding[] {
   const { atMs = 0 } = now;
   const backlogs = listBacklogs(now)
     .filter(({ oldestSentMs }) => atMs - oldestSentMs >= thresholds.outboxOldestMs)
-    .map(({ kind, store, count, oldestSentMs }): Finding => ({
+    .map((backlog) => ({ ...backlog, failure: findFailureSince(now, backlog) }))
+    .map(({ kind, store, count, oldestSentMs, failure }): Finding => ({
       key: `outbox:${store}/${kind}`,
       level: 'warning',
       panel: 'entities',
       includesDuration: true,
       text: `${pluralize(count, 'outbox message')} for ${kind} ${count === 1 ? 'is' : 'are'} waiting, the oldest for ${formatDuration(atMs - oldestSentMs)}`,
-      advice: `The messages are in the store of ${store}. Their receivers are failing, unavailable or too slow.${describeFailureSince(now, kind, oldestSentMs)}`,
+      advice: `The messages are in the store of ${store}. Their receivers are failing, unavailable or too slow.${describeFailure(failure)}`,
+      failure,
       more: { href: linkTo({ view: 'errors' }), title: 'Errors' },
     }));
   const deadLetters = listDeadLetterStores(now).map(({ store, count }): Finding => ({
@@ -72,12 +74,19 @@ export function outboxFindings(now: Snapshot): readonly Finding[] {
   );
 }
 
-/** Names the latest failure of an entity type. Late retries are too far apart to be reported as a failing handler. */
-function describeFailureSince({ nodes = [] }: Snapshot, kind: string, sinceMs: number): string {
+/** Returns the latest failure of an entity type. Late retries are too far apart to be reported as a failing handler. */
+function findFailureSince(
+  { nodes = [] }: Snapshot,
+  { kind, oldestSentMs }: StoreBacklog,
+): Finding['failure'] {
   const [last] = nodes
-    .flatMap(({ protocols = [] }) => protocols.flatMap(({ lastFailure }) => lastFailure ?? []))
-    .filter(({ actor, atMs }) => actor.startsWith(`entity://${kind}/`) && atMs >= sinceMs)
+    .flatMap(({ protocols = [] }) =>
+      protocols.flatMap(({ protocol, lastFailure }) => (lastFailure ? { ...lastFailure, protocol } : [])),
+    )
+    .filter(({ actor, atMs }) => actor.startsWith(`entity://${kind}/`) && atMs >= oldestSentMs)
     .sort((a, b) => b.atMs - a.atMs);
-  if (last?.message === undefined) return '';
-  return ` Latest failure: ${actorName(last.actor)} threw ${last.error} in "${last.message}".`;
+  return last?.message === undefined ? undefined : last;
 }
+
+const describeFailure = (last: Finding['failure']): string =>
+  last ? ` Latest failure: ${actorName(last.actor)} threw ${last.error} in "${last.message}".` : '';

@@ -11,13 +11,12 @@ import { findLostOption, isUnderNpm, missingKeyError } from './npm-options.ts';
 
 const help = `Run an application, or repair the data of a stopped Raft node in DATA_DIR.
 
-  npx @actor/serve dev FILE         run one node with a console, and restart it on changes
+  npx @actor/serve dev FILE         run one node with a console, and restart it on changes;
+                                    --port CONSOLE_PORT and Node options go before FILE
   npx @actor/serve cluster FILE     run three nodes on this machine, on consecutive ports
   npx @actor/serve restore FILE     restore a backup into an empty DATA_DIR; --verify only checks it
   npx @actor/serve recover NAME     describe the data of the cluster NAME; --accept-loss makes this
                                     node its only member
-
-The other commands use the node on this machine, with ADMIN_PORT and ADMIN_TOKEN.
 `;
 
 const args = process.argv.slice(2);

@@ -3,6 +3,7 @@
 // request.
 
 import type { ConsoleEntity, EntityDescription } from '@actor/cluster';
+import { describeEntityStatus } from '../entity-status.ts';
 import { listBacklogs } from '../outbox.ts';
 import { linkTo } from '../route.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -92,7 +93,7 @@ export class EntityView implements View {
       actions?.show(run?.summary.state ?? (kind.shows === 'all' ? 'new' : undefined));
       return run === undefined
         ? this.#renderState(details, kind)
-        : [...renderRun(entity.kind, run), mutedText(describeStatus(details))];
+        : [...renderRun(entity.kind, run), mutedText(describeEntityStatus(details))];
     };
     // Request the entity's state even if the user lacks the `read` permission, because the error response
     // explains how to get it.
@@ -160,7 +161,7 @@ export class EntityView implements View {
     const isSaved = JSON.stringify(live) === JSON.stringify(saved);
     const hiddenCount = waiting - next.length;
     return [
-      createBox('p', details.status === 'unknown' ? 'caveat' : '', describeStatus(details)),
+      createBox('p', details.status === 'unknown' ? 'caveat' : '', describeEntityStatus(details)),
       inHand &&
         createBox(
           'p',
@@ -233,14 +234,3 @@ const withoutInternalMessages = (kind: EntityTypeInfo): EntityTypeInfo => ({
   hasStore: false,
   messages: kind.messages.filter(({ name }) => !/^workflow-(?!start$|send$)/.test(name)),
 });
-
-function describeStatus({ status, nodeId }: EntityDescription): string {
-  if (nodeId === undefined) return 'No node owns this entity right now.';
-  return {
-    unloaded: `Not active. The next message will activate it on ${nodeId}.`,
-    loading: `Activating on ${nodeId}.`,
-    loaded: `Active on ${nodeId}.`,
-    ending: `Passivating on ${nodeId}.`,
-    unknown: `Status unknown: its owner ${nodeId} did not report it.`,
-  }[status];
-}

@@ -1,6 +1,8 @@
 // Turns the input of the Find form into queries. An index doesn't declare the types of its fields, so an input
 // such as `42` may mean a number or a string. Each possible reading becomes a query of its own.
 
+import { parseIsoTime } from '../failure-filter.ts';
+
 /** The input for one field: a text, or the two bounds that a date picker provides. */
 export type FieldInput = readonly string[];
 
@@ -82,7 +84,6 @@ const parseNumber = (text: string): number | undefined =>
 
 /** Parses an ISO date, in the user's time zone unless it names another. */
 function parseDate(text: string): { readonly $date: string } | undefined {
-  if (!/^\d{4}-\d\d-\d\d(T|$)/.test(text)) return undefined;
-  const date = new Date(text.includes('T') ? text : `${text}T00:00`);
+  const date = new Date(parseIsoTime(text));
   return Number.isNaN(date.getTime()) ? undefined : { $date: date.toISOString() };
 }
