@@ -17,7 +17,9 @@ export interface AppOptions {
  * an application as its `host`.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the store is invalid, or if the node already hosts an application.
  */
-export type App<H, D = void> = (cluster: ClusterManager, store: StateStoreFactory | AppStorage, deps: D) => H;
+export type App<H, D = void> =
+  // TypeScript defers a generic call that returns a plain function, so options next to an inline `defineApp()` would lack `H`.
+  object & ((cluster: ClusterManager, store: StateStoreFactory | AppStorage, deps: D) => H);
 
 const appOptions: OptionTable<AppOptions> = new OptionTable({
   edition: {
