@@ -65,7 +65,7 @@ const nodeName = 'test';
 /**
  * Runs calls to entities on a simulated node, and checks an invariant once all outbox messages are delivered. It then
  * repeats the test twice for each store write: the node crashes just before or just after that write, and restarts.
- * @returns The number of crashes that were injected.
+ * @returns The number of crashes that were injected. Its type includes `void`, which `node:test` requires of a test's result.
  * @throws the error of `run` or `invariant`. After an injected crash, it is wrapped in an error that names the write.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID, which names the invalid option; ACTOR_NOT_DETERMINISTIC if a
  * repetition makes different writes; ACTOR_ASSERTION if a call or a message is still waiting after a simulated hour.
@@ -79,7 +79,9 @@ const nodeName = 'test';
  *   },
  * });
  */
-export async function testCrashes<H>(options: TestCrashesOptions<H>): Promise<{ readonly crashes: number }> {
+export async function testCrashes<H>(
+  options: TestCrashesOptions<H>,
+): Promise<{ readonly crashes: number } & void> {
   const settings: Settings = testCrashesOptions.read(options as AnyOptions);
   const faultless = new CrashTestRun(settings, undefined);
   const writes = await faultless.run();
@@ -96,7 +98,7 @@ export async function testCrashes<H>(options: TestCrashesOptions<H>): Promise<{ 
       await repetition.check(crash).catch(failWithCrash);
     }
   }
-  return { crashes: 2 * writes.length };
+  return { crashes: 2 * writes.length } as { crashes: number } & void;
 }
 
 /** One run of the test, with its own simulation and store. It holds no real resources, so it needs no cleanup. */
