@@ -17,6 +17,8 @@ export interface FaultyProxyOptions {
 export async function faultyProxy(target: () => string, { host }: FaultyProxyOptions = {}) {
   const links = new Set<Link>();
   let isDown = false;
+  let held: (() => unknown)[] | undefined;
+  const forward = (action: () => unknown): unknown => held?.push(action) ?? action();
   const rewritten = (chunk: Buffer): Buffer =>
     host === undefined
       ? chunk
@@ -26,10 +28,10 @@ export async function faultyProxy(target: () => string, { host }: FaultyProxyOpt
     const server = connect({ host: '127.0.0.1', port: Number(new URL(target()).port), noDelay: true });
     const link: Link = { client, server };
     links.add(link);
-    client.on('data', (chunk) => link.stalled === 'both' || server.write(rewritten(chunk)));
-    server.on('data', (chunk) => link.stalled ?? client.write(chunk));
-    client.on('error', () => {}).on('close', () => link.stalled ?? server.end());
-    server.on('error', () => {}).on('close', () => link.stalled ?? client.end());
+    client.on('data', (chunk) => link.stalled === 'both' || forward(() => server.write(rewritten(chunk))));
+    server.on('data', (chunk) => link.stalled ?? forward(() => client.write(chunk)));
+    client.on('error', () => {}).on('close', () => link.stalled ?? forward(() => server.end()));
+    server.on('error', () => {}).on('close', () => link.stalled ?? forward(() => client.end()));
   });
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   const cut = (): void => {
@@ -49,6 +51,14 @@ export async function faultyProxy(target: () => string, { host }: FaultyProxyOpt
     /** Stops forwarding on the current connections but leaves them open. New connections still work. */
     stall(what: 'answers' | 'both'): void {
       for (const link of links) link.stalled = what;
+    },
+    /** Holds back the data of current and new connections, and forwards it when the returned function is called. */
+    hold(): () => void {
+      const actions = (held ??= []);
+      return () => {
+        held = undefined;
+        for (const action of actions) action();
+      };
     },
     close(): void {
       cut();

@@ -7,13 +7,23 @@ import { fileStorage, raft } from '@actor/raft';
 import { memory, type MemoryFabric } from '@actor/transport-memory';
 import type { CrashingStore } from './crashing-store.ts';
 import type { ErrorLog } from './error-log.ts';
+import type { GatewayEndpoint, TestGateway } from './gateway-access.ts';
 import { recordOpenedStore, storesOpenedBy } from './opened-stores.ts';
+import { setStoreDelays, withStoreDelays } from './store-delays.ts';
+import type { Variation } from './variation.ts';
 
 /** The application's code, and the `appVersion` under which it is deployed. */
 export interface Release {
   readonly host: (cluster: ClusterManager, store: StateStoreFactory) => unknown;
+  readonly gateway?: ((app: never) => TestGateway) | undefined;
   readonly appVersion: string;
 }
+
+/** The options of a node that change what its application observes. */
+export type TestNodeConfig = Pick<
+  ClusterConfig,
+  'askTimeoutMs' | 'interceptors' | 'metadata' | 'remoting' | 'serializer'
+>;
 
 /** The simulation, network, store and log that all nodes of a test share. */
 export interface Environment {
@@ -23,6 +33,8 @@ export interface Environment {
   readonly log: ErrorLog;
   readonly nodeNames: readonly string[];
   readonly standalone: boolean;
+  readonly config?: TestNodeConfig | undefined;
+  readonly variation?: Variation | undefined;
   /** Called when a message is sent through a process that has ended. */
   readonly onSendAfterExit: (nodeName: string) => void;
 }
@@ -39,12 +51,13 @@ const timing = {
   suspectTimeoutMs: 2_000,
   leaseMs: 8_000,
 } satisfies Partial<ClusterConfig>;
-const raftHeartbeatIntervalMs = 1_000;
-const electionTimeoutMs = 3_000;
+const raftTiming = { heartbeatIntervalMs: 1_000, electionTimeoutMs: 3_000 };
 /** Log segments are preallocated, which at their default size takes most of a test's time and memory. */
 const segmentBytes = 1_048_576;
 /** How long a stopping node still serves the calls that the test has already made. */
 const drainMs = 1_000;
+/** The default of `serve`, in which a gateway moves its clients to other nodes. */
+const gatewayDrainMs = 5_000;
 const readyPollMs = 100;
 
 const addressOf = (nodeName: string): NodeAddress => ({ host: nodeName, port: 1 });
@@ -55,17 +68,20 @@ export class ApplicationNode {
   release: Release;
   /** The result of `host`, from when the process is ready until it starts to stop. */
   serving: { readonly app: unknown } | undefined;
+  /** The gateway of the current process. */
+  endpoint: GatewayEndpoint | undefined;
   readonly #environment: Environment;
   readonly #disk: SimulatedFiles;
   #process: { readonly cluster: ClusterManager; readonly run: Run } | undefined;
   #runtime: SimulatedRuntime | undefined;
   #earlierStores = new Set<StateStore>();
-  #clockOffsetMs = 0;
+  #clockOffsetMs: number;
 
   constructor(name: string, release: Release, environment: Environment) {
     this.name = name;
     this.release = release;
     this.#environment = environment;
+    this.#clockOffsetMs = environment.variation?.clockSkewMs() ?? 0;
     this.#disk = new SimulatedFiles({ simulation: environment.simulation, node: name });
   }
 
@@ -90,53 +106,70 @@ export class ApplicationNode {
 
   /** Starts a process, and resolves when it is ready. */
   async start(): Promise<void> {
-    const { simulation, fabric, store, log, nodeNames, standalone, onSendAfterExit } = this.#environment;
+    const { simulation, store, variation } = this.#environment;
     const runtime = simulation.runtime(this.name, { offsetMs: this.#clockOffsetMs });
     this.#earlierStores = new Set(this.stores);
     this.#runtime = runtime;
     const run: Run = (body) => new Promise((resolve) => runtime.macrotask(() => resolve(body())));
+    if (variation !== undefined) setStoreDelays(runtime, variation);
     await run(async () => {
-      const cluster = new ClusterManager<ClusterConfig>({
-        ...timing,
-        ...addressOf(this.name),
-        clusterName: 'test',
-        nodeName: this.name,
-        appVersion: this.release.appVersion,
-        joinAddresses: nodeNames.map(addressOf),
-        transport: memory({ fabric }),
-        consensus: raft({
-          storage: fileStorage({ dir: 'data', segmentBytes }),
-          electionTimeoutMs,
-          heartbeatIntervalMs: raftHeartbeatIntervalMs,
-        }),
-        enableConsensus: !standalone,
-        runtime,
-        files: this.#disk.of(runtime),
-        logger: log.logger(() => !runtime.isDead),
-        startPaused: false,
-        maintenance: false,
-        interceptors: [
-          {
-            send: (_, next) => {
-              if (!runtime.isDead) return next();
-              onSendAfterExit(this.name);
-              return 'dropped';
-            },
-            hasContext: () => false,
-          },
-        ],
-        ...configByHost.get(this.release.host),
-      });
+      const cluster = this.#createCluster(runtime);
+      variation?.varyPlacement(cluster);
       this.#process = { cluster, run };
       const connection = store.connect(undefined, () => {});
       const app = await this.release.host(cluster, () => {
         recordOpenedStore(runtime, store.memory);
-        return connection;
+        return withStoreDelays(runtime, connection);
       });
+      const gateway = this.release.gateway?.(app as never);
+      this.endpoint = gateway && { gateway, runtime, sockets: new Set() };
+      if (gateway !== undefined) await cluster.open(gateway);
       await cluster.start();
       while (!cluster.health().ready)
         await new Promise<void>((resolve) => runtime.after(readyPollMs, resolve));
       this.serving = { app };
+    });
+  }
+
+  #createCluster(runtime: SimulatedRuntime): ClusterManager {
+    const { fabric, log, nodeNames, standalone, config, variation, onSendAfterExit } = this.#environment;
+    const { askTimeoutMs, interceptors = [], metadata, remoting, serializer } = config ?? {};
+    const hasShortLeases = variation?.hasShortLeases === true;
+    const transport = memory({ fabric });
+    return new ClusterManager<ClusterConfig>({
+      ...(hasShortLeases ? {} : timing),
+      askTimeoutMs,
+      metadata,
+      remoting,
+      serializer,
+      ...addressOf(this.name),
+      clusterName: 'test',
+      nodeName: this.name,
+      appVersion: this.release.appVersion,
+      joinAddresses: nodeNames.map(addressOf),
+      transport: variation?.withDelays(transport) ?? transport,
+      consensus: raft({
+        storage: fileStorage({ dir: 'data', segmentBytes }),
+        ...(hasShortLeases ? {} : raftTiming),
+      }),
+      enableConsensus: !standalone,
+      runtime,
+      files: this.#disk.of(runtime),
+      logger: log.logger(() => !runtime.isDead),
+      startPaused: false,
+      maintenance: false,
+      interceptors: [
+        {
+          send: (_, next) => {
+            if (!runtime.isDead) return next();
+            onSendAfterExit(this.name);
+            return 'dropped';
+          },
+          hasContext: () => false,
+        },
+        ...interceptors,
+      ],
+      ...configByHost.get(this.release.host),
     });
   }
 
@@ -152,13 +185,15 @@ export class ApplicationNode {
     this.#process = undefined;
     this.#environment.simulation.kill(this.name);
     this.#environment.fabric.crash(addressOf(this.name));
+    for (const socket of this.endpoint?.sockets ?? []) socket.reset();
   }
 
   /** Shuts the process down gracefully. */
   async stop(): Promise<void> {
     const process = this.#process;
     this.serving = undefined;
-    await process?.run(() => process.cluster.stop({ drainMs }));
+    const movesClients = this.endpoint !== undefined && !this.#environment.standalone;
+    await process?.run(() => process.cluster.stop({ drainMs: movesClients ? gatewayDrainMs : drainMs }));
     this.kill();
   }
 }

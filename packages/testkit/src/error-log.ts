@@ -21,6 +21,10 @@ export class ErrorLog {
       this.errors.add(line);
   }
 
+  addWarning(line: string): void {
+    if (this.warnings.push(line) > linesMax) this.warnings.shift();
+  }
+
   /** Returns a logger for one process. It ignores what the process logs once `isRunning` returns false. */
   logger(isRunning: () => boolean, bindings: object = {}): Logger {
     const logger: Logger = {
@@ -34,7 +38,7 @@ export class ErrorLog {
         if (!isRunning() || typeof fields === 'string' || !('err' in fields)) return;
         const line = formatLine(bindings, fields, message);
         if (!isActorError(fields.err)) this.addError(line);
-        else if (this.warnings.push(line) > linesMax) this.warnings.shift();
+        else this.addWarning(line);
       },
       error: (fields: object | string, message?: string) => {
         if (isRunning()) this.addError(formatLine(bindings, fields, message));

@@ -26,6 +26,7 @@ import {
 } from '@actor/core/plugin';
 import { createFakeOutbox, type FakeOutbox, type PendingMessage, QueueWriter } from './fake-outbox.ts';
 import { recordOpenedStore } from './opened-stores.ts';
+import { withStoreDelays } from './store-delays.ts';
 
 export interface FakeStatement {
   readonly text: string;
@@ -107,7 +108,7 @@ export class FakePostgres {
     const store = createSharedStore(this);
     this.state = (context) => {
       recordOpenedStore(context?.runtime, store);
-      return store;
+      return withStoreDelays(context?.runtime, store);
     };
     this.#queueWriter = new QueueWriter(store);
   }

@@ -8,6 +8,7 @@ export {
   planFaults,
   shrinkSchedule,
 } from '@actor/core/testkit';
+export type { TestNodeConfig } from './application-node.ts';
 export type { FakeEnqueue, FakeOutbox } from './fake-outbox.ts';
 export {
   type FakeConnection,
@@ -16,6 +17,7 @@ export {
   type FakePostgresOptions,
   type FakeStatement,
 } from './fake-postgres.ts';
+export type { TestGateway } from './gateway-access.ts';
 export type { ActorLife, History, Observation, ProcessId, Recorded } from './history.ts';
 export { checkHistory } from './check-history.ts';
 export { checkAccounted, checkCounters } from './guarantees/accounted.ts';

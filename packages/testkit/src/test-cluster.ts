@@ -12,16 +12,23 @@ import {
 import { messageOf, optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
 import { type SimulatedRuntime, Simulation } from '@actor/core/testkit';
 import { memoryFabric } from '@actor/transport-memory';
-import { ApplicationNode, type Release } from './application-node.ts';
+import { ApplicationNode, type Release, type TestNodeConfig } from './application-node.ts';
 import { CrashingStore } from './crashing-store.ts';
 import { ErrorLog } from './error-log.ts';
+import { type GatewayAccess, gatewayAccessByTest, type TestGateway } from './gateway-access.ts';
 import { sleepArguments } from './sleep-on.ts';
+import { chooseSeeds, describeRerun } from './test-seeds.ts';
+import { Variation } from './variation.ts';
 import { describeWaiting, findWaiting } from './waiting-messages.ts';
 
 /** The options of {@link testCluster}. `H` is the result of `host`, usually the application's handles. */
 export interface TestClusterOptions<H> {
   /** Hosts the entity types and workflows with the given store. It runs each time before a node starts. */
   readonly host: (cluster: ClusterManager, store: StateStoreFactory) => H | Promise<H>;
+  /** Returns each node's gateway, like the same option of `serve`. Connect to it with `testClient`. */
+  readonly gateway?: ((app: NoInfer<H>) => TestGateway) | undefined;
+  /** The `config` of `serve`. The nodes use only its `askTimeoutMs`, `interceptors`, `metadata`, `remoting` and `serializer`. */
+  readonly config?: TestNodeConfig | undefined;
   /**
    * The number of nodes, which are named `node-1`, `node-2` and so on.
    * @defaultValue 3, or 1 with `standalone`
@@ -39,6 +46,15 @@ export interface TestClusterOptions<H> {
    */
   readonly seed?: number | undefined;
   /**
+   * Runs the test this many times, with consecutive seeds from `seed`, until one fails. Each run has its own delays of
+   * messages and store calls, clock skew, leases and placement of entities. The environment variable `ACTOR_TEST_SEEDS`
+   * raises the number, and `ACTOR_TEST_SEED` selects one seed.
+   * @defaultValue one run, without delays between the nodes or in the store
+   */
+  readonly seeds?: number | undefined;
+  /** Runs before the nodes of each seed start. Create the fakes that have state here, such as `fakePostgres()`. */
+  readonly beforeEach?: (() => unknown) | undefined;
+  /**
    * How much simulated time the test may spend outside `sleep()`, `skip()` and `drainOutbox()`, in milliseconds.
    * @defaultValue 900_000
    */
@@ -50,8 +66,13 @@ export interface TestClusterOptions<H> {
   readonly expectedErrors?: readonly RegExp[] | undefined;
 }
 
-/** The options of {@link TestCluster.deploy}. */
-export interface DeployOptions {
+/** The options of {@link TestCluster.deploy}. `H` is the result of the new `host`. */
+export interface DeployOptions<H = unknown> {
+  /**
+   * Returns the gateway of the new code.
+   * @defaultValue the `gateway` of `testCluster`
+   */
+  readonly gateway?: ((app: H) => TestGateway) | undefined;
   /**
    * The `appVersion` of the new code. The nodes start with `'1'`.
    * @defaultValue the next whole number above all earlier versions
@@ -112,25 +133,31 @@ export interface TestCluster<H> {
    */
   readonly deploy: <N>(
     host: TestClusterOptions<N>['host'],
-    options?: DeployOptions,
+    options?: DeployOptions<NoInfer<N>>,
   ) => Promise<TestCluster<N>>;
 }
 
 type AnyOptions = TestClusterOptions<unknown>;
 
-const testClusterOptions: OptionTable<AnyOptions, 'nodes'> = new OptionTable({
-  host: { rule: rules.callable, required: true },
-  nodes: { rule: rules.whole(1) },
-  standalone: { rule: rules.flag, default: false },
-  seed: { rule: rules.finite, default: 1 },
-  timeoutMs: { rule: rules.duration(1), default: 900_000 },
-  expectedErrors: {
-    rule: rules.listOf(rules.that((value) => value instanceof RegExp, 'a regular expression')),
-    default: [],
-  },
-});
+const testClusterOptions: OptionTable<AnyOptions, 'gateway' | 'config' | 'seeds' | 'beforeEach' | 'nodes'> =
+  new OptionTable({
+    host: { rule: rules.callable, required: true },
+    gateway: { rule: rules.callable },
+    config: { rule: rules.object },
+    nodes: { rule: rules.whole(1) },
+    standalone: { rule: rules.flag, default: false },
+    seed: { rule: rules.finite, default: 1 },
+    seeds: { rule: rules.whole(1) },
+    beforeEach: { rule: rules.callable },
+    timeoutMs: { rule: rules.duration(1), default: 900_000 },
+    expectedErrors: {
+      rule: rules.listOf(rules.that((value) => value instanceof RegExp, 'a regular expression')),
+      default: [],
+    },
+  });
 
-const deployOptions: OptionTable<DeployOptions, 'appVersion' | 'nodes'> = new OptionTable({
+const deployOptions: OptionTable<DeployOptions<never>, keyof DeployOptions> = new OptionTable({
+  gateway: { rule: rules.callable },
   appVersion: { rule: rules.text() },
   nodes: { rule: rules.listOf(rules.string) },
 });
@@ -151,6 +178,8 @@ const deliveryTimeoutMs = 60_000;
 const catchUpMs = 15_000;
 const pollMs = 1_000;
 const drainPollMs = 100;
+/** The time between a client and its gateway, in a test without `seeds`. */
+const clientDelayMs = 10;
 const staleRefAdvice = 'A ref ends with its node: take it from test.app again after crash() or deploy().';
 
 /**
@@ -173,7 +202,13 @@ export async function testCluster<H>(
   options: TestClusterOptions<H>,
   body: (test: TestCluster<H>) => unknown,
 ): Promise<void> {
-  await new ClusterTestRun(options).run(body);
+  const settings = testClusterOptions.read(options as AnyOptions);
+  const { seed, seeds, beforeEach } = settings;
+  const [first, count] = seeds === undefined ? [seed, 1] : chooseSeeds(seed, seeds);
+  for (let index = 0; index < count; index++) {
+    if (beforeEach !== undefined) await beforeEach();
+    await new ClusterTestRun({ ...settings, seed: first + index }).run(body);
+  }
 }
 
 /** Executes a test once. It holds no real resources, so it needs no cleanup. */
@@ -185,6 +220,7 @@ class ClusterTestRun {
   readonly #firstRelease: Release;
   readonly #timeoutMs: number;
   readonly #clock: SimulatedRuntime;
+  readonly #variation: Variation | undefined;
   /** Tells the calls of the test from those of a killed process whose pending promises still resolve. */
   readonly #testContext = systemRuntime().asyncContext<true>();
   #highestVersion = 1;
@@ -196,9 +232,12 @@ class ClusterTestRun {
   constructor(options: AnyOptions) {
     const {
       host,
+      gateway,
+      config,
       standalone,
       nodes = standalone ? 1 : 3,
       seed,
+      seeds,
       timeoutMs,
       expectedErrors,
     } = testClusterOptions.read(options);
@@ -206,8 +245,9 @@ class ClusterTestRun {
       throw optionsError([{ path: 'nodes', message: 'must be 1 with standalone', value: nodes }]);
     this.#simulation = new Simulation({ seed });
     this.#clock = this.#simulation.runtime('test');
+    this.#variation = seeds === undefined ? undefined : new Variation(this.#simulation);
     this.#log = new ErrorLog(expectedErrors);
-    this.#firstRelease = { host, appVersion: '1' };
+    this.#firstRelease = { host, gateway, appVersion: '1' };
     this.#timeoutMs = timeoutMs;
     const environment = {
       simulation: this.#simulation,
@@ -216,6 +256,8 @@ class ClusterTestRun {
       log: this.#log,
       nodeNames: Array.from({ length: nodes }, (_, index) => `node-${index + 1}`),
       standalone,
+      config,
+      variation: this.#variation,
       onSendAfterExit: (name: string) => {
         if (this.#testContext.get() !== true) return;
         this.#fail(assertion(`The test used a ref from before ${name} restarted. ${staleRefAdvice}`));
@@ -248,7 +290,7 @@ class ClusterTestRun {
       if (serving === undefined) throw assertion('No node is running. Await crash() or deploy() first.');
       return serving.app as H;
     };
-    return {
+    const handle: TestCluster<H> = {
       get app() {
         return findApp();
       },
@@ -262,6 +304,17 @@ class ClusterTestRun {
           .reduce((sum, { used }) => sum + used, 0),
       crash: (name) => this.#crash(name),
       deploy: async (host, options) => this.#createHandle(await this.#deploy(host, options)),
+    };
+    if (release.gateway !== undefined) gatewayAccessByTest.set(handle, this.#createGatewayAccess());
+    return handle;
+  }
+
+  #createGatewayAccess(): GatewayAccess {
+    return {
+      runtime: this.#clock,
+      log: this.#log,
+      delayMs: this.#variation?.clientDelayMs ?? (() => clientDelayMs),
+      endpoints: () => this.#nodes.flatMap(({ serving, endpoint }) => (serving && endpoint) ?? []),
     };
   }
 
@@ -308,12 +361,12 @@ class ClusterTestRun {
     });
   }
 
-  async #deploy(host: Release['host'], options: DeployOptions | undefined): Promise<Release> {
+  async #deploy(host: Release['host'], options: DeployOptions<never> | undefined): Promise<Release> {
     deployArguments.check({ host });
     const { appVersion = `${this.#highestVersion + 1}`, nodes: names } = deployOptions.read(options);
     const nodes = names?.map((name) => this.#findNode(name)) ?? this.#nodes;
     this.#highestVersion = Math.max(this.#highestVersion, Number.parseInt(appVersion, 10) || 0);
-    const release = { host, appVersion };
+    const release = { host, gateway: options?.gateway ?? this.#firstRelease.gateway, appVersion };
     await this.#restart(async () => {
       for (const node of nodes) {
         await node.stop();
@@ -384,6 +437,7 @@ class ClusterTestRun {
       ...(isActorError(cause, 'ACTOR_NODE_STOPPED') ? [staleRefAdvice] : []),
       ...[...this.#log.errors].map((line) => `  error: ${line}`),
       ...[...new Set(this.#log.warnings)].map((line) => `  warning: ${line}`),
+      ...(this.#variation === undefined ? [] : [describeRerun(seed)]),
     ];
     return new Error(lines.join('\n'), { cause });
   }

@@ -146,6 +146,7 @@ export const contents = {
     'testkit/test-cluster.ts testClusterOptions': '`testCluster()`',
     'testkit/test-cluster.ts deployOptions': '`test.deploy()`',
     'testkit/test-cluster.ts drainOutboxOptions': '`test.drainOutbox()`',
+    'testkit/client/test-client.ts testClientOptions': '`testClient()`',
     'testkit/test-crashes.ts testCrashesOptions': '`testCrashes()`',
     'testkit/simulate.ts simulateOptions': '`simulate()`',
     'testkit/workload.ts workloadOptions': '`mixedWorkload()`',

@@ -1,0 +1,105 @@
+import { reliable } from '@actor/client';
+import { testCluster, type TestCluster } from '@actor/testkit';
+import { testClient } from '@actor/testkit/client';
+import { describe, expect, test } from 'vitest';
+import { collectStream } from '../world.ts';
+import { cases, createGateway, memberOf } from './cases.ts';
+import { club, type Club, clubGateway, graceMs } from './club.ts';
+
+const options = { host: club, gateway: clubGateway() };
+const standalone = { ...options, standalone: true };
+const allowsEveryone = clubGateway({}, () => true);
+
+describe.each([{ standalone: true }, { seeds: 1 }])('the cases of real sockets, with %o', (more) => {
+  test.each(Object.entries(cases))('%s', (_, check) =>
+    testCluster({ host: club, gateway: createGateway, ...more }, (t) =>
+      check({ ...t, connect: async (given) => testClient(t, given) }),
+    ),
+  );
+});
+
+describe('a client finds a planted bug that direct calls miss', () => {
+  test("a permission that lets a user change another's points", async () => {
+    const planted = { ...standalone, gateway: allowsEveryone };
+    const check = (actAsBob: (t: TestCluster<Club>) => Promise<unknown>) => async (t: TestCluster<Club>) => {
+      await actAsBob(t);
+      expect(await t.app.members.get('ada').ask.add(0), "Ada's points").toBe(0);
+    };
+    const directly = check((t) => t.app.members.get('bob').ask.add(-5));
+    const asClient = check((t) =>
+      memberOf(testClient(t, { token: 'bob' }), 'ada')
+        .ask.add(-5)
+        .catch(String),
+    );
+    await testCluster(planted, directly);
+    await expect(testCluster(planted, asClient)).rejects.toThrow("Ada's points");
+    await testCluster(standalone, asClient);
+  });
+
+  test('a disconnect rule that relies on a stream without resume', async () => {
+    const run = (attend: (t: TestCluster<Club>) => () => void) =>
+      testCluster(standalone, async (t) => {
+        const disconnect = attend(t);
+        await t.sleep(1_000);
+        disconnect();
+        await t.sleep(graceMs + 2_000);
+        expect(await t.app.members.get('ada').ask.seat()).toBe('lost');
+      });
+    const asClient = (resume?: () => void) => (t: TestCluster<Club>) => {
+      const ada = testClient(t, { token: 'ada' });
+      collectStream(memberOf(ada).stream.attend(undefined, { resume }));
+      return ada.network.reset;
+    };
+    await run((t) => {
+      const controller = new AbortController();
+      collectStream(t.app.members.get('ada').stream.attend(undefined, { signal: controller.signal }));
+      return () => controller.abort();
+    });
+    await expect(run(asClient())).rejects.toThrow("expected 'away' to be 'lost'");
+    await run(asClient(() => {}));
+  });
+});
+
+test("a client's ref outlives crashes and deploys, and a seed repeats its run", async () => {
+  const run = async (): Promise<number[]> => {
+    const times: number[] = [];
+    await testCluster({ ...options, seeds: 1 }, async (t) => {
+      const ada = reliable(memberOf(testClient(t, { token: 'ada' })));
+      let points = 0;
+      for (const restart of [() => t.deploy(club), () => t.crash(), () => t.crash('node-2')]) {
+        const progress = { isDone: false };
+        void restart().then(() => (progress.isDone = true));
+        while (!progress.isDone) {
+          expect(await ada.ask.add(1)).toBe((points += 1));
+          times.push(t.now());
+          await t.sleep(200);
+        }
+      }
+    });
+    return times;
+  };
+  expect(await run()).toEqual(await run());
+});
+
+test('a deploy can replace the gateway', () =>
+  testCluster({ ...standalone, gateway: allowsEveryone }, async (t) => {
+    const { ask } = reliable(memberOf(testClient(t, { token: 'bob' }), 'ada'));
+    await ask.add(1);
+    await t.deploy(club, { gateway: (app) => clubGateway()(app) });
+    await expect(ask.add(1)).rejects.toMatchObject({ code: 'ACTOR_FORBIDDEN' });
+  }));
+
+test('a rejected tell fails the test, unless the client has onError', async () => {
+  const errors: unknown[] = [];
+  const run = (onError?: (error: unknown) => void) =>
+    testCluster(standalone, (t) => memberOf(testClient(t, { token: 'ada', onError })).tell.setSeat('taken'));
+  await expect(run()).rejects.toThrow('error: a client: ');
+  await run((error) => errors.push(error));
+  expect(errors).toHaveLength(1);
+});
+
+test('a test without a gateway is told to add one', async () => {
+  await expect(testCluster({ host: club, standalone: true }, testClient)).rejects.toThrow(
+    'the option gateway',
+  );
+});

@@ -1,0 +1,35 @@
+import type { test as nodeTest } from 'node:test';
+import { defineApp } from '@actor/cluster';
+import { ask, durable, type Interceptor, protocol } from '@actor/core';
+import { expect, expectTypeOf, test, vi } from 'vitest';
+import { testCluster, testCrashes } from '../src/index.ts';
+
+const counter = durable(protocol('counter', { add: ask<void, number>(), hang: ask() }), {
+  state: () => ({ total: 0 }),
+  on: { add: ({ state }) => (state.total += 1), hang: async () => new Promise<void>(() => {}) },
+});
+
+test("the nodes have the application's config", async () => {
+  const send = vi.fn<NonNullable<Interceptor['send']>>((_, next) => next());
+  const host = defineApp({ edition: 2027 }, (cluster) => cluster.entities(counter));
+  await testCluster(
+    { host, standalone: true, config: { askTimeoutMs: 300, interceptors: [{ send }] } },
+    async (t) => {
+      const startMs = t.now();
+      await expect(t.app.get('a').ask.hang()).rejects.toMatchObject({ code: 'ACTOR_ASK_TIMEOUT' });
+      expect(t.now() - startMs).toBeLessThan(1_000);
+      expect(send).toHaveBeenCalled();
+    },
+  );
+});
+
+test('testCrashes infers the handles of an inline application, and fits the body of a node:test test', async () => {
+  const body = () =>
+    testCrashes({
+      host: defineApp({ edition: 2027 }, (cluster) => cluster.entities(counter)),
+      run: (counters) => counters.get('a').ask.add(),
+      invariant: async (counters) => expect(await counters.get('a').ask.add()).toBeLessThan(3),
+    });
+  expectTypeOf(body).toExtend<Parameters<typeof nodeTest>[0]>();
+  expect((await body()).crashes).toBe(2);
+});
