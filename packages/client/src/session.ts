@@ -155,7 +155,7 @@ export class Session {
       seen: this.receivedFrameCount,
       identity: this.#userIdentity,
       subject: this.settings.subject,
-      backlog: this.welcome && this.sendQueue.length,
+      backlog: (this.welcome ?? this.lastError) && this.sendQueue.length,
     });
   }
 

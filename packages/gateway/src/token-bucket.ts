@@ -1,11 +1,14 @@
-// A token bucket rate limiter that allows bursts of one second's worth of tokens.
+// A token bucket rate limiter.
 
 export class TokenBucket {
   readonly #refillMsPerToken: number;
+  readonly #burstMs: number;
   /** The time at which the bucket will be full again. */
   #fullAtMs = -Infinity;
 
-  constructor(perSecond: number) {
+  /** @param burstMs - A full bucket holds the tokens of this much time. */
+  constructor(perSecond: number, burstMs = 1_000) {
+    this.#burstMs = burstMs;
     this.#refillMsPerToken = 1_000 / perSecond;
   }
 
@@ -15,7 +18,7 @@ export class TokenBucket {
   take(nowMs: number): number {
     const fullMs = Math.max(this.#fullAtMs, nowMs) + this.#refillMsPerToken;
     // The extra 0.001 ms tolerates floating-point rounding errors.
-    if (fullMs - nowMs > 1_000.001) return Math.ceil(fullMs - nowMs - 1_000);
+    if (fullMs - nowMs > this.#burstMs + 0.001) return Math.ceil(fullMs - nowMs - this.#burstMs);
     this.#fullAtMs = fullMs;
     return 0;
   }

@@ -36,6 +36,8 @@ export interface ReminderPage {
  */
 export type EntityMessages = {
   readonly $delete: AskSpec<void, void>;
+  /** Replies when it reaches the front of the mailbox. Plain actors answer it too. */
+  readonly $ping: AskSpec<void, void>;
   readonly $remind: AskSpec<ReminderRequest, void>;
   /** Cancels the reminder with the given name. */
   readonly $forget: AskSpec<string, void>;
@@ -57,6 +59,7 @@ export type EntityMessages = {
  */
 export const EntityProtocol: Protocol<EntityMessages> = makeProtocol('$entity', {
   $delete: ask(),
+  $ping: ask(),
   $remind: ask<ReminderRequest>(),
   $forget: ask<string>(),
   $reminders: ask<void, readonly Reminder[]>(),

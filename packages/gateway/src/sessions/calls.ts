@@ -154,6 +154,7 @@ export class SessionCalls implements ServingLine {
         userKey !== undefined && kind === 'ask' ? reliableAskKey(toAskKey(userKey, payload)) : userKey;
       this.#throwIfExpired(call);
       ref = await authorizer.authorizeCall(exposed, user, key);
+      if (id === null && call.catchUp !== undefined) await call.catchUp.paceTell(ref);
       if (call.isCancelled) return;
       this.#throwIfExpired(call);
       const resumes = kind === 'stream' && (fields['resumes'] === 1 || isPresenceJoin(exposed.method));

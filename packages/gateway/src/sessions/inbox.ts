@@ -8,6 +8,7 @@ import type { GatewayContext } from '../context.ts';
 import { markCausedByLimit, type Limit, watchesPerSecond } from '../limits.ts';
 import { type Subject, windowBytes } from '../subjects.ts';
 import { TokenBucket } from '../token-bucket.ts';
+import type { CatchUp } from './catch-up.ts';
 import type { CallFrame } from './frame.ts';
 import { QueuedCall } from './queued-call.ts';
 
@@ -49,8 +50,7 @@ export class Inbox {
   #receivedFrameCount = 0;
   /** The number of upcoming frames on the current connection that are retransmissions. */
   #expectedRetransmissionCount = 0;
-  /** The number of upcoming calls that the client has made while it was offline. They skip the rate limit. */
-  #catchUpCallCount = 0;
+  #catchUp: CatchUp | undefined;
   #queuedBytes = 0;
   #isProcessing = false;
 
@@ -72,8 +72,8 @@ export class Inbox {
    * Prepares for a new connection, on which the client resends all unacknowledged frames. Returns the number
    * of acknowledged frames.
    */
-  prepareForResend(catchUpCalls: number): number {
-    this.#catchUpCallCount = catchUpCalls;
+  prepareForResend(catchUp: CatchUp | undefined): number {
+    this.#catchUp = catchUp;
     this.#expectedRetransmissionCount = this.#receivedFrameCount - this.acknowledgedFrameCount;
     return this.acknowledgedFrameCount;
   }
@@ -152,10 +152,11 @@ export class Inbox {
       if (blocker !== 'other') this.#reportDelay(call, blocker);
       return false;
     }
-    if (this.#catchUpCallCount > 0) {
-      this.#catchUpCallCount -= 1;
+    if (this.#catchUp?.tryAdmit() === true) {
+      call.catchUp = this.#catchUp;
       return true;
     }
+    this.#catchUp = undefined;
     const { runtime, settings } = this.#context;
     const isExempt = this.#reader.isExemptFromCallRate(call);
     const rate = isExempt

@@ -3,6 +3,7 @@
 
 import { weightOf } from '@actor/client/wire';
 import type { Limit } from '../limits.ts';
+import type { CatchUp } from './catch-up.ts';
 import { type CallFrame, readFrame } from './frame.ts';
 
 export class QueuedCall {
@@ -20,6 +21,8 @@ export class QueuedCall {
   isCancelled = false;
   /** The limit that was last reported as delaying this call. */
   delayedBy: Limit | undefined;
+  /** Set if the call has skipped the rate limit, because the client made it while offline. */
+  catchUp: CatchUp | undefined;
   #text: string | undefined;
   #frame: CallFrame | undefined;
 

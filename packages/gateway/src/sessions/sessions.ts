@@ -84,7 +84,7 @@ export class Sessions {
     const login = new Login(user, headers, this.#context.runtime.wallMs());
     const existing = resume && this.#sessionsById.get(resume.session);
     const connect = (session: Session): void =>
-      session.connect(connection, login, this.#allowances.take(user.subject, backlog));
+      session.connect(connection, login, this.#allowances.begin(user.subject, backlog));
     if (existing?.isOpen !== true) return connect(this.#createSession(login));
     if (existing.user.subject !== user.subject)
       throw unauthenticatedError('The session belongs to a different user.');
