@@ -119,3 +119,56 @@ test.each([
   await expect(run).rejects.toThrow(/error: room\/r: failed to hand over/);
   expect([stops, world]).toEqual([['moved'], ['initial', 'initial']]);
 });
+
+test('a move does not store an entity that was only read', async () => {
+  const { host } = setUp();
+  await testCluster({ host, standalone: true }, async (sim) => {
+    await live(sim.app.get('r')).world().get();
+    await sim.deploy(host);
+    expect(await sim.app.count()).toBe(0);
+  });
+});
+
+const Table = protocol('table', { clear: ask(), save: ask(), read: ask<void, object>() });
+
+function hostTables(local: () => { ball?: number }) {
+  const table = durable(Table, {
+    state: () => ({ saves: 0 }),
+    local,
+    handover: ['ball'],
+    on: {
+      clear: (ctx) => void delete ctx.local.ball,
+      save: (ctx) => void (ctx.state.saves += 1),
+      read: (ctx) => ({ ...ctx.local }),
+    },
+  });
+  return defineApp({ edition: 2027 }, (cluster) => cluster.entities(table));
+}
+
+test.each([
+  ['that was deleted stays deleted', 'clear', {}],
+  ['of a stored entity keeps its first value', 'save', { ball: 1 }],
+] as const)('in an entity without hooks, a field %s', async (_, call, expected) => {
+  await testCluster({ host: hostTables(() => ({ ball: 1 })), standalone: true }, async (sim) => {
+    await sim.app.get('t').ask[call]();
+    const { app } = await sim.deploy(hostTables(() => ({ ball: 2 })));
+    expect(await app.get('t').ask.read()).toStrictEqual(expected);
+  });
+});
+
+test('a tell from onStop is sent although the handover has failed', async () => {
+  const results: string[] = [];
+  const leaver = durable(protocol('leaver', { start: tell() }), {
+    local: () => ({ socket: undefined as unknown }),
+    handover: ['socket'],
+    onStop: ({ self }) => void results.push(self.tell.start()),
+    on: { start: ({ local }) => void (local.socket = () => {}) },
+  });
+  const host = defineApp({ edition: 2027 }, (cluster) => cluster.entities(leaver));
+  await testCluster({ host, expectedErrors: [/failed to hand over/] }, async (sim) => {
+    sim.app.get('x').tell.start();
+    await sim.sleep(1_000);
+    await sim.deploy(host);
+    expect(results[0]).toBe('accepted');
+  });
+});

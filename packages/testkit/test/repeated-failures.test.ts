@@ -7,18 +7,23 @@ function fail(_: unknown, text: string): never {
   throw new Error(text);
 }
 
-test('a handler that keeps failing is logged with a count, whatever its errors say, and hides no other handler', async () => {
+function setUp() {
   const lines: { method: string; suppressed?: number }[] = [];
   const logger = {
     ...silentLogger,
     warn: (fields: never) => lines.push(fields),
+    error: (fields: never) => lines.push(fields),
     child: () => logger,
   } as never;
   const simulation = new Simulation({ seed: 1 });
   const Room = protocol('room', { tick: tell<string>(), rare: tell<string>() });
-  const room = new ActorSystem({ runtime: simulation.runtime('a'), logger }).spawn(
-    actor(Room, { supervise: resume(), on: { tick: fail, rare: fail } }),
-  );
+  const system = new ActorSystem({ runtime: simulation.runtime('a'), logger });
+  const room = system.spawn(actor(Room, { supervise: resume(), on: { tick: fail, rare: fail } }));
+  return { lines, simulation, system, room };
+}
+
+test('a handler that keeps failing is logged with a count, whatever its errors say, and hides no other handler', async () => {
+  const { lines, simulation, room } = setUp();
   for (let tick = 0; tick < 200; tick++) {
     room.tell.tick(`tick ${tick}`);
     await simulation.advance(50);
@@ -51,4 +56,24 @@ test('testCluster sees an unexpected error right after an expected one of the sa
     },
   );
   await expect(run).rejects.toThrow(/a surprise/);
+});
+
+test.each(['a quiet second', 'a shutdown'])(
+  'the count of the last failures is logged after %s',
+  async (end) => {
+    const { lines, simulation, system, room } = setUp();
+    for (let tick = 0; tick < 5; tick++) room.tell.tick('bug');
+    await simulation.advance(10);
+    await (end === 'a shutdown' ? simulation.settle(system.stop()) : simulation.advance(1_000));
+    expect(lines).toMatchObject([{ err: { message: 'bug' } }, { source: 'room.tick resume', suppressed: 4 }]);
+  },
+);
+
+test('an onStop that fails in many actors is logged once, and then counted', async () => {
+  const { lines, simulation, system } = setUp();
+  const leaky = actor(protocol('leaky', {}), { on: {}, onStop: (ctx) => fail(ctx, 'bug') });
+  for (let count = 0; count < 5; count++) system.spawn(leaky);
+  await simulation.advance(10);
+  await simulation.settle(system.stop());
+  expect(lines).toMatchObject([{ err: { message: 'bug' } }, { suppressed: 4 }]);
 });

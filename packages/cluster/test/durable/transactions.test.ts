@@ -270,6 +270,13 @@ describe('work after the commit', () => {
     expect(warnings).toMatchObject([ended, ended]);
   });
 
+  test('logs a repeated error once for each handler', async () => {
+    const { call, callAsync, all, warnings } = await open();
+    const fail = (ctx: Context): void => ctx.afterCommit(() => JSON.parse('{'));
+    await all(call(fail), call(fail), callAsync(fail));
+    expect(warnings).toMatchObject([{ method: 'act' }, { method: 'actAsync' }]);
+  });
+
   test('a timer that is cancelled before the commit never fires', async () => {
     const { act, stored } = await open();
     await act((ctx) => ctx.every(10, message('add', 1)).cancel());

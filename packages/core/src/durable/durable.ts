@@ -84,9 +84,6 @@ export function durable<
     protocol,
     definition: {
       ...checked,
-      // The cell hands over within these hooks, and calls a hook only if it is defined.
-      ...(handover && !shared.onStart && { onStart: noHook }),
-      ...(handover && !shared.onStop && { onStop: noHook }),
       supervise: resume(),
       state: state && ((args: A) => toState(state(args)) as S),
       apply:
@@ -100,8 +97,6 @@ export function durable<
   } as const;
   return created;
 }
-
-const noHook = (): void => {};
 
 function rejectAbsentOptions(definition: object): void {
   const issues = Object.entries(absentOptions)

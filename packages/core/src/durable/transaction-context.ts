@@ -44,6 +44,8 @@ export class TransactionContext
   readonly #host: TransactionHost;
   readonly #context: CellContext;
   readonly #transaction: Transaction;
+  /** The name of the message or hook. */
+  readonly #method: string;
   #deferredCount = 0;
 
   static {
@@ -71,8 +73,9 @@ export class TransactionContext
     ]);
   }
 
-  constructor(host: TransactionHost, context: CellContext, transaction: Transaction) {
+  constructor(host: TransactionHost, context: CellContext, transaction: Transaction, method: string) {
     super(context);
+    this.#method = method;
     this.#host = host;
     this.#context = context;
     this.#transaction = transaction;
@@ -255,12 +258,12 @@ export class TransactionContext
   ): () => void {
     const { kernel } = this.#host;
     const caller = this.#host.createCaller();
-    // The first functions of a transaction are throttled separately, so that one failure doesn't hide another.
+    // The first functions of a handler are throttled separately, so that one failure doesn't hide another.
     const position = Math.min(++this.#deferredCount, 4);
     const logFailure = (error: unknown): void =>
-      kernel.logFailure(
-        `${this.#host.protocol.name} ${position}`,
-        { ...this.#host.logFields, err: error },
+      kernel.failureLog.report(
+        `${this.#host.protocol.name}.${this.#method} ${position}`,
+        { ...this.#host.logFields, method: this.#method, err: error },
         'a function that runs after the commit failed',
       );
     return () => {

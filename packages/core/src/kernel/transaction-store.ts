@@ -94,6 +94,8 @@ export interface TransactionStore {
    * @throws if the transaction can't be stored. Nothing was added then, and the caller must call `discard`.
    */
   commit(transaction: FinishedTransaction, open: PendingWrite | undefined): PendingWrite | undefined;
+  /** Returns true if the entity has no stored state, and a value that it keeps in memory still equals its initial one. */
+  isUntouched(initial: unknown, current: unknown): boolean;
   /** Returns true if a write that has not ended contains this deduplication key. */
   hasUnwrittenKey(receipt: string): boolean;
   /**

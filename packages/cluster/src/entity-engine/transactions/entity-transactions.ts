@@ -1,6 +1,7 @@
 // Turns the finished transactions of one `durable()` entity into writes. One transaction must not make the write of
 // others fail. So each is checked when it finishes, and gets a write of its own if only the store can judge it.
 
+import { isDeepStrictEqual } from 'node:util';
 import {
   ActorError,
   type Collection,
@@ -126,6 +127,10 @@ export class EntityTransactions implements TransactionStore {
     this.#state = write.state = state;
     this.#hasState = write.hasState = hasState;
     return write;
+  }
+
+  isUntouched(initial: unknown, current: unknown): boolean {
+    return !this.#hasState && isDeepStrictEqual(initial, current);
   }
 
   hasUnwrittenKey(receipt: string): boolean {

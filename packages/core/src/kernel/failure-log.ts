@@ -1,0 +1,58 @@
+// Logs the failures of the application's code. If the same code keeps failing, only some failures are logged in full,
+// and the others are counted. Those also go to the debug level, where `testCluster` finds them.
+
+import { LogThrottle } from '../async/log-throttle.ts';
+import type { Logger } from '../runtime/logger.ts';
+import type { Runtime, Timer } from '../runtime/runtime.ts';
+
+/** The failures since the last line. */
+interface Suppressed {
+  readonly count: number;
+  readonly logCount: () => void;
+  /** Logs the count if no further failure follows. */
+  readonly timer: Timer;
+}
+
+const intervalMinMs = 1_000;
+const intervalMaxMs = 60_000;
+
+export class FailureLog {
+  readonly #runtime: Runtime;
+  readonly #logger: Logger;
+  readonly #throttle: LogThrottle;
+  readonly #suppressed = new Map<string, Suppressed>();
+
+  constructor(runtime: Runtime, logger: Logger) {
+    this.#runtime = runtime;
+    this.#logger = logger;
+    this.#throttle = new LogThrottle(runtime, intervalMinMs, intervalMaxMs);
+  }
+
+  /** @param source - identifies the code, such as a protocol's handler. It must come from a fixed set. */
+  report(source: string, fields: object, text: string, level: 'warn' | 'error' = 'warn'): void {
+    const key = `${source}: ${text}`;
+    const suppressed = this.#takeCount(key);
+    let isLogged = false;
+    this.#throttle.run(key, () => {
+      isLogged = true;
+      this.#logger[level](suppressed === 0 ? fields : { ...fields, suppressed }, text);
+    });
+    if (isLogged) return;
+    this.#logger.debug({ ...fields, suppressedLevel: level }, text);
+    const logCount = (): void =>
+      this.#logger.warn({ source, suppressed: this.#takeCount(key) }, `suppressed repeats of "${text}"`);
+    const timer = this.#runtime.after(intervalMinMs, logCount);
+    this.#suppressed.set(key, { count: suppressed + 1, logCount, timer });
+  }
+
+  flush(): void {
+    for (const { logCount } of this.#suppressed.values()) logCount();
+  }
+
+  #takeCount(key: string): number {
+    const { count = 0, timer } = this.#suppressed.get(key) ?? {};
+    timer?.cancel();
+    this.#suppressed.delete(key);
+    return count;
+  }
+}
