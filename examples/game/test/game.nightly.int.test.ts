@@ -1,7 +1,7 @@
 // Takes a match in two tabs through a deploy of three processes and a kill.
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFailed, onTestFinished, test, vi } from 'vitest';
 import { faultyProxy } from '../../../packages/gateway/test/faulty-proxy.int.ts';
 import { hasChromium, launch } from '../../../packages/ops/test/chromium.int.ts';
 import { createProject, secrets } from '../../../packages/serve/test/processes.int.ts';
@@ -26,6 +26,7 @@ async function startNodes() {
       APP_VERSION: version,
       MATCH_SECONDS: '999',
     });
+    onTestFailed(() => console.log(program.output));
     await waitUntilReady(node);
     serving.set(node, program);
   }
