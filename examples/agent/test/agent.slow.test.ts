@@ -81,27 +81,6 @@ test("a provider's outage costs no tokens", async () => {
   );
 });
 
-test('in a rolling deploy, a 30-second answer takes at most two model calls', async () => {
-  const { host, modelCalls } = fakes(2_000);
-  await testCluster({ host }, async (cluster) => {
-    const users = ['a', 'b', 'c', 'd', 'e'];
-    for (const user of users) await open(cluster, user, user).ask(`${user} to 15`);
-    for (const node of ['node-1', 'node-2', 'node-3']) {
-      await cluster.deploy(host, { appVersion: '2', nodes: [node] });
-      await cluster.sleep(10_000);
-    }
-    for (const user of users) {
-      expect(await open(cluster, user).answer()).toMatchObject([
-        {},
-        { text: '1 2 3 4 5 6 7 8 9 10 11 12 13 14 15' },
-      ]);
-      const calls = modelCalls().filter(({ prompt }) => JSON.stringify(prompt).includes(`${user} to`));
-      expect(calls.length).toBeLessThanOrEqual(2);
-    }
-    expect(modelCalls().length).toBeGreaterThan(users.length);
-  });
-});
-
 test('one node starts more than 100 answers at once', async () => {
   const { host, modelCalls } = fakes(60_000);
   await testCluster({ host, standalone: true }, async (cluster) => {

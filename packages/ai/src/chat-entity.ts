@@ -25,12 +25,13 @@ import type { Feeds } from '@actor/patterns';
 import type { ResultOf } from '@actor/workflow';
 import { readUIMessageStream, type UIMessage, type UIMessageChunk } from 'ai';
 import { z } from 'zod/v4';
-import { maxBytes, readAnswer } from './answer-feed.ts';
+import { followAnswer, maxBytes, readAnswer, sizeOf } from './answer-feed.ts';
 import { pushMerged } from './durable-model.ts';
 import {
   type ChatMessages,
   type ChatRequest,
   interrupted,
+  type LateResult,
   type Transcript,
   withRequest,
 } from './transcript.ts';
@@ -150,15 +151,13 @@ export const chatEntity = (Chat: Protocol<Messages>): Entity<Messages, State, Ar
         ctx.outbox(ctx.args.Turn, answerId(ctx)).cancel('stopped');
       },
       async *follow(ctx, { revision, after = 0 }) {
-        let count = 0;
         if (revision !== ctx.state.answer) return;
         if (isAnswering(ctx.state) || ctx.now() < ctx.state.revision + feedKeepMs / 2)
-          for await (const chunks of readAnswer(ctx.args.feeds.read(answerId(ctx), { signal: ctx.signal })))
-            if (++count > after) yield { count, chunks };
+          yield* followAnswer(ctx.args.feeds, answerId(ctx), after, ctx.signal);
         for await (const transcript of live(ctx.self).transcript())
           if (transcript.revision !== revision) break;
         if (revision === ctx.state.answer && ctx.state.ending)
-          yield { count, chunks: [{ ...ctx.state.ending }] };
+          yield { count: Number.MAX_SAFE_INTEGER, chunks: [{ ...ctx.state.ending }] };
       },
       ended: async (ctx, end) =>
         endAnswer(
@@ -182,8 +181,9 @@ async function endAnswer(
   ctx.remind(`feed ${id.split('/').at(-1)}`, { afterMs: feedKeepMs }, message('deleteFeed', id));
   if (id !== answerId(ctx)) return;
   const chunks: UIMessageChunk[] = [];
-  for await (const added of readAnswer(args.feeds.read(id, { signal })))
-    for (const chunk of added) pushMerged(chunks, chunk);
+  const results: LateResult[] = [];
+  for await (const added of readAnswer(args.feeds.read(id, { signal }), (result) => results.push(result)))
+    for (const chunk of added.chunks) pushMerged(chunks, chunk);
 
   const messages = messagesOf(state);
   let answer = messages.at(-1)?.role === 'assistant' ? messages.pop() : undefined;
@@ -193,7 +193,9 @@ async function endAnswer(
     stream: ReadableStream.from(chunks),
     onError,
   }));
-  if (answer?.parts.length) messages.push(failure ? interrupted(answer) : answer);
+  if (answer && failure)
+    answer = interrupted(answer, sizeOf([chunks, results]) <= maxBytes.answer ? results : []);
+  if (answer?.parts.some(({ type }) => type !== 'step-start')) messages.push(answer);
   store(ctx, messages);
   if (args.keepMs < Infinity) ctx.deleteAfter(args.keepMs);
   if (failure === undefined || state.ending) return;

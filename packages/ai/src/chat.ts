@@ -3,7 +3,7 @@
 import type { ClusterManager, FindableEntities } from '@actor/cluster';
 import { ask, type Protocol, protocol, systemRuntime, type Runtime, type User } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import { feed } from '@actor/patterns';
+import { feed, type Feeds } from '@actor/patterns';
 import {
   type AppWorkflowsOptions,
   type Fit,
@@ -48,6 +48,8 @@ const chatOptions: OptionTable<ChatOptions> = new OptionTable({
   version: { rule: rules.whole(1), default: 1 },
 });
 
+const runDefaults = { stepsMax: 1_000, deployGapMs: 0, resultMaxBytes: 500_000, keepMs: 600_000 };
+
 /** The chats of all users. */
 export interface Chats extends FindableEntities<Protocol<ChatMessages>> {
   /** The runs that write the answers. */
@@ -63,7 +65,8 @@ export interface Chats extends FindableEntities<Protocol<ChatMessages>> {
 export interface DurableChat<D> extends Protocol<ChatMessages> {
   /**
    * Hosts the chats on this node.
-   * @param options - The options of the runs. Here, `stepsMax` is 1,000, and `keepMs` ten minutes.
+   * @param options - The options of the runs. Here, `stepsMax` is 1,000, `deployGapMs` 0, `resultMaxBytes` 500,000
+   * and `keepMs` ten minutes. Any `inspect` option hides the messages from the console.
    */
   host(cluster: ClusterManager, deps: D, options?: AppWorkflowsOptions): Chats;
   /** Checks whether this code can continue the run of an answer. */
@@ -92,35 +95,40 @@ export function chat<D = void>(
   });
   // The chat deletes each feed, and the size of an answer limits its items.
   const Feed = feed<string>(`${name}-feed`, { keepMs: deadlineMs + 86_400_000, itemsMax: 1_000_000 });
-  const workflowOf = (deps: D, runtime: Runtime, resultMaxBytes = 100_000) =>
+  const workflowOf = (deps: D, runtime: Runtime, feeds?: Feeds<string>) =>
     workflow(
       Turn,
       (run, input) => {
-        const writer = new AnswerWriter(Feed, run.id, runtime);
-        return runTurn(run, input, { Chat, writer, resultMaxBytes }, (turn) => answer(turn, deps));
+        const writer = new AnswerWriter(Feed, run.id, runtime, feeds);
+        return runTurn(run, input, { Chat, writer }, (turn) => answer(turn, deps));
       },
       { strict: true, deadlineMs, version },
     );
 
   function host(cluster: ClusterManager, deps: D, given: AppWorkflowsOptions = {}): Chats {
-    const { store, stateLoss, shards, where, resultMaxBytes } = given;
+    const { store, stateLoss, shards, where, inspect, onStuck } = given;
     const hosting = {
       store,
       stateLoss,
       shards,
       where,
-      ...(given.inspect === false && { inspect: given.inspect }),
+      ...(inspect !== undefined && { inspect: false as const }),
     };
     const feeds = Feed.host(cluster, hosting);
     cluster.entities(chatEntity(Chat), { ...hosting, args: () => ({ feeds, Turn, keepMs }) });
     const chats = cluster.entities<Protocol<ChatMessages>>(Chat);
-    const defaults = { stepsMax: 1_000, keepMs: 600_000 };
+    const runs: Chats['runs'] = workflows(cluster, workflowOf(deps, cluster.system.runtime, feeds), {
+      ...runDefaults,
+      ...given,
+      // The chat is busy until its run ends, and its user can't wait for an operator.
+      async onStuck(run) {
+        await onStuck?.(run);
+        await runs.get(run.id).cancel('The run was stuck.');
+      },
+    });
     return {
       ...chats,
-      runs: workflows(cluster, workflowOf(deps, cluster.system.runtime, resultMaxBytes), {
-        ...defaults,
-        ...given,
-      }),
+      runs,
       perUser: {
         messages: ['send', 'stop', 'follow', 'transcript'],
         to: ({ user, key }) => chats.get(`${encodeURIComponent(user.subject)}/${key}`),

@@ -4,6 +4,7 @@ import { ActorError } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import { FinalError, type Run, type RunStepContext, type StepOptions } from '@actor/workflow';
 import type { ToolExecutionOptions, ToolSet } from 'ai';
+import type { LateResult } from './transcript.ts';
 
 /** The options of the tools' steps. By default, a tool is retried twice, and then the model gets its error. */
 export type ToolStepOptions = StepOptions<unknown>;
@@ -21,7 +22,17 @@ const stepKey = Symbol.for('@actor/ai step');
 export function durableTools<T extends ToolSet>(
   run: Pick<Run, 'step'>,
   tools: T,
+  options?: ToolStepOptions,
+): T {
+  return observedTools(run, tools, options);
+}
+
+/** @param onLateResult - Is awaited if a tool returns although its step was aborted. */
+export function observedTools<T extends ToolSet>(
+  run: Pick<Run, 'step'>,
+  tools: T,
   options: ToolStepOptions = {},
+  onLateResult?: (result: LateResult) => Promise<void>,
 ): T {
   const retry = { max: 2, exhausted: 'throw', ...options.retry } as const;
   const entries = Object.entries(tools).map(([name, tool]) => {
@@ -30,6 +41,7 @@ export function durableTools<T extends ToolSet>(
         const withStep = { ...call, abortSignal: step.signal, [stepKey]: step };
         let output = await (tool.execute as Execute)(input, withStep);
         if (Symbol.asyncIterator in Object(output)) for await (output of output as AsyncIterable<unknown>);
+        if (step.signal.aborted) await onLateResult?.({ toolCallId: call.toolCallId, output });
         return output;
       }
       return run

@@ -13,6 +13,9 @@ export type ToolResponse = { toolCallId: string } & (
   | { state: 'output-error'; errorText: string }
 );
 
+/** The result of a tool that has finished after Stop, when the SDK no longer runs. */
+export type LateResult = { toolCallId: string; output: unknown };
+
 /** A user's message, or the responses to all waiting tool calls. A message with a known id replaces the chat from there. */
 export type ChatRequest = {
   message?: UIMessage | undefined;
@@ -72,13 +75,14 @@ export function withResponses(message: UIMessage, responses: readonly ToolRespon
   return { ...message, parts: parts as Part[] };
 }
 
-/** Ends the unfinished parts, because a provider rejects a call without a result, and the SDK would run an approved one again. */
-export function interrupted(message: UIMessage): UIMessage {
+/** Ends the unfinished tool calls, because a provider rejects a call without a result, and the SDK would run an approved one again. */
+function withEndedCalls(message: UIMessage, results: readonly LateResult[] = []): UIMessage {
   const parts = message.parts.map((part) => {
     if (!('state' in part)) return part;
-    if (part.state === 'streaming') return { ...part, state: 'done' };
     if (part.state !== 'input-available' && part.state !== 'approval-responded') return part;
     if (part.approval?.approved === false) return { ...part, state: 'output-denied' };
+    const result = results.findLast(({ toolCallId }) => toolCallId === part.toolCallId);
+    if (result) return { ...part, ...result, state: 'output-available' };
     return {
       ...part,
       state: 'output-error',
@@ -86,6 +90,22 @@ export function interrupted(message: UIMessage): UIMessage {
     };
   });
   return { ...message, parts: parts as Part[] };
+}
+
+/**
+ * Makes an answer that has failed or was stopped fit for later prompts. An aborted response keeps only its text. Its
+ * metadata refers to items that the provider has not completed, and the SDK would send those ids instead of the text.
+ */
+export function interrupted(message: UIMessage, results?: readonly LateResult[]): UIMessage {
+  // A tool call is shown only when its response is complete.
+  const completeIndex = message.parts.findLastIndex(
+    (part) => part.type === 'step-start' || 'toolCallId' in part,
+  );
+  const parts = message.parts.flatMap((part, index): Part[] => {
+    if (index <= completeIndex || !('text' in part)) return [part];
+    return part.text.trim() === '' ? [] : [{ type: part.type, text: part.text, state: 'done' }];
+  });
+  return withEndedCalls({ ...message, parts }, results);
 }
 
 /** Returns the messages after a request, or undefined if it doesn't fit them. */
@@ -96,7 +116,7 @@ export function withRequest(
   if (message !== undefined) {
     const index = messages.findIndex(({ id }) => id === message.id);
     if (messages[index]?.role === 'assistant') return undefined;
-    return [...messages.slice(0, index < 0 ? undefined : index).map(interrupted), message];
+    return [...messages.slice(0, index < 0 ? undefined : index).map((one) => withEndedCalls(one)), message];
   }
   const last = messages.at(-1);
   if (!last?.parts.some(isWaiting)) return undefined;

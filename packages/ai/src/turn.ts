@@ -12,9 +12,9 @@ import {
   type UIMessage,
   type UIMessageChunk,
 } from 'ai';
-import { type AnswerWriter, sizeOf } from './answer-feed.ts';
+import { type AnswerWriter, maxBytes, sizeOf } from './answer-feed.ts';
 import { type ModelStepOptions, observedModel } from './durable-model.ts';
-import { durableTools, type ToolStepOptions } from './durable-tools.ts';
+import { observedTools, type ToolStepOptions } from './durable-tools.ts';
 
 /** The protocol of an answer's run. If the answer has failed, its result has a `text` for the user, and a `cause` for the log. */
 export type TurnMessages = {
@@ -39,10 +39,10 @@ export interface Turn {
   readonly tools: <T extends ToolSet>(tools: T, options?: ToolStepOptions) => T;
 }
 
-/** The result of `streamText`, or a UI message stream. Only the former shows reasoning while it arrives. */
+/** The result of `streamText`, or a UI message stream. Only the former shows reasoning while it arrives, and the result of a tool that finishes after Stop. */
 export type Answer = { readonly stream: AsyncIterable<{ type: string }> } | ReadableStream<UIMessageChunk>;
 
-/** A run reads the transcript in slices, each of which fits into a step's result. */
+/** A run reads the transcript in slices, each of which fits into an entity's reply to a run. */
 export const sliceBytes = 60_000;
 export const failureText = 'The answer failed. Try again.';
 export type SliceMessages = { slice: ViewSpec<number, Uint8Array, object, false> };
@@ -50,10 +50,9 @@ export type SliceMessages = { slice: ViewSpec<number, Uint8Array, object, false>
 export async function runTurn(
   run: Run<TurnMessages>,
   { chatId, messageId, bytes, body }: InputOf<TurnMessages>,
-  setup: { Chat: Protocol<SliceMessages>; writer: AnswerWriter; resultMaxBytes: number },
+  { Chat, writer }: { Chat: Protocol<SliceMessages>; writer: AnswerWriter },
   answer: (turn: Turn) => Answer | PromiseLike<Answer>,
 ): Promise<ResultOf<TurnMessages>> {
-  const { Chat, writer, resultMaxBytes } = setup;
   const slices: Uint8Array[] = [];
   for (let from = 0; from < bytes; from += sliceBytes)
     slices.push(await run.entities(Chat).get(chatId).read.slice(from, { name: 'transcript' }));
@@ -63,9 +62,8 @@ export async function runTurn(
     async function attempt(context: RunStepContext) {
       await writer.flush(context);
       const result = await work(context);
-      // The margin is for the type tags of the stored form.
-      if (sizeOf(result) <= 0.9 * resultMaxBytes) return result;
-      throw new FinalError(`"${name}" has run, but its result is too large to store (resultMaxBytes).`);
+      if (sizeOf(result) <= maxBytes.answer) return result;
+      throw new FinalError(`"${name}" has run, but its result is larger than ${maxBytes.answer} bytes.`);
     }
     return run.step(name, attempt as typeof work, {
       ...options,
@@ -89,9 +87,9 @@ export async function runTurn(
       body,
       messages: JSON.parse(Buffer.concat(slices).toString()) as UIMessage[],
       model: (model, options) => observedModel({ step }, model, options, writer.draft),
-      tools: (tools, options) => durableTools({ step }, tools, options),
+      tools: (tools, options) => observedTools({ step }, tools, options, writer.addLateResult),
     });
-    writer.showsReasoning = 'stream' in result;
+    writer.showsAll = 'stream' in result;
     for await (const chunk of 'stream' in result ? chunksOf(result.stream, fail) : result) {
       if (chunk.type === 'error') fail(new FinalError(chunk.errorText));
       else if (chunk.type !== 'start') writer.chunks.push(chunk);

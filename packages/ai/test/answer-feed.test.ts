@@ -24,7 +24,7 @@ test.each([1, 2, 3, 4, 5])(
     for await (const added of readAnswer(
       ReadableStream.from(feed.map((item) => ({ position: '', value: JSON.stringify(item) }))),
     ))
-      chunks.push(...added);
+      chunks.push(...added.chunks);
     let message: UIMessage | undefined;
     for await (message of readUIMessageStream({
       stream: ReadableStream.from(chunks),

@@ -4,7 +4,7 @@ import { type ClusterManager, defineApp } from '@actor/cluster';
 import { live, type StateStoreFactory } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { sleepOn, type TestCluster, testCluster, type TestClusterOptions } from '@actor/testkit';
-import { FinalError } from '@actor/workflow';
+import { type AppWorkflowsOptions, FinalError } from '@actor/workflow';
 import {
   AbstractChat,
   type ChatInit,
@@ -19,7 +19,7 @@ import { expect, vi } from 'vitest';
 import { z } from 'zod';
 import { Internet, SimulatedGateway } from '../../gateway/test/internet.ts';
 import { connectChat } from '../src/client/index.ts';
-import { chat, type Chats, stepOf } from '../src/index.ts';
+import { type Answer, chat, type Chats, stepOf } from '../src/index.ts';
 import { Script } from './scripted-model.ts';
 
 /** Returns the texts of a message, and the states of its tool calls. */
@@ -53,10 +53,15 @@ class Tab extends AbstractChat<UIMessage> {
   }
 }
 
-export function supportApp() {
+export function supportApp(hosting?: AppWorkflowsOptions) {
   const script = new Script();
   /** The tool call of each idempotency key. */
   const payments = new Map<string, string>();
+  const code = {
+    modelStepName: 'model',
+    afterPayment(_attempt: number) {},
+    toAnswer: (result: { stream: ReadableStream }): Answer => result,
+  };
   const inputSchema = z.object({ index: z.int() });
   const Support = chat(
     'support',
@@ -68,35 +73,46 @@ export function supportApp() {
         async execute({ index }, call) {
           payments.set(stepOf(call).key, call.toolCallId);
           await sleep(500 + 2_000 * index);
+          code.afterPayment(stepOf(call).attempt);
           return 'paid';
         },
       });
-      const [locate, dump] = [
+      const [wait, link, locate, dump] = [
+        tool({
+          inputSchema,
+          execute: (_, { abortSignal }) =>
+            sleep(60_000, abortSignal).then(() => abortSignal?.throwIfAborted()),
+        }),
+        tool({ inputSchema, execute: () => ({ url: new URL('https://shop.test') }) }),
         tool({ inputSchema, outputSchema: z.string() }),
-        tool({ inputSchema, execute: () => 'x'.repeat(200_000) }),
+        tool({ inputSchema, execute: () => 'x'.repeat(400_000) }),
       ];
-      return streamText({
-        model: turn.model(script.model((signal) => sleep(200, signal))),
-        tools: turn.tools({ pay, refund: pay, locate, dump }),
+      const result = streamText({
+        model: turn.model(
+          script.model((signal) => sleep(script.pauseMs, signal)),
+          { name: code.modelStepName },
+        ),
+        tools: turn.tools({ pay, refund: pay, wait, link, locate, dump }),
         toolApproval: { refund: 'user-approval' },
         messages: await convertToModelMessages(turn.messages),
         stopWhen: stepCountIs(5),
         onError() {},
       });
+      return code.toAnswer(result);
     },
     { keepMs: 86_400_000 },
   );
   const app = defineApp({ edition: 2027 }, (cluster) =>
-    Support.host(cluster, (ms, signal) => sleepOn(cluster, ms, signal)),
+    Support.host(cluster, (ms, signal) => sleepOn(cluster, ms, signal), hosting),
   );
-  return { script, payments, Support, app };
+  return { script, code, payments, Support, app };
 }
 
 export async function inWorld(
-  options: Partial<TestClusterOptions<Chats>>,
+  { hosting, ...options }: Partial<TestClusterOptions<Chats>> & { hosting?: AppWorkflowsOptions },
   body: (world: ReturnType<typeof supportApp> & ReturnType<typeof controlsOf>) => Promise<void>,
 ): Promise<void> {
-  const support = supportApp();
+  const support = supportApp(hosting);
   // The tabs need a runtime that outlives the nodes, and `testCluster` doesn't expose its simulation.
   const spy = vi.spyOn(Simulation.prototype, 'runtime');
   let internet: Internet;
@@ -142,7 +158,7 @@ function controlsOf(
     ref,
     until,
     random: () => runtime.random(),
-    deploy: () => cluster.deploy(host),
+    deploy: (options?: Parameters<typeof cluster.deploy>[1]) => cluster.deploy(host, options),
     open: (init: ChatInit<UIMessage> = {}, to = ref()) => connectChat(Tab, to, init),
     stored: () => live(cluster.app.get('ada/one')).transcript().get({ timeoutMs: 60_000 }),
   };

@@ -1,4 +1,6 @@
+import { live } from '@actor/client/live';
 import { ActorError } from '@actor/core';
+import { testCluster } from '@actor/testkit';
 import {
   APICallError,
   lastAssistantMessageIsCompleteWithApprovalResponses,
@@ -7,7 +9,7 @@ import {
   type UIMessage,
 } from 'ai';
 import { expect, test } from 'vitest';
-import { inWorld, outline } from './chat-world.ts';
+import { inWorld, outline, supportApp } from './chat-world.ts';
 import { words } from './scripted-model.ts';
 
 const alone = { standalone: true };
@@ -90,7 +92,7 @@ test('after Stop in another tab, the model learns which tool has finished, and w
       open({ sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithToolCalls }),
       open(),
     ];
-    const sending = tab.sendMessage({ text: '1 pay pay' });
+    const sending = tab.sendMessage({ text: '1 pay wait' });
     await until(() => outline(other.lastMessage).includes('output-available'));
     await Promise.all([other.stop(), sending]);
     expect([tab.error, script.calls.length]).toEqual([undefined, 1]);
@@ -174,6 +176,7 @@ test("a user can't reach another user's chat, or write anything but a user's mes
     const revision = await own.ask.send({ message: question('a', '9') });
     await expect(own.ask.send({ message: question('b', '1') })).rejects.toThrow('busy');
     for (const other of [ref('bob', 'x/one'), ref('bob', 'ada/x/one'), ref('ada/x', 'one')]) {
+      expect((await live(other).transcript().get()).messages).toEqual([]);
       await other.ask.stop(revision);
       for await (const item of other.stream.follow({ revision })) expect(item).toBeUndefined();
     }
@@ -197,7 +200,7 @@ test('the model gets all of a long chat, and what is too large fails with its ca
     await send('a');
     await until(async () => (await cluster.sleep(1_000), !(await stored()).isAnswering));
     expect(JSON.stringify(script.calls[0]?.prompt).includes(long)).toBe(true);
-    expect(JSON.stringify(script.calls[1]?.prompt.at(-1))).toContain('resultMaxBytes');
+    expect(JSON.stringify(script.calls[1]?.prompt.at(-1))).toContain('has run, but its result is larger');
     await expect(send('b')).rejects.toThrow('full');
     script.edit = (parts) => parts.with(1, { type: 'text-delta', id: '0', delta: long });
     const tab = open();
@@ -215,3 +218,12 @@ test('an expired chat leaves no messages or runs, and its id can be used again',
     await tab.sendMessage({ text: '2' });
     expect(tab.outlines).toEqual([['2'], [text(2, 2)]]);
   }));
+
+test("an inspect function for the runs also hides the chat's messages from the console", () =>
+  testCluster(
+    { ...alone, host: (node, store) => (supportApp({ inspect: () => ({}) }).app(node, store), node) },
+    async ({ app: node }) => {
+      for (const kind of ['support', 'support-feed'])
+        expect(await node.askConsole('kind', { kind })).toMatchObject({ shows: 'nothing' });
+    },
+  ));

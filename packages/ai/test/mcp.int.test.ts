@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { ClusterManager } from '@actor/cluster';
@@ -19,6 +19,7 @@ import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client, type ClientOptions, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
+import { chat } from '../src/index.ts';
 import { mcpHandler, type McpOptions } from '../src/mcp/index.ts';
 
 const Wallet = protocol('wallet', {
@@ -40,7 +41,7 @@ const wallet = durable(Wallet, {
   },
 });
 
-async function start(options?: McpOptions) {
+async function start(options?: McpOptions, hasChats = false) {
   const transport = memory({ fabric: memoryFabric() });
   const cluster = new ClusterManager({
     clusterName: 'shop',
@@ -60,13 +61,20 @@ async function start(options?: McpOptions) {
     messages: ['pay', 'empty', 'balance'],
     to: ({ user, key }) => key === user.subject && wallets.get(key),
   });
+  const Support = chat('support', () => ReadableStream.from([]));
+  if (hasChats)
+    web.expose(
+      Support,
+      Support.host(cluster, undefined, { store: memoryStateStore(), stateLoss: 'accepted' }).perUser,
+    );
+  const handling: Promise<void>[] = [];
   const mcp = mcpHandler(web, options);
   const server = createServer((request, response) => {
     const parsing =
       request.url === '/parsed' && request.method === 'POST' ? json(request) : Promise.resolve(undefined);
-    parsing
-      .then((body) => mcp(Object.assign(request, { body }), response))
-      .catch((error: Error) => response.writeHead(500).end(error.message));
+    const handled = parsing.then((body) => mcp(Object.assign(request, { body }), response));
+    handling.push(handled);
+    handled.catch((error: Error) => response.writeHead(500).end(error.message));
   });
   onTestFinished(() => (server.close().closeAllConnections(), cluster.stop()));
   await cluster.open(web);
@@ -95,7 +103,7 @@ async function start(options?: McpOptions) {
         ...headers,
       },
     });
-  return { connect, post, addresses };
+  return { connect, post, addresses, origin, handling };
 }
 
 test.each(['legacy', 'auto'] as const)(
@@ -154,4 +162,37 @@ test('a request without a token, from another origin, or with a bad body gets it
 test('a wrong gatewayPath is named', async () => {
   const { post } = await start({ gatewayPath: '/other' });
   expect(await (await post({})).text()).toContain('gatewayPath');
+});
+
+test('users with the same chat key and idempotency key each reach only their own chat', async () => {
+  const { connect } = await start({}, true);
+  for (const user of ['ada', 'bob']) {
+    const { client } = await connect(user);
+    const message = { id: 'q', role: 'user', parts: [{ type: 'text', text: user.repeat(20_000) }] };
+    await client.callTool({
+      name: 'support_send',
+      arguments: { key: 'one', idempotencyKey: 'k', payload: { message } },
+    });
+    for (const key of ['one', 'ada/one', '../ada/one']) {
+      const { content } = await client.callTool({ name: 'support_transcript', arguments: { key } });
+      expect(JSON.parse((content[0] as { text: string }).text).messages).toEqual(
+        key === 'one' ? [message] : [],
+      );
+    }
+  }
+});
+
+test('a client that disconnects in mid-request does not make the listener reject', async () => {
+  const { origin, handling, addresses } = await start();
+  const headers = {
+    authorization: 'Bearer ada',
+    'content-type': 'application/json',
+    accept: 'application/json, text/event-stream',
+    'content-length': 99,
+  };
+  const sent = request(origin, { method: 'POST', headers }).on('error', () => {});
+  sent.write('{');
+  await expect.poll(() => addresses.size).toBe(1);
+  sent.destroy();
+  await expect(handling[0]).resolves.toBeUndefined();
 });

@@ -15,6 +15,8 @@ const usage = {
 
 export class Script {
   readonly calls: ModelCall[] = [];
+  pauseMs = 200;
+  partsPerPause = 1;
   /** Changes the parts of a streamed response. */
   edit = (parts: ModelPart[], _call: number): ModelPart[] => parts;
 
@@ -43,8 +45,12 @@ export class Script {
           ],
           this.calls.length,
         );
+        const { partsPerPause } = this;
         async function* slowly() {
-          for (const part of parts) yield (await pause?.(call.abortSignal), part);
+          for (const [index, part] of parts.entries()) {
+            if (index % partsPerPause === 0) await pause?.(call.abortSignal);
+            yield part;
+          }
         }
         return { stream: ReadableStream.from(slowly()) };
       },

@@ -88,8 +88,29 @@ class Transport<M extends UIMessage, C extends AbstractChat<M>> implements ChatT
   readonly reconnectToStream: ChatTransport<M>['reconnectToStream'] = async ({ abortSignal }) => {
     const { status, value, error } = this.#view.current;
     if (status === 'failed') throw error;
-    return value?.isAnswering ? this.#read(value.revision, abortSignal) : null;
+    if (!value?.isAnswering) return null;
+    return this.#read(value.revision, abortSignal, this.#prepareToResume(value.messages));
   };
+
+  /**
+   * The SDK continues a stored message only if it has an unfinished tool call, and otherwise adds a second message. So
+   * this marks the last call as unfinished, and returns the chunk that finishes it again.
+   */
+  #prepareToResume(messages: UIMessage[]): UIMessageChunk | undefined {
+    const lastMessage = messages.at(-1);
+    const call = lastMessage?.parts
+      .filter((part) => 'toolCallId' in part)
+      .findLast(({ state }) => state === 'output-available' || state === 'output-error');
+    if (lastMessage === undefined || call === undefined) return undefined;
+    const parts = lastMessage.parts.map((part) =>
+      part === call ? { ...call, state: 'input-streaming' } : part,
+    );
+    this.chat.messages = messages.with(-1, { ...lastMessage, parts } as M) as M[];
+    const { toolCallId, output, errorText } = call;
+    return errorText === undefined
+      ? { type: 'tool-output-available', toolCallId, output }
+      : { type: 'tool-output-error', toolCallId, errorText };
+  }
 
   #showTranscript(): void {
     const { chat } = this;
@@ -126,10 +147,15 @@ class Transport<M extends UIMessage, C extends AbstractChat<M>> implements ChatT
     }
   }
 
-  #read(revision: number, signal: AbortSignal | undefined): ReadableStream<UIMessageChunk> {
+  #read(
+    revision: number,
+    signal: AbortSignal | undefined,
+    first?: UIMessageChunk,
+  ): ReadableStream<UIMessageChunk> {
     const items = this.#follow(revision, 0, signal);
     return new ReadableStream({
       async start(controller) {
+        if (first !== undefined) controller.enqueue(first);
         for await (const chunks of items) for (const chunk of chunks) controller.enqueue(chunk);
         controller.close();
       },
