@@ -68,6 +68,21 @@ test("a run's other branches continue while a long step postpones its move", asy
   expect(await world.settle(runs.count({ where: { state: 'done' } }))).toBe(4);
 });
 
+test('a run continues after the long step that has postponed its move, without rewriting its reminder forever', async () => {
+  const world = new World({ hasRaft: true });
+  const code = workflow(Job, async (run) => {
+    await run.step('convert', () => world.sleep(30_000));
+    await run.step('upload', () => world.sleep(500));
+    await run.step('publish', () => {});
+  });
+  const runs = await world.node('a', code);
+  await world.settle(Promise.all(ids(4).map((id) => runs.get(id).start(id))));
+  await world.node('b', code);
+  await world.pass(30_000);
+  expect(world.writes.length).toBeLessThan(100);
+  expect(await world.settle(runs.count({ where: { state: 'done' } }))).toBe(4);
+});
+
 test.each(['start', 'startAll'])(
   'a node that wakes after its lease expired does not start its queued steps (runs created with %s)',
   async (call) => {
