@@ -1,5 +1,5 @@
 // The data records of an export file, and their validation. This is a stored format, which
-// docs/internals/storage-formats.md describes. The records that frame a file belong to `@actor/ops`.
+// docs/internals/storage-formats.md describes. The records that frame a file are in `@actor/core`.
 
 import { isEntityId } from '../../entity-engine/context/entity-address.ts';
 

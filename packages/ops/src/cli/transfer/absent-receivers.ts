@@ -1,6 +1,6 @@
 // Finds the receivers of a file's messages that have no `entity` record in it, with bounded memory.
 
-import type { FileRecord } from './file-records.ts';
+import type { FileRecord } from '@actor/core/internal';
 
 const receiversPerRoundMax = 100_000;
 const receiversPerListMax = 1_000;

@@ -2,14 +2,18 @@
 // workflow run. Only the application can tell them from a state, so the cluster is asked.
 
 import type { EntityKey, ImportRequest, ImportResult } from '@actor/cluster';
+import { type FileRecord, type ExportHeader, readRecords, type ExportSelection } from '@actor/core/internal';
 import { queuePosition } from '@actor/core/plugin';
-import type { Header, Selection } from './export-file.ts';
-import { type FileRecord, readRecords } from './file-records.ts';
 
-export interface PartsSearch extends Selection {
+export interface PartsSearch extends ExportSelection {
   readonly attemptId: string;
   readonly open: () => AsyncIterable<Uint8Array>;
   readonly sendBatch: (request: ImportRequest) => Promise<ImportResult>;
+}
+
+export interface RoutedRecord extends FileRecord {
+  /** The entity whose owner imports the record. Undefined if any node can. */
+  readonly entity: EntityKey | undefined;
 }
 
 export interface SelectedEntity {
@@ -73,11 +77,11 @@ export class EntityParts {
   }
 }
 
-async function readHeader(chunks: AsyncIterable<Uint8Array>): Promise<Header> {
-  let header: Header | undefined;
+async function readHeader(chunks: AsyncIterable<Uint8Array>): Promise<ExportHeader> {
+  let header: ExportHeader | undefined;
   const records = readRecords(chunks, (found) => (header = found))[Symbol.asyncIterator]();
   await records.next();
   await records.return?.();
   // `readRecords` has thrown unless the file has a header.
-  return header as Header;
+  return header as ExportHeader;
 }

@@ -1,11 +1,17 @@
 // Pages through an export, and appends each page to a file. It knows neither HTTP nor the file system.
 
 import type { ExportPage, ExportRequest } from '@actor/cluster';
-import { type End, formatName, formatVersion, type Header, type Selection } from './export-file.ts';
+import {
+  type ExportEnd,
+  exportFormatName,
+  exportFormatVersion,
+  type ExportHeader,
+  type ExportSelection,
+} from '@actor/core/internal';
 
-export interface ExportOptions extends Selection {
+export interface ExportOptions extends ExportSelection {
   /** The values for the header. */
-  readonly identity: Pick<Header, 'exportId' | 'createdAt'>;
+  readonly identity: Pick<ExportHeader, 'exportId' | 'createdAt'>;
   readonly fetchPage: (request: ExportRequest) => Promise<ExportPage>;
   /** Like `fetchPage`, but it also works after the command was interrupted. */
   readonly cancel: (request: ExportRequest) => Promise<unknown>;
@@ -18,8 +24,8 @@ export interface ExportSummary {
   readonly consistent: boolean;
   /** False if the file lacks data, which the warnings describe. */
   readonly complete: boolean;
-  readonly warnings: End['warnings'];
-  readonly unhosted: Header['unhosted'];
+  readonly warnings: ExportEnd['warnings'];
+  readonly unhosted: ExportHeader['unhosted'];
 }
 
 export async function exportRecords(options: ExportOptions): Promise<ExportSummary> {
@@ -27,8 +33,8 @@ export async function exportRecords(options: ExportOptions): Promise<ExportSumma
   const request = { type, id, includesUnhosted: true };
   let page = await fetchPage(request);
   const { clusterName: cluster, isConsistent: consistent, unhostedTypes: unhosted } = page;
-  const format = { format: formatName, version: formatVersion } as const;
-  const header: Header = {
+  const format = { format: exportFormatName, version: exportFormatVersion } as const;
+  const header: ExportHeader = {
     record: 'header',
     ...format,
     ...identity,
@@ -54,6 +60,6 @@ export async function exportRecords(options: ExportOptions): Promise<ExportSumma
     throw error;
   }
   const { warnings } = page;
-  await append(`${JSON.stringify({ record: 'end', records, warnings } satisfies End)}\n`);
+  await append(`${JSON.stringify({ record: 'end', records, warnings } satisfies ExportEnd)}\n`);
   return { records, consistent, complete: warnings === undefined, warnings, unhosted };
 }

@@ -1,9 +1,9 @@
 // Sends the requests of one pass over a file, which either checks or writes its records.
 
 import type { EntityKey, ImportLine, ImportRequest, ImportResult } from '@actor/cluster';
+import { type FileRecord, lineError } from '@actor/core/internal';
 import { findAbsentReceivers } from './absent-receivers.ts';
-import { lineError } from './export-file.ts';
-import type { FileRecord, RoutedRecord } from './file-records.ts';
+import type { RoutedRecord } from './entity-parts.ts';
 import { ImportTotals } from './import-summary.ts';
 import { ReplyKeys } from './reply-keys.ts';
 

@@ -4,7 +4,7 @@
 
 import type { EntityKey } from '@actor/cluster';
 import { keyItemName } from '@actor/core/internal';
-import type { RoutedRecord } from './file-records.ts';
+import type { RoutedRecord } from './entity-parts.ts';
 
 function hasState({ text }: RoutedRecord): boolean {
   const { state, events = [] } = JSON.parse(text) as { state?: unknown; events?: unknown[] };

@@ -1,7 +1,7 @@
 // Parses the operands and options of `export` and `import`.
 
+import type { ExportSelection } from '@actor/core/internal';
 import { usageError } from '../shell.ts';
-import type { Selection } from './export-file.ts';
 
 export const transferOptions = {
   type: { type: 'string' },
@@ -19,7 +19,7 @@ type TransferValues = {
 };
 
 /** The choices of the operator. */
-export interface ImportChoices extends Selection {
+export interface ImportChoices extends ExportSelection {
   readonly replace: boolean;
   readonly allowsInconsistent: boolean;
   readonly messages: 'send' | 'skip' | undefined;

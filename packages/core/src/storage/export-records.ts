@@ -1,13 +1,13 @@
 // Reads an export file, checks its structure, and yields its data records in the order in which they are imported.
 // An entity comes after its events and items, because its own write is what makes them visible.
 
-import type { EntityKey, ImportLine } from '@actor/cluster';
-import { messageOf } from '@actor/core/plugin';
-import { CliError, exitCode } from '../shell.ts';
-import { type Header, lineError, requireHeader } from './export-file.ts';
-import { readTextLines, type TextLine } from './text-lines.ts';
+import { messageOf } from '../thrown.ts';
+import { ExportFileError, type ExportHeader, lineError, requireHeader } from './export-file.ts';
+import { readTextLines, type TextLine } from './system-text-lines.ts';
 
-export interface FileRecord extends ImportLine {
+export interface FileRecord extends TextLine {
+  /** The record's place in the order of the import, starting at 1. */
+  readonly position: number;
   readonly record: string;
   readonly type: string;
   readonly id: string | undefined;
@@ -17,21 +17,16 @@ export interface FileRecord extends ImportLine {
   readonly entityHash?: string | undefined;
 }
 
-export interface RoutedRecord extends FileRecord {
-  /** The entity whose owner imports the record. Undefined if any node can. */
-  readonly entity: EntityKey | undefined;
-}
-
 type Fields = Readonly<Record<string, unknown>>;
 
 const asText = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 
 const partsOfEntity = new Set(['event', 'item', 'keys']);
 
-/** @throws {@link CliError} with the line number, for a line that is malformed or out of place, or a missing end. */
+/** @throws {@link ExportFileError} with the line number, for a line that is malformed or out of place, or a missing end. */
 export async function* readRecords(
   chunks: AsyncIterable<Uint8Array>,
-  onHeader: (header: Header) => void = () => {},
+  onHeader: (header: ExportHeader) => void = () => {},
   onWarning: (warning: string) => void = () => {},
 ): AsyncIterable<FileRecord> {
   let phase: 'header' | 'data' | 'ended' = 'header';
@@ -72,7 +67,7 @@ export async function* readRecords(
       yield { ...data, entityHash: String(fields['entity']), position: (position += 1) };
     else yield { ...data, position: (position += 1) };
   }
-  if (phase === 'header') throw new CliError('The file is empty.', exitCode.problem);
+  if (phase === 'header') throw new ExportFileError('The file is empty.');
   if (phase === 'data')
     throw lineError(
       lastLine,

@@ -3,9 +3,8 @@
 
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { isError } from '@actor/core/plugin';
-import { CliError, exitCode } from '../shell.ts';
-import { lineError } from './export-file.ts';
+import { isError } from '../thrown.ts';
+import { ExportFileError, lineError } from './export-file.ts';
 
 export interface TextLine {
   /** The number that an editor shows, starting at 1. */
@@ -63,7 +62,7 @@ async function* decompress(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uin
   } catch (error) {
     if (!isError(error) || !('code' in error) || !String(error.code).startsWith('Z_')) throw error;
     const why = `The gzip file is cut off or damaged (${error.message}). Copy or export it again.`;
-    throw new CliError(why, exitCode.problem);
+    throw new ExportFileError(why);
   } finally {
     await rest.return?.();
   }
