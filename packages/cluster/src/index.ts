@@ -75,6 +75,7 @@ export type {
   ImportRequest,
   ImportResult,
 } from './operations/export/requests.ts';
+export type { EntityCheck, EntityCheckRequest } from './operations/export/entity-check.ts';
 export type { OutboxBacklog, OutboxInspection } from './entity-engine/outbox/outbox-inspection.ts';
 export type { OwnershipInspection } from './clustering/ownership/agreed-ownership.ts';
 export type { Lock, LockOptions } from './clustering/ownership/lock.ts';

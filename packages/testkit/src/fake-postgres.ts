@@ -246,7 +246,10 @@ class EntityTransaction {
 
 /** Returns an in-memory store that survives node shutdowns, and accepts only transactions of `database`. */
 function createSharedStore(database: object): StateStore {
-  const memory: StateStore = memoryStateStore()();
+  const memory: StateStore = memoryStateStore({
+    valueMaxBytes: 16 * 1024 * 1024,
+    totalMaxBytes: Number.MAX_SAFE_INTEGER,
+  })();
   const stop = (): Promise<void> => Promise.resolve();
   const changes: Partial<StateStore> = {
     scope: 'cluster',

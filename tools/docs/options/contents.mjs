@@ -148,6 +148,7 @@ export const contents = {
     'testkit/test-cluster.ts drainOutboxOptions': '`test.drainOutbox()`',
     'testkit/client/test-client.ts testClientOptions': '`testClient()`',
     'testkit/test-crashes.ts testCrashesOptions': '`testCrashes()`',
+    'testkit/rehearsal/rehearse.ts rehearsalOptions': '`rehearse()`',
     'testkit/simulate.ts simulateOptions': '`simulate()`',
     'testkit/workload.ts workloadOptions': '`mixedWorkload()`',
     'testkit/fake-postgres.ts fakePostgresOptions': '`fakePostgres()`',

@@ -152,13 +152,18 @@ function branchStore({ version, calls }: Environment): StateStoreFactory {
   };
 }
 
-export function installWallets(cluster: ClusterManager, store: StateStoreFactory, environment: Environment) {
+export function installWallets(
+  cluster: ClusterManager,
+  store: StateStoreFactory,
+  environment: Environment,
+  storeOfBranches = branchStore(environment),
+) {
   const host = (type: typeof Wallet, ownStore = store) =>
     cluster.entities(walletEntity(type, environment), { store: ownStore, stateLoss: 'accepted', shards: 4 });
   return {
     wallets: host(Wallet),
     vouchers: host(Voucher),
-    branches: host(Branch, branchStore(environment)),
+    branches: host(Branch, storeOfBranches),
     payees: environment.version === 3 ? host(Payee) : undefined,
   };
 }

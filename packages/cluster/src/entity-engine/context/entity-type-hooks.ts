@@ -19,6 +19,10 @@ export interface EntityTypeHooks {
   readonly redactConsoleReply?: ((reply: unknown, context: RedactionContext) => unknown) | undefined;
   /** Returns the outline of the workflow run that has this stored state, for the console. */
   readonly outlineRun?: ((state: unknown, id: string) => RunOutline) | undefined;
+  /** Replays the run that has this stored state without executing a step. Resolves with the mismatch, if there is one. */
+  readonly replayRun?:
+    | ((state: unknown, id: string) => Promise<{ readonly step: string; readonly why: string } | undefined>)
+    | undefined;
 }
 
 /** What a workflow run is doing. If the workflow has an `inspect` option, the console gets only `state`. @experimental */

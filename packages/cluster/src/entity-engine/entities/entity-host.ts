@@ -20,7 +20,7 @@ import {
   type Tenant,
   type WorkMeter,
 } from '@actor/core/internal';
-import { assert } from '@actor/core/plugin';
+import { assert, pause } from '@actor/core/plugin';
 import { Activation, type ActivationHost } from './activation.ts';
 import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import { recordArrival } from '../reminders/arrivals.ts';
@@ -79,6 +79,7 @@ export interface EntityHostOptions extends TypeContext<Activation>, Pick<ShardDr
 const waitingMessagesMax = 10_000;
 /** The longest time until a singleton that has stopped is activated again. */
 const singletonRestartMs = 5_000;
+const trialStartTimeoutMs = 30_000;
 
 export class EntityHost implements LocalEntities, ActivationHost {
   readonly #options: EntityHostOptions;
@@ -337,6 +338,27 @@ export class EntityHost implements LocalEntities, ActivationHost {
     for (const activation of this.activations()) activation.forceStop();
   }
 
+  /** Starts an entity that is not active, and stops it again unless it is remembered. Rejects if it can't start. */
+  async tryStart(id: string, number: number): Promise<void> {
+    const { runtime, config } = this.#options;
+    const shard = this.#shardForAutoActivation(number);
+    assert(shard !== undefined, 'the node owns the entity');
+    if (shard.activations.has(id)) return;
+    const loading = this.#activate(id, { shard, nowMs: runtime.monotonicMs(), isInLeavingShard: false });
+    const activation = this.find(id, number);
+    await loading;
+    // The actor starts in a later turn of the dispatcher.
+    await pause(runtime, 1);
+    const deadlineMs = runtime.monotonicMs() + trialStartTimeoutMs;
+    for (let waitMs = 1; activation?.actor?.isStarting === true; waitMs *= 2) {
+      if (runtime.monotonicMs() > deadlineMs)
+        throw new ActorError('ACTOR_ASK_TIMEOUT', `onStart has not ended after ${trialStartTimeoutMs} ms.`);
+      await pause(runtime, waitMs);
+    }
+    if (activation?.startFailure !== undefined) throw activation.startFailure.error;
+    if (!config.remember) activation?.end({ kind: 'passivated' });
+  }
+
   /** Kills the entities that are still running. Their waiting messages are routed again. */
   killRemainingEntities(): void {
     for (const activation of this.activations()) {
@@ -513,6 +535,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
       const why = isActorError(error, 'ACTOR_TERMINATED')
         ? new ActorError('ACTOR_SHARD_MOVING', error.message, { cause: error, outcome: 'none' })
         : error;
+      activation.failed(why);
       this.#discardActivation(activation, this.#createMessageRejecter(activation.entityId, why));
       return;
     }

@@ -7,6 +7,7 @@ import { shardOf } from '@actor/core/internal';
 import type { Entities } from '../../entity-engine/entities/entities.ts';
 import { entityAddress } from '../../entity-engine/context/entity-address.ts';
 import { createDequeuer } from './dequeuer.ts';
+import { checkEntity, type EntityCheck, type EntityCheckRequest } from './entity-check.ts';
 import { ExportService, parseCursor } from './export-service.ts';
 import { importBatch } from './import-batch.ts';
 import { LineCodec } from './line-codec.ts';
@@ -95,6 +96,15 @@ export class DataTransfer {
   /** See {@link ClusterManager.importBatch}. */
   async importBatch(request: ImportRequest): Promise<ImportResult> {
     return (await this.#route('importBatch', request, requireImportRequest(request).entity)) as ImportResult;
+  }
+
+  /** See {@link ClusterManager.checkEntity}. */
+  async checkEntity(request: EntityCheckRequest): Promise<EntityCheck | undefined> {
+    const { type: name, id } = request;
+    if (this.#options.types.get(name)?.store === undefined) return undefined;
+    const type = { ...this.#describeType(name), dequeueHandled: undefined };
+    const host = this.#options.incarnation().entities.hostOf(name);
+    return checkEntity(type, request, () => host?.tryStart(id, shardOf(id, type.shards)));
   }
 
   /** Serves a request on this node, without forwarding it. */

@@ -1,0 +1,304 @@
+// Tests that a rehearsal reports each kind of problem, and everything that it has not tried.
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { gzipSync } from 'node:zlib';
+import { defineApp } from '@actor/cluster';
+import { ask, collection, durable, memoryStateStore, message, protocol, refuse, tell } from '@actor/core';
+import { fakePostgres, rehearse } from '@actor/testkit';
+import { type Run, workflow, workflows } from '@actor/workflow';
+import { expect, test } from 'vitest';
+import { createdAt, exportAfter, failureOf, writeExport } from './exports.int.ts';
+
+const dayMs = 86_400_000;
+const Wallet = protocol('wallet', { credit: tell<number, { zero: void }>(), read: ask<void, number>() });
+const fail = (why: string): never => {
+  throw new RangeError(why);
+};
+const wallets = (definition: object = {}, options: object = {}) =>
+  defineApp({ edition: 2027 }, (cluster) =>
+    cluster.entities(
+      durable(Wallet, {
+        state: () => ({ cents: 0 }),
+        on: {
+          credit(ctx, cents) {
+            if (cents === 0) throw refuse(Wallet, 'zero');
+            ctx.state.cents += cents > 0 ? cents : fail(`${cents} is negative`);
+          },
+          read: (ctx) => ctx.state.cents,
+        },
+        ...definition,
+      }),
+      options,
+    ),
+  );
+const host = wallets();
+const entity = (id: string, version = 1) => ({
+  record: 'entity',
+  type: 'wallet',
+  id,
+  state: { value: { cents: 1 }, version },
+});
+let messageCount = 0;
+const sent = (receiver: string, payload: number, name = 'credit') => ({
+  ...{ record: 'message', type: 'wallet', id: 'ada', sender: 'wallet/ada', sentMs: Date.parse(createdAt) },
+  ...{ messageId: `m${(messageCount += 1)}`, receiver, value: { name, payload } },
+});
+
+const Job = protocol('job', { run: ask<number, unknown>(), go: tell() });
+const jobs = (
+  body: (run: Run<typeof Job.messages>, input: number) => Promise<unknown>,
+  options: object = {},
+) =>
+  defineApp({ edition: 2027 }, (cluster) =>
+    workflows(cluster, workflow(Job, body, { strict: true, ...options })),
+  );
+
+test("the test continues at the export's time with the waiting messages delivered, and the file is unchanged", async () => {
+  const file = writeExport([entity('ada'), sent('wallet/ada', 2), sent('$dead', 4)]);
+  const before = readFileSync(file);
+  const seen: number[] = [];
+  const report = await rehearse({ host, file }, async (cluster) => {
+    await cluster.crash();
+    seen.push(
+      await cluster.app.get('ada').ask.read(),
+      Math.floor((cluster.now() - Date.parse(createdAt)) / 300_000),
+    );
+  });
+  expect(seen).toEqual([3, 0]);
+  expect(report).toEqual({
+    tried: { entities: 1, runs: 0, messages: 1 },
+    notTried: ['dead letters that the export already had: 1'],
+    causes: [],
+  });
+  expect(readFileSync(file)).toEqual(before);
+});
+
+test.each([
+  [
+    'a state that cannot be stored',
+    wallets({ migrate: { 1: { state: () => ({ cents: () => 1 }) } } }),
+    { code: 'ACTOR_NOT_SERIALIZABLE' },
+  ],
+  [
+    'a removed migration step',
+    wallets({ migrate: { 2: { state: (old: object) => old } } }),
+    { code: 'ACTOR_CONFIG_INVALID' },
+  ],
+  [
+    'a failing onStart',
+    wallets({ onStart: () => Promise.resolve().then(() => fail('no')) }),
+    { code: 'RangeError' },
+  ],
+  ['an onStart that never ends', wallets({ onStart: () => new Promise(() => {}) }), {}],
+  ['failing args', wallets({}, { args: () => fail('no') }), { code: 'RangeError' }],
+  [
+    'a forgotten migration',
+    wallets({ state: () => ({ cents: 0, visits: 0 }) }),
+    { kind: 'missing-field', at: 'visits' },
+  ],
+  [
+    'a hidden type',
+    wallets({ migrate: { 1: { state: () => fail('no') } } }, { inspect: false }),
+    { code: 'RangeError' },
+  ],
+])('each entity is reported for %s', async (_, app, cause) => {
+  const { causes } = await failureOf(
+    rehearse({ host: app, file: writeExport([entity('ada'), entity('bob')]) }),
+  );
+  expect(causes).toMatchObject([{ kind: 'unreadable', version: 1, ids: ['ada', 'bob'], ...cause }]);
+});
+
+test('a failing index is reported for its entities and for the queries of their type', async () => {
+  const app = wallets({}, { index: { fields: () => fail('no'), lists: [['a']] } });
+  const { causes } = await failureOf(rehearse({ host: app, file: writeExport([entity('ada')]) }));
+  expect(causes).toMatchObject([
+    { kind: 'unreadable', ids: ['ada'] },
+    { kind: 'error', type: 'wallet' },
+  ]);
+});
+
+test('every entity starts, and every reminder of a burst fires', async () => {
+  const count = 1_500;
+  const file = await exportAfter(host, async ({ app }) => {
+    for (let at = 0; at < count; at += 1) {
+      app.get(`w${at}`).tell.credit(1);
+      await app.remind(`w${at}`, 'soon', { afterMs: 29 * dayMs }, message('credit', 1));
+    }
+  });
+  let [started, fired] = [0, 0];
+  const app = wallets({
+    onStart: () => void (started += 1),
+    on: { credit: () => void (fired += 1), read: () => 0 },
+  });
+  await rehearse({ host: app, file }, () => expect(started).toBe(count));
+  expect(fired).toBe(count);
+});
+
+test('a rollback reports the states of each newer version, unless they are ignored', async () => {
+  const file = writeExport([entity('ada'), entity('bob', 2), entity('eve', 3)]);
+  const { causes } = await failureOf(rehearse({ host, file }));
+  expect(causes).toMatchObject([
+    { version: 2, ids: ['bob'] },
+    { version: 3, ids: ['eve'] },
+  ]);
+  const { notTried } = await rehearse({ host, file, ignore: ({ version = 1 }) => version > 1 });
+  expect(notTried).toEqual(['problems that the option "ignore" accepts: 2']);
+});
+
+test('a type that the new code drops is a problem, and the gaps of the export are listed', async () => {
+  const records = ['cart', 'relic'].map((type) => ({ ...entity('ada'), type }));
+  const file = writeExport(
+    records,
+    { unhosted: ['relic'], consistent: false, type: 'cart' },
+    { warnings: ['A store was skipped.'] },
+  );
+  const { tried, causes, notTried } = await failureOf(rehearse({ host, file }));
+  expect(tried.entities).toBe(0);
+  expect(causes).toMatchObject([{ kind: 'unhosted', type: 'cart', ids: ['ada'] }]);
+  expect(notTried.join()).toMatch(/store was skipped.*but cart\/\*.*one moment.*relic/);
+});
+
+test('failed messages are grouped by name and code, whatever their errors say', async () => {
+  const failing = Array.from({ length: 150 }, (_, at) => sent(`wallet/w${at}`, -1 - at));
+  const others = [sent('wallet/bob', 0), sent('wallet/eve', 1, 'removed'), sent('gone/x', 1)];
+  const file = writeExport([entity('ada'), ...failing, ...others]);
+  const { causes } = await failureOf(rehearse({ host, file, skipMs: 10_800_000 }));
+  expect(causes.map(({ kind, type, at, ids }) => `${kind} ${type} ${at} ${ids.length}`).sort()).toEqual([
+    'dead-letter wallet credit 1',
+    'dead-letter wallet credit 150',
+    'dead-letter wallet removed 1',
+    'undelivered gone undefined 1',
+  ]);
+});
+
+test('reminders fire until skipMs, even beside one that recurs every minute', async () => {
+  const file = await exportAfter(host, async ({ app }) => {
+    await app.remind('ada', 'often', { cron: '* * * * *' }, message('credit', 1));
+    await app.remind('bob', 'soon', { afterMs: 29 * dayMs }, message('credit', -1));
+    await app.remind('eve', 'late', { afterMs: 40 * dayMs }, message('credit', -1));
+    await app.remind('joe', 'renamed', { afterMs: 29 * dayMs }, message('credit', 7));
+  });
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/("joe".*)"credit"/, '$1"removed"'));
+  const { causes, notTried } = await failureOf(rehearse({ host, file }));
+  expect(causes.flatMap(({ ids }) => ids).sort()).toEqual(['bob', 'joe']);
+  expect(notTried).toEqual(['the reminders after skipMs of entities of wallet: 1']);
+});
+
+test('items are migrated if their collection is passed, and listed as left out otherwise', async () => {
+  const item = { record: 'item', type: 'wallet', id: 'ada', collection: 'ledger' };
+  const items = Array.from({ length: 1_100 }, (_, value) => ({ ...item, key: `${1_000 + value}`, value }));
+  const file = writeExport([{ ...entity('ada'), items: {} }, ...items]);
+  expect((await rehearse({ host, file })).notTried).toEqual([expect.stringContaining('"ledger" of wallet')]);
+  const Ledger = collection<number>('ledger', {
+    version: 2,
+    migrate: (old: number) => (old < 1_099 ? old : fail('no')),
+  });
+  const { causes } = await failureOf(rehearse({ host, file, collections: [Ledger] }));
+  expect(causes).toMatchObject([
+    { kind: 'unreadable', ids: ['ada'], message: expect.stringContaining('"2099"') },
+  ]);
+});
+
+test('a run that gets stuck later is reported, unlike one that was stuck before or waits for a message', async () => {
+  const build = (send: () => unknown) =>
+    jobs(async (run, input) => {
+      await run.step('large', () => 'x'.repeat(60_000));
+      if (input === 0) fail('at once');
+      await (input === 1 ? run.sleep('wait', 10 * dayMs) : run.until('go'));
+      await run.step('send', send, { retry: { max: 2 } });
+    });
+  const file = await exportAfter(
+    build(() => 1),
+    ({ app }) => Promise.all([0, 1, 2].map((at) => app.get(`j${at}`).start(at))),
+  );
+  const { tried, causes, notTried } = await failureOf(rehearse({ host: build(() => fail('later')), file }));
+  expect(tried.runs).toBe(2);
+  expect(causes).toMatchObject([{ kind: 'stuck', type: 'job', at: 'send', code: 'RangeError', ids: ['j1'] }]);
+  expect(notTried.join()).toMatch(/already stuck: 1,.*still waiting: 1$/);
+});
+
+test('a step that fails shortly before the end is reported, although it has attempts left', async () => {
+  const build = (send: () => unknown) =>
+    jobs(async (run) => {
+      await run.sleep('wait', 29 * dayMs);
+      await run.step('send', send, { retry: { max: 100 } });
+    });
+  const file = await exportAfter(
+    build(() => 1),
+    ({ app }) => app.get('j').start(1),
+  );
+  const { causes } = await failureOf(rehearse({ host: build(() => fail('later')), file }));
+  expect(causes).toMatchObject([{ kind: 'error', at: 'send', ids: ['j'] }]);
+});
+
+test('a sample has all of a rare version and the receivers of messages, and says what it lacks', async () => {
+  const common = Array.from({ length: 1_000 }, (_, at) => entity(`w${at}`));
+  const file = writeExport([...common, entity('x', 2), entity('y', 2), sent('wallet/w501', 2)]);
+  const { tried, causes, notTried } = await failureOf(
+    rehearse({ host, file, sampleMaxBytes: 127_000 }, async ({ app }) =>
+      expect(await app.get('w501').ask.read()).toBe(3),
+    ),
+  );
+  expect(tried.entities).toBe(127);
+  expect(causes).toMatchObject([{ version: 2, ids: ['x', 'y'] }]);
+  expect(notTried).toEqual([expect.stringMatching(/wallet \(version 1\) outside the sample.*: 875$/)]);
+});
+
+test('ended runs do not crowd the open ones out of a sample', async () => {
+  const app = jobs(async (run, input) => input % 50 === 7 && (await run.until('go')));
+  const file = await exportAfter(app, async (cluster) => {
+    for (let at = 0; at < 200; at += 1) await cluster.app.get(`j${at}`).start(at);
+  });
+  const { tried } = await rehearse({ host: app, file, sampleMaxBytes: 20_000 });
+  expect(tried.runs).toBe(4);
+  expect(tried.entities).toBeLessThan(20);
+});
+
+test('a compressed UTF-16 file with Windows line breaks is read', async () => {
+  const file = writeExport([entity('ada')]);
+  writeFileSync(
+    file,
+    gzipSync(Buffer.from(`\uFEFF${readFileSync(file, 'utf8').replaceAll('\n', '\r\n')}`, 'utf16le')),
+  );
+  expect((await rehearse({ host, file })).tried.entities).toBe(1);
+});
+
+test('a file that is cut off, empty, invalid or missing is refused with the cause', async () => {
+  const cut = writeExport([entity('ada')]);
+  writeFileSync(cut, readFileSync(cut, 'utf8').replace(/.*\n$/, ''));
+  for (const [file, why] of [
+    [cut, 'Line 2: the file ends here'],
+    [writeExport([]), 'no entities'],
+    [writeExport([{ ...entity('ada'), stat: 1 }]), 'Line 2: "stat" is not a known field'],
+    [writeExport([entity('ada')], { createdAt: '01/05/2031' }), 'ISO 8601'],
+    [`${cut}.missing`, 'ENOENT'],
+  ] as const)
+    await expect(rehearse({ host, file })).rejects.toMatchObject({
+      code: 'ACTOR_CONFIG_INVALID',
+      message: expect.stringContaining(why),
+    });
+});
+
+test("nothing is imported into a store of the application's own", async () => {
+  const store = memoryStateStore()();
+  const app = wallets({}, { store: () => store, stateLoss: 'accepted' });
+  await expect(rehearse({ host: app, file: writeExport([entity('ada')]) })).rejects.toThrow(
+    'Use the store that',
+  );
+  expect((await store.read('wallet/ada')).value).toBeUndefined();
+});
+
+test('a fake database that is created anew for each start does not pass as empty', async () => {
+  const file = writeExport([entity('ada')]);
+  await expect(rehearse({ host: (cluster) => host(cluster, fakePostgres().state), file })).rejects.toThrow(
+    'lost the imported state',
+  );
+});
+
+test('a fake database takes a state as large as PostgreSQL does', async () => {
+  const db = fakePostgres();
+  const file = writeExport([
+    { ...entity('ada'), state: { value: { cents: 1, text: 'x'.repeat(2_000_000) } } },
+  ]);
+  expect((await rehearse({ host: (cluster) => host(cluster, db.state), file })).tried.entities).toBe(1);
+});

@@ -1,0 +1,113 @@
+// Reads an export into memory, because a simulation can't wait for a file. A large export is sampled. Each group of
+// entities gets an equal share of the limit, so a rare type or version is read in full.
+
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { ExportFileError, type ExportHeader, type FileRecord, readRecords } from '@actor/core/internal';
+import type { Findings } from './findings.ts';
+
+export interface ExportedEntity {
+  readonly type: string;
+  readonly id: string;
+  /** The oldest version of its snapshot and events. Undefined if it has only reminders. */
+  readonly version: number | undefined;
+  /** The names of its collections that have items. */
+  readonly collections: readonly string[];
+  /** The due time of its last reminder, other than its expiry. */
+  readonly lastDueMs: number;
+}
+
+export interface ExportSample {
+  readonly header: ExportHeader;
+  readonly createdMs: number;
+  readonly entities: readonly ExportedEntity[];
+  readonly records: readonly FileRecord[];
+}
+
+/** The fields that the sample depends on. The import validates them later. */
+interface Fields {
+  readonly state?: { readonly version?: number };
+  readonly events?: readonly Fields['state'][];
+  readonly reminders?: { readonly value?: readonly { name: string; course?: { dueMs: number } }[] };
+  readonly collection: string;
+}
+
+/** Even a tiny entity takes time and memory. */
+const entityMinBytes = 1_000;
+
+export async function readSample(file: string, maxBytes: number, findings: Findings): Promise<ExportSample> {
+  if (!(await stat(file)).isFile()) throw new ExportFileError('It is not a regular file.');
+  const groups = new Map<string, { bytes: number; share: number; credit: number }>();
+  const receivers = new Set<string | undefined>();
+  let header!: ExportHeader;
+  const onWarning = (warning: string): void => findings.skip(`data that the export lacks. ${warning}`);
+  const all = readRecords(createReadStream(file), (found) => (header = found), onWarning);
+  for await (const { last, group, bytes } of readEntities(all)) {
+    receivers.add(last.receiver);
+    if (group !== undefined)
+      groups.set(group, { bytes: bytes + (groups.get(group)?.bytes ?? 0), share: 1, credit: 0 });
+  }
+  const createdMs = /T.*(Z|[+-]\d\d:\d\d)$/.test(header.createdAt) ? Date.parse(header.createdAt) : NaN;
+  if (Number.isNaN(createdMs))
+    throw new ExportFileError('"createdAt" in the header must be an ISO 8601 time with a time zone.');
+  if (groups.size === 0) throw new ExportFileError('It has no entities.');
+  if (header.type !== undefined)
+    findings.skip(`all data but ${[header.type, header.id ?? '*'].join('/')}, which the export selected`);
+  if (!header.consistent) findings.skip('changes during the export, which does not show one moment');
+
+  let leftBytes = maxBytes;
+  for (const [at, group] of [...groups.values()].sort((a, b) => a.bytes - b.bytes).entries()) {
+    group.share = Math.min(1, leftBytes / (groups.size - at) / group.bytes);
+    leftBytes -= group.share * group.bytes;
+  }
+  const isSampled = [...groups.values()].some(({ share }) => share < 1);
+  const sample = { header, createdMs, entities: [] as ExportedEntity[], records: [] as FileRecord[] };
+  for await (const { last, records, entity, group = '', bytes } of readEntities(
+    readRecords(createReadStream(file)),
+  )) {
+    const quota = groups.get(group);
+    let isKept = !isSampled || last.record === 'message' || entity !== undefined;
+    if (quota !== undefined) {
+      isKept = quota.credit >= 0 || receivers.has(`${last.type}/${last.id}`);
+      quota.credit += bytes * (quota.share - Number(isKept));
+      if (!isKept)
+        findings.skip(`entities of ${group} outside the sample, which look new to their callers`, 1);
+    }
+    if (last.receiver === '$dead') findings.skip('dead letters that the export already had', 1);
+    else if (isKept) for (const record of records) sample.records.push(record);
+    if (isKept && entity !== undefined) sample.entities.push(entity);
+  }
+  return sample;
+}
+
+/** Yields each entity together with its items, and every other record on its own. It drops past events. */
+async function* readEntities(all: AsyncIterable<FileRecord>) {
+  let records: FileRecord[] = [];
+  for await (const last of all) {
+    if (last.record !== 'event') records.push(last);
+    if (['event', 'item', 'keys'].includes(last.record)) continue;
+    const bytes = Math.max(
+      entityMinBytes,
+      records.reduce((sum, { text }) => sum + text.length, 0),
+    );
+    yield { last, records, bytes, ...(last.record === 'entity' && describeEntity(last, records)) };
+    records = [];
+  }
+}
+
+function describeEntity({ type, id = '', text }: FileRecord, records: readonly FileRecord[]) {
+  const { state, events, reminders } = JSON.parse(text) as Fields;
+  const first = state ?? events?.[0];
+  const version = first && (first.version ?? 1);
+  const times = [reminders?.value].flat();
+  const items = records.filter(({ record }) => record === 'item');
+  const collections = [...new Set(items.map((item) => (JSON.parse(item.text) as Fields).collection))];
+  const lastDueMs = Math.max(0, ...times.map((one) => (one?.name ? (one.course?.dueMs ?? 0) : 0)));
+  // An ended run has an expiry time, so the ended runs don't crowd out the open ones.
+  const group = `${type} (version ${version ?? 1}${times.some((one) => one?.name === '') ? ', expiring' : ''})`;
+  // Pages are never sampled, because a run can't be replayed without its own.
+  return {
+    entity: { type, id, version, collections, lastDueMs },
+    group: type.startsWith('workflow-pages-') ? undefined : group,
+  };
+}

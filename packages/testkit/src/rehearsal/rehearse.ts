@@ -1,0 +1,160 @@
+// Starts `testCluster` from an export, as an operator would restore it: the node imports in maintenance mode, and then
+// starts paused. So each entity is checked as it was exported, before a message, a reminder or its expiry can change it.
+
+import type { ClusterManager } from '@actor/cluster';
+import {
+  ActorError,
+  type Collection,
+  memoryStateStore,
+  type StateStore,
+  type StateStoreFactory,
+} from '@actor/core';
+import { ExportFileError } from '@actor/core/internal';
+import { isError, optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { configByHost } from '../application-node.ts';
+import { recordOpenedStore } from '../opened-stores.ts';
+import { type TestCluster, testCluster, type TestClusterOptions } from '../test-cluster.ts';
+import { readSample } from './export-sample.ts';
+import { Findings, formatReport, type RehearsalProblem, type RehearsalReport } from './findings.ts';
+import { checkEntities, checkQueues, countOpenRuns, importSample, type Rehearsal } from './phases.ts';
+
+/** The options of {@link rehearse}. */
+export interface RehearsalOptions<H> {
+  /** The new code with its fakes, as for {@link testCluster}. It must use the given store, or a new `fakePostgres()`. */
+  readonly host: TestClusterOptions<H>['host'];
+  /** The path of a file from the `export` command. It is only read. */
+  readonly file: string;
+  /**
+   * How far to skip ahead from the time of the export, in milliseconds. The clock jumps in steps that double, and a
+   * recurring reminder fires about once for each. The minimum is three hours, in which a message uses up its attempts.
+   * @defaultValue 2_592_000_000
+   */
+  readonly skipMs?: number | undefined;
+  /**
+   * The size above which the entities of each type and version are sampled, in bytes of JSON. An entity counts as at
+   * least 1,000 bytes. A sample also has all waiting messages and their receivers.
+   * @defaultValue 150_000_000
+   */
+  readonly sampleMaxBytes?: number | undefined;
+  /**
+   * The collections whose items to migrate. An entity's definition doesn't name them.
+   * @defaultValue []
+   */
+  readonly collections?: readonly Collection<unknown>[] | undefined;
+  /**
+   * The `valueMaxBytes` of the store that `host` receives. Set it to that of the real store.
+   * @defaultValue 1_000_000
+   */
+  readonly valueMaxBytes?: number | undefined;
+  /** Returns true for a known problem, which then doesn't fail the rehearsal. */
+  readonly ignore?: ((problem: RehearsalProblem) => boolean) | undefined;
+  /** Called often, with a line such as `Importing records: 200 of 9,000`. */
+  readonly onProgress?: ((text: string) => void) | undefined;
+}
+
+const rehearsalOptions: OptionTable<RehearsalOptions<unknown>, 'ignore' | 'onProgress'> = new OptionTable({
+  host: { rule: rules.callable, required: true },
+  file: { rule: rules.text(), required: true },
+  skipMs: { rule: rules.whole(10_800_000), default: 2_592_000_000 },
+  sampleMaxBytes: { rule: rules.whole(1), default: 150_000_000 },
+  collections: {
+    rule: rules.listOf(rules.that((value) => 'name' in Object(value), 'a collection')),
+    default: [],
+  },
+  valueMaxBytes: { rule: rules.whole(1), default: 1_000_000 },
+  ignore: { rule: rules.callable },
+  onProgress: { rule: rules.callable },
+});
+
+const firstSkipMs = 5_000;
+const settleMs = 60_000;
+export const listedIdsMax = 20;
+
+/**
+ * Tries new code on the data of an export, in a {@link testCluster} of one node whose clock starts at the export's time.
+ * It loads every entity, replays every open run, delivers the waiting messages, runs `body`, and skips ahead.
+ * **Handlers and steps really run**, so pass fakes, and keep real credentials out of the process.
+ * @throws {@link ActorError} ACTOR_ASSERTION if it finds a problem, with the {@link RehearsalReport} as `details.report`;
+ * ACTOR_CONFIG_INVALID for an invalid option or file.
+ *
+ * @example
+ * const { notTried } = await rehearse({ host: app, file: 'shop.jsonl' });
+ */
+export async function rehearse<H>(
+  options: RehearsalOptions<H>,
+  body?: (test: Omit<TestCluster<H>, 'deploy'>) => unknown,
+): Promise<RehearsalReport> {
+  const { file, sampleMaxBytes, valueMaxBytes, ignore, onProgress, collections, skipMs } =
+    rehearsalOptions.read(options);
+  const findings = new Findings();
+  const store = createLastingStore(valueMaxBytes);
+  try {
+    onProgress?.(`Reading ${file}`);
+    const sample = await readSample(file, sampleMaxBytes, findings);
+    await run(
+      { ...sample, findings, collections, onProgress },
+      (cluster) => options.host(cluster, store),
+      skipMs,
+      body,
+    );
+  } catch (error) {
+    const cause = isError(error) && error.cause instanceof ExportFileError ? error.cause : error;
+    if (!(cause instanceof ExportFileError || (isError(cause) && 'syscall' in cause))) throw error;
+    throw new ActorError('ACTOR_CONFIG_INVALID', `Can't rehearse with ${file}. ${cause.message}`, { cause });
+  }
+  const report = findings.report(ignore);
+  if (report.causes.length === 0) return report;
+  throw new ActorError('ACTOR_ASSERTION', formatReport(report, listedIdsMax), { details: { report } });
+}
+
+async function run<H>(
+  rehearsal: Rehearsal,
+  hostApp: (cluster: ClusterManager) => H | Promise<H>,
+  skipMs: number,
+  body: ((test: TestCluster<H>) => unknown) | undefined,
+): Promise<void> {
+  const { createdMs, entities, findings, onProgress } = rehearsal;
+  const logger = findings.logger();
+  let node!: ClusterManager;
+  const host = (cluster: ClusterManager): H | Promise<H> => hostApp((node = cluster));
+  configByHost.set(host, { maintenance: true });
+  // The findings replace the checks of `testCluster`.
+  await testCluster({ host, nodes: 1, expectedErrors: [/^/] }, async (test) => {
+    await test.skip(Math.max(0, createdMs - test.now()));
+    // This throws if the application has a real store, to which the import must not write.
+    test.storedBytes();
+    await importSample(node, rehearsal);
+    configByHost.set(host, { logger, startPaused: true });
+    await test.deploy(host);
+    const workflows = await checkEntities(node, rehearsal);
+    configByHost.set(host, { logger });
+    onProgress?.('Delivering messages');
+    await node.resume();
+    await test.sleep(settleMs);
+    await body?.(test);
+    const endMs = createdMs + skipMs;
+    for (let stepMs = firstSkipMs; test.now() < endMs; stepMs *= 2) {
+      onProgress?.(
+        `Skipping ahead: ${Math.floor((test.now() - createdMs) / 3_600_000)} of ${Math.ceil(skipMs / 3_600_000)} hours`,
+      );
+      await test.skip(Math.min(stepMs, endMs - test.now()));
+    }
+    const lastSkipMs = test.now();
+    await test.sleep(settleMs);
+    await checkQueues(node, lastSkipMs, findings);
+    await countOpenRuns(node, workflows, findings);
+    for (const { type, lastDueMs } of entities)
+      if (lastDueMs > test.now()) findings.skip(`the reminders after skipMs of entities of ${type}`, 1);
+  });
+}
+
+/** Returns a store that outlasts the node's restart, and that only the sample limits. */
+function createLastingStore(valueMaxBytes: number): StateStoreFactory {
+  const stop = (): Promise<void> => Promise.resolve();
+  const memory: StateStore = memoryStateStore({ valueMaxBytes, totalMaxBytes: Number.MAX_SAFE_INTEGER })();
+  Object.assign(memory, { scope: 'cluster', stop, [Symbol.asyncDispose]: stop });
+  return (context) => {
+    recordOpenedStore(context?.runtime, memory);
+    return memory;
+  };
+}
