@@ -60,7 +60,7 @@ export function buildManifest(
     scripts: {
       dev: 'actor dev src/main.ts',
       cluster: 'actor cluster src/main.ts',
-      test: 'node --import tsx src/run-tests.ts',
+      test: 'node node_modules/@actor/create/dist/run-tests.js',
       build: ['tsc', 'tsc -p tsconfig.build.json', ...(web ? [bundlePage] : [])].join(' && '),
       start: 'node dist/main.js',
     },
@@ -74,7 +74,7 @@ export function buildManifest(
       ...(postgres ? ['pg'] : ['@actor/discovery-static', '@actor/raft', '@actor/storage-lmdb']),
     ),
     devDependencies: ranges(
-      '@actor/create', // contains the manual
+      '@actor/create', // contains the manual and the test script
       ...['@actor/testkit', '@types/node', '@types/ws', 'tsx', 'typescript', 'ws'],
       ...(postgres ? ['@actor/raft', '@types/pg'] : []), // the testkit simulates its cluster on Raft
       ...(web ? ['esbuild'] : []),

@@ -203,7 +203,7 @@ describe.each(variants.map((flags) => [flags]))('a project generated with %j', (
   test('the scripts use no syntax that only a POSIX shell understands', () => {
     runCreate(['.', ...flags]);
     for (const script of Object.values(readManifest('.').scripts))
-      for (const command of script.split(' && ')) expect(command).toMatch(/^[a-z-]+( [\w./=-]+)*$/);
+      for (const command of script.split(' && ')) expect(command).toMatch(/^[a-z-]+( [\w./=@-]+)*$/);
   });
 
   test('the manifest lists every package that a guide imports, except frameworks that the guide installs', () => {

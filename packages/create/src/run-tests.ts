@@ -1,4 +1,5 @@
-// Runs every test file in `src`. Neither Node 20 nor the Windows shell expands a pattern such as `*.test.ts`.
+// The `test` script of a generated project, which names this file by its path, so it must not move. It runs every test
+// file in `src`. Neither Node 20 nor the Windows shell expands a pattern such as `*.test.ts`.
 
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
