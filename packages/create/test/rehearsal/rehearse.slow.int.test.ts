@@ -134,6 +134,12 @@ test('every entity starts, and every reminder of a burst fires', async () => {
   expect(fired).toBe(count);
 });
 
+test('a type for certain nodes is tried only with their metadata, and fails without it', async () => {
+  const options = { host: wallets({}, { where: { role: 'bank' } }), file: writeExport([entity('ada')]) };
+  expect((await rehearse({ ...options, config: { metadata: { role: 'bank' } } })).tried.entities).toBe(1);
+  await expect(rehearse(options)).rejects.toThrow('wallet');
+});
+
 test('a rollback reports the states of each newer version, unless they are ignored', async () => {
   const file = writeExport([entity('ada'), entity('bob', 2), entity('eve', 3)]);
   const { causes } = await failureOf(rehearse({ host, file }));

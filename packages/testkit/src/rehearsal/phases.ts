@@ -3,6 +3,7 @@
 import type { ClusterManager, OutboxMessagePage } from '@actor/cluster';
 import type { Collection } from '@actor/core';
 import { lineError } from '@actor/core/internal';
+import type { TestNodeConfig } from '../application-node.ts';
 import { storesOpenedBy } from '../opened-stores.ts';
 import { findWaiting } from '../waiting-messages.ts';
 import type { ExportedEntity, ExportSample } from './export-sample.ts';
@@ -11,7 +12,9 @@ import { describeError, type Findings, formatCount } from './findings.ts';
 export interface Rehearsal extends ExportSample {
   readonly findings: Findings;
   readonly collections: readonly Collection<unknown>[];
-  readonly onProgress: ((text: string) => void) | undefined;
+  readonly skipMs: number;
+  readonly config?: TestNodeConfig | undefined;
+  readonly onProgress?: ((text: string) => void) | undefined;
 }
 
 const batchSize = 200;

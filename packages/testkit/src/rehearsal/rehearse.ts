@@ -22,6 +22,8 @@ import { checkEntities, checkQueues, countOpenRuns, importSample, type Rehearsal
 export interface RehearsalOptions<H> {
   /** The new code with its fakes, as for {@link testCluster}. It must use the given store, or a new `fakePostgres()`. */
   readonly host: TestClusterOptions<H>['host'];
+  /** The node's options, as for {@link testCluster}. Its `metadata` must match the `where` of every type. */
+  readonly config?: TestClusterOptions<H>['config'] | undefined;
   /** The path of a file from the `export` command. It is only read. */
   readonly file: string;
   /**
@@ -52,8 +54,12 @@ export interface RehearsalOptions<H> {
   readonly onProgress?: ((text: string) => void) | undefined;
 }
 
-const rehearsalOptions: OptionTable<RehearsalOptions<unknown>, 'ignore' | 'onProgress'> = new OptionTable({
+const rehearsalOptions: OptionTable<
+  RehearsalOptions<unknown>,
+  'config' | 'ignore' | 'onProgress'
+> = new OptionTable({
   host: { rule: rules.callable, required: true },
+  config: { rule: rules.object },
   file: { rule: rules.text(), required: true },
   skipMs: { rule: rules.whole(10_800_000), default: 2_592_000_000 },
   sampleMaxBytes: { rule: rules.whole(1), default: 150_000_000 },
@@ -84,19 +90,14 @@ export async function rehearse<H>(
   options: RehearsalOptions<H>,
   body?: (test: Omit<TestCluster<H>, 'deploy'>) => unknown,
 ): Promise<RehearsalReport> {
-  const { file, sampleMaxBytes, valueMaxBytes, ignore, onProgress, collections, skipMs } =
-    rehearsalOptions.read(options);
+  const settings = rehearsalOptions.read(options);
+  const { file, sampleMaxBytes, valueMaxBytes, ignore, onProgress } = settings;
   const findings = new Findings();
   const store = createLastingStore(valueMaxBytes);
   try {
     onProgress?.(`Reading ${file}`);
     const sample = await readSample(file, sampleMaxBytes, findings);
-    await run(
-      { ...sample, findings, collections, onProgress },
-      (cluster) => options.host(cluster, store),
-      skipMs,
-      body,
-    );
+    await run({ ...settings, ...sample, findings }, (cluster) => options.host(cluster, store), body);
   } catch (error) {
     const cause = isError(error) && error.cause instanceof ExportFileError ? error.cause : error;
     if (!(cause instanceof ExportFileError || (isError(cause) && 'syscall' in cause))) throw error;
@@ -110,16 +111,17 @@ export async function rehearse<H>(
 async function run<H>(
   rehearsal: Rehearsal,
   hostApp: (cluster: ClusterManager) => H | Promise<H>,
-  skipMs: number,
   body: ((test: TestCluster<H>) => unknown) | undefined,
 ): Promise<void> {
-  const { createdMs, entities, findings, onProgress } = rehearsal;
+  const { createdMs, entities, findings, onProgress, config, skipMs } = rehearsal;
+  // The start of an entity can take simulated time.
+  const timeoutMs = 900_000 + 1_000 * entities.length;
   const logger = findings.logger();
   let node!: ClusterManager;
   const host = (cluster: ClusterManager): H | Promise<H> => hostApp((node = cluster));
   configByHost.set(host, { maintenance: true });
   // The findings replace the checks of `testCluster`.
-  await testCluster({ host, nodes: 1, expectedErrors: [/^/] }, async (test) => {
+  await testCluster({ host, config, timeoutMs, nodes: 1, expectedErrors: [/^/] }, async (test) => {
     await test.skip(Math.max(0, createdMs - test.now()));
     // This throws if the application has a real store, to which the import must not write.
     test.storedBytes();

@@ -342,7 +342,11 @@ export class EntityHost implements LocalEntities, ActivationHost {
   async tryStart(id: string, number: number): Promise<void> {
     const { runtime, config } = this.#options;
     const shard = this.#shardForAutoActivation(number);
-    assert(shard !== undefined, 'the node owns the entity');
+    if (shard === undefined)
+      throw new ActorError(
+        'ACTOR_NO_ROUTE',
+        'This node does not own the entity. Check the "where" of its type.',
+      );
     if (shard.activations.has(id)) return;
     const loading = this.#activate(id, { shard, nowMs: runtime.monotonicMs(), isInLeavingShard: false });
     const activation = this.find(id, number);
