@@ -4,10 +4,9 @@ import { type History, Tally } from '../history.ts';
 import { listOf } from '../summary.ts';
 import type { Vitals } from './vitals.ts';
 
+const newSecond = () => ({ startMs: nowMs(), calls: 0, slowestMs: 0 });
 const newStep = () => ({
-  startMs: nowMs(),
-  calls: 0,
-  slowestMs: 0,
+  ...newSecond(),
   failures: new Tally(),
   lostLeases: 0,
   delayMs: 0,
@@ -16,6 +15,7 @@ const newStep = () => ({
 export class Meter {
   readonly #history: History;
   #step = newStep();
+  #second = newSecond();
 
   constructor(history: History) {
     this.#history = history;
@@ -27,8 +27,14 @@ export class Meter {
   }
 
   addCall(durationMs: number, failure: string | undefined): void {
-    this.#step.calls += 1;
-    this.#step.slowestMs = Math.max(this.#step.slowestMs, durationMs);
+    if (nowMs() - this.#second.startMs >= 1_000) {
+      this.note('calls', this.#second);
+      this.#second = newSecond();
+    }
+    for (const period of [this.#step, this.#second]) {
+      period.calls += 1;
+      period.slowestMs = Math.max(period.slowestMs, durationMs);
+    }
     if (failure !== undefined) this.#step.failures.add(failure);
   }
 

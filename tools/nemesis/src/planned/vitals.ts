@@ -1,4 +1,5 @@
 // Reports a node's vitals to the test process. This file runs inside the generated project.
+import { getHeapStatistics } from 'node:v8';
 import { nowMs } from '../clock.ts';
 
 const tickMs = 20;
@@ -8,6 +9,9 @@ export interface Vitals {
   readonly lostLeases: number;
   /** The longest delay of the event loop since the last report. */
   readonly delayMs: number;
+  /** The CPU time of all threads since the last report. */
+  readonly cpuMs: number;
+  readonly heapMiB: number;
   readonly shards: number;
 }
 
@@ -20,13 +24,18 @@ export function reportVitals(renderMetrics: () => string): void {
     tickedMs = nowMs();
   };
   let reportedLeases = 0;
+  let reportedCpuMs = 0;
   const report = (): void => {
     const lines = renderMetrics().split('\n');
     const sumOf = (name: string): number =>
       lines.reduce((sum, line) => sum + (line.startsWith(name) ? Number(line.split(' ').at(-1)) : 0), 0);
     const lostLeases = sumOf('actor_leases_lost_total') - reportedLeases;
     reportedLeases += lostLeases;
-    const vitals: Vitals = { lostLeases, delayMs, shards: sumOf('actor_shards_owned') };
+    const { user, system } = process.cpuUsage();
+    const cpuMs = Math.round((user + system) / 1_000) - reportedCpuMs;
+    reportedCpuMs += cpuMs;
+    const heapMiB = Math.round(getHeapStatistics().used_heap_size / 2 ** 20);
+    const vitals: Vitals = { lostLeases, delayMs, cpuMs, heapMiB, shards: sumOf('actor_shards_owned') };
     process.send?.(vitals, () => {});
     delayMs = 0;
   };
