@@ -64,17 +64,17 @@ describe('the dispatcher', () => {
     },
   );
 
-  test('waiting actors get as much time as the I/O between two turns took, up to eight times the budget', () => {
+  test('waiting actors get as much time as the I/O between two turns took, up to 32 times the budget', () => {
     const loop = new ManualEventLoop();
     const dispatcher = new Dispatcher(loop.runtime, 2);
     dispatcher.schedule(new EndlessRunnable(dispatcher, () => (loop.nowMs += 1)));
     loop.runMicrotasks();
-    const turns = [10, 500, 0].map((ioMs) => {
+    const turns = [10, 50, 500, 0].map((ioMs) => {
       const startMs = (loop.nowMs += ioMs);
       loop.turn();
       return loop.nowMs - startMs;
     });
-    expect(turns).toEqual([10, 16, 2]);
+    expect(turns).toEqual([10, 50, 64, 2]);
   });
 
   test('the dispatcher handles the messages from each socket read immediately, until the actors have used up their time budget', () => {

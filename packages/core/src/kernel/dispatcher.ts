@@ -16,8 +16,11 @@ export interface Runnable {
 }
 
 const batchSize = 64;
-/** The longest turn, as a multiple of `turnMs`. */
-const turnMsFactorMax = 8;
+/**
+ * The longest turn, as a multiple of `turnMs`. It must cover the I/O between two turns of a busy node that has just
+ * started, which takes about 50 ms.
+ */
+const turnMsFactorMax = 32;
 /** The number of items that end a turn even if the clock doesn't advance, as in a simulation. */
 const turnItemsMax = 100_000;
 /**

@@ -51,7 +51,7 @@ export interface ActorSystemOptions {
   /**
    * How long actors may run before they yield to timers and I/O, in milliseconds. A lower value reduces
    * socket latency, and a higher one increases message throughput. While I/O takes longer than this, waiting actors
-   * get equal time, up to eight times this value.
+   * get equal time, up to 32 times this value.
    * @defaultValue 2
    */
   readonly turnMs?: number | undefined;
