@@ -49,6 +49,22 @@ test('work that a handler does after an await counts towards the load of its sha
   expect(load?.loadOfType('cart')).toEqual({ load: 0.3, busiest: [{ shard: 7, load: 0.3 }] });
 });
 
+test('a busy start without entities does not count towards the intervals that make a node recently busy', async () => {
+  const simulation = new Simulation();
+  const runtime = simulation.runtime('a');
+  const load = NodeLoad.start(runtime, { minLoad: 0.25, intervalMs: 1_000 });
+  const meter = load?.meter('cart', 7);
+  const busyTypes = [];
+  for (const messages of [0, 0, 0, 1, 1, 1]) {
+    meter?.begin();
+    runtime.work(500);
+    meter?.end(messages, false);
+    await simulation.advance(1_000);
+    busyTypes.push(load?.lastMeasurement.busyKinds);
+  }
+  expect(busyTypes).toEqual([[], [], [], [], [], ['cart']]);
+});
+
 test('an oversized load report drops its lightest shards, and a corrupt one is rejected', () => {
   const shards = Array.from({ length: 100 }, (_, shard) => ['cart', shard, 0.001, 1] as const);
   const report = { host: 1, number: 1, sinceMs: 5, load: 0.5, busyKinds: [], shards };

@@ -1,7 +1,8 @@
-// Tests where the leader places the shards of a lost host.
+// Tests where the leader places the shards of a lost host, and which shards it gives to a new one.
 
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
+import type { LoadReport } from '../../src/clustering/load/load-report.ts';
 import { Balancer } from '../../src/clustering/ownership/balancer.ts';
 import type { Host } from '../../src/clustering/ownership/host.ts';
 import { planPlacement } from '../../src/clustering/ownership/placement.ts';
@@ -10,14 +11,13 @@ import { LogRecorder } from '../world.ts';
 interface Node {
   readonly load: number;
   readonly shards: number;
+  readonly report?: Partial<LoadReport>;
 }
 
-/** Returns how many of a lost node's shards each surviving node gets. All shards have the same load. */
-function shardsPerSurvivor(
-  nodes: readonly Node[],
-  lost: Node & { readonly wasHeard: boolean },
-  shardLoad: number,
-): number[] {
+type LostNode = Node & { readonly wasHeard: boolean };
+
+/** Returns the input of a placement after each node has reported its load. All shards have the same load. */
+function placementOf(nodes: readonly Node[], lost: LostNode, shardLoad: number) {
   const all = [...nodes, lost];
   const kind = { name: 'cart', shards: all.reduce((sum, { shards }) => sum + shards, 0), where: {} };
   const owners = all.flatMap(({ shards }, id) => Array.from({ length: shards }, () => id));
@@ -38,12 +38,36 @@ function shardsPerSurvivor(
   for (const [host, { load }] of (lost.wasHeard ? all : nodes).entries()) {
     const own = owners.flatMap((id, shard) => (id === host ? [['cart', shard, shardLoad, 0] as const] : []));
     const report = { host, number: 1, sinceMs: 0, load, busyKinds: ['cart'], shards: own };
-    scales.recordReport({ nodeId: `${host}`, incarnation: 1 }, report);
+    scales.recordReport({ nodeId: `${host}`, incarnation: 1 }, { ...report, ...all[host]?.report });
   }
   scales.planIfDue(hosts);
-  const moves = planPlacement({ spec: kind, shards, hosts, loadAdvisor: scales });
-  return hosts.map(({ id }) => moves.filter(([, , , to]) => to === id).length);
+  return { spec: kind, shards, hosts, loadAdvisor: scales };
 }
+
+/** Returns how many of a lost node's shards each surviving node gets. */
+function shardsPerSurvivor(nodes: readonly Node[], lost: LostNode, shardLoad: number): number[] {
+  const moves = planPlacement(placementOf(nodes, lost, shardLoad));
+  return nodes.map((_, id) => moves.filter(([, , , to]) => to === id).length);
+}
+
+/** Returns the shard counts once a node without shards has joined two busy ones, and the moves have ended. */
+function countsAfterJoin(load: number, report: Partial<LoadReport>): number[] {
+  const busy = { load: 0.91, shards: 90 };
+  const nodes = [busy, busy, { load, shards: 0, report }];
+  const input = placementOf(nodes, { load: 0, shards: 0, wasHeard: false }, 0.01);
+  for (let moves = planPlacement(input); moves.length > 0; moves = planPlacement(input))
+    for (const [, number, epoch, owner] of moves)
+      input.shards[number] = { epoch: epoch + 1, owner, next: undefined };
+  return nodes.map((_, id) => input.shards.filter(({ owner }) => owner === id).length);
+}
+
+test.each([0, 0.95])('a node whose start caused a load of %f gets an equal share of busy shards', (load) => {
+  expect(countsAfterJoin(load, { number: 2, busyKinds: [] })).toEqual([60, 60, 60]);
+});
+
+test('a node that is busy with other work long after its start gets no busy shards', () => {
+  expect(countsAfterJoin(0.95, { number: 200, busyKinds: [] })).toEqual([90, 90, 0]);
+});
 
 test.each([
   [0.17, 0.2, 0.21],

@@ -2,7 +2,7 @@
 // since. A measurement that overlaps a move is discarded.
 
 import type { LoadReport, ShardLoad } from './load-report.ts';
-import { consecutiveMeasurementsMin } from './load-rules.ts';
+import { consecutiveMeasurementsMin, recentlyBusyIntervalCount } from './load-rules.ts';
 import { HostSpeeds } from './host-speeds.ts';
 
 export interface HostLoad {
@@ -31,10 +31,6 @@ export interface ShardRecord {
 
 /** A shard that appears in no report for this many intervals counts as idle. */
 const intervalsUntilShardIdle = 6;
-/**
- * The factor by which a new host is assumed to be slower than the others, until its speed has been measured.
- */
-const newHostSlowdownFactor = 2;
 /** The host id that is recorded for a shard whose load was estimated instead of measured on a host. */
 const noHost = -1;
 
@@ -82,11 +78,9 @@ export class HostLoads {
     return shard === undefined ? 0 : shard.load * this.speeds.slowdownFactor(shard.host, host);
   }
 
-  /** Returns a conservative estimate of the host's load if it also owned the shard. */
+  /** Returns an estimate of the host's load if it also owned the shard. */
   hostLoadWithShard(type: string, number: number, id: number): number {
-    const host = this.#hosts.get(id);
-    const isNew = !this.speeds.has(id) && (host?.recent.length ?? 0) < consecutiveMeasurementsMin;
-    return (host?.load ?? 0) + this.shardLoadOnHost(type, number, id) * (isNew ? newHostSlowdownFactor : 1);
+    return (this.#hosts.get(id)?.load ?? 0) + this.shardLoadOnHost(type, number, id);
   }
 
   recordReport(id: number, { number, sinceMs, load, busyKinds, shards }: LoadReport, nowMs: number): void {
@@ -105,7 +99,11 @@ export class HostLoads {
     const recent = [...(number === host.number + 1 ? host.recent : []), load].slice(
       -consecutiveMeasurementsMin,
     );
-    Object.assign(host, { number, load, shards, recent, reportedAtMs: nowMs });
+    // A new host is busy with its start, such as copying a store. If that load counted, the host would get no shards,
+    // and each rolling deploy would leave more of them on the first replaced host.
+    const isNew = number <= recentlyBusyIntervalCount && busyKinds.length === 0;
+    const lastingLoad = isNew ? shards.reduce((sum, [, , shardLoad]) => sum + shardLoad, 0) : load;
+    Object.assign(host, { number, load: lastingLoad, shards, recent, reportedAtMs: nowMs });
     this.#totalLoadByEntityType = undefined;
     for (const [type, shard, reported] of shards) {
       const key = shardKey(type, shard);

@@ -31,10 +31,6 @@ export class HostSpeeds {
    */
   readonly #logarithmicSlowdownByHost = new Map<number, number>();
 
-  has(host: number): boolean {
-    return this.#logarithmicSlowdownByHost.has(host);
-  }
-
   /** Returns how many times longer the same work takes on the host `to` than on the host `from`. */
   slowdownFactor(from: number, to: number): number {
     const factor = Math.exp(

@@ -18,6 +18,12 @@ export const loadRulesOf = (config: {
 export const consecutiveMeasurementsMin = 3;
 
 /**
+ * The number of intervals without high load after which a node no longer counts as recently busy. That is ten minutes
+ * by default. A node counts as new for no longer, so shards that it gives up don't return because it is new.
+ */
+export const recentlyBusyIntervalCount = 120;
+
+/**
  * Returns the threshold for light load. Up to this load, a node accepts any shard that is moved to even out
  * the nodes' shard counts.
  */

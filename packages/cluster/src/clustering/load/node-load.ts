@@ -4,7 +4,7 @@
 import type { Runtime, Timer } from '@actor/core';
 import type { WorkMeter } from '@actor/core/internal';
 import { type Measurement, roundLoad, computeShardLoads } from './load-report.ts';
-import { consecutiveMeasurementsMin, type LoadRules } from './load-rules.ts';
+import { consecutiveMeasurementsMin, type LoadRules, recentlyBusyIntervalCount } from './load-rules.ts';
 import { ShardWorkMeter } from './shard-work.ts';
 import { type ClockReading, loadBetween, readClocks } from './utilization.ts';
 
@@ -14,8 +14,6 @@ const sampleIntervalMaxMs = 1_000;
  * would keep shifting their traffic back and forth.
  */
 const smoothingFactor = 0.3;
-/** The number of intervals without high load after which a node no longer counts as recently busy. That is ten minutes by default. */
-const recentlyBusyIntervalCount = 120;
 
 const busiestShardsMax = 3;
 
@@ -37,7 +35,7 @@ export class NodeLoad {
   #smoothedLoad = 0;
   #lastMeasurement: Pick<Measurement, 'number' | 'load' | 'shards'> = { number: 0, load: 0, shards: [] };
   #lastMeasurementStartMs: number;
-  /** The number of consecutive intervals with high load. */
+  /** The number of consecutive intervals with high load, not counting those in which no entity ran. */
   #highLoadStreak = 0;
   /** The number of further intervals without high load after which the node no longer counts as recently busy. */
   #recentlyBusyIntervalsLeft = 0;
@@ -137,8 +135,10 @@ export class NodeLoad {
     const shards = computeShardLoads(done, load * elapsedMs, elapsedMs);
     this.#lastMeasurement = { number: this.#lastMeasurement.number + 1, load: roundLoad(load), shards };
     this.#lastMeasurementStartMs = from.atMs;
-    this.#highLoadStreak = load >= this.#rules.minLoad ? this.#highLoadStreak + 1 : 0;
-    const staysBusy = this.#recentlyBusyIntervalsLeft > 0 && this.#highLoadStreak > 0;
+    const isHigh = load >= this.#rules.minLoad;
+    if (!isHigh) this.#highLoadStreak = 0;
+    else if (done.length > 0) this.#highLoadStreak += 1;
+    const staysBusy = this.#recentlyBusyIntervalsLeft > 0 && isHigh;
     this.#recentlyBusyIntervalsLeft =
       this.#highLoadStreak >= consecutiveMeasurementsMin || staysBusy
         ? recentlyBusyIntervalCount

@@ -118,17 +118,20 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     if (isAsPlanned && moves.size < limit && candidates.some(({ id }) => id === to))
       move(number, shard, to, 'load');
   }
-  for (const [number, shard] of shards.entries()) {
-    const { owner, next } = shard;
-    if (moves.size >= limit) break;
-    if (owner === undefined || next !== undefined || moves.has(number)) continue;
-    const targets = candidates.filter(
-      ({ id }) =>
-        improvesBalance(owner, id) &&
-        loadAdvisor?.allowsCountBalancingMove(spec.name, number, owner, id) !== false,
-    );
-    if (targets.length > 0) move(number, shard, withFewestShards(targets), 'count');
-  }
+  // The hosts with more than their share give first. Any other would have to get a shard back later.
+  for (const keptCount of [shards.length / eligible.length, 0])
+    for (const [number, shard] of shards.entries()) {
+      const { owner, next } = shard;
+      if (moves.size >= limit) break;
+      if (owner === undefined || next !== undefined || moves.has(number) || countOf(owner) <= keptCount)
+        continue;
+      const targets = candidates.filter(
+        ({ id }) =>
+          improvesBalance(owner, id) &&
+          loadAdvisor?.allowsCountBalancingMove(spec.name, number, owner, id) !== false,
+      );
+      if (targets.length > 0) move(number, shard, withFewestShards(targets), 'count');
+    }
   return [...moves.values()];
 }
 
