@@ -38,6 +38,13 @@ export function encodeArray(type: ElementType, items: readonly ArrayElement[]): 
 export const encodeScalar = (type: ElementType, item: ArrayElement): ArrayElement =>
   type === 'bytea' && typeof item === 'string' ? Buffer.from(item) : item;
 
+/**
+ * Returns SQL for an array parameter whose length is hidden from the planner. Otherwise a short batch looks cheaper
+ * than the cached plan, which assumes ten rows, and the server plans each one again.
+ */
+export const opaqueArraySql = (placeholder: string, type: ElementType): string =>
+  `(select ${placeholder}::${type}[])`;
+
 /** Formats strings as a `text[]` literal. */
 export const textArrayLiteral = (texts: readonly string[]): string =>
   `{${texts.map((text) => `"${text.replaceAll(/["\\]/g, String.raw`\$&`)}"`).join()}}`;

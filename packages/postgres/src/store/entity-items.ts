@@ -7,7 +7,7 @@
 import type { Runtime } from '@actor/core';
 import type { ItemPage, ItemPageOptions, ItemRange, StateItems } from '@actor/core/plugin';
 
-import { encodeArray } from '../connection/array-parameters.ts';
+import { type ElementType, encodeArray, opaqueArraySql } from '../connection/array-parameters.ts';
 import type { Row } from '../connection/pool.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
 import { Batcher, type BatchItem, groupRowsByItem } from './batcher.ts';
@@ -45,6 +45,10 @@ const sharedPageMaxBytes = 100_000;
 const bytesPerName = 1_024;
 /** Counting this size for each item that a call may delete ends a batch at about 10,000 items. */
 const bytesPerClearedItem = 100;
+
+/** Returns the parameters that follow the cluster's name. */
+const arraysSql = (columns: readonly (readonly [ElementType, unknown])[]): string =>
+  columns.map(([type], at) => opaqueArraySql(`$${at + 2}`, type)).join();
 
 export class EntityItems implements StateItems {
   readonly #options: QueueTablesOptions;
@@ -96,7 +100,7 @@ export class EntityItems implements StateItems {
     const text = `
       select nth, ${quoteIdentifier(schema)}.clear_items($1, first, before, count_max) as is_empty,
         ${confirmationSql(this.#options, 'true')}
-      from unnest($2::bytea[], $3::bytea[], $4::bigint[]) with ordinality as given (first, before, count_max, nth) order by first`;
+      from unnest(${arraysSql(clearColumns)}) with ordinality as given (first, before, count_max, nth) order by first`;
     const values = [clusterName, ...clearColumns.map(([type, of]) => encodeArray(type, clears.map(of)))];
     const { rows } = await database.query('deleting items', { text, values }, { isFrequent: true });
     return groupRowsByItem(rows, clears.length).map(([row]) => row?.['is_empty'] === true);
@@ -116,7 +120,7 @@ export class EntityItems implements StateItems {
     const { database, readiness } = tables();
     if (!(await readiness.hasQueueTables())) return pages.map(() => []);
     const text = `
-      select nth, item.* from unnest($2::bytea[], $3::bytea[], $4::bigint[], $5::bigint[], $6::boolean[])
+      select nth, item.* from unnest(${arraysSql(pageColumns)})
         with ordinality as given (first, before, count_max, max_bytes, is_descending, nth),
       lateral ${quoteIdentifier(schema)}.read_items($1, first, before, count_max, max_bytes, is_descending) as item`;
     const values = [clusterName, ...pageColumns.map(([type, of]) => encodeArray(type, pages.map(of)))];
