@@ -90,6 +90,11 @@ export class ApplicationNode {
     return this.#process?.cluster.health().reasons.join(', ') ?? 'the node is down';
   }
 
+  /** The number of shards that the node owns, for each entity type. */
+  get shardCounts(): readonly number[] {
+    return this.#process?.cluster.inspect().shards?.map(({ owned }) => owned) ?? [];
+  }
+
   /** The testkit's stores that the node's processes have opened. */
   get stores(): readonly StateStore[] {
     return [...this.#earlierStores, ...this.#currentStores];

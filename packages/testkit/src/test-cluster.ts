@@ -9,7 +9,7 @@ import {
   type StateStoreFactory,
   systemRuntime,
 } from '@actor/core';
-import { messageOf, optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
+import { messageOf, optionRules as rules, optionsError, OptionTable, pause } from '@actor/core/plugin';
 import { type SimulatedRuntime, Simulation } from '@actor/core/testkit';
 import { memoryFabric } from '@actor/transport-memory';
 import { ApplicationNode, type Release, type TestNodeConfig } from './application-node.ts';
@@ -272,6 +272,7 @@ class ClusterTestRun {
     const scenario = async (): Promise<void> => {
       await this.#store.start();
       await Promise.all(this.#nodes.map((node) => node.start()));
+      if (this.#variation !== undefined) await this.#awaitBalance();
       await this.#testContext.run(true, () => body(this.#createHandle(this.#firstRelease)));
       await this.#checkLeftovers();
       this.#outcome ??= 'passed';
@@ -281,6 +282,15 @@ class ClusterTestRun {
     this.#watchTimeout();
     await this.#simulation.runUntil(() => this.#outcome !== undefined, { withinMs: Infinity }).catch(fail);
     if (typeof this.#outcome === 'object') throw this.#describeFailure(this.#outcome.error);
+  }
+
+  /** With delays, a node can join after the first placement. The moves to it would end the test's first streams. */
+  async #awaitBalance(): Promise<void> {
+    const readCounts = (): string => this.#nodes.map((node) => node.shardCounts).join(' ');
+    for (let counts: string | undefined; counts !== readCounts();) {
+      counts = readCounts();
+      await pause(this.#clock, pollMs);
+    }
   }
 
   #createHandle<H>(release: Release): TestCluster<H> {

@@ -10,13 +10,17 @@ const options = { host: club, gateway: clubGateway() };
 const standalone = { ...options, standalone: true };
 const allowsEveryone = clubGateway({}, () => true);
 
-describe.each([{ standalone: true }, { seeds: 1 }])('the cases of real sockets, with %o', (more) => {
-  test.each(Object.entries(cases))('%s', (_, check) =>
-    testCluster({ host: club, gateway: createGateway, ...more }, (t) =>
-      check({ ...t, connect: async (given) => testClient(t, given) }),
-    ),
-  );
-});
+// Under seed 14, one node joins late, so the test must not start before the shards have moved.
+describe.each([{ standalone: true }, { seed: 14, seeds: 1 }])(
+  'the cases of real sockets, with %o',
+  (more) => {
+    test.each(Object.entries(cases))('%s', (_, check) =>
+      testCluster({ host: club, gateway: createGateway, ...more }, (t) =>
+        check({ ...t, connect: async (given) => testClient(t, given) }),
+      ),
+    );
+  },
+);
 
 describe('a client finds a planted bug that direct calls miss', () => {
   test("a permission that lets a user change another's points", async () => {
