@@ -47,7 +47,7 @@ export async function readSample(file: string, maxBytes: number, findings: Findi
     if (group !== undefined)
       groups.set(group, { bytes: bytes + (groups.get(group)?.bytes ?? 0), share: 1, credit: 0 });
   }
-  const createdMs = /T.*(Z|[+-]\d\d:\d\d)$/.test(header.createdAt) ? Date.parse(header.createdAt) : NaN;
+  const createdMs = /^\d{4}-.*(Z|[+-]\d\d:\d\d)$/.test(header.createdAt) ? Date.parse(header.createdAt) : NaN;
   if (Number.isNaN(createdMs))
     throw new ExportFileError('"createdAt" in the header must be an ISO 8601 time with a time zone.');
   if (groups.size === 0) throw new ExportFileError('It has no entities.');
@@ -66,7 +66,7 @@ export async function readSample(file: string, maxBytes: number, findings: Findi
     readRecords(createReadStream(file)),
   )) {
     const quota = groups.get(group);
-    let isKept = !isSampled || last.record === 'message' || entity !== undefined;
+    let isKept = !isSampled || !['reply', 'remembered', 'deleted-keys'].includes(last.record);
     if (quota !== undefined) {
       isKept = quota.credit >= 0 || receivers.has(`${last.type}/${last.id}`);
       quota.credit += bytes * (quota.share - Number(isKept));

@@ -45,7 +45,7 @@ export function describeError(error: unknown): Pick<RehearsalProblem, 'code' | '
 
 export class Findings {
   readonly tried = { entities: 0, runs: 0, messages: 0 };
-  /** The runs that the export had as stuck, as `type/id`. The new code is not why their messages wait. */
+  /** The runs that the export had as stuck, as `type/id`. The new code is not why their messages fail. */
   readonly stuckBefore: Set<string> = new Set();
   readonly #skipped = new Map<string, number>();
   readonly #problems = new Map<string, RehearsalProblem>();
@@ -55,6 +55,7 @@ export class Findings {
   }
 
   add(problem: RehearsalProblem): void {
+    if (problem.kind !== 'stuck' && this.stuckBefore.has(`${problem.type}/${problem.id}`)) return;
     // The default name of a call is "type.ask id", which would give each receiver a group of its own.
     const at = problem.at?.replace(/^([\w-]+\.[\w-]+) .*/s, '$1');
     const key = JSON.stringify([problem.kind, problem.type, problem.id, at, problem.code]);

@@ -147,7 +147,7 @@ export async function checkQueues(
   for (const queue of storesOpenedBy(cluster.system.runtime).flatMap((store) => store.queue ?? []))
     for (const { receiver } of await findWaiting(queue))
       for (const { sender, sentMs } of await queue.read(receiver, { limit: 1, maxBytes: 1 }))
-        if (sentMs < sentBeforeMs && !findings.stuckBefore.has(receiver))
+        if (sentMs < sentBeforeMs)
           findings.add({
             kind: 'undelivered',
             ...entityOf(receiver),
