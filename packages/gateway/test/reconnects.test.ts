@@ -32,13 +32,18 @@ test.each([15, 60])(
     world.internet.only = 'none';
     world.wire.cut();
     await world.pass(100);
+    const reply = new Promise((resolve) => {
+      client.onStatus((status) => {
+        if (status === 'open') resolve(lobby.ask.me(undefined, { timeoutMs: 1_000 }));
+      });
+    });
     let accepted = 0;
     for (let step = 0; client.status !== 'open'; step++) {
       if (step === seconds * 50) world.internet.only = undefined;
       if (lobby.tell.post(String(accepted)) === 'accepted') accepted += 1;
       await world.pass(20);
     }
-    await world.settle(lobby.ask.me(undefined, { timeoutMs: 1_000 }));
+    await world.settle(reply);
     expect(accepted).toBeGreaterThanOrEqual(750);
     expect(world.texts).toEqual(numbers(accepted));
   },
