@@ -1,6 +1,6 @@
 // Tests the rule for disconnected players with the game's gateway and a real client, in simulated time.
 import { live } from '@actor/core';
-import { testCluster, type TestCluster, type TestClusterOptions } from '@actor/testkit';
+import { testCluster, type TestCluster, type TestClusterOptionsWithGateway } from '@actor/testkit';
 import { testClient } from '@actor/testkit/client';
 import { describe, expect, test } from 'vitest';
 import { app } from '../src/app.ts';
@@ -9,7 +9,7 @@ import { returnWithinMs } from '../src/room.ts';
 
 type Game = ReturnType<typeof app>;
 
-const options: TestClusterOptions<Game> = {
+const options: TestClusterOptionsWithGateway<Game> = {
   host: (cluster, store) => app(cluster, store, { matchMs: 60_000 }),
   gateway: ({ web }) => web,
   standalone: true,

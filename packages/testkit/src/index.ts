@@ -48,6 +48,7 @@ export {
   testCluster,
   type TestCluster,
   type TestClusterOptions,
+  type TestClusterOptionsWithGateway,
 } from './test-cluster.ts';
 export { type CrashReport, testCrashes, type TestCrashesOptions } from './test-crashes.ts';
 export { mixedWorkload, type MixedWorkloadOptions } from './workload.ts';

@@ -25,8 +25,6 @@ import { describeWaiting, findWaiting } from './waiting-messages.ts';
 export interface TestClusterOptions<H> {
   /** Hosts the entity types and workflows with the given store. It runs each time before a node starts. */
   readonly host: (cluster: ClusterManager, store: StateStoreFactory) => H | Promise<H>;
-  /** Returns each node's gateway, like the same option of `serve`. Connect to it with `testClient`. */
-  readonly gateway?: ((app: NoInfer<H>) => TestGateway) | undefined;
   /** The `config` of `serve`. The nodes use only its `askTimeoutMs`, `interceptors`, `metadata`, `remoting` and `serializer`. */
   readonly config?: TestNodeConfig | undefined;
   /**
@@ -64,6 +62,12 @@ export interface TestClusterOptions<H> {
    * @defaultValue []
    */
   readonly expectedErrors?: readonly RegExp[] | undefined;
+}
+
+/** Adds `gateway`. It takes `H`, so in {@link TestClusterOptions} it would keep a helper from reusing options with another `host`. */
+export interface TestClusterOptionsWithGateway<H> extends TestClusterOptions<H> {
+  /** Returns each node's gateway, like the same option of `serve`. Connect to it with `testClient`. */
+  readonly gateway?: ((app: NoInfer<H>) => TestGateway) | undefined;
 }
 
 /** The options of {@link TestCluster.deploy}. `H` is the result of the new `host`. */
@@ -137,7 +141,7 @@ export interface TestCluster<H> {
   ) => Promise<TestCluster<N>>;
 }
 
-type AnyOptions = TestClusterOptions<unknown>;
+type AnyOptions = TestClusterOptionsWithGateway<unknown>;
 
 const testClusterOptions: OptionTable<AnyOptions, 'gateway' | 'config' | 'seeds' | 'beforeEach' | 'nodes'> =
   new OptionTable({
@@ -199,7 +203,7 @@ const staleRefAdvice = 'A ref ends with its node: take it from test.app again af
  * });
  */
 export async function testCluster<H>(
-  options: TestClusterOptions<H>,
+  options: TestClusterOptionsWithGateway<H>,
   body: (test: TestCluster<H>) => unknown,
 ): Promise<void> {
   const settings = testClusterOptions.read(options as AnyOptions);
