@@ -88,6 +88,7 @@ export class Group {
   /** The ticks for which the state machine's storage has kept this replica from taking or applying entries. */
   #blockedTicks = 0;
   #isBroadcastScheduled = false;
+  #lastSuccessor: { readonly id: PeerId | undefined; readonly untilMs: number } | undefined;
   #isStopped = false;
 
   constructor(options: GroupOptions) {
@@ -383,7 +384,10 @@ export class Group {
     return this.findSuccessor(() => true);
   }
 
-  /** Returns the best target for a leadership transfer among the eligible voters. */
+  /**
+   * Returns the best target for a leadership transfer among the eligible voters. A healthy target is kept for an
+   * election timeout, because it may already be campaigning, and a second candidate could split the vote.
+   */
   findSuccessor(isEligible: (id: PeerId) => boolean): PeerId | undefined {
     const { core } = this;
     if (core.role !== 'leader') return undefined;
@@ -392,7 +396,11 @@ export class Group {
       (core.silentTicks(id) ?? Infinity) < this.#options.electionTicks / 2;
     const isHealthy = (id: PeerId): boolean =>
       isResponsive(id) && this.#options.isLinked(id) && isEligible(id);
-    return core.configuration.voters.filter(isHealthy).sort((a, b) => match(b) - match(a))[0];
+    const voters = core.configuration.voters.filter(isHealthy).sort((a, b) => match(b) - match(a));
+    const [nowMs, last] = [this.#options.runtime.monotonicMs(), this.#lastSuccessor];
+    if (last?.id !== undefined && nowMs < last.untilMs && voters.includes(last.id)) return last.id;
+    this.#lastSuccessor = { id: voters[0], untilMs: nowMs + this.#options.electionTimeoutMs };
+    return voters[0];
   }
 
   /**

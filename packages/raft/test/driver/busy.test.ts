@@ -39,3 +39,20 @@ test('a restarted node yields to the event loop while it replays slow entries', 
 
   expect(inLongestTurn).toBeLessThanOrEqual(128);
 });
+
+test.each([0, 1])('a stopping leader keeps its successor when follower %i catches up', async (lagging) => {
+  const world = await World.running('abc');
+  const leader = await world.leader();
+  const { term } = await world.settle(leader.raft.propose(Uint8Array.of(1)));
+  const followers = world.followers();
+  const [behind, ahead] = [followers[lagging]!, followers[1 - lagging]!];
+  behind.runtime.pause(100);
+  await world.settle(leader.raft.propose(Uint8Array.of(2)));
+  ahead.runtime.pause(200);
+
+  await world.stop(leader.nodeId);
+
+  // If both followers were told to run, they could split the vote.
+  expect((await world.leader()).nodeId).toBe(ahead.nodeId);
+  expect(await world.settle(ahead.raft.propose(Uint8Array.of(3)))).toMatchObject({ term: term + 1 });
+});
