@@ -156,4 +156,5 @@ test("no command prints a user's terminal controls, and JSON keeps their value",
       expect((out + stderr).replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
     }
   expect(JSON.parse(await show('d --json')).saved.state.value).toBe(text);
+  expect(JSON.parse((await show('d')).split('Saved state:')[1] ?? '').value).toBe(text);
 });

@@ -13,7 +13,7 @@ import { describeEntityStatus } from '../page/entity-status.ts';
 import { pluralize } from '../page/format.ts';
 import type { AdminClient } from './admin-client.ts';
 import { CliError, exitCode, type Shell } from './shell.ts';
-import { sanitizeText } from './text.ts';
+import { escapeHighControls, sanitizeText } from './text.ts';
 
 /** The first items of a list, or the reason why it can't be read. */
 type Listing<T> = { readonly items: readonly T[]; readonly isCut: boolean } | { readonly why: string };
@@ -52,7 +52,7 @@ export async function showEntity(
     ...(shows === 'some' ? ['The application\'s "inspect" option filters this data.'] : []),
   ];
   shell.print(
-    `${isJson ? JSON.stringify({ ...entity, ...details, reminders, outbox }) : lines.map(sanitizeText).join('\n')}\n`,
+    `${isJson ? JSON.stringify({ ...entity, ...details, reminders, outbox }) : lines.map(escapeHighControls).map(sanitizeText).join('\n')}\n`,
   );
   return [mailbox, reminders, outbox].some((part) => 'why' in part) ? exitCode.requestFailed : exitCode.ok;
 }
