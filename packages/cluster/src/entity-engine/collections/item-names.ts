@@ -23,17 +23,16 @@ export const hashEntityKey = (entityKey: string): string => queuePosition(entity
 export const appendedKeyOf = (count: number): string => String(count).padStart(16, '0');
 
 export class ItemNames {
-  readonly #prefix: Buffer;
+  readonly #prefix: Uint8Array;
 
   /**
    * @param entity - the entity's key, or the hash that {@link hashEntityKey} returns for it
    * @param generation - 8 bytes in hexadecimal
    */
   constructor(entity: string | { readonly hash: string }, generation: string) {
-    this.#prefix = Buffer.from(
-      (typeof entity === 'string' ? hashEntityKey(entity) : entity.hash) + generation,
-      'hex',
-    );
+    const hex = (typeof entity === 'string' ? hashEntityKey(entity) : entity.hash) + generation;
+    // The copy keeps a loaded entity from retaining a whole block of Node's buffer pool, which has up to 64 KiB.
+    this.#prefix = new Uint8Array(Buffer.from(hex, 'hex'));
   }
 
   /** Splits a name that `nameOfDeduplicationKey` has built. `entity` is the hash of the entity's key. */

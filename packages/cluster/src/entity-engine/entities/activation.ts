@@ -171,7 +171,7 @@ export class Activation implements Tenure, MailReceiver {
   }
 
   get callsWaitSinceMs(): number | undefined {
-    return this.mail?.inbox.callsWaitSinceMs;
+    return this.mail?.inbox?.callsWaitSinceMs;
   }
 
   get self(): ActorRef {
@@ -187,7 +187,7 @@ export class Activation implements Tenure, MailReceiver {
     if (hasMessage()) return false;
     // An outbox message that has ended the previous activation must not find this one read-only too.
     this.openInbox();
-    await this.mail?.inbox.untilDeliveryOrIdle();
+    await this.mail?.inbox?.untilDeliveryOrIdle();
     if (hasMessage()) return false;
     this.#readOnly = mode;
     return true;
@@ -282,7 +282,7 @@ export class Activation implements Tenure, MailReceiver {
    * is ready.
    */
   notifyOfQueuedMessages(source: string): void {
-    if (this.#isInboxOpen && !this.isEnding) this.#ensureMail().inbox.notify(source);
+    if (this.#isInboxOpen && !this.isEnding) this.#ensureMail().notify(source);
     else (this.#pendingQueueSources ??= new Set()).add(source);
   }
 
@@ -470,7 +470,7 @@ export class Activation implements Tenure, MailReceiver {
   /** True if the entity has work to do, or a timer keeps it active. */
   get isBusy(): boolean {
     const actor = this.#actor;
-    if (this.mail?.inbox.isBusy === true || this.#expiryGate?.hasDelayedForStash === true) return true;
+    if (this.mail?.inbox?.isBusy === true || this.#expiryGate?.hasDelayedForStash === true) return true;
     return actor?.isIdle !== true || actor.isWorking || actor.isKeptAlive === true || this.waiting > 0;
   }
 

@@ -206,7 +206,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
   async mayHaveEarlierMessage({ entityId, mail }: Activation, deadlineMs: number): Promise<boolean> {
     const { type, outbox } = this.#options;
     // A stashed message delays a deletion only for a limited time, like any other. See expiry-gate.ts.
-    const stashedIds = mail?.inbox.stashedIds ?? [];
+    const stashedIds = mail?.inbox?.stashedIds ?? [];
     if (outbox === undefined || stashedIds === 'full') return false;
     const exceptIds = [...stashedIds, ...(mail?.changes.handled.map(({ id }) => id) ?? [])];
     return outbox.mayHaveEarlierMessage(`${type}/${entityId}`, deadlineMs, exceptIds);

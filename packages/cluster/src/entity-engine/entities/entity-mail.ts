@@ -29,7 +29,8 @@ export class EntityMail implements InboxOwner {
   readonly key: string;
   readonly state: EntityState;
   readonly changes: EntityChanges;
-  readonly inbox: Inbox;
+  /** Undefined until the first notification, because most entities only send messages or store replies. */
+  inbox: Inbox | undefined;
   readonly #context: MailContext;
   readonly #outbox: EntityTypeOutbox;
   readonly #activation: MailReceiver;
@@ -41,7 +42,6 @@ export class EntityMail implements InboxOwner {
     this.key = `${context.type}/${activation.entityId}`;
     this.state = state;
     this.changes = new EntityChanges(outbox, this.key, state);
-    this.inbox = new Inbox(outbox, this);
   }
 
   get isDurable(): boolean {
@@ -50,6 +50,11 @@ export class EntityMail implements InboxOwner {
 
   get isWorkflowRun(): boolean {
     return this.#context.config.actor.protocol.methods.has('workflow-cancel');
+  }
+
+  /** Makes the entity read its messages from the queue named `source`. */
+  notify(source: string): void {
+    (this.inbox ??= new Inbox(this.#outbox, this)).notify(source);
   }
 
   acceptsMessages(): boolean {
@@ -95,7 +100,7 @@ export class EntityMail implements InboxOwner {
 
   /** Stops the inbox. Call it when the activation has ended. */
   stop(): void {
-    this.inbox.stop();
+    this.inbox?.stop();
     this.changes.release();
     if (this.changes.staged !== undefined)
       this.#outbox.logger.warn(
