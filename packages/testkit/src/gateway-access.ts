@@ -1,4 +1,4 @@
-// What a simulated client needs from its test. It names neither the gateway's package nor the client's, so that an
+// Defines a simulated client's access to its test. It names neither the gateway's package nor the client's, so that an
 // application without a gateway installs neither.
 
 import type { Duplex } from 'node:stream';

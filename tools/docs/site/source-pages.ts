@@ -33,8 +33,8 @@ function folderView(folder: string, files: readonly string[]): string {
 
 function fileView(path: string): string {
   const extension = extname(path).slice(1);
-  if (extension === 'png')
-    return `<img alt="" src="data:image/png;base64,${readFileSync(join(root, path), 'base64')}">`;
+  if (extension === 'png' || extension === 'webp')
+    return `<img alt="" src="data:image/${extension};base64,${readFileSync(join(root, path), 'base64')}">`;
   const text = read(path).trimEnd();
   const { value } = hljs.highlight(text, { language: hljs.getLanguage(extension) ? extension : 'plaintext' });
   const numbers = text.split('\n').map((_, index) => `<span id="L${index + 1}">${index + 1}</span>`);
