@@ -3,9 +3,19 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { defineApp } from '@actor/cluster';
-import { ask, collection, durable, memoryStateStore, message, protocol, refuse, tell } from '@actor/core';
+import {
+  ask,
+  collection,
+  durable,
+  type Logger,
+  memoryStateStore,
+  message,
+  protocol,
+  refuse,
+  tell,
+} from '@actor/core';
 import { fakePostgres, rehearse } from '@actor/testkit';
-import { type Run, workflow, workflows } from '@actor/workflow';
+import { FinalError, type Run, workflow, workflows } from '@actor/workflow';
 import { expect, test } from 'vitest';
 import { createdAt, exportAfter, failureOf, writeExport } from './exports.int.ts';
 
@@ -114,6 +124,20 @@ test('a failing index is reported for its entities and for the queries of their 
   expect(causes).toMatchObject([
     { kind: 'unreadable', ids: ['ada'] },
     { kind: 'error', type: 'wallet' },
+  ]);
+});
+
+test("the application's logged errors are problems, whatever their fields, and its plain warnings are not", async () => {
+  const onStart = ({ log, entityId }: { log: Logger; entityId: string }): void => {
+    if (entityId === 'ada') log.warn('low balance');
+    if (entityId === 'bob') log.error('no account');
+    if (entityId === 'eve') log.error({ method: 2 }, 'no payment');
+  };
+  const file = writeExport([entity('ada'), entity('bob'), entity('eve')]);
+  const { causes } = await failureOf(rehearse({ host: wallets({ onStart }), file }));
+  expect(causes.map(({ ids, message }) => `${ids.join()}: ${message}`).sort()).toEqual([
+    'bob: no account',
+    'eve: no payment',
   ]);
 });
 
@@ -235,6 +259,23 @@ test('a step that fails shortly before the end is reported, although it has atte
   );
   const { causes } = await failureOf(rehearse({ host: build(() => fail('later')), file }));
   expect(causes).toMatchObject([{ kind: 'error', at: 'send', ids: ['j'] }]);
+});
+
+test('runs that a final error or a jump past their deadline cancels are listed as left out', async () => {
+  const app = jobs(
+    async (run, days) => {
+      await run.sleep('wait', days * dayMs);
+      await run.step('send', () => Promise.reject(new FinalError('no', { code: 'declined' })));
+    },
+    { deadlineMs: 10 * dayMs },
+  );
+  const file = await exportAfter(app, (cluster) =>
+    Promise.all([0, 1, 2, 9].map((days) => cluster.app.get(`j${days}`).start(days))),
+  );
+  expect((await rehearse({ host: app, file })).notTried).toEqual([
+    'the later steps of the runs of job that were cancelled (declined): 2',
+    'the later steps of the runs of job that were cancelled (WORKFLOW_DEADLINE): 1',
+  ]);
 });
 
 test('a sample has all of a rare version and the receivers of messages, and says what it lacks', async () => {

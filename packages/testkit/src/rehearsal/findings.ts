@@ -62,22 +62,24 @@ export class Findings {
     if (!this.#problems.has(key)) this.#problems.set(key, { ...problem, at });
   }
 
-  /** Returns a logger that records the failures. A stuck run may be cancelled later, so only the log has them all. */
+  /** Returns a logger that records the failures. A run may be cancelled or deleted later, so only the log has them all. */
   logger(bindings: object = {}): Logger {
     const log =
       (level: string) =>
-      (fields: object | string, text = '') => {
-        if (level === 'debug' && (typeof fields === 'string' || !('err' in fields))) return;
+      (fields: object | string, text = typeof fields === 'string' ? fields : '') => {
         const line: Partial<Record<string, string>> = {
           ...bindings,
-          ...(typeof fields === 'string' ? { err: fields } : fields),
+          ...(typeof fields === 'object' && fields),
         };
         const { entities: type = '', entity: id = '', err, step, method, suppressedLevel = level } = line;
+        if ('cancelCode' in line)
+          this.skip(`the later steps of the runs of ${type} that were cancelled (${line['cancelCode']})`, 1);
         const isFailedReminder = 'reminder' in line && !isActorError(err, 'ACTOR_REFUSED');
         if (level !== 'error' && (err === undefined || (suppressedLevel === 'debug' && !isFailedReminder)))
           return;
         const kind = level === 'error' && 'step' in line ? 'stuck' : 'error';
-        this.add({ kind, type, id, at: step ?? method, ...describeError(err ?? text) });
+        const at = [step, method].find((name) => typeof name === 'string');
+        this.add({ kind, type, id, at, ...describeError(err ?? text) });
       };
     const child = (more: object): Logger => this.logger({ ...bindings, ...more });
     return { ...silentLogger, debug: log('debug'), warn: log('warn'), error: log('error'), child };
