@@ -2,7 +2,6 @@
 // before or just after one of them. A crashed node gets no reply to that write, and can't write again.
 
 import { type MemoryStateStore, memoryStateStore, type StateStore } from '@actor/core';
-import { deadLetterReceiver, findWaiting } from './waiting-messages.ts';
 
 /** The moment at which a node crashes. */
 export interface CrashPoint {
@@ -10,8 +9,6 @@ export interface CrashPoint {
   /** The position of the write among all writes, starting at 0. */
   readonly index: number;
 }
-
-const listedReceiversMax = 100;
 
 /** Returns false for the cluster's own records, such as the shard count of an entity type. */
 const isEntityKey = (key: string): boolean => key.includes('/');
@@ -60,16 +57,6 @@ export class CrashingStore {
       queue: { ...memory.queue, update: intercept('queue update', memory.queue.update.bind(memory.queue)) },
       items: memory.items,
       capacity: () => memory.capacity(),
-    };
-  }
-
-  /** Returns the first receivers that still have queued messages, and the number of dead letters. */
-  async readQueue(): Promise<{ readonly receivers: readonly string[]; readonly deadLetters: number }> {
-    const { queue } = this.memory;
-    const heads = await findWaiting(queue);
-    return {
-      receivers: heads.map(({ receiver }) => receiver).slice(0, listedReceiversMax),
-      deadLetters: await queue.count(deadLetterReceiver),
     };
   }
 }

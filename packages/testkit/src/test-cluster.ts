@@ -19,7 +19,7 @@ import { type GatewayAccess, gatewayAccessByTest, type TestGateway } from './gat
 import { sleepArguments } from './sleep-on.ts';
 import { chooseSeeds, describeRerun } from './test-seeds.ts';
 import { Variation } from './variation.ts';
-import { describeWaiting, findWaiting } from './waiting-messages.ts';
+import { describeWaiting, findWaiting, readQueues } from './waiting-messages.ts';
 
 /** The options of {@link testCluster}. `H` is the result of `host`, usually the application's handles. */
 export interface TestClusterOptions<H> {
@@ -191,7 +191,7 @@ const staleRefAdvice = 'A ref ends with its node: take it from test.app again af
  * neither the test nor the application may wait for real timers or real I/O.
  * @throws an error that names the seed, with the original error as its `cause`: if the test throws or exceeds
  * `timeoutMs`, if a handler or a step throws, if a node logs an error, or if a dead letter or an undelivered outbox
- * message is left in the given store at the end.
+ * message is left at the end in the given store or, with `seeds`, in that of `fakePostgres()`.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID, which names the invalid option.
  *
  * @example
@@ -410,10 +410,13 @@ class ClusterTestRun {
 
   async #checkLeftovers(): Promise<void> {
     await this.#sleep(settleMs);
-    let queue = await this.#store.readQueue();
+    // Tests without `seeds` may rely on the queue of fakePostgres() going unchecked.
+    const opened = this.#variation === undefined ? [] : this.#nodes.flatMap((node) => node.stores);
+    const stores = [...new Set([this.#store.memory, ...opened])];
+    let queue = await readQueues(stores);
     for (let waitedMs = 0; queue.receivers.length > 0 && waitedMs < deliveryTimeoutMs; waitedMs += pollMs) {
       await this.#sleep(pollMs);
-      queue = await this.#store.readQueue();
+      queue = await readQueues(stores);
     }
     for (const receiver of queue.receivers)
       this.#log.addError(`${receiver}: an outbox message is undelivered`);

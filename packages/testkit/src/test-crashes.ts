@@ -7,6 +7,7 @@ import { messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { CrashingStore, type CrashPoint } from './crashing-store.ts';
+import { readQueues } from './waiting-messages.ts';
 
 /** The options of {@link testCrashes}. `H` is the result of `host`, usually one or more entity handles. */
 export interface TestCrashesOptions<H> {
@@ -131,7 +132,7 @@ class CrashTestRun {
   }
 
   async check(crash: string | undefined): Promise<void> {
-    const { deadLetters } = await this.#store.readQueue();
+    const { deadLetters } = await readQueues([this.#store.memory]);
     await this.#runUntilDoneOrCrashed('invariant()', () =>
       this.#settings.invariant(this.#hostCallbackResult, { crash, deadLetters }),
     );
@@ -171,7 +172,7 @@ class CrashTestRun {
   async #drainQueue(): Promise<void> {
     if (!this.#isDown) await this.#simulation.advance(this.#settings.waitMs);
     for (let waitedMs = 0; !this.#isDown; waitedMs += queuePollMs) {
-      const { receivers } = await this.#store.readQueue();
+      const { receivers } = await readQueues([this.#store.memory]);
       if (receivers.length === 0) return;
       if (waitedMs >= testPhaseTimeoutMs) throw undeliveredError(receivers);
       await this.#simulation.advance(queuePollMs);

@@ -1,9 +1,11 @@
 // Finds the outbox messages that a test waits for, and describes them for its error messages.
 
+import type { StateStore } from '@actor/core';
 import type { QueueHead, StateQueue } from '@actor/core/plugin';
 
-export const deadLetterReceiver = '$dead';
+const deadLetterReceiver = '$dead';
 const describedReceiversMax = 10;
+const listedReceiversMax = 100;
 
 /** Returns false for dead letters, and for the requests that remove deduplication keys and replies hours later. */
 const isAwaited = ({ receiver }: QueueHead): boolean =>
@@ -12,6 +14,19 @@ const isAwaited = ({ receiver }: QueueHead): boolean =>
 /** Returns the receivers that have undelivered messages. The queue must be in memory. */
 export const findWaiting = async (queue: StateQueue): Promise<readonly QueueHead[]> =>
   (await queue.heads('', Infinity)).filter(isAwaited);
+
+/** Returns the first receivers that still have queued messages, and the number of dead letters. */
+export async function readQueues(
+  stores: readonly StateStore[],
+): Promise<{ readonly receivers: readonly string[]; readonly deadLetters: number }> {
+  const queues = stores.flatMap(({ queue }) => queue ?? []);
+  const heads = (await Promise.all(queues.map(findWaiting))).flat();
+  const counts = await Promise.all(queues.map((queue) => queue.count(deadLetterReceiver)));
+  return {
+    receivers: heads.map(({ receiver }) => receiver).slice(0, listedReceiversMax),
+    deadLetters: counts.reduce((sum, count) => sum + count, 0),
+  };
+}
 
 /** Returns a line for each of the first receivers that have undelivered messages. */
 export async function describeWaiting(queue: StateQueue): Promise<readonly string[]> {

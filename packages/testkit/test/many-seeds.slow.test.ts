@@ -1,5 +1,5 @@
 import { type ClusterManager, defineApp } from '@actor/cluster';
-import { ask, durable, protocol, reliable } from '@actor/core';
+import { ask, durable, protocol, reliable, tell } from '@actor/core';
 import { afterEach, expect, test, vi } from 'vitest';
 import { fakePostgres, testCluster, type TestCluster } from '../src/index.ts';
 
@@ -113,6 +113,19 @@ test('a fakePostgres() that two seeds share is refused', async () => {
   const { state } = fakePostgres();
   const run = testCluster({ host: (cluster) => host(cluster, state), standalone: true, seeds: 2 }, () => {});
   await expect(run).rejects.toThrow(/With seed 2, .*beforeEach/);
+});
+
+test('a message that stays undelivered in fakePostgres() fails the test', async () => {
+  const Unhosted = protocol('mail', { send: tell() });
+  const user = durable(protocol('user', { signUp: ask() }), {
+    on: { signUp: (ctx) => void ctx.outbox(Unhosted, 'ada').tell.send() },
+  });
+  const { state: store } = fakePostgres();
+  const run = testCluster(
+    { host: (cluster) => cluster.entities(user, { store }), standalone: true, seeds: 1 },
+    ({ app }) => app.get('ada').ask.signUp(),
+  );
+  await expect(run).rejects.toThrow('mail/ada: an outbox message is undelivered');
 });
 
 test('a correct application passes crashes and a deploy under each seed', () =>
