@@ -1,6 +1,7 @@
 // A fake payment provider. Like a real one, it deduplicates requests by idempotency key.
 // Unlike a real one, it keeps its records in the memory of one process.
 // It declines the card "declined", and is down while the file `payments.down` exists.
+// Tests and rehearse.ts call it too, so keep this fake for them when you add a real provider.
 
 import { existsSync } from 'node:fs';
 
