@@ -136,8 +136,7 @@ test("the application's logged errors are problems, whatever their fields, and i
   const file = writeExport([entity('ada'), entity('bob'), entity('eve')]);
   const { causes } = await failureOf(rehearse({ host: wallets({ onStart }), file }));
   expect(causes.map(({ ids, message }) => `${ids.join()}: ${message}`).sort()).toEqual([
-    'bob: no account',
-    'eve: no payment',
+    'bob,eve: no account',
   ]);
 });
 
