@@ -118,7 +118,7 @@ test('a fakePostgres() that two seeds share is refused', async () => {
 test('a message that stays undelivered in fakePostgres() fails the test', async () => {
   const Unhosted = protocol('mail', { send: tell() });
   const user = durable(protocol('user', { signUp: ask() }), {
-    on: { signUp: (ctx) => void ctx.outbox(Unhosted, 'ada').tell.send() },
+    on: { signUp: (ctx) => ctx.outbox(Unhosted, 'ada').tell.send() },
   });
   const { state: store } = fakePostgres();
   const run = testCluster(
