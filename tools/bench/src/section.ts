@@ -74,7 +74,7 @@ export interface Section {
   readonly timing?: Partial<Timing>;
   /** The module that runs in each contender's process. */
   readonly process: URL;
-  /** True if that module calls `borrowPackages`, so that it also measures the checkout of `--against`. */
+  /** True if that module or its server calls `borrowPackages`, so that it also measures the checkout of `--against`. */
   readonly borrowsPackages?: boolean;
   /** The contenders, in the order of their rounds. Put those that are compared next to each other. */
   readonly columns: readonly Column[];

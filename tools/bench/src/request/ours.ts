@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import { ClusterManager } from '@actor/cluster';
 import { ask, durable, protocol, type StandardSchema, type StateStore } from '@actor/core';
 import { gateway } from '@actor/gateway';
+import { hostApp } from '../app.ts';
 import { inParallel } from '../workload.ts';
 import { addItem, type CartState, cartCount, cartId, type Item, newCart } from './cart.ts';
 import type { CartServer, ServerOptions } from './contender.ts';
@@ -69,15 +70,19 @@ export async function startNode(options: ServerOptions): Promise<CartServer> {
     ...config,
   });
   let store: StateStore | undefined;
-  const carts = cluster.entities(cartType(options.isLarge), {
-    store: (context) => (store = createStore(context)),
-    shards,
-    deduplicateBy: 'time',
-    // Other programs on the machine must not make shards move during a round.
-    balanceBy: 'count',
-    ...(options.kind === 'lmdb' && { stateLoss: 'accepted' }),
-    ...(isCold && { passivateAfterMs: coldAfterMs }),
-  });
+  const carts = hostApp(
+    cluster,
+    (context) => (store = createStore(context)),
+    (defaults) =>
+      cluster.entities(cartType(options.isLarge), {
+        ...defaults,
+        shards,
+        // Other programs on the machine must not make shards move during a round.
+        balanceBy: 'count',
+        ...(options.kind === 'lmdb' && { stateLoss: 'accepted' }),
+        ...(isCold && { passivateAfterMs: coldAfterMs }),
+      }),
+  );
   const server = createServer();
   const web = gateway({
     authenticate: ({ token }) => token !== undefined && { subject: token },

@@ -5,6 +5,8 @@ import { callerWorkload, type Column, costMeasures, type Section } from '../sect
 import { restatePackage, restateSdkPackage, workerdPackage } from './peers/packages.ts';
 import { peerWorkloads, requestWorkloads, scaledWorkload } from './workloads.ts';
 
+const shared = { process: new URL('main.js', import.meta.url), borrowsPackages: true };
+
 function requestSection(
   title: string,
   nodes: 1 | 3,
@@ -13,7 +15,7 @@ function requestSection(
 ): Section {
   return {
     title,
-    process: new URL('main.js', import.meta.url),
+    ...shared,
     columns: [
       { name: 'ours', role: 'ours', contender: ours, shapes: 'one' },
       { name: 'floor', role: 'floor', contender: 'fastify', shapes: 'one' },
@@ -48,7 +50,7 @@ export const requestOnThreeNodes = requestSection(
 
 export const requestWithHints: Section = {
   title: 'Three nodes, with hints, PostgreSQL (floor: one node)',
-  process: new URL('main.js', import.meta.url),
+  ...shared,
   columns: [
     { name: 'ours', role: 'ours', contender: 'postgresHinted', shapes: 'one' },
     { name: 'floor', role: 'floor', contender: 'postgres', shapes: 'one' },
@@ -67,7 +69,7 @@ export const requestWithHints: Section = {
 
 export const requestBesidePeers: Section = {
   title: 'One node, Raft (floor: workerd)',
-  process: new URL('main.js', import.meta.url),
+  ...shared,
   columns: [
     { name: 'ours', role: 'ours', contender: 'raft', shapes: 'one' },
     { name: 'floor', role: 'floor', ...offlinePeer('workerd', workerdPackage) },

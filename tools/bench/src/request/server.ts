@@ -1,4 +1,5 @@
 // The entry point of a server's process in the request benchmark.
+import { borrowPackages } from '../borrowed-packages.ts';
 import { serve } from '../child.ts';
 import type { CartServer, Counts, ServerOptions, Usage } from './contender.ts';
 
@@ -23,6 +24,7 @@ function readUsage(): Usage {
   return { processorMs: (userCPUTime + systemCPUTime) / 1_000, wakeUps: voluntaryContextSwitches };
 }
 
+borrowPackages();
 let server: CartServer | undefined;
 
 serve<ServerRequest, ServerResponse>(async (request) => {
