@@ -70,6 +70,19 @@ test('a node that is busy with other work long after its start gets no busy shar
 });
 
 test.each([
+  ['waits while the node warms up for busy shards', 0.01, 2, false],
+  ['moves once the node is warm', 0.01, 6, true],
+  ['moves at once if the other shards have little load', 0.001, 2, true],
+])('when a node joins, an idle shard %s', (_, shardLoad, number, isAllowed) => {
+  const nodes = [
+    { load: 0.91, shards: 90 },
+    { load: 0, shards: 0, report: { number, busyKinds: [] } },
+  ];
+  const { loadAdvisor } = placementOf(nodes, { load: 0, shards: 0, wasHeard: false }, shardLoad);
+  expect(loadAdvisor.allowsCountBalancingMove('idle', 0, 0, 1)).toBe(isAllowed);
+});
+
+test.each([
   [0.17, 0.2, 0.21],
   [0.3, 0.32, 0.33],
 ])('lightly loaded shards are spread evenly over nodes with the similar loads %f, %f and %f', (...loads) => {

@@ -31,6 +31,7 @@ export interface ShardRecord {
 
 /** A shard that appears in no report for this many intervals counts as idle. */
 const intervalsUntilShardIdle = 6;
+const warmUpIntervalCount = 6;
 /** The host id that is recorded for a shard whose load was estimated instead of measured on a host. */
 const noHost = -1;
 
@@ -48,6 +49,15 @@ export class HostLoads {
     return this.#hosts.get(host);
   }
 
+  /** Returns true during a host's first measurements, while its code is being compiled and its entities are loading. */
+  isWarmingUp(host: number): boolean {
+    return (this.#hosts.get(host)?.number ?? 0) < warmUpIntervalCount;
+  }
+
+  get totalShardLoad(): number {
+    return [...this.#loadByEntityType().values()].reduce((sum, load) => sum + load, 0);
+  }
+
   /** The shards that have been busy recently. */
   get shards(): Iterable<ShardRecord> {
     return this.#shards.values();
@@ -60,15 +70,7 @@ export class HostLoads {
   /** Estimates the load of an unmeasured shard as the average over the `count` shards of its entity type. */
   estimateShardLoad(type: string, number: number, count: number, nowMs: number): void {
     if (this.hasShardLoad(type, number)) return;
-    if (this.#totalLoadByEntityType === undefined) {
-      this.#totalLoadByEntityType = new Map();
-      for (const one of this.shards)
-        this.#totalLoadByEntityType.set(
-          one.type,
-          (this.#totalLoadByEntityType.get(one.type) ?? 0) + one.load,
-        );
-    }
-    const load = (this.#totalLoadByEntityType.get(type) ?? 0) / count;
+    const load = (this.#loadByEntityType().get(type) ?? 0) / count;
     if (load > 0) this.#shards.set(shardKey(type, number), { type, number, host: noHost, load, atMs: nowMs });
   }
 
@@ -134,5 +136,12 @@ export class HostLoads {
       if (nowMs - atMs > intervalsUntilShardIdle * intervalMs) this.#shards.delete(key);
     this.#totalLoadByEntityType = undefined;
     this.speeds.update(new Map(Array.from(this.#hosts, ([id, { shards }]) => [id, shards])));
+  }
+
+  #loadByEntityType(): ReadonlyMap<string, number> {
+    if (this.#totalLoadByEntityType !== undefined) return this.#totalLoadByEntityType;
+    const totals = new Map<string, number>();
+    for (const { type, load } of this.shards) totals.set(type, (totals.get(type) ?? 0) + load);
+    return (this.#totalLoadByEntityType = totals);
   }
 }

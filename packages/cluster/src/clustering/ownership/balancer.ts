@@ -122,8 +122,13 @@ export class Balancer implements LoadAdvisor {
     const [source, target] = [loads.loadOf(from), loads.loadOf(to)];
     if (source !== undefined && target?.busyKinds.has(type) === false && !this.#isInCooldown(type, number)) {
       const cost = loads.shardLoadOnHost(type, number, from);
-      const loadMax = Math.max(lightLoadThreshold(this.#options.rules), source.load - cost);
-      if (cost === 0 || loads.hostLoadWithShard(type, number, to) <= loadMax) return true;
+      const lightLoad = lightLoadThreshold(this.#options.rules);
+      // Moving an idle shard relieves no host, and takes time that a new one needs for the busy shards.
+      const isAllowed =
+        cost === 0
+          ? !loads.isWarmingUp(to) || loads.totalShardLoad <= lightLoad
+          : loads.hostLoadWithShard(type, number, to) <= Math.max(lightLoad, source.load - cost);
+      if (isAllowed) return true;
     }
     this.#deferredEntityTypes.add(type);
     return false;
