@@ -278,6 +278,13 @@ export interface StateIndex {
    * @defaultValue an export can't tell that it lacks the entity types that no node hosts
    */
   readonly otherKinds?: ((known: readonly string[]) => Promise<OtherKinds>) | undefined;
+  /**
+   * Resolves with true if one of the keys has data, or has been loaded and can therefore be written. It is ignored for
+   * a wrapper around a store, which might rename the keys.
+   * @defaultValue each new owner of a shard loads the reminder list that an earlier release may have stored
+   * @experimental
+   */
+  readonly hasAnyKey?: ((keys: readonly string[]) => Promise<boolean>) | undefined;
 }
 
 /**

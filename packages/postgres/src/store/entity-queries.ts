@@ -162,6 +162,13 @@ export class EntityQueries implements StateIndex {
     return Number(await this.#selectAfterBackfill(countSql, [this.#indexNames.entityTypePrefix('/')]));
   };
 
+  readonly hasAnyKey = async (keys: readonly string[]): Promise<boolean> => {
+    const ids = keys.map((key) => this.#indexNames.rowIdForKey(key));
+    // With `exists`, the planner may expect an early match and scan the table.
+    const [row] = await this.#select('count(*)', `from ${this.#schema}.entity where id = any($1)`, [ids]);
+    return Number(row?.['count']) !== 0;
+  };
+
   /** Jumps from the first key of one entity type to that of the next. */
   readonly otherKinds = async (known: readonly string[]): Promise<OtherKinds> => {
     const firstAfter = (name: string): string =>

@@ -220,8 +220,13 @@ export class EntityTypeStore {
     onLost: () => void,
     index: ReminderIndex | undefined,
   ): Promise<ReminderStore> {
-    // Load the per-shard reminder list even if the store is upgraded. Loading it makes the store reject
-    // further writes to it from a previous owner.
+    const listKey = this.shardList('reminders', shard.number).key;
+    if (
+      index?.store.index.hasAnyKey &&
+      !(await this.ifOpen(() => this.#reminderMigration.mayHaveList(listKey, index)))
+    )
+      return index.open(shard);
+    // Load even an empty list, so that the store rejects further writes to it from a previous owner.
     const record = await this.#loadShardList('reminders', shard, onLost);
     const key = `${this.#options.type}:${shard.number}`;
     const list = new ReminderList(record, (bytes) => this.store.monitor.recordReminderBytes(key, bytes));

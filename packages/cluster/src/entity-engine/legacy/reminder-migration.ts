@@ -18,9 +18,31 @@ const concurrentEntitiesMax = 20;
 export class ReminderMigration {
   readonly #logger: Logger;
   #hasWarned = false;
+  #hasFoundList = false;
+  /** The lists of the shards that arrive in one macrotask are looked up together. */
+  #nextLookup: { readonly keys: string[]; readonly isFound: Promise<boolean> } | undefined;
 
   constructor(logger: Logger) {
     this.#logger = logger;
+  }
+
+  /**
+   * Resolves with false if a shard's list has no reminders and can't get any. An owner adds to a list only if it has
+   * loaded the list before the store's upgrade, so the lookup must follow the check of the upgrade.
+   */
+  async mayHaveList(key: string, index: ReminderIndex): Promise<boolean> {
+    if (this.#hasFoundList || !(await index.isUpgraded())) return true;
+    const keys = this.#nextLookup?.keys ?? [];
+    keys.push(key);
+    this.#nextLookup ??= { keys, isFound: this.#lookUp(keys, index) };
+    return this.#nextLookup.isFound;
+  }
+
+  async #lookUp(keys: readonly string[], { runtime, store }: ReminderIndex): Promise<boolean> {
+    await new Promise<void>((resolve) => runtime.macrotask(resolve));
+    this.#nextLookup = undefined;
+    if ((await store.index.hasAnyKey?.(keys)) !== false) this.#hasFoundList = true;
+    return this.#hasFoundList;
   }
 
   /**

@@ -407,7 +407,9 @@ export class StoreAdapter implements StateStore {
     const countTombstones = index.countUnnamedTombstones?.bind(index);
     const otherKinds = index.otherKinds?.bind(index);
     const verify = index.verify?.bind(index);
+    const hasAnyKey = this.isWrapped ? undefined : index.hasAnyKey?.bind(index);
     return {
+      hasAnyKey: hasAnyKey && ((keys) => this.#startAndCall('hasAnyKey', 'none', () => hasAnyKey(keys))),
       verify: verify && ((after) => this.#startAndCall('verify', 'none', () => verify(after))),
       otherKinds:
         otherKinds && ((known) => this.#startAndCall('otherKinds', 'none', () => otherKinds(known))),

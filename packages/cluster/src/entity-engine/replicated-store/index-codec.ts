@@ -40,7 +40,12 @@ type ViewQuery =
   | { readonly call: 'verify'; readonly after: string | undefined }
   | { readonly call: 'readView'; readonly id: string; readonly query: Uint8Array };
 
-export type IndexQuery = CatalogQuestion | QueueQuery | ViewQuery | { readonly call: 'status' };
+export type IndexQuery =
+  | CatalogQuestion
+  | QueueQuery
+  | ViewQuery
+  | { readonly call: 'status' }
+  | { readonly call: 'hasAnyKey'; readonly hashes: readonly string[] };
 
 export interface IndexStatus {
   readonly isUpgraded: boolean;

@@ -14,7 +14,6 @@ import {
 } from '@actor/core';
 import {
   assert,
-  type CatalogQuestion,
   catalogReads,
   type ChangeOptions,
   demandEpoch,
@@ -65,7 +64,7 @@ import {
 import { replicatedIdentity } from '../../primitives/replicated-identity.ts';
 import { createDiskGroupJoin, type DiskGroupContext, diskGroupOf } from './disk-group.ts';
 import { DiskStateMachine } from './disk-machine.ts';
-import { decodeIndexResult, encodeIndexQuery, encodeIndexedCommand } from './index-codec.ts';
+import { decodeIndexResult, encodeIndexQuery, encodeIndexedCommand, type IndexQuery } from './index-codec.ts';
 import { encodeQueueCommand } from './queue-codec.ts';
 import { createQueueAndItems } from './replicated-queue.ts';
 import { openReplicaView } from './replicated-snapshot.ts';
@@ -173,6 +172,8 @@ export class ReplicatedState implements StateStore {
     isUpgraded: () => this.#upgradeGate.isUpgraded(),
     upgrade: () => this.#upgradeGate.upgrade(),
     countUnnamed: () => this.#upgradeGate.countUnnamedStates(),
+    hasAnyKey: async (keys) =>
+      (await this.#queryIndex({ call: 'hasAnyKey', hashes: keys.map(hashKey) })) === true,
   };
 
   /** @internal */
@@ -290,7 +291,7 @@ export class ReplicatedState implements StateStore {
     return decodeState(await this.#lifecycle.store.read({ query: encodeQuery(request), level, signal }));
   }
 
-  async #queryIndex(request: CatalogQuestion): Promise<unknown> {
+  async #queryIndex(request: IndexQuery): Promise<unknown> {
     const operation = request.call === 'due' || request.call === 'tally' ? 'find reminders' : 'find entities';
     if (!this.#upgradeGate.isOpen) await this.#assertStoreIsUpgraded(operation);
     const query = encodeIndexQuery(request);

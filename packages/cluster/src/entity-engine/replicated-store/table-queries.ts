@@ -32,6 +32,8 @@ export class TableQueries {
     }
     if (indexed?.call === 'status') return encodeIndexResult(this.#source.status());
     const table = view ?? this.#source.table();
+    if (indexed?.call === 'hasAnyKey')
+      return encodeIndexResult(indexed.hashes.some((hash) => table.ownerOf(hash) > 0));
     if (indexed !== undefined) return encodeIndexResult(this.#answerIndexQuery(table, indexed));
     const request = decodeQuery(query);
     assert(request !== undefined, 'queries come only from this node, so they are always valid');
@@ -41,7 +43,7 @@ export class TableQueries {
 
   #answerIndexQuery(
     { queue, items, catalog, verify }: ReplicaReader,
-    request: Exclude<IndexQuery, { call: 'readView' | 'status' }>,
+    request: Exclude<IndexQuery, { call: 'readView' | 'status' | 'hasAnyKey' }>,
   ): unknown {
     switch (request.call) {
       case 'openView':

@@ -29,6 +29,19 @@ export type { StateIndexFeatures, StateIndexFixture };
 
 const lifecycleCases: readonly IndexCase[] = [
   {
+    name: 'hasAnyKey, if the index has it, finds a key that was saved or only loaded',
+    run: async (harness) => {
+      const writer = new FencedStoreWriter(harness.make());
+      const { store, index } = writer;
+      if (index.hasAnyKey === undefined) return;
+      await store.start();
+      await writer.save('saved');
+      await store.load('loaded', 1);
+      for (const key of ['saved', 'loaded', 'absent'])
+        assert.equal(await index.hasAnyKey(['other', key]), key !== 'absent', key);
+    },
+  },
+  {
     name: 'index calls reject before start and after stop, and a new store counts as upgraded',
     run: async (harness) => {
       const { store, index } = new FencedStoreWriter(harness.make());

@@ -1,0 +1,53 @@
+// Tests that the owner of a shard loads its reminder list only if the store may have one.
+import { actor, message, protocol, type StateStore, tell } from '@actor/core';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { replicatedState } from '../../src/index.ts';
+import { World } from '../world.ts';
+
+const Bell = protocol('bell', { ring: tell() });
+const bell = actor(Bell, { state: () => 0, on: { ring: (ctx) => void fired.push(`${ctx.entityId}`) } });
+let world: World;
+let fired: string[];
+let loadedLists: string[];
+beforeEach(() => void ([world, fired, loadedLists] = [new World(), [], []]));
+afterEach(() => world.stop());
+
+async function start(adapt = (store: StateStore) => store) {
+  const node = await world.start('a', { ...world.withRaft('a'), joinAddresses: [] });
+  const bells = node.entities(bell, {
+    shards: 8,
+    store(context) {
+      const store: StateStore = replicatedState()(context);
+      const load = store.load.bind(store);
+      store.load = (key, ...rest) => {
+        if (key.endsWith(':reminders')) loadedLists.push(key);
+        return load(key, ...rest);
+      };
+      return adapt(store);
+    },
+  });
+  await world.simulation.advance(10_000);
+  return bells;
+}
+
+async function remindAndRestart(bells: Awaited<ReturnType<typeof start>>): Promise<void> {
+  await world.simulation.settle(bells.remind('7', 'a', { afterMs: 30_000 }, message('ring')));
+  world.crash('a');
+  await start();
+  await world.simulation.advance(60_000);
+}
+
+test('a new cluster loads no reminder list, also after a restart', async () => {
+  await remindAndRestart(await start());
+  expect({ fired, loadedLists }).toEqual({ fired: ['7'], loadedLists: [] });
+});
+
+test('a list that was written to a new store without its index is still migrated', async () => {
+  await remindAndRestart(await start((store) => Object.assign(store, { index: undefined })));
+  expect(fired).toEqual(['7']);
+});
+
+test('the lists of a wrapped store are loaded, because the wrapper might rename their keys', async () => {
+  await start((store) => Object.assign(store, { save: store.save.bind(store) }));
+  expect(new Set(loadedLists).size).toBe(8);
+});
