@@ -1,7 +1,9 @@
-// Lets a handler destructure the methods of its context, or pass them on as callbacks. A method is bound when it is
-// read, because binding in the constructor would cost every message an allocation for each method.
+// Lets a handler destructure the methods of its context, or pass them on as callbacks. A method is bound when
+// it is read, because binding in the constructor would cost every message an allocation for each method.
 
-/** Makes these methods of a class keep their object. Methods that a subclass overrides need their own call. */
+/**
+ * Binds these methods of a class to their object. Call it again for a subclass that overrides any of them.
+ */
 export function bindOnRead<T extends object>(
   type: abstract new (...args: never[]) => T,
   names: readonly (keyof T)[],
@@ -12,8 +14,9 @@ export function bindOnRead<T extends object>(
     const unbound = (): unknown => method;
     Object.defineProperty(prototype, name, {
       get(this: T | undefined) {
-        // A spy calls the getter without an object to get the original. That branch is a call, because V8 drops a call
-        // that has never run, and only then optimizes the binding away.
+        // A test's spy calls the getter without an object, to get the original method. That branch calls a
+        // function, because V8 omits a call that has never run, and only then can it optimize the binding
+        // away.
         return this === undefined ? unbound() : method.bind(this);
       },
       set(this: T, value: unknown) {

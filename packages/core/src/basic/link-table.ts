@@ -1,8 +1,9 @@
 // The handshake, and the links that it has opened. It has no I/O, clock or randomness of its own.
 //
 // A node offers each peer a new token, and its end of the link is up once the peer repeats that token. Only
-// then does the link replace an older one, so a late or repeated packet neither opens nor closes a link. A node
-// replies to a token that it doesn't hold with `close`, from which the peer learns that its link is gone.
+// then does the link replace an older one, so a late or repeated packet neither opens nor closes a link. A
+// node replies to a token that it doesn't hold with `close`, from which the peer learns that its link is
+// gone.
 
 import { findPeerMismatch } from '../plugin/peer-mismatch.ts';
 import type { NodeAddress, NodeId, PeerIdentity } from '../runtime/node.ts';
@@ -30,7 +31,10 @@ export class LinkTable {
   readonly #options: LinkTableOptions;
   readonly #linkByNode = new Map<NodeId, Link>();
   readonly #linkByToken = new Map<number, Link>();
-  /** The tokens that no peer has repeated yet, by the peer's incarnation and id, oldest first. */
+  /**
+   * The unfinished handshakes, oldest first. Each has the token that this node has offered and the peer has
+   * yet to send back. The key is the peer's incarnation and id.
+   */
   readonly #offers = new Map<string, { readonly token: number; ticks: number }>();
 
   constructor(options: LinkTableOptions) {
@@ -73,7 +77,8 @@ export class LinkTable {
     // A link that is up always states both of its tokens. A peer that has lost it then replies with `close`.
     const tokens = link?.tokens ?? { from: token ?? this.#offer(hello.identity), to: hello.from };
     const isUp = link !== undefined;
-    // The reply to a dial proves which node has the address only once the link is up, so until then ask again.
+    // The reply to a dial proves which node has the address only once the link is up, so until then ask
+    // again.
     if (!hello.isUp)
       this.#sendHello(address, tokens, { isUp, repliesTo: hello.dial, dial: isUp ? 0 : hello.repliesTo });
 
@@ -83,7 +88,9 @@ export class LinkTable {
     return link;
   }
 
-  /** Closes the link if either node has learned its cluster id, and the ids differ. Returns false if it did. */
+  /**
+   * Closes the link if either node has learned its cluster id, and the ids differ. Returns false if it did.
+   */
   checkCluster(link: Link): boolean {
     const mismatch = findPeerMismatch(this.#options.self(), link.introduction);
     if (mismatch !== undefined) this.close(link, 'the peer belongs to another cluster');

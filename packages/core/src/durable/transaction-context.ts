@@ -1,5 +1,5 @@
-// The `ctx` of one transaction. Each method either stages a change that is stored with the transaction, or adds an output
-// that waits for the commit.
+// The `ctx` of one transaction. Each method either stages a change that is stored with the transaction, or
+// adds an output that waits for the commit.
 
 import { bindOnRead } from '../bound-methods.ts';
 import { requireDuration, shown } from '../argument-checks.ts';
@@ -258,7 +258,8 @@ export class TransactionContext
   ): () => void {
     const { kernel } = this.#host;
     const caller = this.#host.createCaller();
-    // The first functions of a handler are throttled separately, so that one failure doesn't hide another.
+    // The log throttles each of a handler's first deferred functions separately, so that the failures of one
+    // don't hide those of another.
     const position = Math.min(++this.#deferredCount, 4);
     const logFailure = (error: unknown): void =>
       kernel.failureLog.report(

@@ -1,9 +1,10 @@
-// Tells lost batches from late ones, on a channel that keeps frames in order. A timeout can't do that: the batch
-// may still be in the transport's queue, a socket buffer or a proxy, and a copy would only lengthen that queue.
+// Tells lost batches from late ones, on a channel that keeps frames in order. A timeout can't do that: the
+// batch may still be in the transport's queue, a socket buffer or a proxy, and a copy would only lengthen
+// that queue.
 //
-// A batch is lost if a later frame has arrived without it. The peer shows that in two ways. It reports a gap in
-// the batches that it has received. It also echoes a one-bit mark, which the sender flips at a timeout: once the
-// flip is echoed, all earlier frames have left every queue on their way.
+// A batch is lost if a later frame has arrived without it. The peer shows that in two ways. It reports a gap
+// in the batches that it has received. It also echoes a one-bit mark, which the sender flips at a timeout:
+// once the flip is echoed, all earlier frames have left every queue on their way.
 //
 // A reordered frame can cause a needless copy or a further timeout, but never affects what is delivered.
 
@@ -58,8 +59,8 @@ export class LossDetector {
   }
 
   /**
-   * Returns `lost` if a frame shows that the batch after `ack` is lost, and `late` if it acknowledges a batch that
-   * had timed out needlessly.
+   * Returns `lost` if a frame shows that the batch after `ack` is lost, and `late` if it acknowledges a batch
+   * that had timed out needlessly.
    * @param previousAck - the highest acknowledgement before this frame
    */
   receive(bits: number, ack: number, previousAck: number): 'lost' | 'late' | undefined {
@@ -67,7 +68,7 @@ export class LossDetector {
     this.#peerMark = (bits & markBit) !== 0;
     const isEcho = this.#isEchoAwaited && ((bits & echoBit) !== 0) === this.#mark;
     if (isEcho) this.#isEchoAwaited = false;
-    // A gap says nothing about a copy, which may still be on its way.
+    // Ignore a gap while a resent batch is unacknowledged, because that copy may still be on its way.
     const isGap = (bits & gapBit) !== 0 && ack >= this.#highestResentSequence;
     const isLost = isGap || (isEcho && ack < this.#markedSequence);
     const isLate = this.#isEchoAwaited && ack > previousAck;

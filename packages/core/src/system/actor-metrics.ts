@@ -10,7 +10,10 @@ import type { MailboxSampler } from './mailboxes.ts';
 const reportIntervalMs = 1_000;
 
 export interface MetricsReporter {
-  /** Updates a back end without `beforeRead`. No timer calls it, because that would keep the process from exiting. */
+  /**
+   * Reports the metrics if the interval has passed and the back end has no `beforeRead` hook. The reporter
+   * has no timer of its own, because a timer would keep the process from exiting.
+   */
   reportIfDue(nowMs: number): void;
   close(): void;
 }

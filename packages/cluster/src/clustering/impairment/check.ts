@@ -1,5 +1,6 @@
-// A check is one kind of work that a node must complete on time, such as its calls to one store. Once that work falls
-// behind, the node watches the check: it runs small probes in each round, and abandons any that exceeds its limit.
+// A check is one kind of work that a node must complete on time, such as its calls to one store. Once that
+// work falls behind, the node watches the check: it runs small probes in each round, and abandons any that
+// exceeds its limit.
 
 import type { ActorErrorCode, NodeId, Runtime } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
@@ -18,19 +19,25 @@ export interface Check {
   /** Whether the work waits for a consensus log. */
   readonly usesLog?: boolean;
   readonly progress: Progress;
-  /** Whether each round runs a long series of probes, which also finds a fault that delays only some operations. */
+  /**
+   * Whether each round runs a long series of probes, which also finds a fault that delays only some
+   * operations.
+   */
   readonly isProbedInSeries?: boolean;
   /** Does one small operation that changes nothing, and that waits behind none of the node's work. */
   probe(): Promise<unknown>;
 }
 
-/** The number of rounds for which a slow probe discredits a witness. A node that shares a rare fault often passes a few probes. */
+/**
+ * The number of rounds after a slow probe in which a witness doesn't count as quick. A few rounds would not
+ * be enough, because a witness that shares an intermittent fault often passes several probes in a row.
+ */
 export const rememberedRounds = 20;
 const errorLengthMax = 200;
 const probesPerRound = 2;
 const probesPerSeries = 8;
 
-/** The durations that were measured in recent rounds, one for each. */
+/** Holds one duration for each recent round. */
 export class RecentDurations {
   readonly #roundsMs: number[] = [];
 
@@ -44,14 +51,19 @@ export class RecentDurations {
   }
 }
 
-/** The probes of one check, which run one after another, and the last rounds in which something happened to it. */
+/**
+ * Runs the probes of one check, one after another, and records when this node was last late or behind on it.
+ */
 export class Watch {
   untilRound = 0;
   /** The last round in which the work was late, or a probe failed. */
   lateRound: number = -Infinity;
   /** The latest period in which this node was behind, including interruptions of a few rounds. */
   behind: { readonly fromRound: number; readonly untilRound: number } | undefined;
-  /** What went wrong in the last round that had a result, such as "took 620 ms". It is undefined if all probes passed. */
+  /**
+   * The failure in the last round that had a result, such as "took 620 ms", or undefined if all probes
+   * passed.
+   */
   failure: string | undefined;
   /** The slowest probe of each round. A probe that has failed counts as infinitely long. */
   readonly durations: RecentDurations = new RecentDurations();

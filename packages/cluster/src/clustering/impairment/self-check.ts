@@ -1,7 +1,10 @@
-// The one place where a node decides that it is impaired: that it keeps failing at work which other nodes complete.
+// The one place where a node decides that it is impaired: that it keeps failing at work which other nodes
+// complete.
 // - A node probes the checks whose work is late, and asks a few witnesses to probe them too.
-// - It is behind on a check if its own probe fails while more witnesses are quick than fail. A shared fault thus impairs no node.
-// - Of the nodes that are behind, the one that is behind on most checks gives up, or else the newer end of a link.
+// - It is behind on a check if its own probe fails while more witnesses are quick than fail. A shared fault
+//   thus impairs no node.
+// - Of the nodes that are behind, the one that is behind on most checks gives up, or else the newer end of a
+//   link.
 
 import type { ActorErrorCode, NodeId, Runtime, Timer } from '@actor/core';
 import type { Channel } from '@actor/core/plugin';
@@ -32,12 +35,18 @@ export interface Problem {
 export interface SelfCheckOptions {
   readonly runtime: Runtime;
   readonly channel: Channel;
-  /** Returns how long a probe may take, which is also the length of a round. With infinity, the node never gives up. */
+  /**
+   * Returns how long a probe may take, which is also the length of a round. With infinity, the node never
+   * gives up.
+   */
   readonly timeoutMs: () => number;
   readonly leaseMs: () => number;
   /** Returns the checks other than those of links and the log. */
   readonly checks: () => readonly Check[];
-  /** Returns the other hosts in the order of their registration, or none while this node is still joining the cluster. */
+  /**
+   * Returns the other hosts in the order of their registration, or none while this node is still joining the
+   * cluster.
+   */
   readonly peers: () => readonly PeerHost[];
   /** Returns the leader, if it is another node that can be a witness. */
   readonly leader: () => NodeId | undefined;
@@ -51,15 +60,24 @@ export interface SelfCheckOptions {
   readonly onRecovered: () => void;
 }
 
-/** The length of a round on a node that never gives up. It still probes, because other nodes need it as a witness. */
+/**
+ * The length of a round on a node that never gives up. It still probes, because other nodes need it as a
+ * witness.
+ */
 const defaultRoundMs = 500;
 /** The number of rounds for which a result counts as recent. */
 const recentRounds = 6;
-/** The number of rounds that a message needs to reach the other end of a broken link through a witness, and return. */
+/**
+ * The number of rounds that a message needs to reach the other end of a broken link through a witness, and
+ * return.
+ */
 const relayRounds = 4;
 const roundsPerIdleProbe = 2;
 const witnessesMax = 4;
-/** The number of event loop turns that a probe may need, for example to take a connection and run a transaction. */
+/**
+ * The number of event loop turns that a probe may need, for example to take a connection and run a
+ * transaction.
+ */
 const turnsPerProbeMax = 10;
 /** The part of its lease for which a node is promised to survive an outage. */
 const survivedLeaseFraction = 0.8;
@@ -134,7 +152,10 @@ export class SelfCheck {
     if (this.#timer !== undefined) this.start();
   }
 
-  /** Takes the consensus's report that this node's disk has stalled while a quorum goes on, or that it has recovered. */
+  /**
+   * Takes the consensus's report that this node's disk has stalled while a quorum goes on, or that it has
+   * recovered.
+   */
   setDiskStalled(isStalled: boolean): void {
     this.#isDiskStalled = isStalled;
     this.#watches.get(logName)?.startRound(this.#logCheck(), false);
@@ -176,22 +197,27 @@ export class SelfCheck {
     this.#witnesses.expire(recentRounds * this.#roundMs, (nodeId) => this.#checks.has(linkName(nodeId)));
     const failed = checks.filter((check) => this.#endRound(check, before.get(check.name)));
     this.#judge(failed, peers);
-    // A node that is behind probes all its links, so that it has the higher count if it is the end of several broken ones.
-    // Otherwise it probes one link in turn, or the first call over an idle link would be the one to find a fault.
+    // A node that is behind probes all its links, so that it has the higher count if it is the end of several
+    // broken ones. Otherwise it probes one link in turn, or the first call over an idle link would be the one
+    // to find a fault.
     const [isBehind, due] = [this.#behindCount > 0, (this.#round / roundsPerIdleProbe) % links.length];
     for (const [at, { name }] of links.entries()) if (isBehind || at === due) this.#watch(name, 0);
     this.#startProbes(peers);
     this.#turnMs /= 2;
   }
 
-  /** Ends the round of a check, and records whether this node is late or behind on it. Returns true if its probe has failed. */
+  /**
+   * Ends the round of a check, and records whether this node is late or behind on it. Returns true if its
+   * probe has failed.
+   */
   #endRound(check: Check, before: Check | undefined): boolean {
     this.#watches.get(check.name)?.endRound(this.#limitMsOf(check));
     const hasFailed = this.#watches.get(check.name)?.failure !== undefined;
     if (!hasFailed && (before === undefined || !isLate(check.progress, before.progress))) return false;
     const watch = this.#watch(check.name, rememberedRounds);
     const testimonies = this.#witnesses.testimoniesOn(check.name);
-    // The link between the only two nodes has no witness. But a leader that is dead loses its office within a lease.
+    // The link between the only two nodes has no witness. But a dead leader loses its leadership within a
+    // lease, so if an unreachable peer remains the leader, the fault counts against this node.
     const isLeaderUnreachable =
       testimonies.length === 0 &&
       this.#isRecent(watch.lateRound) &&
@@ -207,7 +233,10 @@ export class SelfCheck {
     return hasFailed;
   }
 
-  /** Returns how long a probe may take. A busy event loop adds to that, because its load would move with the entities. */
+  /**
+   * Returns how long a probe may take. A busy event loop adds to that, because its load would move with the
+   * entities.
+   */
   #limitMsOf({ name, peer, usesLog }: Check): number {
     const witnesses = usesLog === true ? this.#witnesses.testimoniesOn(name).map(({ nodeId }) => nodeId) : [];
     const othersMs = (peer === undefined ? witnesses : [peer]).map(
@@ -234,14 +263,17 @@ export class SelfCheck {
       return 2 * testimonies.filter(({ isFailing }) => isFailing === true).length > testimonies.length;
     };
     if (counted.length > 0 && (verdict.isImpaired || !peers.some((peer) => this.#goesFirst(peer)))) {
-      // The consensus reports a stall only once it has lasted.
+      // The consensus reports a stall only after a delay, so the fault is already older than this round.
       if (counted[0]?.name === logName) verdict.recordLastingFault(patience);
       verdict.recordBehind(roundMs, patience);
     } else if (!verdict.isImpaired || failed.every(isShared)) verdict.recordKeptUp(roundMs, patience);
     this.#report(failed.filter(({ name }) => this.#watches.get(name)?.behind !== undefined));
   }
 
-  /** Returns true if a host should give up before this node. It may be what makes this node late, for example as its leader. */
+  /**
+   * Returns true if a host should give up before this node. It may be what makes this node late, for example
+   * as its leader.
+   */
   #goesFirst({ nodeId, isOlder }: PeerHost): boolean {
     const relayed = this.#witnesses.testimoniesOn(linkName(nodeId)).map((one) => one.peerBehindCount ?? 0);
     const count = Math.max(this.#witnesses.conditionOf(nodeId).behindCount, ...relayed);
@@ -253,8 +285,9 @@ export class SelfCheck {
     const late: Check[] = [];
     for (const [name, watch] of this.#watches) {
       const check = this.#checks.get(name);
-      // An impaired node has no work that would show its fault, so it keeps probing. It does so in series, because
-      // returning must be harder than staying, or a fault near the threshold would make the node flap.
+      // An impaired node has no work that would show its fault, so it keeps probing. It does so in series,
+      // because returning must be harder than staying, or a fault near the threshold would make the node
+      // flap.
       const isOnProbation = this.#verdict.isImpaired && watch.behind !== undefined;
       if (check === undefined || (this.#round > watch.untilRound && !isOnProbation && !watch.isProbing)) {
         this.#watches.delete(name);
@@ -275,7 +308,8 @@ export class SelfCheck {
     if (check === undefined) return undefined;
     const { durations, failure } = this.#watch(name, recentRounds);
     if (durations.longestMs === undefined) return undefined;
-    // If all logs are slow, reads are quick on the nodes whose write happens to end first, although they do no better.
+    // If all logs are slow, reads are quick on the nodes whose write happens to end first, although they do
+    // no better.
     const logMs = check.usesLog === true ? (this.#logWaits.longestMs ?? 0) : 0;
     const isDiscredited = durations.longestMs === Infinity || !this.#isQuick(logMs);
     return {
@@ -300,7 +334,10 @@ export class SelfCheck {
     }
   }
 
-  /** A witness is quick at half of the limit, so that nodes which are all close to the limit don't accuse each other. */
+  /**
+   * A witness is quick at half of the limit, so that nodes which are all close to the limit don't accuse each
+   * other.
+   */
   #isQuick(ms: number = Infinity): boolean {
     return ms <= this.#roundMs / 2;
   }

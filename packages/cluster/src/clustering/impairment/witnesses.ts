@@ -1,5 +1,6 @@
-// The exchange in which a node asks other nodes, its witnesses, how they do on the checks that it fails. A witness
-// replies at once from its own recent probes, so the same round trip also serves as the probe of a link.
+// The exchange in which a node asks other nodes, its witnesses, how they do on the checks that it fails. A
+// witness replies at once from its own recent probes, so the same round trip also serves as the probe of a
+// link.
 //
 // This is a wire format. Each message is a JSON object, and unknown fields are ignored.
 
@@ -11,7 +12,7 @@ export const witnessFeature = 'witness';
 /** The name of the check of the consensus log. */
 export const logName = 'log';
 
-/** What every message says about its sender. */
+/** The condition of a node, which it includes in every message. */
 export interface Condition {
   /** The number of checks on which the node is behind. */
   readonly behindCount: number;
@@ -19,14 +20,17 @@ export interface Condition {
   readonly turnMs: number;
 }
 
-/** How a witness does on one check. */
+/** The results of a witness's probes of one check. */
 export interface Testimony {
   readonly check: string;
   /** The duration of its slowest recent probe, unless one of them has failed. */
   readonly slowestMs?: number | undefined;
   /** True if a probe of its last round has failed. */
   readonly isFailing?: boolean;
-  /** For a link: the number of checks on which the node at its other end is behind. */
+  /**
+   * Set only for the check of a link. It relays the `behindCount` of the node at the link's other end, which
+   * the asking node may be unable to reach.
+   */
   readonly peerBehindCount?: number;
 }
 
@@ -39,7 +43,10 @@ export interface WitnessesOptions {
   readonly channel: Channel;
   /** Returns this node's condition. Only nodes of a5a7a689 need `isLogSlow`. */
   readonly condition: () => Condition & { readonly isLogSlow: boolean };
-  /** Starts to probe a check for another node. Returns how this node does on it, or nothing if it has no result. */
+  /**
+   * Starts to probe a check for another node. Returns how this node does on it, or nothing if it has no
+   * result.
+   */
   readonly testify: (check: string) => Testimony | undefined;
 }
 
@@ -68,7 +75,10 @@ export class Witnesses {
     this.#send(nodeId, { id: (this.#lastId += 1), ask: checks.slice(0, checksPerRequestMax) });
   }
 
-  /** Resolves after one round trip to a node. It never settles if the reply is lost, or comes after the next ping. */
+  /**
+   * Resolves after one round trip to a node. It never settles if the reply is lost, or comes after the next
+   * ping.
+   */
   ping(nodeId: NodeId): Promise<void> {
     return new Promise((resolve) => {
       this.#pings.set(nodeId, { id: this.#lastId + 1, resolve });

@@ -58,7 +58,8 @@ const singletonOptions = new OptionTable<
     handlerTimeoutMs,
     serializePayloads,
     deduplicateBy: { rule: entityOptions.rows.deduplicateBy.rule },
-    // Its range is checked only where it takes effect, because released programs could pass any number.
+    // The range is checked only where the option takes effect, because released programs could pass any
+    // number.
     deduplicateForMs: { rule: rules.number },
   },
   // Entity options are tolerated, so that one options object can serve both entities and singletons.
@@ -99,8 +100,8 @@ export function createSingletonType(
 ): EntityTypeConfig {
   const { name, args, deduplicateBy, deduplicateForMs, ...options } = singletonOptions.read(given);
   const { type, id } = singletonEntityName(actor.protocol, name);
-  // Released programs share these options with their singletons, where they have no effect. Applying them would shorten
-  // the life of those singletons' keys.
+  // Released programs share these options with their singletons, where they have no effect. Applying them
+  // would shorten the life of those singletons' keys.
   const retention = app && { deduplicateBy, deduplicateForMs };
   if (app === undefined && (deduplicateBy ?? deduplicateForMs) !== undefined)
     logger.warn(

@@ -1,6 +1,6 @@
-// Tells a store's failover or restart from a copy of it. Both have the bound store's id, but another history or
-// instance. The difference is that the bound store is gone after a failover, whereas other nodes still reach the
-// original of a copy.
+// Tells a store's failover or restart from a copy of it. Both have the bound store's id, but another history
+// or instance. The difference is that the bound store is gone after a failover, whereas other nodes still
+// reach the original of a copy.
 
 import type { StoreIdentity } from '@actor/core/plugin';
 
@@ -9,7 +9,10 @@ const copyFields = ['history', 'instance'] as const;
 export const tellsCopiesApart = (store: StoreIdentity): boolean =>
   copyFields.some((field) => store[field] !== undefined);
 
-/** Returns true if `bound` has everything that `own` says about its copy. A binding of an earlier release says nothing. */
+/**
+ * Returns true if `bound` has the id of `own`, and matches each field by which `own` identifies its copy. A
+ * binding of an earlier release has none of those fields.
+ */
 export const namesCopy = (bound: StoreIdentity, own: StoreIdentity): boolean =>
   bound.id === own.id && copyFields.every((field) => own[field] === undefined || own[field] === bound[field]);
 
@@ -17,7 +20,7 @@ const mayBeSameCopy = (one: StoreIdentity, other: StoreIdentity): boolean =>
   one.id === other.id &&
   copyFields.every((field) => one[field] === undefined || (other[field] ?? one[field]) === one[field]);
 
-/** What another node has found at its own store's address. */
+/** Another node's report on the store that it reaches. */
 export interface StoreReport {
   /** Undefined if the node has no store for the type, or if the node or its store has not replied. */
   readonly store?: StoreIdentity | undefined;
@@ -37,7 +40,9 @@ export interface CopyEvidence {
   readonly reports: readonly CopyReport[];
   /** True if this node's address has led to the bound copy before. */
   readonly hasServedBound: boolean;
-  /** True if this node's store has been found to be a copy. It must not take over as soon as the others stop. */
+  /**
+   * True if this node's store has been found to be a copy. It must not take over as soon as the others stop.
+   */
   readonly wasCopy: boolean;
 }
 
@@ -50,15 +55,16 @@ export interface CopyEvidence {
 export type CopyVerdict = 'successor' | 'unopposed' | 'copy' | 'unconfirmed';
 
 export function judgeCopy({ bound, own, reports, hasServedBound, wasCopy }: CopyEvidence): CopyVerdict {
-  // The binding may be outdated, as when it comes from a copy of the consensus too. So a node that is new to the type
-  // yields to any copy that is in use.
+  // The binding may be outdated, as when it comes from a copy of the consensus too. So a node that is new to
+  // the type yields to any copy that is in use.
   const isOriginal = ({ store, isProven }: CopyReport): boolean =>
     store?.id === own.id &&
     !mayBeSameCopy(store, own) &&
     (mayBeSameCopy(store, bound) || (isProven === true && !hasServedBound));
   if (reports.some(isOriginal)) return 'copy';
   const serving = reports.filter(({ isServing }) => isServing);
-  // A new process may answer for a host that has died, so only a node that uses its store can confirm this one.
+  // A new process may answer for a host that has died, so only a node that uses its store can confirm this
+  // one.
   const confirms = ({ store, isProven }: CopyReport): boolean =>
     isProven === true && store !== undefined && mayBeSameCopy(store, own);
   if (hasServedBound || serving.some(confirms)) return 'successor';

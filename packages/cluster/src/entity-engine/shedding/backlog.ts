@@ -1,9 +1,11 @@
-// Counts the unanswered asks of one entity, and maintains its entry in the node's queue. That queue is a model of the
-// entities that wait for shared resources: the event loop and the store. An entity is in it while it has unanswered
-// asks, unless it only awaits application code. It is also in it during any store call, such as the write for an outbox
-// message. It has at most one entry, so that a single busy entity doesn't make its node look overloaded.
+// Counts the unanswered asks of one entity, and maintains its entry in the node's queue. That queue is a
+// model of the entities that wait for shared resources: the event loop and the store. An entity is in it
+// while it has unanswered asks, unless it only awaits application code. It is also in it during any store
+// call, such as the write for an outbox message. It has at most one entry, so that a single busy entity
+// doesn't make its node look overloaded.
 //
-// A step is one pass of the entity through that queue. It usually ends with a reply, or with the entity's load.
+// A step is one pass of the entity through that queue. It usually ends with a reply, or with the entity's
+// load.
 
 import type { Runtime } from '@actor/core';
 import type { Overload } from './overload.ts';
@@ -14,15 +16,18 @@ import { WaitEstimate } from './wait-estimate.ts';
 const sameStepMs = 1;
 
 export class Backlog {
-  /** The asks that haven't started. Asks that wait for their write are left out, because they share that write. */
+  /**
+   * The asks that haven't started. Asks that wait for their write are left out, because they share that
+   * write.
+   */
   readonly mailbox: WaitEstimate = new WaitEstimate();
   /** Undefined until an ask has timed out behind a long mailbox. */
   overload: Overload | undefined = undefined;
   /** The reads of the entity's views, which bypass its mailbox. */
   viewReads: Backlog | undefined = undefined;
   /**
-   * The timeout of the last new ask. For a workflow run, that is the caller's total wait, whereas a later poll for the
-   * result carries only the remaining time.
+   * The timeout of the last new ask. For a workflow run, that is the caller's total wait, whereas a later
+   * poll for the result carries only the remaining time.
    */
   startTimeoutMs = 0;
   readonly #nodeQueue: WaitEstimate;
@@ -32,12 +37,17 @@ export class Backlog {
   #isReturning = false;
   #isBackground = false;
   #inNodeQueueSinceMs: number | undefined = undefined;
-  /** The time spent in the node's queue during this step. It is carried over while the entity awaits application code. */
+  /**
+   * The time spent in the node's queue during this step. It is carried over while the entity awaits
+   * application code.
+   */
   #waitedMs = 0;
   #lastStepMs = -Infinity;
   #isAwaitingOwnCode = false;
   #storeCallCount = 0;
-  /** True during a store call that no ask waits for: its caller has given up, or its message was not an ask. */
+  /**
+   * True during a store call that no ask waits for: its caller has given up, or its message was not an ask.
+   */
   #hasBackgroundCall = false;
   #needsLoad: boolean;
 
@@ -50,8 +60,8 @@ export class Backlog {
   }
 
   /**
-   * The number of times that a new ask must wait in the node's queue. It is 2 if the entity first has to finish its
-   * load, a write or several other asks.
+   * The number of times that a new ask must wait in the node's queue. It is 2 if the entity first has to
+   * finish its load, a write or several other asks.
    */
   get passes(): number {
     return this.#needsLoad ||
@@ -87,8 +97,8 @@ export class Backlog {
       const nowMs = this.#runtime.monotonicMs();
       if (hasSucceeded) this.#storeCalls.noteSuccess(startMs, nowMs, this.startTimeoutMs);
       this.#storeCallCount -= 1;
-      // Only a successful call counts toward the queue's service rate. A failed one may have hung without delaying
-      // others.
+      // Only a successful call counts toward the queue's service rate. A failed one may have hung without
+      // delaying others.
       if (hasSucceeded && (this.#hasBackgroundCall || (this.#needsLoad && this.#hasWaitedItsTurn(nowMs))))
         this.#endStep(true, nowMs);
       this.#needsLoad &&= !hasSucceeded;
@@ -105,14 +115,15 @@ export class Backlog {
   }
 
   /**
-   * Returns true if the entity has waited for over half of the queue's recent wait. A quicker load has bypassed the
-   * queue, for example while the other entities wait for the event loop, and would inflate the service rate.
+   * Returns true if the entity has waited for over half of the queue's recent wait. A quicker load has
+   * bypassed the queue, for example while the other entities wait for the event loop, and would inflate the
+   * service rate.
    */
   #hasWaitedItsTurn(nowMs: number): boolean {
     return nowMs - (this.#inNodeQueueSinceMs ?? nowMs) > this.#nodeQueue.recentWaitMs(nowMs) / 2;
   }
 
-  /** Notes that the node has served the entity, which queues again if it has more to do. */
+  /** Removes the entity from the node's queue, and counts the step towards that queue's service rate. */
   #endStep(isFinished: boolean, nowMs: number): void {
     this.#leaveNodeQueue(nowMs);
     if (nowMs - this.#lastStepMs >= sameStepMs)

@@ -1,9 +1,10 @@
-// Decides which asks a node rejects because workflow runs are behind. The calls of accepted runs are never rejected, so
-// the node makes room for them by rejecting new runs, and the asks that compete with those calls.
+// Decides which asks a node rejects because workflow runs are behind. The calls of accepted runs are never
+// rejected, so the node makes room for them by rejecting new runs, and the asks that compete with those
+// calls.
 //
-// An overload starts when a caller times out while runs are behind. It is prolonged while runs wait longer than that
-// caller's timeout, or while admitted asks queue behind delayed runs or their calls. Rejections don't prolong it,
-// because the rejected callers might have been answered in time.
+// An overload starts when a caller times out while runs are behind. It is prolonged while runs wait longer
+// than that caller's timeout, or while admitted asks queue behind delayed runs or their calls. Rejections
+// don't prolong it, because the rejected callers might have been answered in time.
 
 import type { QueueEstimate } from '@actor/core/internal';
 import type { Ask } from './ask.ts';
@@ -20,27 +21,34 @@ export interface QueuedType {
 }
 
 /**
- * A type's queue is a bottleneck if its wait exceeds this fraction of a timeout. The fraction is small, because a run
- * waits in that queue many times.
+ * A type's queue is a bottleneck if its wait exceeds this fraction of a timeout. The fraction is small,
+ * because a run waits in that queue many times.
  */
 const nodeWaitFraction = 0.04;
 /**
- * The limit for asks that start no run: the estimated wait in the queue of runs, as a fraction of the ask's timeout. It
- * is low, because a burst of finished runs can double the estimated rate. A queue below `lengthMin` always has room, so
- * that there is work to do while the store is being read or written.
+ * Limits the queue of runs for an ask that starts no run. `waitFraction` is the longest estimated wait, as a
+ * fraction of the ask's timeout. It is low, because a burst of finished runs can make the queue look twice as
+ * fast as it is. A queue shorter than `lengthMin` admits every ask, so that the node has work while it waits
+ * for the store.
  */
 const runLimit = { waitFraction: 0.3, lengthMin: 6 };
-/** The limit for asks that start a run. It is higher, because rejecting a start wastes the asks that prepared it. */
+/**
+ * The limit for asks that start a run. It is higher, because rejecting a start wastes the asks that prepared
+ * it.
+ */
 const runLimitForStarts = { waitFraction: 0.4, lengthMin: 8 };
 const inboxWaitFraction = 0.15;
 /**
- * The cap on the timeout from which the limits are computed. With longer queues, runs would finish in bursts that are
- * too far apart to measure their rate.
+ * The cap on the timeout from which the limits are computed. With longer queues, runs would finish in bursts
+ * that are too far apart to measure their rate.
  */
 const timeoutMaxMs = 5_000;
 /** How long runs must keep up for an overload to end. It must exceed the gaps between bursts of runs. */
 const quietMs = 10_000;
-/** An admitted ask prolongs an overload only if runs or their calls have waited for this fraction of its timeout. */
+/**
+ * An admitted ask prolongs an overload only if runs or their calls have waited for this fraction of its
+ * timeout.
+ */
 const caughtUpFraction = 0.05;
 const saturatedLoad = 0.75;
 
@@ -54,7 +62,10 @@ export class RunOverloads {
     this.#loop = loop;
   }
 
-  /** Starts an overload only if the runs are behind, because a caller also times out while its run sleeps or waits. */
+  /**
+   * Starts an overload only if the runs are behind, because a caller also times out while its run sleeps or
+   * waits.
+   */
   noteTimeout(runs: QueueEstimate, timeoutMs: number, nowMs: number): void {
     if (!hasWaited(runs, timeoutMs * inboxWaitFraction, nowMs)) return;
     const overload = this.#overloads.get(runs) ?? new Overload(quietMs);
@@ -62,13 +73,17 @@ export class RunOverloads {
     overload.noteTimeout(timeoutMs, nowMs);
   }
 
-  /** @param callsWaitSinceMs - the time since which calls of runs have been waiting in the inbox of the ask's entity */
+  /**
+   * @param callsWaitSinceMs - the time since which calls of runs have been waiting in the inbox of the ask's
+   * entity
+   */
   sheds(ask: Ask, type: QueuedType, nowMs: number, callsWaitSinceMs: number = nowMs): boolean {
     const { timeoutMs, runQueue } = ask;
     const cappedMs = Math.min(timeoutMs, timeoutMaxMs);
     const inboxWaitMs = nowMs - callsWaitSinceMs;
     for (const [runs, overload] of this.#overloads) {
-      // Check the inbox too: its calls may come from runs that `runs` omits, because they are remote or passivated.
+      // Check the inbox too: its calls may come from runs that `runs` omits, because they are remote or
+      // passivated.
       const haveWaited = (waitMs: number): boolean => inboxWaitMs > waitMs || hasWaited(runs, waitMs, nowMs);
       overload.noteQueue(overload.timeoutMs > 0 && haveWaited(overload.timeoutMs), nowMs);
       if (!overload.affects(timeoutMs)) continue;
@@ -84,8 +99,8 @@ export class RunOverloads {
   }
 
   /**
-   * Returns true if shedding an ask can make the runs faster, because they share a bottleneck: the event loop, or the
-   * store of a type that the runs call, directly or through other entities.
+   * Returns true if shedding an ask can make the runs faster, because they share a bottleneck: the event
+   * loop, or the store of a type that the runs call, directly or through other entities.
    * @param own - the ask's type, or undefined if the ask starts one of the runs
    */
   #competes(runs: QueueEstimate, own: QueuedType | undefined, waitMs: number, nowMs: number): boolean {

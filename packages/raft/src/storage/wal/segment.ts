@@ -8,7 +8,10 @@ import type { FileHandle, FileSystem } from '@actor/core/plugin';
 import { fileHeaderBytes, decodeFileHeader, encodeFileHeader } from './file-header.ts';
 
 const magic = 'actorseg';
-/** Each write waits for a turn of the event loop, and the log of a node that has just restarted may wait for them all. */
+/**
+ * The size of each write that fills a segment with zeros. It is large, because each write waits for a turn of
+ * the event loop, and the log of a node that has just restarted may wait for all of them.
+ */
 const zeroFillChunkBytes = 16 * 1_048_576;
 const fileNamePattern = /^(?<first>[0-9a-f]{14})-(?<id>[0-9a-f]{16})\.wal$/;
 
