@@ -1,8 +1,9 @@
 // Writes an answer to its feed, and reads it back.
 //
-// The SDK's own chunks are final: they follow from stored steps, so a replay writes the same ones at the same offsets.
-// A draft is the text of one attempt of a model call, written while it arrives. A reader shows the latest draft until
-// final chunks replace it, so neither a repeated call nor a late write can corrupt the answer.
+// The SDK's own chunks are final: they follow from stored steps, so a replay writes the same ones at the same
+// offsets. A draft is the text of one attempt of a model call, written while it arrives. A reader shows the
+// latest draft until final chunks replace it, so neither a repeated call nor a late write can corrupt the
+// answer.
 
 import { Buffer } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
@@ -14,10 +15,13 @@ import type { UIMessageChunk } from 'ai';
 import { isTextPart, type Observer, pushMerged } from './durable-model.ts';
 import type { LateResult } from './transcript.ts';
 
-/** An item of the feed, stored as JSON. `offset` is the number of final chunks before these. `draft` identifies the attempt. */
+/**
+ * An item of the feed, stored as JSON. `offset` is the number of final chunks before these. `draft`
+ * identifies the attempt.
+ */
 type AnswerItem = { offset: number; draft?: number; chunks: UIMessageChunk[] };
 
-/** Together, these fit into an entity's state. */
+/** The size limits of a chat. Their sum must fit into an entity's state. */
 export const maxBytes = { transcript: 500_000, answer: 400_000 } as const;
 const draftIntervalMs = 100;
 
@@ -115,8 +119,8 @@ export async function* readAnswer(
 }
 
 /**
- * Reads an answer for a page, after the first `after` items. It joins the text that is already stored, so that a
- * reloaded page doesn't render a long answer again word by word.
+ * Reads an answer for a page, after the first `after` items. It joins the text that is already stored, so
+ * that a reloaded page doesn't render a long answer again word by word.
  */
 export async function* followAnswer(
   feeds: Feeds<string>,

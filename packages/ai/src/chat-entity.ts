@@ -1,5 +1,5 @@
-// The entity that stores a chat's messages. It starts one run at a time, and moves each answer from its feed to the
-// transcript when the run has ended. An answer's run and feed have the same id.
+// The entity that stores a chat's messages. It starts one run at a time, and moves each answer from its feed
+// to the transcript when the run has ended. An answer's run and feed have the same id.
 
 import { Buffer } from 'node:buffer';
 import {
@@ -44,8 +44,8 @@ type Messages = ChatMessages &
     deleteFeed: TellSpec<string>;
   };
 /**
- * The messages are JSON, so that every store preserves the order of their keys. `answer` is the revision of the latest
- * answer, and `ending` its last chunk if it has failed or was stopped.
+ * The messages are JSON, so that every store preserves the order of their keys. `answer` is the revision of
+ * the latest answer, and `ending` its last chunk if it has failed or was stopped.
  */
 type State = { json: string; revision: number; answer?: number; ending?: Ending | undefined };
 type Ending = { type: 'error'; errorText: string } | { type: 'finish'; finishReason: 'interrupted' };
@@ -58,7 +58,7 @@ const feedKeepMs = 120_000;
 const whole = <T>() => z.unknown() as StandardSchema<T>;
 const toolCallId = z.string();
 const body = z.unknown().optional();
-// The SDK would download any other URL on the server.
+// Only `data:` URLs are allowed, because the SDK would download any other URL on the server.
 const file = z.object({
   type: z.literal('file'),
   mediaType: z.string(),

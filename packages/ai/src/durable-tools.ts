@@ -1,4 +1,5 @@
-// Makes each call of a tool a step. The step is named after the call's id, which is part of the model's stored response.
+// Makes each call of a tool a step. The step is named after the call's id, which is part of the model's
+// stored response.
 
 import { ActorError } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
@@ -6,7 +7,9 @@ import { FinalError, type Run, type RunStepContext, type StepOptions } from '@ac
 import type { ToolExecutionOptions, ToolSet } from 'ai';
 import type { LateResult } from './transcript.ts';
 
-/** The options of the tools' steps. By default, a tool is retried twice, and then the model gets its error. */
+/**
+ * The options of the tools' steps. By default, a tool is retried twice, and then the model gets its error.
+ */
 export type ToolStepOptions = StepOptions<unknown>;
 
 type Execute = (input: unknown, call: ToolExecutionOptions<unknown>) => unknown;
@@ -14,8 +17,8 @@ const stepKey = Symbol.for('@actor/ai step');
 
 /**
  * Returns tools whose calls are steps of this run. A call can execute more than once, so pass the `key` of
- * {@link stepOf} to the system that it changes. A tool declines by throwing a `FinalError`. Of a tool that yields
- * several results, only the last is used.
+ * {@link stepOf} to the system that it changes. A tool declines by throwing a `FinalError`. Of a tool that
+ * yields several results, only the last is used.
  * @example
  * await generateText({ model: durableModel(run, model), tools: durableTools(run, { refund }), prompt });
  */
@@ -53,7 +56,7 @@ export function observedTools<T extends ToolSet>(
   return Object.fromEntries(entries) as T;
 }
 
-/** A model that takes a timeout for a rejection would call the tool again, with a new key. */
+/** A model that mistakes a timeout for a rejection would call the tool again, with a new key. */
 function explain(cause: Error & { code?: unknown }): never {
   if (cause instanceof FinalError || cause.code === 'ACTOR_REFUSED') throw cause;
   throw new Error(`The tool failed, and may have taken effect: ${messageOf(cause)}`, { cause });

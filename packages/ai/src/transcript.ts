@@ -1,5 +1,5 @@
-// The messages of a chat, and the rules for changing them. A client supplies only a user's message, or the responses
-// that tool calls are waiting for. The browser uses this file too, so it imports only types.
+// The messages of a chat, and the rules for changing them. A client supplies only a user's message, or the
+// responses that tool calls are waiting for. The browser uses this file too, so it imports only types.
 
 import type { AskSpec, StreamSpec, ViewSpec } from '@actor/core';
 import type { UIMessage, UIMessageChunk } from 'ai';
@@ -16,7 +16,10 @@ export type ToolResponse = { toolCallId: string } & (
 /** The result of a tool that has finished after Stop, when the SDK no longer runs. */
 export type LateResult = { toolCallId: string; output: unknown };
 
-/** A user's message, or the responses to all waiting tool calls. A message with a known id replaces the chat from there. */
+/**
+ * A user's message, or the responses to all waiting tool calls. A message with a known id replaces the chat
+ * from there.
+ */
 export type ChatRequest = {
   message?: UIMessage | undefined;
   responses?: ToolResponse[] | undefined;
@@ -33,7 +36,10 @@ export interface Transcript {
 
 /** The messages of a chat that its user may send. */
 export type ChatMessages = {
-  /** Starts an answer, and replies with its revision. `mismatch` means that the request doesn't fit the stored messages. */
+  /**
+   * Starts an answer, and replies with its revision. `mismatch` means that the request doesn't fit the stored
+   * messages.
+   */
   send: AskSpec<ChatRequest, number, { busy: void; full: void; mismatch: void }>;
   /** Stops the answer with this revision. */
   stop: AskSpec<number, void>;
@@ -75,7 +81,10 @@ export function withResponses(message: UIMessage, responses: readonly ToolRespon
   return { ...message, parts: parts as Part[] };
 }
 
-/** Ends the unfinished tool calls, because a provider rejects a call without a result, and the SDK would run an approved one again. */
+/**
+ * Ends the unfinished tool calls, because a provider rejects a call without a result, and the SDK would run
+ * an approved one again.
+ */
 function withEndedCalls(message: UIMessage, results: readonly LateResult[] = []): UIMessage {
   const parts = message.parts.map((part) => {
     if (!('state' in part)) return part;
@@ -93,8 +102,9 @@ function withEndedCalls(message: UIMessage, results: readonly LateResult[] = [])
 }
 
 /**
- * Makes an answer that has failed or was stopped fit for later prompts. An aborted response keeps only its text. Its
- * metadata refers to items that the provider has not completed, and the SDK would send those ids instead of the text.
+ * Prepares a failed or stopped answer for use in later prompts. An aborted response keeps only its text,
+ * because its metadata refers to items that the provider has not completed. The SDK would send the ids of
+ * those items instead of the text.
  */
 export function interrupted(message: UIMessage, results?: readonly LateResult[]): UIMessage {
   // A tool call is shown only when its response is complete.

@@ -16,7 +16,10 @@ import { type AnswerWriter, maxBytes, sizeOf } from './answer-feed.ts';
 import { type ModelStepOptions, observedModel } from './durable-model.ts';
 import { observedTools, type ToolStepOptions } from './durable-tools.ts';
 
-/** The protocol of an answer's run. If the answer has failed, its result has a `text` for the user, and a `cause` for the log. */
+/**
+ * The protocol of an answer's run. If the answer has failed, its result has a `text` for the user, and a
+ * `cause` for the log.
+ */
 export type TurnMessages = {
   run: AskSpec<
     { chatId: string; messageId: string | undefined; bytes: number; body: unknown },
@@ -24,7 +27,7 @@ export type TurnMessages = {
   >;
 };
 
-/** What the application needs to write one answer. */
+/** The context in which the application writes one answer. */
 export interface Turn {
   /** The answer's run. `run.startedBy` is the user. */
   readonly run: Run<TurnMessages>;
@@ -39,7 +42,10 @@ export interface Turn {
   readonly tools: <T extends ToolSet>(tools: T, options?: ToolStepOptions) => T;
 }
 
-/** The result of `streamText`, or a UI message stream. Only the former shows reasoning while it arrives, and the result of a tool that finishes after Stop. */
+/**
+ * The result of `streamText`, or a UI message stream. Only the former shows reasoning while it arrives, and
+ * the result of a tool that finishes after Stop.
+ */
 export type Answer = { readonly stream: AsyncIterable<{ type: string }> } | ReadableStream<UIMessageChunk>;
 
 /** A run reads the transcript in slices, each of which fits into an entity's reply to a run. */
@@ -95,7 +101,8 @@ export async function runTurn(
       else if (chunk.type !== 'start') writer.chunks.push(chunk);
       else if (chunk.messageMetadata)
         writer.chunks.push({ type: 'message-metadata', messageMetadata: chunk.messageMetadata });
-      // The next model call would write this too, but only after the slowest of several tools.
+      // Write a tool's output at once. Otherwise it would wait for the next model call, which starts only
+      // after the slowest tool.
       if (chunk.type.startsWith('tool-output')) flush();
     }
   } catch (error) {

@@ -1,7 +1,8 @@
-// An append-only log for each id, which readers follow from a position. The items are numbered without gaps, so a
-// reader either gets every item after its position, or a refusal.
+// An append-only log for each id, which readers follow from a position. The items are numbered without gaps,
+// so a reader either gets every item after its position, or a refusal.
 //
-// A position is `GENERATION-NUMBER`. The generation is random, so a position never fits a later feed with the same id.
+// A position is `GENERATION-NUMBER`. The generation is random, so a position never fits a later feed with the
+// same id.
 
 import type { ClusterManager, FindableEntities } from '@actor/cluster';
 import {
@@ -65,7 +66,10 @@ export interface FeedItem<T> {
 
 /** The messages of a feed whose writers pass an `I`, and whose readers get a `T`. */
 export type FeedMessages<T, I = T> = {
-  /** Appends a value, and replies with its position. The value counts as having the `version` of the feed's node. */
+  /**
+   * Appends a value, and replies with its position. The value counts as having the `version` of the feed's
+   * node.
+   */
   append: AskSpec<I, string, { closed: void }, T>;
   /** Appends a value through the outbox. */
   publish: TellSpec<I, { closed: void }, T>;
@@ -74,8 +78,8 @@ export type FeedMessages<T, I = T> = {
   /** Closes the feed through the outbox, after the values that the sender has published. */
   end: TellSpec<void>;
   /**
-   * Yields the items after a position, or from the oldest retained one, and then each new item. It refuses with
-   * `expired` if an item that the reader needs has been deleted.
+   * Yields the items after a position, or from the oldest retained one, and then each new item. It refuses
+   * with `expired` if an item that the reader needs has been deleted.
    */
   read: StreamSpec<string | undefined, FeedItem<T>, { expired: void }>;
   /** The position of the newest item. Read from there to get only new items. */
@@ -102,7 +106,9 @@ export interface DurableFeed<T, I = T> extends Protocol<FeedMessages<T, I>> {
   connect(cluster: ClusterManager): Feeds<T, I>;
 }
 
-/** The retained items have the numbers from `first` to `last`. `trimAtMs` is the time of the reminder `trim`. */
+/**
+ * The retained items have the numbers from `first` to `last`. `trimAtMs` is the time of the reminder `trim`.
+ */
 type State = {
   generation: string;
   first: number;
@@ -115,7 +121,7 @@ type Context = DurableContext<AllMessages, State, ClusterManager>;
 type Settings = ReturnType<typeof feedOptions.read>;
 
 const Items = collection<StoredValue & { atMs: number }>('items');
-/** Items are deleted this much too late, so that one write deletes many. */
+/** The delay between an item's expiry and its deletion, which lets one write delete many items. */
 const trimDelayMs = 60_000;
 const positionSchema = checkingSchema<string | undefined>((position) =>
   position === undefined || (typeof position === 'string' && /^[\da-f]{16}-\d{1,15}$/.test(position))
@@ -124,7 +130,8 @@ const positionSchema = checkingSchema<string | undefined>((position) =>
 );
 
 /**
- * Defines a durable stream for each id, which a reader resumes from its position after a reconnect, a crash or a deploy.
+ * Defines a durable stream for each id, which a reader resumes from its position after a reconnect, a crash
+ * or a deploy.
  * @param name - The entity type of the feeds. Their data is stored under this name.
  * @example
  * const Activity = feed<string>('activity', { keepMs: 3_600_000 });
@@ -191,7 +198,7 @@ function append(ctx: Context, value: unknown, Feed: Protocol<AllMessages>, optio
   const surplus = state.last - state.first + 1 - options.itemsMax;
   deleteOldest(ctx, Math.min(surplus, deletionsPerWriteMax));
   if (state.trimAtMs === undefined) scheduleTrim(ctx, ctx.now() + options.keepMs + trimDelayMs);
-  // A reminder that is long overdue may have failed for good.
+  // Set a long overdue reminder again, because it may have used up its attempts.
   else if (ctx.now() > state.trimAtMs + trimDelayMs) scheduleTrim(ctx, ctx.now());
   return `${state.generation}-${state.last}`;
 }

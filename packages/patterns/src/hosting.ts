@@ -1,4 +1,4 @@
-// What the patterns' own entity types have in common.
+// The options and helpers that the patterns' own entity types share.
 
 import { Buffer } from 'node:buffer';
 import type { ClusterManager, EntityOptions } from '@actor/cluster';

@@ -1,8 +1,9 @@
-// The entity behind `oneAtATime` and `debounce`. It stores the inputs of one key, and starts a run only when the previous
-// one has ended. In a debounce, a new input overwrites the one that waits, and is due after a delay.
+// The entity behind `oneAtATime` and `debounce`. It stores the inputs of one key, and starts a run only when
+// the previous one has ended. In a debounce, a new input overwrites the one that waits, and is due after a
+// delay.
 //
-// An input is retained until its run has ended. If the run can't start, no handler fails, and the start is repeated every
-// minute, so a deploy of a fix is enough to continue.
+// An input is retained until its run has ended. If the run can't start, no handler fails, and the start is
+// repeated every minute, so a deploy of a fix is enough to continue.
 
 import {
   ask,
@@ -68,7 +69,9 @@ interface State {
   /** The number of the last item that was started or cleared. Only later items wait. */
   cursor: number;
   current?: { job: Job; startError?: string; isCancelled?: boolean } | undefined;
-  /** The waiting input of a debounce. `sinceMs` is when the first of the inputs that it has replaced arrived. */
+  /**
+   * The waiting input of a debounce. `sinceMs` is when the first of the inputs that it has replaced arrived.
+   */
   delayed?: { runId: string; sinceMs: number; dueMs: number } | undefined;
 }
 
@@ -133,7 +136,7 @@ export function queueEntity(
 const isRunning = ({ current }: State): boolean => current !== undefined && current.startError === undefined;
 const isIdle = ({ current, waiting }: State): boolean => current === undefined && waiting === 0;
 
-/** It reads no item, so that concurrent calls share a write. */
+/** Adds an input. It reads no item, so that it stays synchronous and concurrent calls share a write. */
 function add(ctx: Context, input: StoredValue, Queue: Protocol<QueueMessages>): string {
   const { state, args } = ctx;
   if (state.waiting >= args.waitingMax) throw refuse(Queue, 'full');

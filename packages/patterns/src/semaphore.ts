@@ -1,8 +1,8 @@
-// What `fairQueue` and `mutex` share: a run holds a slot across several steps. It waits for the slot in a child run, so
-// that its own protocol needs no message.
+// The semaphore behind `fairQueue` and `mutex`, with which a run holds a slot across several steps. The run
+// waits for the slot in a child run, so that its own protocol needs no message.
 //
-// A slot never expires. The run releases it, also in an undo. If the run can't, because it has ended without its undo or
-// has started over, its history shows that, and the slot is taken back.
+// A slot never expires. The run releases it, also in an undo. If the run can't, because it has ended without
+// its undo or has started over, its history shows that, and the slot is taken back.
 
 import type { ClusterManager } from '@actor/cluster';
 import { ask, live, type LiveView, type Protocol, protocol, tell } from '@actor/core';
@@ -23,8 +23,8 @@ export interface SemaphoreOptions {
   /** The protocols of the workflows whose runs call `hold`. The workflows must be strict. */
   readonly workflows: readonly Protocol<WorkflowMessages>[];
   /**
-   * The maximum number of runs that wait for one tenant or key. Further runs try again for about an hour, and then
-   * become stuck.
+   * The maximum number of runs that wait for one tenant or key. Further runs try again for about an hour, and
+   * then become stuck.
    * @defaultValue 10_000
    */
   readonly waitingMax?: number | undefined;
@@ -46,9 +46,9 @@ export interface Semaphore {
   /** Hosts the slots on this node. */
   host(cluster: ClusterManager, options?: HostOptions): SemaphoreHandle;
   /**
-   * Waits for a slot, calls `body`, and releases the slot when `body` returns, or throws an error that the run catches.
-   * A run that fails or is cancelled inside `body` first undoes the steps of `body`. A stuck run keeps its slot. Each
-   * call adds up to four steps to the history.
+   * Waits for a slot, calls `body`, and releases the slot when `body` returns, or throws an error that the
+   * run catches. A run that fails or is cancelled inside `body` first undoes the steps of `body`. A stuck run
+   * keeps its slot. Each call adds up to four steps to the history.
    * @param name - The prefix of those steps' names. Give parallel calls different names.
    * @param key - The tenant of a fair queue, or the resource of a mutex, with 1 to 256 characters.
    */
@@ -60,7 +60,10 @@ export interface Semaphore {
   ): Promise<Awaited<T>>;
 }
 
-/** A grant that arrives before its wait has started is retained for only a day, so the wait also asks this often. */
+/**
+ * The interval at which a waiting run asks for its slot. It can't rely on the grant's message, which is
+ * retained for only a day if it arrives before the wait has started.
+ */
 const pollMs = 3_600_000;
 const retry = { max: 60, maxMs: 60_000 };
 
@@ -99,8 +102,8 @@ export function createSemaphore(
         if (itemKey !== undefined) await run.child(`${step}: wait`, Wait, entityId, { id });
         result = await body();
       } catch (error) {
-        // A run whose function throws starts no further call. So without an `await`, the slot is released only if the
-        // error is caught. Otherwise the run still needs it, for its undo or its retry.
+        // A run whose function throws starts no further call. So without an `await`, the slot is released
+        // only if the error is caught. Otherwise the run still needs it, for its undo or its retry.
         void releaseSlot();
         throw error;
       }

@@ -1,5 +1,5 @@
-// The entity behind a semaphore. It has a queue of tickets for each tenant, and gives a free slot to the tenant that
-// holds the fewest. Among equals, the tenants take turns.
+// The entity behind a semaphore. It has a queue of tickets for each tenant, and gives a free slot to the
+// tenant that holds the fewest. Among equals, the tenants take turns.
 
 import {
   ask,
@@ -32,7 +32,7 @@ export interface SlotLimits {
   readonly waitingMax: number;
 }
 
-/** One call of `hold`. */
+/** The request for a slot that one call of `hold` makes. */
 interface Ticket {
   readonly id: string;
   readonly tenant: string;
@@ -61,7 +61,10 @@ export interface SlotArgs {
 
 export interface SlotState {
   holders: Ticket[];
-  /** The tenants with waiting tickets, in the order of their turns. The keys of their items start with `prefix`. */
+  /**
+   * The tenants with waiting tickets, in the order of their turns. The keys of their items start with
+   * `prefix`.
+   */
   queues: { tenant: string; waiting: number; prefix: string }[];
   lastNumber: number;
 }
@@ -171,7 +174,8 @@ async function grantFreeSlots(ctx: Context, Wait: Protocol<WaitMessages>, limits
     dequeue(ctx, next.key, next.value);
     holders.push(next.value);
     ctx.outbox(Wait, next.value.id).tell.granted(undefined, { onFailure: 'notGranted' });
-    // Otherwise each run that has given up waiting would block the slot until the next check.
+    // Check the new holder at once, or a run that has stopped waiting would block the slot until the next
+    // check.
     releaseIfAbandoned(ctx, next.value);
   }
   if (holders.length > 0) return;

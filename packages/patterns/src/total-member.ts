@@ -1,6 +1,7 @@
-// Makes an entity report to its totals. Each transaction compares the entity's values before and after its handler.
-// A change sets a reminder for the next report. An entity that leaves a group, or is deleted, sends its last report in
-// that same transaction. An ordinary expiry runs no handler, so a member's expiry is a reminder that deletes it.
+// Makes an entity report to its totals. Each transaction compares the entity's values before and after its
+// handler. A change sets a reminder for the next report. An entity that leaves a group, or is deleted, sends
+// its last report in that same transaction. An ordinary expiry runs no handler, so a member's expiry is a
+// reminder that deletes it.
 
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -53,7 +54,8 @@ export function withReports(entity: Entity, totals: readonly AnyTotal[]): Entity
     on: Object.fromEntries(transactions.map(([name, handler]) => [name, observe(handler)])),
     onTerminated: onTerminated && observe(onTerminated),
     async onStart(ctx, payload) {
-      // Every id has the initial state before it is stored, so a group could not tell which of those entities exist.
+      // Every id has the initial state before it is stored, so a group could not tell which of those entities
+      // exist.
       for (const { name, options } of totals)
         if (options.by(entity.definition.state?.(ctx.args)))
           throw optionsError([
@@ -94,12 +96,15 @@ function observeHandler(handler: Handler, totals: readonly AnyTotal[]): Handler 
       typeof (reply as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
     return isThenable ? Promise.resolve(reply).then(finish) : finish(reply);
   };
-  // Only a handler that is declared async may wait, and only the others share their writes.
+  // Keep the handler's kind, because only an async handler may await, and only synchronous ones share writes.
   const asAsync: Handler = async (ctx, payload) => observed(ctx, payload);
   return handler.constructor === asAsync.constructor ? asAsync : observed;
 }
 
-/** Replaces the methods that delete the entity, and hides the reminders of this file, in the context of one transaction. */
+/**
+ * Replaces the methods that delete the entity, and hides the reminders of this file, in the context of one
+ * transaction.
+ */
 function interceptDeletion(ctx: AnyContext): { readonly isRequested: boolean } {
   const deletion = { isRequested: false };
   const [remove, reminders] = [ctx.delete.bind(ctx), ctx.reminders.bind(ctx)];
@@ -128,11 +133,11 @@ function reportChange(ctx: AnyContext, total: AnyTotal, before: Measurement, isD
   }
   if (isDeleted) return leave(after);
   if (isDeepStrictEqual(before, after)) return;
-  // This fails the handler that causes an invalid value, but not one that repairs it.
+  // Validate only the new values, so that a handler can still repair an invalid state.
   requireValid(total, after);
   if (after.group === '') return;
-  // Setting the same schedule again doesn't postpone it, and it fires again after a failure. The second spreads the
-  // members' reports over the minute.
+  // Use a recurring reminder, because setting it again doesn't postpone it, and it fires again after a
+  // failure. Each member gets a fixed second, which spreads the reports over the minute.
   const second = hash('sha256', ctx.entityId, 'buffer').readUInt16BE() % 60;
   ctx.remind(reportName, { cron: `${second} * * * * *` }, message(reportName) as never);
 }

@@ -1,6 +1,6 @@
-// Sums over the entities of a group. A member reports its values, not their changes, and the group's entity stores each
-// member's last report. A member therefore stores nothing for a total, and any report makes up for earlier ones that
-// were never sent. total-member.ts sends the reports.
+// Sums over the entities of a group. A member reports its values, not their changes, and the group's entity
+// stores each member's last report. A member therefore stores nothing for a total, and any report makes up
+// for earlier ones that were never sent. total-member.ts sends the reports.
 
 import { hash } from 'node:crypto';
 import {
@@ -18,15 +18,21 @@ import {
 } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 
-/** The options of {@link total}. Each function may depend only on the state, and a value is an integer or a boolean. */
+/**
+ * The options of {@link total}. Each function may depend only on the state, and a value is an integer or a
+ * boolean.
+ */
 export interface TotalOptions<S = unknown, C extends string = string, U extends string = string> {
-  /** Returns the id of an entity's group, or `undefined` or `''` if it has none. The initial state must have none. */
+  /**
+   * Returns the id of an entity's group, or `undefined` or `''` if it has none. The initial state must have
+   * none.
+   */
   readonly by: (state: S) => string | undefined;
   /** The values that count while an entity is in the group, such as a balance. A move takes them along. */
   readonly current?: Readonly<Record<C, (state: S) => number | boolean>> | undefined;
   /**
-   * The values whose changes count for good, such as a meter's reading. A change belongs to the group that the entity
-   * has after the handler, and stays there when the entity moves or is deleted.
+   * The values whose changes count for good, such as a meter's reading. A change belongs to the group that
+   * the entity has after the handler, and stays there when the entity moves or is deleted.
    */
   readonly cumulative?: Readonly<Record<U, (state: S) => number>> | undefined;
 }
@@ -80,7 +86,8 @@ export interface Report extends Sums {
 export type AllGroupMessages = GroupMessages<string> & { report: TellSpec<Report> };
 
 /**
- * Defines exact sums and counts over groups of entities. Pass it to {@link manyEntities}. A total lags by up to a minute.
+ * Defines exact sums and counts over groups of entities. Pass it to {@link manyEntities}. A total lags by up
+ * to a minute.
  * @param name - The entity type of the groups. Their data is stored under this name.
  * @param _members - The entity whose states are summed. It only provides their type.
  * @example
@@ -117,7 +124,7 @@ export function groupEntity(
     },
     on: {
       async report(ctx, { member, current, cumulative, baseline = {}, hasLeft }) {
-        // An id can be longer than an item's key.
+        // Hash the member's id, because it can exceed the size limit of an item's key.
         const key = hash('sha256', member, 'base64url');
         const last = (await ctx.collection(Members).get(key)) ?? { current: {}, cumulative: baseline };
         // During a deploy, a report can lack a value that an earlier one had.

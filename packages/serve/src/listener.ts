@@ -9,7 +9,10 @@ export type Listener = (request: IncomingMessage, response: ServerResponse) => u
 
 export const notFound: Listener = (_, response) => response.writeHead(404).end();
 
-/** These headers describe the body that the listener meant to send. Others, such as those of CORS, still apply. */
+/**
+ * These headers describe the body that the listener meant to send. Others, such as those of CORS, still
+ * apply.
+ */
 const bodyHeaders = ['cache-control', 'content-disposition', 'content-encoding', 'etag', 'transfer-encoding'];
 
 const wrongListener = {
@@ -24,7 +27,8 @@ export function withErrorResponse(listener: Listener): RequestListener {
   const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     try {
       const result = await listener(request, response);
-      // The client of a fetch handler would wait forever.
+      // Reject a fetch-style handler. The `Response` that it returns is never sent, so the client would wait
+      // forever.
       if (!response.headersSent && result instanceof Response) throw optionsError([wrongListener]);
     } catch (error) {
       const reply = errorResponse(error);

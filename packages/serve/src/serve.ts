@@ -1,4 +1,5 @@
-// Runs an application as a process: its node, its HTTP server and its admin endpoint, until a signal stops it.
+// Runs an application as a process: its node, its HTTP server and its admin endpoint, until a signal stops
+// it.
 
 import type { Server } from 'node:http';
 import { type ClusterConfig, ClusterManager, type NodePart } from '@actor/cluster';
@@ -16,31 +17,44 @@ import { httpUrl, isDevelopment, readHttpHost, readHttpPort, readMs, readSetting
 export interface ServeOptions<H, D = void> {
   /** The name of the cluster. Stored data belongs to it, so it can't change. */
   readonly name: string;
-  /** How the node joins its cluster, and where it stores states: `raftBackend()`, `postgresBackend()` or your own. */
+  /**
+   * How the node joins its cluster, and where it stores states: `raftBackend()`, `postgresBackend()` or your
+   * own.
+   */
   readonly backend: Backend | Promise<Backend>;
   /** The application's third argument. It is required if the application declares one. */
   readonly deps?: D | undefined;
   /**
-   * Returns the listener for HTTP requests, such as an Express app or Hono's `getRequestListener(http.fetch)`. If the
-   * listener throws or rejects, the client gets the `errorResponse` of that error.
+   * Returns the listener for HTTP requests, such as an Express app or Hono's
+   * `getRequestListener(http.fetch)`. If the listener throws or rejects, the client gets the `errorResponse`
+   * of that error.
    * @defaultValue every request gets the status 404
    */
   readonly routes?: ((handles: H) => Listener | Promise<Listener>) | undefined;
-  /** Returns a gateway of `@actor/gateway`, which handles the requests under its path before `routes` sees them. */
+  /**
+   * Returns a gateway of `@actor/gateway`, which handles the requests under its path before `routes` sees
+   * them.
+   */
   readonly gateway?:
     | ((handles: H) => NodePart<ClusterManager> & { attach(server: Server): unknown })
     | undefined;
   /** Options of the `ClusterManager`. They take precedence over the backend and the environment variables. */
   readonly config?: Overrides<NodeConfig> | undefined;
-  /** Options of `admin()`. They take precedence over the environment variables, and `authenticate` replaces `ADMIN_TOKEN`. */
+  /**
+   * Options of `admin()`. They take precedence over the environment variables, and `authenticate` replaces
+   * `ADMIN_TOKEN`.
+   */
   readonly admin?: AdminOptions | undefined;
-  /** Options of `stopOnSignal()`. They take precedence too, except that the backend's `afterStop` runs after yours. */
+  /**
+   * Options of `stopOnSignal()`. They take precedence too, except that the backend's `afterStop` runs after
+   * yours.
+   */
   readonly shutdown?: ShutdownOptions | undefined;
 }
 
 /** A running application. */
 export interface ServedApp<H> {
-  /** What the application returned. */
+  /** The handles that the application has returned. */
   readonly handles: H;
   /** The node, which has started. */
   readonly cluster: ClusterManager;
@@ -66,15 +80,16 @@ const serveOptions: OptionTable<
 );
 
 /**
- * Runs an application with the settings in the environment and `.env`, and resolves when its HTTP server listens. The
- * process shuts down gracefully on SIGTERM or SIGINT, and with the exit code 1 if its node fails. A missing or invalid
- * setting ends the process at once, with a message. If the start fails for another reason, the node is stopped.
+ * Runs an application with the settings in the environment and `.env`, and resolves when its HTTP server
+ * listens. The process shuts down gracefully on SIGTERM or SIGINT, and with the exit code 1 if its node
+ * fails. A missing or invalid setting ends the process at once, with a message. If the start fails for
+ * another reason, the node is stopped.
  *
  * Importing this package loads `.env`, so import it before any module that reads `process.env`.
  *
  * @param app - The result of `defineApp`, or any other function that `testCluster` takes as `host`.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID for an invalid option, ACTOR_BIND_FAILED if a port is in use, or the
- * error of the application or of `cluster.start()`.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID for an invalid option, ACTOR_BIND_FAILED if a port is in
+ * use, or the error of the application or of `cluster.start()`.
  *
  * @example
  * const app = defineApp({ edition: 2027 }, (cluster) => cluster.entities(counter));
@@ -120,8 +135,8 @@ export async function serve<H, D = void>(
     return { handles, cluster, server };
   } catch (error) {
     removeSignalHandlers?.();
-    // The node doesn't leave, because the start may have failed on a running node of the same name. The caller needs
-    // the cause of the failed start, so a failed cleanup is only printed.
+    // The node doesn't leave, because the start may have failed on a running node of the same name. The
+    // caller needs the cause of the failed start, so a failed cleanup is only printed.
     await cluster?.stop().catch(console.error);
     await Promise.resolve().then(shutdown.afterStop).catch(console.error);
     throw error;

@@ -1,6 +1,6 @@
-// Reads settings from environment variables. A missing or invalid one ends the process with a message that never
-// shows the value, which may be a secret. Importing this module loads `.env`, so that the application's own modules
-// see those variables too.
+// Reads settings from environment variables. A missing or invalid one ends the process with a message that
+// never shows the value, which may be a secret. Importing this module loads `.env`, so that the application's
+// own modules see those variables too.
 
 import { isIPv6 } from 'node:net';
 import { loadEnvFile } from './env-file.ts';
@@ -8,7 +8,10 @@ import { exitWithError } from './exit.ts';
 
 loadEnvFile();
 
-/** Returns the trimmed value. An empty one counts as not set, because Compose passes an unset variable that way. */
+/**
+ * Returns the trimmed value. An empty one counts as not set, because Compose passes an unset variable that
+ * way.
+ */
 const valueOf = (name: string): string | undefined => process.env[name]?.trim() || undefined;
 
 export const isSet = (name: string): boolean => valueOf(name) !== undefined;
@@ -63,7 +66,10 @@ export function readFlag(name: string, fallback: boolean): boolean {
 /** `actor dev` and `actor cluster` set this mode. */
 export const isDevelopment = (): boolean => valueOf('NODE_ENV') === 'development';
 
-/** A mistyped path would be created, and hold the data outside the persistent disk. */
+/**
+ * Reads `DATA_DIR` strictly, because the node would create a mistyped path, and store its data outside the
+ * persistent disk.
+ */
 export function readDataDir(): string {
   // The value is not trimmed, because a node may already have data under the untrimmed name.
   const isPlain = () => !/^[\s~$"']|\n|\s$/.test(process.env['DATA_DIR'] ?? '');

@@ -1,7 +1,7 @@
 // Connects the SDK's `Chat` to a stored chat.
 //
-// A `ChatTransport` alone is not enough. It can't set the messages, and its signal aborts both for Stop and for an
-// unmounted component, which must not end the answer. So this transport also owns its `Chat`.
+// A `ChatTransport` alone is not enough. It can't set the messages, and its signal aborts both for Stop and
+// for an unmounted component, which must not end the answer. So this transport also owns its `Chat`.
 
 import type { ClientRef } from '@actor/client';
 import { live, type LiveView } from '@actor/client/live';
@@ -10,8 +10,9 @@ import type { AbstractChat, ChatInit, ChatTransport, UIMessage, UIMessageChunk }
 import { type ChatMessages, responsesIn, type Transcript, withResponses } from '../transcript.ts';
 
 /**
- * Creates a `Chat` for `useChat({ chat })`. It loads the stored messages, and follows every answer, also those that
- * another tab asks for. `stop()` ends the answer on the server, and `dispose()` only disconnects this object.
+ * Creates a `Chat` for `useChat({ chat })`. It loads the stored messages, and follows every answer, also
+ * those that another tab asks for. `stop()` ends the answer on the server, and `dispose()` only disconnects
+ * this object.
  * @param Chat - The class from your framework's package, such as `@ai-sdk/react`.
  * @example
  * const chat = connectChat(Chat, client.ref('support', 'order-7'));
@@ -24,7 +25,7 @@ export function connectChat<M extends UIMessage, C extends AbstractChat<M>>(
   return new Transport(Chat, ref, init).chat;
 }
 
-/** Longer than a failover. */
+/** The timeout is longer than a failover, so that a call survives one. */
 const callOptions = { timeoutMs: 60_000 };
 const resumeTimeoutMs = 3_600_000;
 const reopensMax = 10;
@@ -93,8 +94,8 @@ class Transport<M extends UIMessage, C extends AbstractChat<M>> implements ChatT
   };
 
   /**
-   * The SDK continues a stored message only if it has an unfinished tool call, and otherwise adds a second message. So
-   * this marks the last call as unfinished, and returns the chunk that finishes it again.
+   * The SDK continues a stored message only if it has an unfinished tool call, and otherwise adds a second
+   * message. So this marks the last call as unfinished, and returns the chunk that finishes it again.
    */
   #prepareToResume(messages: UIMessage[]): UIMessageChunk | undefined {
     const lastMessage = messages.at(-1);
@@ -141,7 +142,8 @@ class Transport<M extends UIMessage, C extends AbstractChat<M>> implements ChatT
         }
         return;
       } catch (error) {
-        // A chat that loses its node or lease can't reopen its feed. Its handler then fails, which `resume` doesn't retry.
+        // A chat that loses its node or lease can't reopen its feed. Its handler then fails, which `resume`
+        // doesn't retry.
         if ((error as { code?: unknown }).code !== 'ACTOR_REMOTE' || ++failures > reopensMax) throw error;
       }
     }

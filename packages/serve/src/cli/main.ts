@@ -1,8 +1,9 @@
 #!/usr/bin/env node
-// The `actor` command. It has `cluster`, `restore` and `recover`, and passes all other commands to `actor-ops`.
+// The `actor` command. It has `cluster`, `restore` and `recover`, and passes all other commands to
+// `actor-ops`.
 //
-// A module that reads settings is imported only when it is needed, because it loads `.env`. `dev` must not do that:
-// the application would inherit the values, and ignore later edits of the file.
+// A module that reads settings is imported only when it is needed, because it loads `.env`. `dev` must not do
+// that: the application would inherit the values, and ignore later edits of the file.
 
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
@@ -30,7 +31,7 @@ if (isHelp || command === undefined) {
   process.argv.splice(2, Infinity, ...(isHelp ? ['--help'] : []));
   await runOpsCommand();
 } else if (command === 'dev') {
-  // The application would ignore them, as in `npm run dev -- --port 4000`.
+  // Reject arguments after the file, as in `npm run dev -- --port 4000`, because they would have no effect.
   if (!/\.[cm]?[jt]sx?$/.test(rest.at(-1) ?? ''))
     exitWithError(
       'Usage: npx @actor/serve dev [--port CONSOLE_PORT] [NODE_OPTION…] FILE\nNothing can follow FILE. Put settings such as PORT in .env.',
