@@ -5,7 +5,7 @@ import type { ActorError, Timer } from '@actor/core';
 import { invalidPayloadError, overBudgetError, publicError } from '../access/failures.ts';
 import { markCausedByLimit } from '../limits.ts';
 
-const utf8Decoder = new TextDecoder('utf-8', { fatal: true });
+export const utf8Decoder: InstanceType<typeof TextDecoder> = new TextDecoder('utf-8', { fatal: true });
 
 const bodyTooLargeError = (maxBytes: number): ActorError =>
   markCausedByLimit(
