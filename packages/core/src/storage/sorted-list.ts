@@ -39,9 +39,12 @@ export class SortedList<T> {
     return this.#chunks[index]?.[at];
   }
 
-  /** Adds an item, and returns the equal one that it replaces, if any. */
-  add(item: T): T | undefined {
-    const [index, at] = this.#locate((other) => this.#compare(other, item) < 0);
+  /**
+   * Adds an item, and returns the equal one that it replaces, if any.
+   * @param isBefore - finds the item's place, if that can be done faster than with a three-way comparison
+   */
+  add(item: T, isBefore: IsBefore<T> = (other) => this.#compare(other, item) < 0): T | undefined {
+    const [index, at] = this.#locate(isBefore);
     const chunk = this.#writableChunk(index);
     const isPresent = at < chunk.length && this.#compare(chunk[at] as T, item) === 0;
     const [replaced] = chunk.splice(at, Number(isPresent), item);

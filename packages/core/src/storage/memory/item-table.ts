@@ -20,6 +20,14 @@ const itemOverheadBytes = 64;
 const entrySizeBytes = (entry: Entry | undefined): number =>
   entry === undefined ? 0 : entry.key.length + entry.value.length + itemOverheadBytes;
 
+/** Returns an upper bound for `ItemTable.growthOf`, without searching for the items that the changes replace. */
+export function growthBoundOf(changes: readonly ItemChange[]): number {
+  let growth = 0;
+  for (const { name, value } of changes)
+    if (value !== undefined) growth += name.length + value.length + itemOverheadBytes;
+  return growth;
+}
+
 /** Implements the operations of `StateItems` synchronously. It copies all bytes that it stores or returns. */
 export class ItemTable {
   #entries = new SnapshotMap<Entry>();
@@ -58,11 +66,8 @@ export class ItemTable {
 
   /** Returns the number of bytes that the changes would add, which is negative if they free space. */
   growthOf(changes: readonly ItemChange[]): number {
-    let growth = 0;
-    for (const { name, value } of changes) {
-      if (value !== undefined) growth += name.length + value.length + itemOverheadBytes;
-      growth -= entrySizeBytes(this.#entries.get(toLatin1(name)));
-    }
+    let growth = growthBoundOf(changes);
+    for (const { name } of changes) growth -= entrySizeBytes(this.#entries.get(toLatin1(name)));
     return growth;
   }
 

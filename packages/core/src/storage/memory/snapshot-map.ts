@@ -26,7 +26,7 @@ export class SnapshotMap<E extends { readonly key: string }> {
 
   /** Stores an entry, and returns the one that it replaces. */
   set(entry: E): E | undefined {
-    return this.#list.add(entry);
+    return this.#list.add(entry, before(entry.key));
   }
 
   /** Removes an entry and returns it. */

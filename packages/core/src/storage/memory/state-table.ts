@@ -2,7 +2,7 @@
 // built. It accepts or rejects each change, and keeps the indexes and the total size in step with the records.
 
 import { assert } from '../../errors.ts';
-import { ItemTable } from './item-table.ts';
+import { growthBoundOf, ItemTable } from './item-table.ts';
 import { QueueTable } from './queue-table.ts';
 import {
   type Bucket,
@@ -177,8 +177,9 @@ export class StateTable {
     const size = isDeleted && !hasPendingReminders(listing) ? 0 : recordSizeBytes(key, bytes, listing);
     if (changes !== undefined) {
       const messages = this.queue.prepare(changes.receiver, changes);
-      const growth = messages.growth + this.items.growthOf(changes.items);
-      if (!this.#fitsTotalLimit(key, record, size + growth, limits)) return 'full';
+      const fits = (growth: number): boolean =>
+        this.#fitsTotalLimit(key, record, size + messages.growth + growth, limits);
+      if (!fits(growthBoundOf(changes.items)) && !fits(this.items.growthOf(changes.items))) return 'full';
       messages.apply();
       for (const item of changes.items) this.items.put(item);
     } else if (!this.#fitsTotalLimit(key, record, size, limits)) return 'full';
