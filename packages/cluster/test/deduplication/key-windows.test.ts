@@ -37,3 +37,8 @@ test('a payload has the hash that earlier releases stored', () => {
     'NdlfF5SHlFqrNC_mb2Asc2',
   );
 });
+
+test('the JSON of a hashed payload includes fields with inherited names', () => {
+  const payload: unknown = JSON.parse('{"toString":1,"toJSON":2,"__proto__":{"b":-0,"a":[]}}');
+  expect(toSortedJson(payload)).toBe('{"__proto__":{"a":[],"b":0},"toJSON":2,"toString":1}');
+});

@@ -36,6 +36,8 @@ export class Mailbox {
    */
   private currentIndex = -1;
   private currentEnvelope: Envelope | undefined = undefined;
+  /** The deduplication key of `currentEnvelope`, once it has been built. */
+  private currentReceipt: string | undefined = undefined;
   /** The headers for a timer callback, which runs without a message. */
   private callbackHeaders: Headers | undefined = undefined;
   /** The age sampler, created at the first sample. */
@@ -111,7 +113,7 @@ export class Mailbox {
     }
     const currentEnvelope = items[at + 1] as Envelope;
     items[at + 1] = undefined;
-    this.currentEnvelope = currentEnvelope;
+    this.setCurrent(currentEnvelope);
     return currentEnvelope.method;
   }
 
@@ -194,7 +196,8 @@ export class Mailbox {
 
   /** The deduplication key of the current message, if it was sent reliably. */
   get receipt(): string | undefined {
-    return this.currentEnvelope && receiptOf(this.currentEnvelope.method, this.currentEnvelope.reply);
+    const envelope = this.currentEnvelope;
+    return envelope && (this.currentReceipt ??= receiptOf(envelope.method, envelope.reply));
   }
 
   /** Clears the current message and returns it. */
@@ -207,7 +210,8 @@ export class Mailbox {
   /** Clears the current message. */
   clearCurrent(): void {
     if (this.isStashed) this.isStashed = false;
-    if (this.currentIndex === -1) this.currentEnvelope = this.callbackHeaders = undefined;
+    if (this.currentIndex === -1)
+      this.currentEnvelope = this.currentReceipt = this.callbackHeaders = undefined;
     else {
       this.clearSlots(this.currentIndex);
       this.currentIndex = -1;
@@ -218,6 +222,7 @@ export class Mailbox {
   /** Sets the current message directly, bypassing the queue. */
   setCurrent(envelope: Envelope): void {
     this.currentEnvelope = envelope;
+    this.currentReceipt = undefined;
   }
 
   /**
@@ -234,7 +239,7 @@ export class Mailbox {
    */
   private detachCurrent(): void {
     if (this.currentIndex === -1) return;
-    this.currentEnvelope = this.envelope();
+    this.setCurrent(this.envelope());
     this.clearSlots(this.currentIndex);
     this.currentIndex = -1;
   }

@@ -303,11 +303,21 @@ function encodeFields(value: object, depth: number, enclosing: EnclosingErrors):
 
 /**
  * Returns JSON in which the fields of each object are sorted, so that equal values get equal hashes.
+ * @param value - a value that `JSON.parse` could have returned
  * @experimental
  */
-export const toSortedJson = (value: unknown): string => JSON.stringify(value, sortFields);
+export const toSortedJson = (value: unknown): string => JSON.stringify(sortFields(value));
 
-const sortFields = (_: string, value: unknown): unknown =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
-    : value;
+// A replacer function would be slower, because it takes `JSON.stringify` off its fast path.
+function sortFields(json: unknown): unknown {
+  if (typeof json !== 'object' || json === null) return json;
+  if (Array.isArray(json)) return json.map(sortFields);
+  const sorted: Record<string, unknown> = {};
+  for (const key of Object.keys(json).sort()) {
+    const value = sortFields((json as typeof sorted)[key]);
+    // An assignment to an inherited name, such as `__proto__`, might not create a field.
+    if (key in sorted) Object.defineProperty(sorted, key, { value, enumerable: true });
+    else sorted[key] = value;
+  }
+  return sorted;
+}

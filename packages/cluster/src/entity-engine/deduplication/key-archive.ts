@@ -17,7 +17,7 @@ import {
   StatementsFailedError,
 } from '@actor/core/internal';
 import type { StateItems, WriteChanges } from '@actor/core/plugin';
-import { hashDeduplicationKey, hashedKey } from '../persistence/key-hashes.ts';
+import { hashedKey, KeyHasher } from '../persistence/key-hashes.ts';
 import type { KeyArchivingWrite, KeyMove, MovedKeys } from '../persistence/key-move.ts';
 import { writeTokenPrefix } from '../persistence/stored-entry.ts';
 import type { KeyExpiries } from '../persistence/key-expiries.ts';
@@ -70,8 +70,9 @@ const emptyItemValue = new Uint8Array();
 const isArchivableKey = (receipt: string): boolean => !isOfReminder(receipt) && !isOfQueuedMessage(receipt);
 
 export class KeyArchive implements MovedKeys {
+  readonly hasher: KeyHasher;
   readonly #options: KeyArchiveOptions;
-  readonly #lookups = new KeyLookups((receipts) => this.#lookUpArchivedKeys(receipts));
+  readonly #lookups = new KeyLookups<boolean>();
   readonly #recent: RecentKeys;
   /** True once a write may have moved keys. */
   #hasMoved: boolean;
@@ -83,6 +84,7 @@ export class KeyArchive implements MovedKeys {
 
   constructor(options: KeyArchiveOptions, stored: KeyArchiveMetadata | undefined) {
     this.#options = options;
+    this.hasher = new KeyHasher(options.entityId);
     this.#hasMoved = stored !== undefined;
     this.#recent = new RecentKeys(options.names, this.#hasMoved);
     this.#windows = new KeyWindows(options.policy, stored?.windows ?? []);
@@ -117,13 +119,14 @@ export class KeyArchive implements MovedKeys {
     const movable = receipts.filter(isArchivableKey);
     const fittingCount = this.#countKeysThatFit(changes);
     const moved = movable.slice(0, Math.max(0, movable.length - keptCount)).slice(0, fittingCount);
-    const hashes = moved.map((receipt) => this.#hashKey(receipt));
+    const movedKeys = moved.map((receipt) => ({ receipt, hash: this.hasher.hash(receipt) }));
+    const hashes = movedKeys.map(({ hash }) => hash);
     const last = hashes.at(-1);
     if (last === undefined) return undefined;
     this.#hasMoved = true;
     const times = moved.map((receipt) => expiries?.times.get(receipt));
     const hasRoom = policy.hasRoomForWindows();
-    const windows = this.#planWindows(hasRoom ? moved : [], expiries);
+    const windows = this.#planWindows(hasRoom ? movedKeys : [], expiries);
     const dueMs = Math.max(...times.map((ms) => ms ?? Infinity));
     const batch = this.#recent.planWrite(hashes, { dueMs, hasRoom, fittingCount }, runtime);
     const { send = [], consume = [], items = [] } = changes ?? {};
@@ -156,9 +159,13 @@ export class KeyArchive implements MovedKeys {
 
   find(receipt: string, upcoming: (max: number) => readonly string[]): boolean | ActorError | Promise<void> {
     if (!this.#hasMoved || !isArchivableKey(receipt)) return false;
-    const hash = this.#hashKey(receipt);
+    const hash = this.hasher.hash(receipt);
     if (this.#recent.isLoaded && !this.#windows.mayHave(hash)) return this.#recent.has(hash);
-    return this.#lookups.take(receipt, () => upcoming(keysPerLookupMax - 1).filter(isArchivableKey));
+    return this.#lookups.take(
+      receipt,
+      () => upcoming(keysPerLookupMax - 1).filter(isArchivableKey),
+      (receipts) => this.#lookUpArchivedKeys(receipts),
+    );
   }
 
   release(): void {
@@ -169,7 +176,7 @@ export class KeyArchive implements MovedKeys {
     const lastHash = this.record?.last;
     if (lastHash === undefined) return stored;
     const receipts = [...stored];
-    const lastPosition = receipts.findIndex((receipt) => this.#hashKey(receipt) === lastHash);
+    const lastPosition = receipts.findIndex((receipt) => this.hasher.hash(receipt) === lastHash);
     return receipts.filter((receipt, position) => position > lastPosition || !isArchivableKey(receipt));
   }
 
@@ -195,14 +202,17 @@ export class KeyArchive implements MovedKeys {
   }
 
   /** Plans one item for each key, in the window of its expiry time. A key without one gets the full retention time. */
-  #planWindows(receipts: readonly string[], expiries: KeyExpiries | undefined): KeyWrite {
+  #planWindows(
+    moved: readonly { receipt: string; hash: string }[],
+    expiries: KeyExpiries | undefined,
+  ): KeyWrite {
     const { runtime, policy } = this.#options;
     const [names, currentMs] = [this.#options.names(), policy.currentWindowMs()];
-    const keys = receipts
+    const keys = moved
       // The key of a reliable ask needs no item, because its stored reply already detects a duplicate. It still gets
       // one if the store is wrapped, because the wrapper's `saveWithin` may have dropped the reply.
-      .filter((receipt) => !(isOfReliableAsk(receipt) && policy.allowsTransactions))
-      .map((receipt) => ({ hash: this.#hashKey(receipt), dueMs: expiries?.times.get(receipt) ?? currentMs }));
+      .filter(({ receipt }) => !(isOfReliableAsk(receipt) && policy.allowsTransactions))
+      .map(({ receipt, hash }) => ({ hash, dueMs: expiries?.times.get(receipt) ?? currentMs }));
     for (const { hash, dueMs } of keys) this.#windows.add(dueMs, hash);
     const windows = keys.map(({ dueMs }) => dueMs);
     return {
@@ -231,7 +241,7 @@ export class KeyArchive implements MovedKeys {
   }
 
   async #lookUpArchivedKeys(receipts: readonly string[]): Promise<readonly boolean[]> {
-    const hashes = receipts.map((receipt) => this.#hashKey(receipt));
+    const hashes = receipts.map((receipt) => this.hasher.hash(receipt));
     const [values] = await Promise.all([
       this.#windows.read(this.#items, this.#options.names(), hashes),
       this.#loadRecent(),
@@ -247,9 +257,5 @@ export class KeyArchive implements MovedKeys {
     const { items } = this.#options;
     if (items !== undefined) return items;
     throw new Error('the store holds older keys as items, but does not expose "items"');
-  }
-
-  #hashKey(receipt: string): string {
-    return hashDeduplicationKey(this.#options.entityId, receipt);
   }
 }

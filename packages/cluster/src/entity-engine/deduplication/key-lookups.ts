@@ -6,44 +6,40 @@ import { ActorError } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 
 type KeyLookupResult<T> = T | false | ActorError | Promise<void>;
+/** Resolves with what the store holds for each key, or false. */
+type ReadKeys<T> = (receipts: readonly string[]) => Promise<readonly (T | false)[]>;
 
 export class KeyLookups<T> {
-  readonly #lookUpKeys: (receipts: readonly string[]) => Promise<readonly (T | false)[]>;
-  /** The lookups of the last batch. */
-  readonly #lookups = new Map<string, KeyLookupResult<T>>();
-
-  /** @param read - resolves with what the store holds for each key, or false */
-  constructor(read: (receipts: readonly string[]) => Promise<readonly (T | false)[]>) {
-    this.#lookUpKeys = read;
-  }
+  /** The lookups of the last batch, until all have been taken. */
+  #lookups: Map<string, KeyLookupResult<T>> | undefined;
 
   /**
    * Returns the result for a key, or a promise that resolves when the caller should ask again.
    * @param upcoming - returns further keys to read in the same batch
    */
-  take(receipt: string, upcoming: () => readonly string[]): KeyLookupResult<T> {
-    const known = this.#lookups.get(receipt);
-    if (known === undefined) return this.#startLookup([...new Set([receipt, ...upcoming()])]);
-    if (!(known instanceof Promise)) this.#lookups.delete(receipt);
+  take(receipt: string, upcoming: () => readonly string[], read: ReadKeys<T>): KeyLookupResult<T> {
+    const known = this.#lookups?.get(receipt);
+    if (known === undefined) return this.#startLookup([...new Set([receipt, ...upcoming()])], read);
+    if (!(known instanceof Promise)) this.invalidate([receipt]);
     return known;
   }
 
   /** Discards the cached and pending results for keys that were just written to the store. */
   invalidate(receipts: readonly string[]): void {
-    for (const receipt of receipts) this.#lookups.delete(receipt);
+    for (const receipt of receipts) this.#lookups?.delete(receipt);
+    if (this.#lookups?.size === 0) this.#lookups = undefined;
   }
 
-  #startLookup(receipts: readonly string[]): Promise<void> {
+  #startLookup(receipts: readonly string[], read: ReadKeys<T>): Promise<void> {
     const finish = (resultAt: (position: number) => KeyLookupResult<T>): void => {
       for (const [position, receipt] of receipts.entries())
-        if (this.#lookups.get(receipt) === reading) this.#lookups.set(receipt, resultAt(position));
+        if (this.#lookups?.get(receipt) === reading) this.#lookups.set(receipt, resultAt(position));
     };
-    const reading: Promise<void> = this.#lookUpKeys(receipts).then(
+    const reading: Promise<void> = read(receipts).then(
       (found) => finish((position) => found[position] ?? false),
       (cause: unknown) => finish(() => lookupError(cause)),
     );
-    this.#lookups.clear();
-    for (const receipt of receipts) this.#lookups.set(receipt, reading);
+    this.#lookups = new Map(receipts.map((receipt) => [receipt, reading]));
     return reading;
   }
 }

@@ -21,7 +21,7 @@ type Policy = Pick<KeyArchivePolicy, 'clock' | 'filterBudget'>;
 
 export class KeyWindows {
   readonly #policy: Policy;
-  readonly #filtersByDueMs = new Map<number, KeyFilter>();
+  #filtersByDueMs: Map<number, KeyFilter> | undefined;
   #knowsWindows: boolean;
   #isScanned: boolean;
   /** The name at which the scan continues. */
@@ -40,7 +40,7 @@ export class KeyWindows {
   /** Returns the expiry times of the unexpired windows, in ascending order. */
   list(): readonly number[] {
     this.#dropExpired();
-    return [...this.#filtersByDueMs.keys()].sort((a, b) => a - b);
+    return [...(this.#filtersByDueMs?.keys() ?? [])].sort((a, b) => a - b);
   }
 
   /** Registers an item. Call it before the write, which may take effect even if it fails. */
@@ -52,7 +52,7 @@ export class KeyWindows {
   mayHave(hash: string): boolean {
     this.#dropExpired();
     if (!this.#isScanned) return true;
-    for (const filter of this.#filtersByDueMs.values()) if (filter.mayHave(hash)) return true;
+    for (const filter of this.#filtersByDueMs?.values() ?? []) if (filter.mayHave(hash)) return true;
     return false;
   }
 
@@ -81,7 +81,7 @@ export class KeyWindows {
   /** Returns the memory of the filters to their budget. Call it when the activation has ended. */
   release(): void {
     this.#isReleased = true;
-    for (const filter of this.#filtersByDueMs.values()) filter.release();
+    for (const filter of this.#filtersByDueMs?.values() ?? []) filter.release();
   }
 
   async #findWindows(items: StateItems, names: ItemNames): Promise<void> {
@@ -115,6 +115,7 @@ export class KeyWindows {
   }
 
   #ensureWindow(dueMs: number): KeyFilter {
+    this.#filtersByDueMs ??= new Map();
     const filter = this.#filtersByDueMs.get(dueMs) ?? new KeyFilter(this.#policy.filterBudget);
     this.#filtersByDueMs.set(dueMs, filter);
     if (this.#isReleased) filter.release();
@@ -122,7 +123,7 @@ export class KeyWindows {
   }
 
   #dropExpired(): void {
-    if (this.#filtersByDueMs.size === 0) return;
+    if (!this.#filtersByDueMs?.size) return;
     const nowMs = this.#policy.clock.earliestMs();
     for (const [dueMs, filter] of this.#filtersByDueMs) {
       if (dueMs > nowMs) continue;

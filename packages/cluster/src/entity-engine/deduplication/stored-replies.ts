@@ -14,7 +14,7 @@ import {
   toTaggedJson,
 } from '@actor/core/internal';
 import { assert, type ItemChange, type NewMessage, type StateItems } from '@actor/core/plugin';
-import { hashDeduplicationKey } from '../persistence/key-hashes.ts';
+import type { KeyHasher } from '../persistence/key-hashes.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
 import { ItemNames, replyGeneration } from '../collections/item-names.ts';
 import type { KeyArchivePolicy } from './key-archive-policy.ts';
@@ -54,13 +54,20 @@ export interface ReplyItem {
 const replyMaxBytes = 100_000;
 const repliesPerLookupMax = 100;
 
+/** Returns a hash that doesn't depend on the order of the payload's fields. This is a stored format. */
+function hashRequest(payload: unknown): string {
+  // A string, such as the fingerprint from a gateway, has neither tags nor fields.
+  if (typeof payload === 'string') return shortHash(JSON.stringify([payload]));
+  return shortHash(toSortedJson(JSON.parse(toTaggedJson([payload]))));
+}
+
 export class StoredReplies {
   readonly #options: StoredRepliesOptions;
-  readonly #entity: ReturnType<typeof parseEntityKey>;
+  readonly #type: string;
   readonly #names: ItemNames;
-  readonly #lookups = new KeyLookups((receipts) => this.#read(receipts));
+  readonly #lookups = new KeyLookups<Uint8Array>();
   /** The replies whose write has not finished, by deduplication key. */
-  readonly #unwritten = new Map<string, Uint8Array>();
+  #unwritten: Map<string, Uint8Array> | undefined;
   readonly #windows: KeyWindows;
   /** The last ask for which `find` found no stored reply. Its handler runs next. */
   #newAsk: { readonly receipt: string; readonly hash: string; readonly request: string } | undefined;
@@ -69,21 +76,30 @@ export class StoredReplies {
   constructor(options: StoredRepliesOptions) {
     this.#options = options;
     this.#names = new ItemNames(options.entityKey, replyGeneration);
-    this.#entity = parseEntityKey(options.entityKey);
+    this.#type = parseEntityKey(options.entityKey).type;
     this.#windows = new KeyWindows(options.policy);
   }
 
   /** @throws if the payload is not plain data, or the stored reply can't be decoded. */
-  find(receipt: string, payload: unknown, upcoming: (max: number) => readonly string[]): ReplyLookup {
-    const hash = hashDeduplicationKey(this.#entity.id, receipt);
+  find(
+    receipt: string,
+    payload: unknown,
+    upcoming: (max: number) => readonly string[],
+    hasher: KeyHasher,
+  ): ReplyLookup {
+    const hash = hasher.hash(receipt);
     const found =
-      this.#unwritten.get(receipt) ??
+      this.#unwritten?.get(receipt) ??
       (receipt !== this.#newAsk?.receipt &&
         this.#windows.mayHave(hash) &&
-        this.#lookups.take(receipt, () => upcoming(repliesPerLookupMax - 1)));
+        this.#lookups.take(
+          receipt,
+          () => upcoming(repliesPerLookupMax - 1),
+          (receipts) => this.#read(receipts, hasher),
+        ));
     if (found instanceof Promise) return found;
     if (found instanceof ActorError) throw found;
-    const request = shortHash(toSortedJson(JSON.parse(toTaggedJson([payload]))));
+    const request = hashRequest(payload);
     if (found === false) return void (this.#newAsk = { receipt, hash, request });
     const record = this.#options.payloads.decodeEvent(found) as ReplyItem;
     if (record.request !== request) return 'other-payload';
@@ -110,7 +126,7 @@ export class StoredReplies {
       refusal: error.refusal,
       outcome: error.outcome,
     };
-    const { type } = this.#entity;
+    const type = this.#type;
     const record: ReplyItem = refusal === undefined ? { type, request, value } : { type, request, refusal };
     const bytes = this.#options.payloads.encodePayload(record);
     const limitBytes = Math.min(replyMaxBytes, freeBytes);
@@ -121,12 +137,13 @@ export class StoredReplies {
 
   /** Makes a reply visible to duplicates of its ask while its write is pending. */
   accept({ receipt, bytes }: EncodedReply): void {
-    this.#unwritten.set(receipt, bytes);
+    (this.#unwritten ??= new Map()).set(receipt, bytes);
   }
 
-  /** Drops an accepted reply whose transaction was rolled back, so that its ask is new again. */
+  /** Drops an accepted reply from memory. If it was not stored, its ask is new again. */
   withdraw(receipt: string): void {
-    this.#unwritten.delete(receipt);
+    this.#unwritten?.delete(receipt);
+    if (this.#unwritten?.size === 0) this.#unwritten = undefined;
   }
 
   /** Returns what a write must contain to store these replies, and the function to call when it has succeeded. */
@@ -152,7 +169,7 @@ export class StoredReplies {
         const receipts = replies.map(({ receipt }) => receipt);
         this.#lookups.invalidate(receipts);
         if (this.#newAsk !== undefined && receipts.includes(this.#newAsk.receipt)) this.#newAsk = undefined;
-        for (const receipt of receipts) this.#unwritten.delete(receipt);
+        for (const receipt of receipts) this.withdraw(receipt);
       },
     };
   }
@@ -161,8 +178,8 @@ export class StoredReplies {
     this.#windows.release();
   }
 
-  #read(receipts: readonly string[]): Promise<readonly (Uint8Array | false)[]> {
-    const hashes = receipts.map((receipt) => hashDeduplicationKey(this.#entity.id, receipt));
+  #read(receipts: readonly string[], hasher: KeyHasher): Promise<readonly (Uint8Array | false)[]> {
+    const hashes = receipts.map((receipt) => hasher.hash(receipt));
     return this.#windows.read(this.#options.items, this.#names, hashes);
   }
 }

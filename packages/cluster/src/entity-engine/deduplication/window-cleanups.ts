@@ -8,6 +8,7 @@ import type { ItemNames } from '../collections/item-names.ts';
 
 /** The number of scheduled cleanups to remember. One that is forgotten may be scheduled again, which is harmless. */
 const rememberedCleanupsMax = 8;
+const nothingToSchedule = { send: [], onStored(): void {} } as const;
 
 export class WindowCleanups {
   /** The expiry times of the windows whose messages are stored. */
@@ -19,6 +20,7 @@ export class WindowCleanups {
     names: ItemNames,
     runtime: Runtime,
   ): { readonly send: readonly NewMessage[]; readonly onStored: () => void } {
+    if (windows.every((dueMs) => this.#scheduled.includes(dueMs))) return nothingToSchedule;
     const added = [...new Set(windows)].filter((dueMs) => !this.#scheduled.includes(dueMs));
     return {
       send: added.map((dueMs) => cleanupMessage(names.keyWindowRange(dueMs), runtime, dueMs)),

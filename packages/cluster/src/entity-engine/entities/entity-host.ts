@@ -243,12 +243,13 @@ export class EntityHost implements LocalEntities, ActivationHost {
     const handler = requests.get(envelope.method.name);
     if (handler?.({ id, shard: this.#shards.acquire(shard, epoch) }, envelope) === true) return;
     const nowMs = runtime.monotonicMs();
+    // A reliable ask needs its reply, which the entity finds even after a deletion.
+    const { method, reply } = envelope;
     const receipt =
-      deletions && (receiptOf(envelope.method, envelope.reply) ?? plainAskReceiptOf(envelope.reply));
+      deletions && !isReliableAsk(reply) && (receiptOf(method, reply) ?? plainAskReceiptOf(reply));
     // Don't deduplicate the message that checks an entity's `deleteAt` deadline. It is sent repeatedly with
     // the same key until the entity is deleted or renewed.
-    // A reliable ask needs its reply, which the entity finds even after a deletion.
-    if (receipt !== undefined && !isExpiryCheck(envelope) && !isReliableAsk(envelope.reply)) {
+    if (receipt && !isExpiryCheck(envelope)) {
       const entity = { id, shard: this.#shards.acquire(shard, epoch) };
       if (deletions?.deduplicate(entity, envelope, receipt) === true) return recordArrival(envelope, nowMs);
     }

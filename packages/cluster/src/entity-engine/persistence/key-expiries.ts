@@ -16,20 +16,21 @@ export interface KeyExpiryPolicy {
 
 /** Limits the entries of keys that no write removes, such as those of failed handlers. */
 const trackedKeysMax = 10_000;
+const noTimes: ReadonlyMap<string, number> = new Map();
 
 export class KeyExpiries {
   readonly #policy: KeyExpiryPolicy;
   /** The lifetimes of the keys that no write has stored yet. */
   readonly #lifetimesMs = new Map<string, number>();
-  readonly #times: Map<string, number>;
+  #times: Map<string, number> | undefined;
 
   constructor(policy: KeyExpiryPolicy, stored?: ExpiryTimes) {
     this.#policy = policy;
-    this.#times = new Map(stored);
+    this.#times = stored && new Map(stored);
   }
 
   get times(): ExpiryTimes {
-    return this.#times;
+    return this.#times ?? noTimes;
   }
 
   /**
@@ -59,22 +60,23 @@ export class KeyExpiries {
     const lifetimeMs = this.#lifetimesMs.get(receipt);
     if (lifetimeMs === undefined) return;
     this.#lifetimesMs.delete(receipt);
+    this.#times ??= new Map();
     setEvictingOldest(this.#times, receipt, this.#policy.currentWindowMs(lifetimeMs));
   }
 
   /** Starts the lifetimes of the keys of a write. Returns those that have expired, and forgets them. */
   takeExpired(receipts: readonly string[]): readonly string[] {
     for (const receipt of receipts) this.startLifetime(receipt);
-    if (this.#times.size === 0) return [];
+    if (this.times.size === 0) return [];
     const nowMs = this.#policy.clock.earliestMs();
-    const expired = receipts.filter((receipt) => (this.#times.get(receipt) ?? Infinity) <= nowMs);
+    const expired = receipts.filter((receipt) => (this.times.get(receipt) ?? Infinity) <= nowMs);
     for (const receipt of expired) this.forget(receipt);
     return expired;
   }
 
   forget(receipt: string): void {
     this.#lifetimesMs.delete(receipt);
-    this.#times.delete(receipt);
+    this.#times?.delete(receipt);
   }
 }
 

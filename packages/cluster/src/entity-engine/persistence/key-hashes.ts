@@ -16,3 +16,20 @@ export function hashDeduplicationKey(id: string, receipt: string): string {
   if (receipt.startsWith(hashedKeyPrefix)) return receipt.slice(hashedKeyPrefix.length);
   return shortHash(`${id}\n${receipt}`);
 }
+
+/** Hashes the keys of one entity. The checks before a handler all need the same hash, so it retains the last one. */
+export class KeyHasher {
+  readonly #id: string;
+  #receipt: string | undefined;
+  #hash = '';
+
+  constructor(id: string) {
+    this.#id = id;
+  }
+
+  hash(receipt: string): string {
+    if (receipt !== this.#receipt) this.#hash = hashDeduplicationKey(this.#id, receipt);
+    this.#receipt = receipt;
+    return this.#hash;
+  }
+}

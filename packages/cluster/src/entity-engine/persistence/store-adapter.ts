@@ -135,7 +135,7 @@ export class StoreAdapter implements StateStore {
   }
 
   get isHeldInMemory(): boolean {
-    return this.sizeUsage() !== undefined && !this.replications.some(({ isOnDisk }) => isOnDisk);
+    return this.sizeUsage() !== undefined && !this.backends.some(({ replication }) => replication?.isOnDisk);
   }
 
   /** Returns how much of its `totalMaxBytes` the store uses, or undefined if it has no such limit. */

@@ -138,7 +138,8 @@ export class EntityTransactions implements TransactionStore {
   }
 
   findReply(receipt: string, payload: unknown, upcoming: (max: number) => readonly string[]): ReplyLookup {
-    const found = this.#target.ensureChanges().replies.find(receipt, payload, upcoming);
+    const { replies, movedKeys } = this.#target.ensureChanges();
+    const found = replies.find(receipt, payload, upcoming, movedKeys.hasher);
     if (found === undefined) this.#newAskReceipt = receipt;
     return found;
   }

@@ -168,10 +168,14 @@ export class GroupWrite implements PendingWrite {
 }
 
 function withReplies(commit: Commit, added: ReturnType<StoredReplies['planWrite']>): Commit {
-  const { send = [], consume = [], items = [] } = commit.changes ?? {};
+  const { changes } = commit;
   return {
     ...commit,
-    changes: { send: [...send, ...added.send], consume, items: [...items, ...added.items] },
+    changes: {
+      send: changes?.send.concat(added.send) ?? added.send,
+      consume: changes?.consume ?? [],
+      items: changes?.items.concat(added.items) ?? added.items,
+    },
     onStored: () => {
       commit.onStored();
       added.onStored();
