@@ -1,6 +1,10 @@
 // Fixes what the common operations cost on three simulated nodes with Raft. CPU time follows these counts, so a change
 // that raises one needs a reason, and a change that lowers one lowers its budget.
 
+import crypto from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
+import { scheduler } from 'node:timers/promises';
+import { promiseHooks } from 'node:v8';
 import { ClusterManager, replicatedState } from '@actor/cluster';
 import { ask, protocol, reliable, silentLogger, type StateStoreFactory, withHeaders } from '@actor/core';
 import type { RowOptions } from '@actor/core/plugin';
@@ -8,7 +12,7 @@ import { Simulation } from '@actor/core/testkit';
 import { MemoryStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { workflow, workflows } from '@actor/workflow';
-import { beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { app } from '../../../examples/tickets/src/app.ts';
 
 const nothing = {
@@ -24,6 +28,9 @@ const nothing = {
   logBytes: 0,
 };
 let cost = { ...nothing };
+
+const noWork = { hashes: 0, timers: 0, promises: 0 };
+let work = { ...noWork };
 
 /** Calls `observe` before each call of a method. */
 function spy<T extends object>(
@@ -78,6 +85,8 @@ const fabric = memoryFabric();
 const ports = [7_001, 7_002, 7_003] as const;
 
 function createNode(port: number) {
+  const runtime = simulation.runtime(`node-${port}`);
+  spy(runtime, 'after', () => (work.timers += 1));
   const cluster = new ClusterManager({
     clusterName: 'budgets',
     nodeName: `node-${port}`,
@@ -85,7 +94,7 @@ function createNode(port: number) {
     joinAddresses: ports.map((one) => `127.0.0.1:${one}`),
     transport: memory({ fabric }),
     consensus: raft({ storage: () => new CountingLog(), bootstrapExpect: ports.length }),
-    runtime: simulation.runtime(`node-${port}`),
+    runtime,
     logger: silentLogger,
   });
   const storage = { store: countingStore(), stateLoss: 'accepted' } as const;
@@ -95,6 +104,19 @@ function createNode(port: number) {
 const nodes = [createNode(ports[0]), ...ports.slice(1).map(createNode)] as const;
 const [{ shows, wallets, purchases, jobs }] = nodes;
 
+beforeAll(() => {
+  const { hash, createHash } = crypto;
+  for (const name of ['hash', 'createHash'] as const) spy(crypto, name, () => (work.hashes += 1));
+  syncBuiltinESMExports();
+  // The simulation itself takes two promises for each step.
+  spy(scheduler, 'yield', () => (work.promises -= 2));
+  return () => {
+    Reflect.deleteProperty(scheduler, 'yield');
+    Object.assign(crypto, { hash, createHash });
+    syncBuiltinESMExports();
+  };
+});
+
 beforeAll(async () => {
   await simulation.settle(Promise.all(nodes.map(({ cluster }) => cluster.start())));
   await simulation.advance(5_000);
@@ -103,9 +125,9 @@ beforeAll(async () => {
 
 const subject = 'ada';
 
-const budgets: Record<string, typeof nothing & { operate: (nth: number) => Promise<unknown> }> = {
+const budgets = {
   "the tutorial's hold and purchase": {
-    async operate(nth) {
+    operate: async (nth) => {
       const holdId = await withHeaders(shows.get('gala'), { subject }).ask.hold([nth]);
       expect(await purchases.get(`order-${nth}`).run({ showId: 'gala', holdId }, { subject })).toBe('sold');
     },
@@ -147,7 +169,15 @@ const budgets: Record<string, typeof nothing & { operate: (nth: number) => Promi
     reminderChanges: 0,
     logBytes: 1_650,
   },
-};
+  'a keyed ask to an active entity': {
+    operate: (nth) => reliable(wallets.get('bob')).ask.topUp(1, { key: `key-${nth}` }),
+    writes: 1,
+    reads: 0,
+    indexEntries: 0,
+    reminderChanges: 0,
+    logBytes: 880,
+  },
+} satisfies Record<string, typeof nothing & { operate: (nth: number) => Promise<unknown> }>;
 
 test.each(Object.entries(budgets))(
   '%s costs what its budget says',
@@ -155,7 +185,7 @@ test.each(Object.entries(budgets))(
     // The first operation also loads the entities that stay, and starts what they use.
     for (const nth of [1, 2]) {
       cost = { ...nothing };
-      await simulation.settle(operate(nth));
+      await simulation.settle<unknown>(operate(nth));
       await simulation.advance(200);
     }
     expect(cost).toMatchObject(counts);
@@ -163,3 +193,26 @@ test.each(Object.entries(budgets))(
     expect(cost.logBytes).toBeGreaterThan(0.9 * logBytes);
   },
 );
+
+test.each([
+  ["the tutorial's hold and purchase", { hashes: 20, timers: 17, promises: 930 }],
+  ['a keyed ask to a new entity', { hashes: 5, timers: 5, promises: 232 }],
+  ['a keyed ask to an active entity', { hashes: 3, timers: 2, promises: 91 }],
+] as const)('%s takes %o', async (name, { hashes, timers, promises }) => {
+  const stopCounting = promiseHooks.onInit(() => (work.promises += 1));
+  onTestFinished(() => void stopCounting());
+  // Periodic work can coincide with an operation, so the lowest of several counts is the operation's own.
+  const runs: (typeof work)[] = [];
+  for (let nth = 3; nth < 9; nth += 1) {
+    work = { ...noWork };
+    await simulation.settle<unknown>(budgets[name].operate(nth));
+    await simulation.advance(0.1);
+    runs.push({ ...work });
+    await simulation.advance(20);
+  }
+  const lowest = (count: keyof typeof work): number => Math.min(...runs.map((run) => run[count]));
+  expect({ hashes: lowest('hashes'), timers: lowest('timers') }).toEqual({ hashes, timers });
+  // The number of promises depends slightly on the version of Node.js.
+  expect(lowest('promises')).toBeLessThanOrEqual(promises);
+  expect(lowest('promises')).toBeGreaterThan(0.9 * promises);
+});
