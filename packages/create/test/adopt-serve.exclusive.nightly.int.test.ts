@@ -75,10 +75,14 @@ function adoptServe(project: string, variant: string): void {
 
   if (variant === 'postgres') replace('src/database.ts', /^.+?function createTables/s);
 
-  copy('src/app.ts');
+  for (const name of ['app', 'order', 'payments']) copy(`src/${name}.ts`);
   replace('src/cart.test.ts', /createApp/, 'app');
   replace('src/cart.test.ts', /return testCluster\(.+/);
-  replace('src/order.test.ts', /(?<=\{\s+)entities(?=,| \})/g, 'entities, edition: 2027');
+  replace(
+    'src/order.test.ts',
+    /(?<=\{\s+)entities(?=,| \})/g,
+    'entities, args: () => ({ payments }), edition: 2027',
+  );
 
   rmSync(join(project, 'ops.js'));
   replace('Dockerfile', /^.*ops\.js.*\n/m, '');

@@ -1,12 +1,17 @@
 // Runs the rehearsal script of generated projects, as the manual says.
 
 import { spawnSync } from 'node:child_process';
-import { expect, test } from 'vitest';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
 import { GeneratedApps } from '../generated-apps.int.ts';
 import { linkWorkspace } from '../installs.int.ts';
-import { writeExport } from './exports.int.ts';
+import { createdAt, writeExport } from './exports.int.ts';
 
-const apps = new GeneratedApps({ plain: [], postgres: ['postgres', 'workflow'] }, linkWorkspace);
+const apps = new GeneratedApps(
+  { plain: [], workflow: ['workflow'], postgres: ['postgres', 'workflow'] },
+  linkWorkspace,
+);
 
 const rehearse = (name: string, ...args: readonly string[]) =>
   spawnSync('npx', ['--offline', 'tsx', 'src/rehearse.ts', ...args], {
@@ -23,14 +28,40 @@ const exportProducts = (value: object): string =>
     })),
   );
 
-test.each(['plain', 'postgres'])('the project "%s" compiles, and passes on its own data', (name) => {
-  expect(apps.runScript(name, 'build')).toBe('');
-  expect(rehearse(name, exportProducts({ cents: 5, soldCount: 1 }))).toMatchObject({
-    status: 0,
-    stdout: expect.stringContaining('Tried 30 entities'),
-    stderr: expect.stringContaining('Reading'),
-  });
-});
+test.each(['plain', 'workflow', 'postgres'])(
+  'the project "%s" compiles, and passes on its own data',
+  (name) => {
+    expect(apps.runScript(name, 'build')).toBe('');
+    expect(rehearse(name, exportProducts({ cents: 5, soldCount: 1 }))).toMatchObject({
+      status: 0,
+      stdout: expect.stringContaining('Tried 30 entities'),
+      stderr: expect.stringContaining('Reading'),
+    });
+  },
+);
+
+test.each(['workflow', 'postgres'])(
+  'an order of the project "%s" pays through the fake that the script passes',
+  (name) => {
+    const path = join(apps.folderOf(name), 'src/rehearse.ts');
+    const script = readFileSync(path, 'utf8');
+    onTestFinished(() => writeFileSync(path, script));
+    const fake = `const payments = { charge: async (cents) => (console.log('The fake got', cents), 'declined'), find() {} };`;
+    writeFileSync(path, script.replace("import { payments } from './payments.ts';", fake));
+    const file = writeExport([
+      { record: 'entity', type: 'product', id: 'tea', state: { value: { cents: 5, soldCount: 1 } } },
+      {
+        ...{ record: 'message', type: 'cart', id: 'ada', sender: 'cart/ada', sentMs: Date.parse(createdAt) },
+        ...{ messageId: 'm1', receiver: 'order/ada-1' },
+        value: { name: 'run', payload: { orderId: 'ada-1', cents: 500, cartId: 'ada' } },
+      },
+    ]);
+    expect(rehearse(name, file)).toMatchObject({
+      status: 0,
+      stdout: expect.stringContaining('The fake got 500'),
+    });
+  },
+);
 
 test('a problem gives the exit code 1, and a pipe gets every id', () => {
   expect(rehearse('plain', exportProducts({ cents: 5 }))).toMatchObject({

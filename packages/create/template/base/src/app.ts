@@ -3,24 +3,32 @@
 import { defineApp } from '@actor/cluster';
 // #if workflow
 import { workflows } from '@actor/workflow';
-import { order } from './order.ts';
+import { order, type OrderArgs } from './order.ts';
 // #end
 import { product } from './product.ts';
 // #if postgres
 import { cart, type CartArgs } from './cart.ts';
 
 // The edition selects the defaults, such as a handler's timeout and how long idempotency keys are remembered.
+// #if workflow
+export const app = defineApp({ edition: 2027 }, (cluster, deps: CartArgs & OrderArgs) => ({
+// #else
 export const app = defineApp({ edition: 2027 }, (cluster, deps: CartArgs) => ({
+// #end
   carts: cluster.entities(cart, { args: () => deps }),
 // #else
 import { cart } from './cart.ts';
 
 // The edition selects the defaults, such as a handler's timeout and how long idempotency keys are remembered.
+// #if workflow
+export const app = defineApp({ edition: 2027 }, (cluster, deps: OrderArgs) => ({
+// #else
 export const app = defineApp({ edition: 2027 }, (cluster) => ({
+// #end
   carts: cluster.entities(cart),
 // #end
   products: cluster.entities(product),
-  orders: workflows(cluster, order), // #if workflow
+  orders: workflows(cluster, order, { args: () => deps }), // #if workflow
 }));
 
 export type App = ReturnType<typeof app>;

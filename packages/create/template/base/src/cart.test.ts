@@ -17,7 +17,11 @@ const tea = { product: 'tea' };
 
 // #if postgres
 function testShop(body: (shop: TestCluster<App>) => Promise<void>, db = fakePostgres()) {
+  // #if workflow
+  return testCluster({ host: (cluster) => app(cluster, db.state, { db, payments }) }, body);
+  // #else
   return testCluster({ host: (cluster) => app(cluster, db.state, { db }) }, body);
+  // #end
 }
 
 test('adding an item inserts a row into the addition table', async () => {
@@ -28,7 +32,11 @@ test('adding an item inserts a row into the addition table', async () => {
 });
 // #else
 function testShop(body: (shop: TestCluster<App>) => Promise<void>) {
+  // #if workflow
+  return testCluster({ host: (cluster, store) => app(cluster, store, { payments }) }, body);
+  // #else
   return testCluster({ host: app }, body);
+  // #end
 }
 // #end
 

@@ -7,11 +7,13 @@ import { getRequestListener } from '@hono/node-server';
 import { app } from './app.ts';
 import { createGateway } from './gateway.ts';
 import { pages } from './pages.ts'; // #if web
+import { payments } from './payments.ts'; // #if workflow
 import { routes } from './routes.ts';
 
 await serve(app, {
   name: '__name__', // the stored data belongs to this name, so don't change it
   backend: raftBackend(),
+  deps: { payments }, // #if workflow
   gateway: createGateway,
   // #if web
   routes: (handles) => getRequestListener(routes(handles).route('/', pages).onError(errorResponse).fetch),

@@ -1,6 +1,11 @@
 // Tries this code on an export before a deploy. Handlers and steps really run, so pass only fakes.
 import { fakePostgres, rehearseCommand } from '@actor/testkit';
 import { app } from './app.ts';
+import { payments } from './payments.ts'; // #if workflow
 
 const db = fakePostgres();
+// #if workflow
+await rehearseCommand({ host: (cluster) => app(cluster, db.state, { db, payments }) });
+// #else
 await rehearseCommand({ host: (cluster) => app(cluster, db.state, { db }) });
+// #end

@@ -2,14 +2,18 @@
 // To resume, the function is replayed with the stored results. So put I/O, time and randomness inside steps.
 
 import { FinalError, workflow } from '@actor/workflow';
-import { payments } from './payments.ts';
+import type { PaymentProvider } from './payments.ts';
 import { Cart, Order } from './protocol.ts';
 
 const shipWithinMs = 3 * 24 * 60 * 60_000;
 
+export interface OrderArgs {
+  payments: PaymentProvider;
+}
+
 export const order = workflow(
   Order,
-  async (run, { orderId, cents, cartId, card }) => {
+  async (run, { orderId, cents, cartId, card }, { payments }: OrderArgs) => {
     // The checkout has already taken the items. This step gives them back if the order is cancelled.
     await run.step('open', () => {}, {
       undo: (_, { entities }) => entities(Cart).get(cartId).ask.closeOrder({ orderId, isShipped: false }),

@@ -1,7 +1,7 @@
 // A fake payment provider. Like a real one, it deduplicates requests by idempotency key.
 // Unlike a real one, it keeps its records in the memory of one process.
 // It declines the card "declined", and is down while the file `payments.down` exists.
-// Tests and rehearse.ts call it too, so keep this fake for them when you add a real provider.
+// Pass your real provider in main.ts. The tests and rehearse.ts pass this fake.
 
 import { existsSync } from 'node:fs';
 
@@ -9,6 +9,8 @@ export interface Charge {
   readonly id: string;
   readonly cents: number;
 }
+
+export type PaymentProvider = Pick<typeof payments, 'charge' | 'find' | 'refund'>;
 
 const charges = new Map<string, Charge>();
 const refunds = new Set<string>();
