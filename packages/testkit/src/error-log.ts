@@ -26,32 +26,34 @@ export class ErrorLog {
   }
 
   /** Returns a logger for one process. It ignores what the process logs once `isRunning` returns false. */
-  logger(isRunning: () => boolean, bindings: object = {}): Logger {
-    const logger: Logger = {
-      ...silentLogger,
-      // A node moves the repeated failures of a handler to this level.
-      debug: (fields: object | string, message?: string) => {
-        if (typeof fields === 'object' && 'suppressedLevel' in fields)
-          logger[fields.suppressedLevel === 'error' ? 'error' : 'warn'](fields, message);
-      },
-      warn: (fields: object | string, message?: string) => {
-        if (!isRunning() || typeof fields === 'string' || !('err' in fields)) return;
-        const line = formatLine(bindings, fields, message);
-        if (!isActorError(fields.err)) this.addError(line);
-        else this.addWarning(line);
-      },
-      error: (fields: object | string, message?: string) => {
-        if (isRunning()) this.addError(formatLine(bindings, fields, message));
-      },
-      child: (more) => this.logger(isRunning, { ...bindings, ...more }),
-    };
-    return logger;
+  logger(isRunning: () => boolean): Logger {
+    return failureLogger((level, { entities, entity, err }, message) => {
+      if (!isRunning()) return;
+      const subject = [entities, entity].filter((part) => typeof part === 'string').join('/');
+      const line = [subject, message, err === undefined ? '' : messageOf(err)].filter(Boolean).join(': ');
+      if (level === 'warn' && isActorError(err)) this.addWarning(line);
+      else this.addError(line);
+    });
   }
 }
 
-function formatLine(bindings: object, fields: object | string, message = ''): string {
-  if (typeof fields === 'string') return formatLine(bindings, {}, fields);
-  const { entities, entity, err }: Record<string, unknown> = { ...bindings, ...fields };
-  const subject = [entities, entity].filter((part) => typeof part === 'string').join('/');
-  return [subject, message, err === undefined ? '' : messageOf(err)].filter(Boolean).join(': ');
+/** Returns a logger that reports every error, and every warning that has an `err`. */
+export function failureLogger(
+  onFailure: (level: 'warn' | 'error', fields: Readonly<Record<string, unknown>>, message: string) => void,
+  bindings: object = {},
+): Logger {
+  const log = (level: string, fields: object | string, message = ''): void => {
+    if (typeof fields !== 'object' || fields === null) return log(level, {}, fields);
+    // A node logs the repeated failures of a handler at the debug level, and states their own level.
+    const ownLevel = 'suppressedLevel' in fields ? fields.suppressedLevel : level;
+    if (ownLevel === 'error' || (ownLevel === 'warn' && 'err' in fields))
+      onFailure(ownLevel, { ...bindings, ...fields }, message);
+  };
+  return {
+    ...silentLogger,
+    debug: log.bind(undefined, 'debug'),
+    warn: log.bind(undefined, 'warn'),
+    error: log.bind(undefined, 'error'),
+    child: (more) => failureLogger(onFailure, { ...bindings, ...more }),
+  };
 }

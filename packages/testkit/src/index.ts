@@ -34,7 +34,7 @@ export { checkSettles } from './guarantees/settles.ts';
 export { checkSuspicion } from './guarantees/suspicion.ts';
 export { type PromiseName, promiseNames, type Violation } from './guarantees/violation.ts';
 export { rehearseCommand } from './rehearsal/command.ts';
-export type { RehearsalProblem, RehearsalReport } from './rehearsal/findings.ts';
+export type { RehearsalCause, RehearsalReport } from './rehearsal/findings.ts';
 export { type RehearsalOptions, rehearse } from './rehearsal/rehearse.ts';
 export { describeFailure } from './replay.ts';
 export { type CalmCluster, simulate, type SimulateOptions } from './simulate.ts';

@@ -233,18 +233,9 @@ class ClusterTestRun {
   #sleeps = { totalMs: 0, untilMs: 0 };
   #outcome: { readonly error: unknown } | 'passed' | undefined;
 
-  constructor(options: AnyOptions) {
-    const {
-      host,
-      gateway,
-      config,
-      standalone,
-      nodes = standalone ? 1 : 3,
-      seed,
-      seeds,
-      timeoutMs,
-      expectedErrors,
-    } = testClusterOptions.read(options);
+  constructor(settings: ReturnType<typeof testClusterOptions.read>) {
+    const { host, gateway, config, standalone, seed, seeds, timeoutMs, expectedErrors } = settings;
+    const { nodes = standalone ? 1 : 3 } = settings;
     if (standalone && nodes > 1)
       throw optionsError([{ path: 'nodes', message: 'must be 1 with standalone', value: nodes }]);
     this.#simulation = new Simulation({ seed });

@@ -32,7 +32,7 @@ test(
     expect(tried).toEqual({ entities: 10_000, runs: 500, messages: 0 });
     expect(causes).toMatchObject([
       { kind: 'unreadable', type: 'customer', version: 1, code: 'TypeError', ids: ['c77'] },
-      { kind: 'stuck', type: 'order', at: 'label', code: 'WORKFLOW_CHANGED' },
+      { kind: 'stuck', type: 'order', steps: ['label'], code: 'WORKFLOW_CHANGED' },
     ]);
     expect(new Set(causes[1]?.ids)).toEqual(new Set(Array.from({ length: 100 }, (_, at) => `o${at * 100}`)));
   },
@@ -78,9 +78,7 @@ test.skipIf(!hasPostgres)(
     const db = fakePostgres();
     expect(await rehearse({ host: (node) => shop('fixed')(node, db.state), file })).toMatchObject({
       tried: { entities: count, runs: count / 20 },
-      notTried: [
-        `the later steps of the runs of order that are still waiting: ${(count / 100).toLocaleString('en-US')}`,
-      ],
+      notTried: [],
     });
   },
 );

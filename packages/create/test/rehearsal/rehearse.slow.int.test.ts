@@ -131,7 +131,7 @@ test("the application's logged errors are problems, whatever their fields, and i
   const onStart = ({ log, entityId }: { log: Logger; entityId: string }): void => {
     if (entityId === 'ada') log.warn('low balance');
     if (entityId === 'bob') log.error('no account');
-    if (entityId === 'eve') log.error({ method: 2 }, 'no payment');
+    if (entityId === 'eve') log.error({ method: 2, step: 'checkout' }, 'no payment');
   };
   const file = writeExport([entity('ada'), entity('bob'), entity('eve')]);
   const { causes } = await failureOf(rehearse({ host: wallets({ onStart }), file }));
@@ -163,15 +163,13 @@ test('a type for certain nodes is tried only with their metadata, and fails with
   await expect(rehearse(options)).rejects.toThrow('wallet');
 });
 
-test('a rollback reports the states of each newer version, unless they are ignored', async () => {
+test('a rollback reports the states of each newer version', async () => {
   const file = writeExport([entity('ada'), entity('bob', 2), entity('eve', 3)]);
   const { causes } = await failureOf(rehearse({ host, file }));
   expect(causes).toMatchObject([
     { version: 2, ids: ['bob'] },
     { version: 3, ids: ['eve'] },
   ]);
-  const { notTried } = await rehearse({ host, file, ignore: ({ version = 1 }) => version > 1 });
-  expect(notTried).toEqual(['problems that the option "ignore" accepts: 2']);
 });
 
 test('a type that the new code drops is a problem, and the gaps of the export are listed', async () => {
@@ -181,9 +179,10 @@ test('a type that the new code drops is a problem, and the gaps of the export ar
     { unhosted: ['relic'], consistent: false, type: 'cart' },
     { warnings: ['A store was skipped.'] },
   );
-  const { tried, causes, notTried } = await failureOf(rehearse({ host, file }));
-  expect(tried.entities).toBe(0);
-  expect(causes).toMatchObject([{ kind: 'unhosted', type: 'cart', ids: ['ada'] }]);
+  const { causes, notTried } = await failureOf(rehearse({ host, file }));
+  expect(causes).toMatchObject([
+    { kind: 'unreadable', type: 'cart', message: expect.stringContaining('does not host'), ids: ['ada'] },
+  ]);
   expect(notTried.join()).toMatch(/store was skipped.*but cart\/\*.*one moment.*relic/);
 });
 
@@ -191,7 +190,7 @@ test('failed messages are grouped by name and code, whatever their errors say', 
   const failing = Array.from({ length: 150 }, (_, at) => sent(`wallet/w${at}`, -1 - at));
   const others = [sent('wallet/bob', 0), sent('wallet/eve', 1, 'removed'), sent('gone/x', 1)];
   const file = writeExport([entity('ada'), ...failing, ...others]);
-  const { causes } = await failureOf(rehearse({ host, file, skipMs: 10_800_000 }));
+  const { causes } = await failureOf(rehearse({ host, file, skipMs: 0 }));
   expect(causes.map(({ kind, type, at, ids }) => `${kind} ${type} ${at} ${ids.length}`).sort()).toEqual([
     'dead-letter wallet credit 1',
     'dead-letter wallet credit 150',
@@ -208,9 +207,23 @@ test('reminders fire until skipMs, even beside one that recurs every minute', as
     await app.remind('joe', 'renamed', { afterMs: 29 * dayMs }, message('credit', 7));
   });
   writeFileSync(file, readFileSync(file, 'utf8').replace(/("joe".*)"credit"/, '$1"removed"'));
-  const { causes, notTried } = await failureOf(rehearse({ host, file }));
+  const { causes } = await failureOf(rehearse({ host, file }));
   expect(causes.flatMap(({ ids }) => ids).sort()).toEqual(['bob', 'joe']);
-  expect(notTried).toEqual(['the reminders after skipMs of entities of wallet: 1']);
+});
+
+test('a late reminder whose payload the new code rejects is reported', async () => {
+  const file = await exportAfter(host, ({ app }) =>
+    app.remind('ada', 'soon', { afterMs: 29 * dayMs }, message('credit', 1)),
+  );
+  const validate = () => ({ issues: [{ message: 'is not a price' }] });
+  const Strict = protocol('wallet', {
+    credit: tell({ '~standard': { version: 1, vendor: 'test', validate } }),
+  });
+  const app = defineApp({ edition: 2027 }, (cluster) =>
+    cluster.entities(durable(Strict, { on: { credit() {} } })),
+  );
+  const { causes } = await failureOf(rehearse({ host: app, file }));
+  expect(causes).toMatchObject([{ ids: ['ada'], message: expect.stringContaining('is not a price') }]);
 });
 
 test('items are migrated if their collection is passed, and listed as left out otherwise', async () => {
@@ -242,8 +255,10 @@ test('a run that gets stuck later is reported, unlike one that was stuck before 
   );
   const { tried, causes, notTried } = await failureOf(rehearse({ host: build(() => fail('later')), file }));
   expect(tried.runs).toBe(2);
-  expect(causes).toMatchObject([{ kind: 'stuck', type: 'job', at: 'send', code: 'RangeError', ids: ['j1'] }]);
-  expect(notTried.join()).toMatch(/already stuck: 1,.*still waiting: 1$/);
+  expect(causes).toMatchObject([
+    { kind: 'stuck', type: 'job', steps: ['send'], code: 'RangeError', ids: ['j1'] },
+  ]);
+  expect(notTried).toEqual(['runs of job that were already stuck: 1']);
 });
 
 test('a step that fails shortly before the end is reported, although it has attempts left', async () => {
@@ -257,10 +272,10 @@ test('a step that fails shortly before the end is reported, although it has atte
     ({ app }) => app.get('j').start(1),
   );
   const { causes } = await failureOf(rehearse({ host: build(() => fail('later')), file }));
-  expect(causes).toMatchObject([{ kind: 'error', at: 'send', ids: ['j'] }]);
+  expect(causes).toMatchObject([{ kind: 'error', steps: ['send'], ids: ['j'] }]);
 });
 
-test('runs that a final error or a jump past their deadline cancels are listed as left out', async () => {
+test('runs that a final error or a jump past their deadline cancels are no problem', async () => {
   const app = jobs(
     async (run, days) => {
       await run.sleep('wait', days * dayMs);
@@ -271,10 +286,20 @@ test('runs that a final error or a jump past their deadline cancels are listed a
   const file = await exportAfter(app, (cluster) =>
     Promise.all([0, 1, 2, 9].map((days) => cluster.app.get(`j${days}`).start(days))),
   );
-  expect((await rehearse({ host: app, file })).notTried).toEqual([
-    'the later steps of the runs of job that were cancelled (declined): 2',
-    'the later steps of the runs of job that were cancelled (WORKFLOW_DEADLINE): 1',
-  ]);
+  expect(await rehearse({ host: app, file })).toMatchObject({ tried: { runs: 3 }, causes: [] });
+});
+
+test('runs that one change strands have one cause, even if the names of their steps differ', async () => {
+  const build = (verb: string) =>
+    jobs(async (run, input) => {
+      await run.step(`${verb} ${input}`, () => 1);
+      await run.until('go');
+    });
+  const file = await exportAfter(build('pay'), ({ app }) =>
+    Promise.all([1, 2].map((at) => app.get(`j${at}`).start(at))),
+  );
+  const { causes } = await failureOf(rehearse({ host: build('charge'), file }));
+  expect(causes).toMatchObject([{ kind: 'stuck', ids: ['j1', 'j2'], steps: ['pay 1', 'pay 2'] }]);
 });
 
 test('a sample has all of a rare version and the receivers of messages, and says what it lacks', async () => {

@@ -93,13 +93,10 @@ test('a deploy can replace the gateway', () =>
     await expect(ask.add(1)).rejects.toMatchObject({ code: 'ACTOR_FORBIDDEN' });
   }));
 
-test('a rejected tell fails the test, unless the client has onError', async () => {
-  const errors: unknown[] = [];
-  const run = (onError?: (error: unknown) => void) =>
-    testCluster(standalone, (t) => memberOf(testClient(t, { token: 'ada', onError })).tell.setSeat('taken'));
-  await expect(run()).rejects.toThrow('error: a client: ');
-  await run((error) => errors.push(error));
-  expect(errors).toHaveLength(1);
+test('a rejected tell fails the test, unless it is expected', async () => {
+  const tell = (t: TestCluster<Club>) => memberOf(testClient(t, { token: 'ada' })).tell.setSeat('taken');
+  await expect(testCluster(standalone, tell)).rejects.toThrow('error: a client: ');
+  await testCluster({ ...standalone, expectedErrors: [/a client: /] }, tell);
 });
 
 test('a test without a gateway is told to add one', async () => {

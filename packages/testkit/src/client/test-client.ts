@@ -14,11 +14,6 @@ export interface TestClientOptions extends Pick<ClientOptions, 'token' | 'subjec
    * @defaultValue those of a page on the gateway's own site
    */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /**
-   * Called with the errors that can't be thrown to a caller, such as that of a forbidden tell.
-   * @defaultValue an error that is not `retryable` fails the test, unless it matches `expectedErrors`
-   */
-  readonly onError?: ((error: unknown) => void) | undefined;
 }
 
 /** A client of `@actor/client`, and the controls of its network. */
@@ -33,20 +28,19 @@ export interface TestClient extends Client {
   };
 }
 
-const testClientOptions: OptionTable<TestClientOptions, 'token' | 'subject' | 'headers' | 'onError'> =
-  new OptionTable({
-    token: { rule: rules.anything },
-    subject: { rule: rules.string },
-    askTimeoutMs: { rule: rules.duration(1), default: 5_000 },
-    headers: { rule: rules.object },
-    onError: { rule: rules.callable },
-  });
+const testClientOptions: OptionTable<TestClientOptions, 'token' | 'subject' | 'headers'> = new OptionTable({
+  token: { rule: rules.anything },
+  subject: { rule: rules.string },
+  askTimeoutMs: { rule: rules.duration(1), default: 5_000 },
+  headers: { rule: rules.object },
+});
 
 const host = 'app.test';
 
 /**
  * Creates a client of the test's gateway, whose `authenticate` receives the token. Each connection goes to a random
- * node, so the client and its refs outlive crashes and deploys. It needs no cleanup.
+ * node, so the client and its refs outlive crashes and deploys. It needs no cleanup. An error that has no caller, such
+ * as that of a forbidden tell, fails the test unless it is `retryable` or matches `expectedErrors`.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if an option is invalid, or if the test has no `gateway`.
  *
  * @example
@@ -57,7 +51,7 @@ const host = 'app.test';
  * });
  */
 export function testClient(test: TestCluster<unknown>, options: TestClientOptions = {}): TestClient {
-  const { headers: given = {}, onError, ...clientOptions } = testClientOptions.read(options);
+  const { headers: given = {}, ...clientOptions } = testClientOptions.read(options);
   const access = gatewayAccessByTest.get(test);
   if (access === undefined)
     throw new ActorError(
@@ -67,7 +61,7 @@ export function testClient(test: TestCluster<unknown>, options: TestClientOption
   const network: ClientNetwork = { ...access, fault: undefined, sockets: new Set() };
   const headers: Record<string, string> = { host, origin: `http://${host}` };
   for (const [name, value] of Object.entries(given)) headers[name.toLowerCase()] = value;
-  const report = (error: unknown): void => {
+  const onError = (error: unknown): void => {
     const line = `a client: ${messageOf(error)}`;
     if (isActorError(error) && error.retryable) access.log.addWarning(line);
     else access.log.addError(line);
@@ -76,7 +70,7 @@ export function testClient(test: TestCluster<unknown>, options: TestClientOption
     ...clientOptions,
     url: `http://${host}`,
     runtime: access.runtime,
-    onError: onError ?? report,
+    onError,
     WebSocket: class extends SimulatedSocket {
       constructor(_url: string, protocol: string) {
         super(network, { ...headers, 'sec-websocket-protocol': protocol });

@@ -11,10 +11,6 @@ export interface ExportedEntity {
   readonly id: string;
   /** The oldest version of its snapshot and events. Undefined if it has only reminders. */
   readonly version: number | undefined;
-  /** The names of its collections that have items. */
-  readonly collections: readonly string[];
-  /** The due time of its last reminder, other than its expiry. */
-  readonly lastDueMs: number;
 }
 
 export interface ExportSample {
@@ -28,8 +24,7 @@ export interface ExportSample {
 interface Fields {
   readonly state?: { readonly version?: number };
   readonly events?: readonly Fields['state'][];
-  readonly reminders?: { readonly value?: readonly { name: string; course?: { dueMs: number } }[] };
-  readonly collection: string;
+  readonly reminders?: { readonly value?: readonly { name: string }[] };
 }
 
 /** Even a tiny entity takes time and memory. */
@@ -90,24 +85,18 @@ async function* readEntities(all: AsyncIterable<FileRecord>) {
       entityMinBytes,
       records.reduce((sum, { text }) => sum + text.length, 0),
     );
-    yield { last, records, bytes, ...(last.record === 'entity' && describeEntity(last, records)) };
+    yield { last, records, bytes, ...(last.record === 'entity' && describeEntity(last)) };
     records = [];
   }
 }
 
-function describeEntity({ type, id = '', text }: FileRecord, records: readonly FileRecord[]) {
+function describeEntity({ type, id = '', text }: FileRecord) {
   const { state, events, reminders } = JSON.parse(text) as Fields;
   const first = state ?? events?.[0];
   const version = first && (first.version ?? 1);
-  const times = [reminders?.value].flat();
-  const items = records.filter(({ record }) => record === 'item');
-  const collections = [...new Set(items.map((item) => (JSON.parse(item.text) as Fields).collection))];
-  const lastDueMs = Math.max(0, ...times.map((one) => (one?.name ? (one.course?.dueMs ?? 0) : 0)));
+  const isExpiring = [reminders?.value].flat().some((one) => one?.name === '');
   // An ended run has an expiry time, so the ended runs don't crowd out the open ones.
-  const group = `${type} (version ${version ?? 1}${times.some((one) => one?.name === '') ? ', expiring' : ''})`;
+  const group = `${type} (version ${version ?? 1}${isExpiring ? ', expiring' : ''})`;
   // Pages are never sampled, because a run can't be replayed without its own.
-  return {
-    entity: { type, id, version, collections, lastDueMs },
-    group: type.startsWith('workflow-pages-') ? undefined : group,
-  };
+  return { entity: { type, id, version }, group: type.startsWith('workflow-pages-') ? undefined : group };
 }

@@ -1,4 +1,4 @@
-// The phases of a rehearsal that talk to its node: the import, the check of each entity, and the final check of the queues.
+// The phases of a rehearsal that talk to its node: the import, the check of each entity, and the final checks.
 
 import type { ClusterManager, OutboxMessagePage } from '@actor/cluster';
 import type { Collection } from '@actor/core';
@@ -7,7 +7,7 @@ import type { TestNodeConfig } from '../application-node.ts';
 import { storesOpenedBy } from '../opened-stores.ts';
 import { findWaiting } from '../waiting-messages.ts';
 import type { ExportedEntity, ExportSample } from './export-sample.ts';
-import { describeError, type Findings, formatCount } from './findings.ts';
+import { describeError, type Findings, formatCount, type Problem } from './findings.ts';
 
 export interface Rehearsal extends ExportSample {
   readonly findings: Findings;
@@ -28,7 +28,7 @@ function* inBatches<T>(all: readonly T[], what: string, { onProgress }: Rehearsa
 }
 
 export async function importSample(cluster: ClusterManager, rehearsal: Rehearsal): Promise<void> {
-  const { header, records, findings } = rehearsal;
+  const { header, records, findings, collections } = rehearsal;
   const request = {
     exportId: header.exportId,
     digest: 'rehearsal',
@@ -41,82 +41,57 @@ export async function importSample(cluster: ClusterManager, rehearsal: Rehearsal
     const optionalTypes = [...new Set(lines.map(({ type }) => type))];
     const { problem } = await cluster.importBatch({ ...request, optionalTypes, lines });
     if (problem !== undefined) throw lineError(problem.line, problem.cause);
-    findings.tried.messages += lines.filter(({ record }) => record === 'message').length;
+  }
+  for (const { record, type, text } of records) {
+    if (record === 'message') findings.tried.messages += 1;
+    if (record !== 'item') continue;
+    const { collection } = JSON.parse(text) as { readonly collection: string };
+    if (!collections.some(({ name }) => name === collection))
+      findings.skip(`items in "${collection}" of ${type}, which the option "collections" lacks`, 1);
   }
 }
 
-/** Resolves with the names of the workflows that have runs. */
-export async function checkEntities(
-  cluster: ClusterManager,
-  rehearsal: Rehearsal,
-): Promise<ReadonlySet<string>> {
+export async function checkEntities(cluster: ClusterManager, rehearsal: Rehearsal): Promise<void> {
   const { header, findings, collections } = rehearsal;
-  const workflows = new Set<string>();
-  const check = async ({ type, id, version, collections: names }: ExportedEntity): Promise<void> => {
-    const known = collections.filter(({ name }) => names.includes(name));
-    const result = await cluster.checkEntity({ type, id, collections: known });
-    if (result === undefined)
-      return header.unhosted?.includes(type) === true
-        ? findings.skip(`entities of ${type}, which the exporting cluster did not host either`, 1)
-        : findings.add({
-            kind: 'unhosted',
-            type,
-            id,
-            message: 'The application does not host this type with a store.',
-          });
+  const check = async (entity: ExportedEntity): Promise<void> => {
+    const { type, id, version } = entity;
+    const result = await cluster.checkEntity({ type, id, collections });
+    if (result === undefined && header.unhosted?.includes(type) === true)
+      return findings.skip(`entities of ${type}, which the exporting cluster did not host either`, 1);
+    if (result === undefined) throw new Error('The application does not host this type with a store.');
     const { hasState, missingFields = [], runState, mismatch } = result;
     if (!hasState && version !== undefined) throw new Error('The store has lost the imported state.');
-    if (runState !== undefined) workflows.add(type);
     if (runState === 'stuck') {
       findings.stuckBefore.add(`${type}/${id}`);
       return findings.skip(`runs of ${type} that were already stuck`, 1);
     }
     findings.tried[openStates.includes(runState) ? 'runs' : 'entities'] += 1;
-    if (mismatch !== undefined)
-      findings.add({
-        kind: 'stuck',
-        type,
-        id,
-        at: mismatch.step,
-        code: 'WORKFLOW_CHANGED',
-        message: mismatch.why,
-      });
-    for (const at of missingFields)
-      findings.add({
-        kind: 'missing-field',
-        type,
-        id,
-        version,
-        at,
-        message: 'Add a migrate step that sets this field of the initial state.',
-      });
-    for (const name of names.filter((one) => !known.some((collection) => collection.name === one)))
-      findings.skip(`collections "${name}" of ${type}, which the option "collections" lacks`, 1);
+    if (mismatch !== undefined) {
+      const { step, why: message } = mismatch;
+      findings.add({ kind: 'stuck', type, id, step, code: 'WORKFLOW_CHANGED', message });
+    }
+    const advice = 'Add a migrate step that sets this field of the initial state.';
+    for (const at of missingFields) findings.add({ kind: 'missing-field', ...entity, at, message: advice });
   };
   for (const batch of inBatches(rehearsal.entities, 'Loading entities and runs', rehearsal))
     await Promise.all(
       batch.map((entity) =>
         check(entity).catch((error: unknown) => {
-          const { type, id, version } = entity;
           findings.tried.entities += 1;
-          findings.add({ kind: 'unreadable', type, id, version, ...describeError(error) });
+          findings.add({ kind: 'unreadable', ...entity, ...describeError(error) });
         }),
       ),
     );
-  return workflows;
 }
 
-export async function countOpenRuns(
-  cluster: ClusterManager,
-  workflows: Iterable<string>,
-  findings: Findings,
-): Promise<void> {
-  for (const kind of workflows)
-    for (const state of openStates) {
-      const count = await cluster.askConsole('count', { kind, where: { state } });
-      if (count > 0)
-        findings.skip(`the later steps of the runs of ${kind} that are still ${String(state)}`, count);
-    }
+/** Reports a logged failure as `stuck` if that is the stored state of its run. Any other stays an `error`. */
+export async function findStuckRuns(cluster: ClusterManager, rehearsal: Rehearsal): Promise<void> {
+  const check = async (problem: Problem): Promise<void> => {
+    const result = await cluster.checkEntity({ type: problem.type, id: problem.id, collections: [] });
+    if (result?.runState === 'stuck') rehearsal.findings.add({ ...problem, kind: 'stuck' });
+  };
+  for (const batch of inBatches([...rehearsal.findings.logged.values()], 'Checking failures', rehearsal))
+    await Promise.allSettled(batch.map(check));
 }
 
 /** Reports the dead letters, and the messages from before `sentBeforeMs` that still wait. */

@@ -2,25 +2,21 @@
 // starts paused. So each entity is checked as it was exported, before a message, a reminder or its expiry can change it.
 
 import type { ClusterManager } from '@actor/cluster';
-import {
-  ActorError,
-  type Collection,
-  memoryStateStore,
-  type StateStore,
-  type StateStoreFactory,
-} from '@actor/core';
+import { ActorError, type Collection } from '@actor/core';
 import { ExportFileError } from '@actor/core/internal';
 import { isError, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { configByHost } from '../application-node.ts';
-import { recordOpenedStore } from '../opened-stores.ts';
 import { type TestCluster, testCluster, type TestClusterOptions } from '../test-cluster.ts';
 import { readSample } from './export-sample.ts';
-import { Findings, formatReport, type RehearsalProblem, type RehearsalReport } from './findings.ts';
-import { checkEntities, checkQueues, countOpenRuns, importSample, type Rehearsal } from './phases.ts';
+import { Findings, formatReport, type RehearsalReport } from './findings.ts';
+import { checkEntities, checkQueues, findStuckRuns, importSample, type Rehearsal } from './phases.ts';
 
 /** The options of {@link rehearse}. */
 export interface RehearsalOptions<H> {
-  /** The new code with its fakes, as for {@link testCluster}. It must use the given store, or a new `fakePostgres()`. */
+  /**
+   * The new code with its fakes, as for {@link testCluster}. It must use the given store, which has the default size
+   * limits, or for larger data a new `fakePostgres()`.
+   */
   readonly host: TestClusterOptions<H>['host'];
   /** The node's options, as for {@link testCluster}. Its `metadata` must match the `where` of every type. */
   readonly config?: TestClusterOptions<H>['config'] | undefined;
@@ -28,7 +24,7 @@ export interface RehearsalOptions<H> {
   readonly file: string;
   /**
    * How far to skip ahead from the time of the export, in milliseconds. The clock jumps in steps that double, and a
-   * recurring reminder fires about once for each. The minimum is three hours, in which a message uses up its attempts.
+   * recurring reminder fires about once for each. About five more hours follow, in which retries use up their attempts.
    * @defaultValue 2_592_000_000
    */
   readonly skipMs?: number | undefined;
@@ -43,36 +39,26 @@ export interface RehearsalOptions<H> {
    * @defaultValue []
    */
   readonly collections?: readonly Collection<unknown>[] | undefined;
-  /**
-   * The `valueMaxBytes` of the store that `host` receives. Set it to that of the real store.
-   * @defaultValue 1_000_000
-   */
-  readonly valueMaxBytes?: number | undefined;
-  /** Returns true for a known problem, which then doesn't fail the rehearsal. */
-  readonly ignore?: ((problem: RehearsalProblem) => boolean) | undefined;
   /** Called often, with a line such as `Importing records: 200 of 9,000`. */
   readonly onProgress?: ((text: string) => void) | undefined;
 }
 
-const rehearsalOptions: OptionTable<
-  RehearsalOptions<unknown>,
-  'config' | 'ignore' | 'onProgress'
-> = new OptionTable({
+const rehearsalOptions: OptionTable<RehearsalOptions<unknown>, 'config' | 'onProgress'> = new OptionTable({
   host: { rule: rules.callable, required: true },
   config: { rule: rules.object },
   file: { rule: rules.text(), required: true },
-  skipMs: { rule: rules.whole(10_800_000), default: 2_592_000_000 },
+  skipMs: { rule: rules.whole(0), default: 2_592_000_000 },
   sampleMaxBytes: { rule: rules.whole(1), default: 150_000_000 },
   collections: {
     rule: rules.listOf(rules.that((value) => 'name' in Object(value), 'a collection')),
     default: [],
   },
-  valueMaxBytes: { rule: rules.whole(1), default: 1_000_000 },
-  ignore: { rule: rules.callable },
   onProgress: { rule: rules.callable },
 });
 
 const firstSkipMs = 5_000;
+/** A failing message or reminder is retried nine times, after less than half an hour each. */
+const retrySkips = { count: 10, ms: 1_800_000 };
 const settleMs = 60_000;
 export const listedIdsMax = 20;
 
@@ -91,34 +77,33 @@ export async function rehearse<H>(
   body?: (test: Omit<TestCluster<H>, 'deploy'>) => unknown,
 ): Promise<RehearsalReport> {
   const settings = rehearsalOptions.read(options);
-  const { file, sampleMaxBytes, valueMaxBytes, ignore, onProgress } = settings;
+  const { file, sampleMaxBytes, onProgress } = settings;
   const findings = new Findings();
-  const store = createLastingStore(valueMaxBytes);
   try {
     onProgress?.(`Reading ${file}`);
     const sample = await readSample(file, sampleMaxBytes, findings);
-    await run({ ...settings, ...sample, findings }, (cluster) => options.host(cluster, store), body);
+    await run({ ...settings, ...sample, findings }, options.host, body);
   } catch (error) {
     const cause = isError(error) && error.cause instanceof ExportFileError ? error.cause : error;
     if (!(cause instanceof ExportFileError || (isError(cause) && 'syscall' in cause))) throw error;
     throw new ActorError('ACTOR_CONFIG_INVALID', `Can't rehearse with ${file}. ${cause.message}`, { cause });
   }
-  const report = findings.report(ignore);
+  const report = findings.report();
   if (report.causes.length === 0) return report;
   throw new ActorError('ACTOR_ASSERTION', formatReport(report, listedIdsMax), { details: { report } });
 }
 
 async function run<H>(
   rehearsal: Rehearsal,
-  hostApp: (cluster: ClusterManager) => H | Promise<H>,
+  hostApp: TestClusterOptions<H>['host'],
   body: ((test: TestCluster<H>) => unknown) | undefined,
 ): Promise<void> {
   const { createdMs, entities, findings, onProgress, config, skipMs } = rehearsal;
   // The start of an entity can take simulated time.
   const timeoutMs = 900_000 + 1_000 * entities.length;
-  const logger = findings.logger();
+  const { logger } = findings;
   let node!: ClusterManager;
-  const host = (cluster: ClusterManager): H | Promise<H> => hostApp((node = cluster));
+  const host: typeof hostApp = (cluster, store) => hostApp((node = cluster), store);
   configByHost.set(host, { maintenance: true });
   // The findings replace the checks of `testCluster`.
   await testCluster({ host, config, timeoutMs, nodes: 1, expectedErrors: [/^/] }, async (test) => {
@@ -128,7 +113,7 @@ async function run<H>(
     await importSample(node, rehearsal);
     configByHost.set(host, { logger, startPaused: true });
     await test.deploy(host);
-    const workflows = await checkEntities(node, rehearsal);
+    await checkEntities(node, rehearsal);
     configByHost.set(host, { logger });
     onProgress?.('Delivering messages');
     await node.resume();
@@ -141,22 +126,10 @@ async function run<H>(
       );
       await test.skip(Math.min(stepMs, endMs - test.now()));
     }
+    for (let count = 0; count < retrySkips.count; count++) await test.skip(retrySkips.ms);
     const lastSkipMs = test.now();
     await test.sleep(settleMs);
     await checkQueues(node, lastSkipMs, findings);
-    await countOpenRuns(node, workflows, findings);
-    for (const { type, lastDueMs } of entities)
-      if (lastDueMs > test.now()) findings.skip(`the reminders after skipMs of entities of ${type}`, 1);
+    await findStuckRuns(node, rehearsal);
   });
-}
-
-/** Returns a store that outlasts the node's restart, and that only the sample limits. */
-function createLastingStore(valueMaxBytes: number): StateStoreFactory {
-  const stop = (): Promise<void> => Promise.resolve();
-  const memory: StateStore = memoryStateStore({ valueMaxBytes, totalMaxBytes: Number.MAX_SAFE_INTEGER })();
-  Object.assign(memory, { scope: 'cluster', stop, [Symbol.asyncDispose]: stop });
-  return (context) => {
-    recordOpenedStore(context?.runtime, memory);
-    return memory;
-  };
 }

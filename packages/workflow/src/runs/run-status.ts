@@ -11,11 +11,7 @@ import type { RunError, RunStatus, UnreadMessage } from '../status.ts';
 const listUnreadMessages = ({ summary, inbox }: Readonly<History>): History['inbox'] =>
   hasEnded(summary) ? inbox.filter(({ name }) => name !== childOutcomeMessageName) : [];
 
-/** Logs the cancellation of a run that has ended, which a rehearsal counts, and its unread messages. */
-export function logEnd(run: { readonly log: Logger }, history: Readonly<History>): void {
-  const { state, error } = history.summary;
-  if (state === 'cancelled')
-    run.log.debug({ cancelCode: error?.code ?? error?.name ?? 'cancel' }, 'a run was cancelled');
+export function logUnreadMessages(run: { readonly log: Logger }, history: Readonly<History>): void {
   const unread = listUnreadMessages(history).map(({ name }) => name);
   if (unread.length > 0)
     run.log.warn(
