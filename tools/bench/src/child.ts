@@ -5,7 +5,7 @@ import { once } from 'node:events';
 type Reply<Result> = { readonly answer: Result } | { readonly error: string };
 
 /** The request timeout, which is long enough to fill a database. */
-const deadlineMs = 180_000;
+export const replyTimeoutMs = 180_000;
 
 /** The parent's handle to a child process. The child exits after a `stop` request. */
 export class Child<Request extends { readonly kind: string }, Result> {
@@ -26,14 +26,14 @@ export class Child<Request extends { readonly kind: string }, Result> {
     return this.hasEnded && this.#process.signalCode !== 'SIGKILL';
   }
 
-  async ask(request: Request): Promise<Result> {
+  async ask(request: Request, timeoutMs = replyTimeoutMs): Promise<Result> {
     const child = this.#process;
     if (!child.connected) throw new Error('The child process has already exited.');
     const answered = new AbortController();
     const { signal } = answered;
     // Kill the child on timeout, because a late reply would be mistaken for the reply to the next request.
     let hasTimedOut = false;
-    const timer = setTimeout(() => (hasTimedOut = child.kill('SIGKILL')), deadlineMs);
+    const timer = setTimeout(() => (hasTimedOut = child.kill('SIGKILL')), timeoutMs);
     try {
       const answer = once(child, 'message', { signal });
       const stop = once(child, 'exit', { signal });
@@ -41,7 +41,7 @@ export class Child<Request extends { readonly kind: string }, Result> {
       const [reply] = (await Promise.race([answer, stop])) as [Reply<Result> | number | null];
       if (hasTimedOut)
         throw new Error(
-          `The child process did not reply to "${request.kind}" within ${deadlineMs / 1_000} s.`,
+          `The child process did not reply to "${request.kind}" within ${timeoutMs / 1_000} s.`,
         );
       if (reply === null || typeof reply === 'number')
         throw new Error('The child process exited before it replied.');

@@ -1,7 +1,7 @@
 // Runs each contender and workload in its own process, so that they share no garbage, timers or inline
 // caches.
-import { Child, serve } from './child.ts';
-import type { Assignment, PreparedWorkload, Sample } from './workload.ts';
+import { Child, replyTimeoutMs, serve } from './child.ts';
+import { type Assignment, type PreparedWorkload, type Sample, type WarmUp, warmUpMaxMs } from './workload.ts';
 
 type Request =
   | { readonly kind: 'enter'; readonly assignment: Assignment }
@@ -16,8 +16,9 @@ export class ContenderProcess {
     this.#child = new Child(module, nodeFlags, launcher);
   }
 
-  async enter(assignment: Assignment): Promise<void> {
-    await this.#child.ask({ kind: 'enter', assignment });
+  async enter(assignment: Assignment): Promise<WarmUp> {
+    const timeoutMs = warmUpMaxMs + replyTimeoutMs;
+    return { completed: 0, wanted: 0, ...(await this.#child.ask({ kind: 'enter', assignment }, timeoutMs)) };
   }
 
   round(roundMs: number): Promise<Sample> {
@@ -39,7 +40,7 @@ export function serveBenchmark(enter: (assignment: Assignment) => Promise<Prepar
     switch (request.kind) {
       case 'enter':
         entry = await enter(request.assignment);
-        return {};
+        return entry.warmUp ?? {};
       case 'round':
         if (entry === undefined) throw new Error('A round was requested before the workload was set up.');
         return entry.round(request.roundMs);

@@ -21,7 +21,7 @@ import { idle } from './idle/section.ts';
 import { table } from './table.ts';
 import { run, type RunOptions } from './runner.ts';
 import { jobs, workflow } from './workflow/section.ts';
-import { cpuTimeVariable } from './workload.ts';
+import { cpuTimeVariable, warmUpMaxMs } from './workload.ts';
 
 const named: Readonly<Record<string, readonly Section[]>> = {
   request: [requestBesidePeers, requestOnOneNode, requestOnThreeNodes, requestWithHints],
@@ -86,8 +86,8 @@ function parseCommandLine() {
 const { values, chosen } = parseCommandLine();
 const runOptionsFor = ({ timing }: Section): RunOptions => ({
   ...(values.quick
-    ? { rounds: 3, roundMs: 50, warmUpMs: 100 }
-    : { rounds: 5, roundMs: 300, warmUpMs: 3_000, ...timing }),
+    ? { rounds: 3, roundMs: 50, warmUpMs: Math.min(100, timing?.warmUpMs ?? 100), warmUpMaxMs: 100 }
+    : { rounds: 7, roundMs: 300, warmUpMs: 3_000, warmUpMaxMs, ...timing }),
   ...(values.rounds === undefined ? {} : { rounds: Number(values.rounds) }),
   ...(values['round-ms'] === undefined ? {} : { roundMs: Number(values['round-ms']) }),
   profileDir: values.profile && resolve(values.profile),
@@ -116,7 +116,10 @@ for (const section of chosen) {
   const columns = section.columns
     .filter(({ name }) => values.column?.includes(name) ?? true)
     .filter(isAvailable);
-  const selected = { ...section, columns, workloads };
+  const comparisons = section.comparisons.filter(({ of, to }) =>
+    [of, to].every((compared) => columns.some(({ name }) => name === compared)),
+  );
+  const selected = { ...section, columns, workloads, comparisons };
   const narrowed =
     values.against === undefined
       ? selected

@@ -14,7 +14,7 @@ export async function withDataDir(
   const dir = await mkdtemp(`${cacheDir}bench-`);
   const entry = await enter(dir);
   return {
-    round: entry.round,
+    ...entry,
     async stop() {
       await entry.stop();
       await rm(dir, { recursive: true });

@@ -2,9 +2,11 @@
 // load affects all of them equally.
 import { ContenderProcess } from './contender-process.ts';
 import type { Column, Section, Timing, Workload } from './section.ts';
-import type { Sample } from './workload.ts';
+import type { Sample, WarmUp } from './workload.ts';
 
 export interface RunOptions extends Timing {
+  /** The total length of the rounds after which a warm-up ends, even if it lacks operations. */
+  readonly warmUpMaxMs: number;
   /** The directory in which each process writes its CPU profile. */
   readonly profileDir?: string | undefined;
 }
@@ -14,16 +16,16 @@ export interface Score {
   /** The result of each round in order, or undefined for a failed round. */
   readonly samples: readonly (Sample | undefined)[];
   readonly errors: readonly string[];
+  readonly warmUp: WarmUp | undefined;
 }
 
 /** The results, keyed by workload and then by column. */
 export type Scores = ReadonlyMap<string, ReadonlyMap<string, Score>>;
 
-const warmUpRoundsMax = 5;
-
 class ColumnRun implements Score {
   readonly samples: (Sample | undefined)[] = [];
   readonly errors: string[] = [];
+  warmUp: WarmUp | undefined;
   readonly column: Column;
   readonly #process: ContenderProcess;
   #hasFailedSetup = false;
@@ -35,19 +37,22 @@ class ColumnRun implements Score {
 
   async enter(workload: Workload, warmUpMs: number): Promise<void> {
     const { contender, shapes } = this.column;
-    await this.#try(this.#process.enter({ contender, shapes, workload: workload.name, warmUpMs }));
+    this.warmUp = await this.#try(
+      this.#process.enter({ contender, shapes, workload: workload.name, warmUpMs }),
+    );
     this.#hasFailedSetup = this.errors.length > 0;
   }
 
-  /** Runs at least one round that doesn't count. */
-  async warmUp({ warmUpOperations = 0 }: Workload, roundMs: number): Promise<void> {
-    let operations = 0;
-    for (let round = 0; round < warmUpRoundsMax; round++) {
-      const perSecond = (await this.round(roundMs))?.['perSecond'];
-      if (perSecond === undefined) return;
-      operations += (perSecond * roundMs) / 1_000;
-      if (operations >= warmUpOperations) return;
+  /** Runs rounds that don't count, until they have completed `wanted` operations, or one fails. */
+  async warmUpWith(wanted: number, { warmUpMs, warmUpMaxMs }: RunOptions): Promise<void> {
+    let completed = 0;
+    for (let spentMs = 0; completed < wanted && spentMs < warmUpMaxMs; spentMs += warmUpMs) {
+      const sample = await this.round(warmUpMs);
+      if (sample?.['perSecond'] === undefined) break;
+      // A round can last longer than it was asked to, so its rate gives only a lower bound.
+      completed += sample['operations'] ?? (sample['perSecond'] * warmUpMs) / 1_000;
     }
+    this.warmUp = { completed, wanted };
   }
 
   async round(roundMs: number): Promise<Sample | undefined> {
@@ -72,10 +77,25 @@ class ColumnRun implements Score {
 function nodeFlagsOf({ warmUpOperations }: Workload, { profileDir }: RunOptions): string[] {
   const flags = ['--expose-gc'];
   // V8's memory reducer shrinks the heap of an idle process, which is then slower for many rounds. After a
-  // long warm-up that would favor the last contender, because the others are idle while it warms up.
+  // long warm-up that would favor the slowest contender, because the others are idle until it is done.
   if (warmUpOperations !== undefined) flags.push('--no-memory-reducer');
   if (profileDir !== undefined) flags.push('--cpu-prof', `--cpu-prof-dir=${profileDir}`);
   return flags;
+}
+
+const roundMsOf = ({ roundScale = 1 }: Workload, { roundMs }: RunOptions): number => roundMs * roundScale;
+
+async function warmUp(
+  columnRuns: readonly ColumnRun[],
+  workload: Workload,
+  options: RunOptions,
+): Promise<void> {
+  const { warmUpOperations: wanted } = workload;
+  if (options.warmUpMs === 0) return;
+  // A count doesn't depend on the contender's share of the CPU, so all of them can work on it at once.
+  if (wanted !== undefined) await Promise.all(columnRuns.map((one) => one.warmUpWith(wanted, options)));
+  const aloneMs = wanted === undefined ? options.warmUpMs : roundMsOf(workload, options);
+  for (const columnRun of columnRuns) await columnRun.round(aloneMs);
 }
 
 async function runWorkload(
@@ -95,10 +115,10 @@ async function runWorkload(
     );
   try {
     await Promise.all(columnRuns.map((columnRun) => columnRun.enter(workload, options.warmUpMs)));
-    for (const columnRun of columnRuns) await columnRun.warmUp(workload, options.warmUpMs);
+    await warmUp(columnRuns, workload, options);
     for (let round = 0; round < options.rounds * (workload.repeats ?? 1); round++)
       for (const columnRun of columnRuns)
-        columnRun.samples.push(await columnRun.round(options.roundMs * (workload.roundScale ?? 1)));
+        columnRun.samples.push(await columnRun.round(roundMsOf(workload, options)));
   } finally {
     await Promise.all(columnRuns.map((columnRun) => columnRun.stop()));
   }

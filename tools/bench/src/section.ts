@@ -65,6 +65,7 @@ interface Comparison {
 export interface Timing {
   readonly rounds: number;
   readonly roundMs: number;
+  /** The length of a warm-up round, or 0 for no warm-up. */
   readonly warmUpMs: number;
 }
 

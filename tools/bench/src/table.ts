@@ -3,7 +3,7 @@
 import { formatNumber, summarize, formatFigure, type Figure } from './figure.ts';
 import { formatRatio, pairedRatio, type Ratio } from './ratio.ts';
 import type { Column, Measure, Section, Workload } from './section.ts';
-import type { Scores } from './runner.ts';
+import type { Score, Scores } from './runner.ts';
 
 type Row = readonly string[];
 
@@ -70,12 +70,14 @@ function mainTable(section: Section, scores: Scores, rounds: number): string {
     const ours = figureFor('ours');
     const peers = named(section, 'peer').map(({ name }) => figureFor(name));
     const toFloor = checkGoal(measure, ratioOf(measure, ours, figureFor('floor')), goal.toFloor);
-    const toPeer = checkGoal(measure, ratioOf(measure, ours, best(measure, peers)), goal.toPeer);
+    const bestPeer = best(measure, peers);
+    const toPeer = checkGoal(measure, ratioOf(measure, ours, bestPeer), goal.toPeer);
+    const peerName = ours && bestPeer && named(section, 'peer')[peers.indexOf(bestPeer)]?.name;
     return [
       `${measure.label}, ${measure.unit}`,
       ...columns.map(({ name }) => formatFigure(figureFor(name))),
       toFloor.text,
-      toPeer.text,
+      peerName === undefined ? toPeer.text : `${peerName}: ${toPeer.text}`,
       goal.at === undefined ? '' : `${sign(measure)} ${formatNumber(goal.at)}`,
       formatGoalResult({
         floor: goal.toFloor === undefined ? undefined : toFloor,
@@ -117,19 +119,37 @@ function variantTable(section: Section, scores: Scores): string {
   return formatTable(head, rows);
 }
 
-/** Lists the failed rounds, or returns an empty string if there are none. */
-function failures(section: Section, scores: Scores): string {
+function describeFailures({ errors }: Score): string | undefined {
+  return errors.length === 0 ? undefined : `${errors.length} failed: ${errors[0]}`;
+}
+
+function describeShortWarmUp({ warmUp }: Score): string | undefined {
+  if (warmUp === undefined || warmUp.completed >= warmUp.wanted) return undefined;
+  return `${Math.floor(warmUp.completed)} of ${Math.ceil(warmUp.wanted)} operations`;
+}
+
+/** Lists the scores that have a description, or returns an empty string if there are none. */
+function notes(
+  title: string,
+  section: Section,
+  scores: Scores,
+  describe: (score: Score) => string | undefined,
+): string {
   const lines = section.workloads.flatMap(({ name, measures: [measure] }) =>
-    [...(scores.get(name) ?? [])].flatMap(([column, { errors }]) =>
-      errors.length === 0
-        ? []
-        : [`${column}, ${measure?.label ?? name}: ${errors.length} failed: ${errors[0]}`],
-    ),
+    [...(scores.get(name) ?? [])].flatMap(([column, score]) => {
+      const text = describe(score);
+      return text === undefined ? [] : [`- ${column}, ${measure?.label ?? name}: ${text}`];
+    }),
   );
-  return lines.length === 0 ? '' : `Failed rounds:\n${lines.map((line) => `- ${line}`).join('\n')}\n`;
+  return lines.length === 0 ? '' : [`${title}:`, ...lines].join('\n');
 }
 
 export const table = (section: Section, scores: Scores, rounds: number): string =>
-  [mainTable(section, scores, rounds), variantTable(section, scores), failures(section, scores)]
+  [
+    mainTable(section, scores, rounds),
+    variantTable(section, scores),
+    notes('Warm-ups that were cut short', section, scores, describeShortWarmUp),
+    notes('Failed rounds', section, scores, describeFailures),
+  ]
     .filter(Boolean)
     .join('\n\n');

@@ -6,9 +6,17 @@ export type Sample = Readonly<Record<string, number>>;
 /** Runs for about `roundMs`, and returns the results. */
 export type Round = (roundMs: number) => Promise<Sample>;
 
+/** The operations of a warm-up. It was cut short if it completed fewer than it wanted. */
+export type WarmUp = Readonly<Record<'completed' | 'wanted', number>>;
+
+/** The time after which a warm-up is cut short. Only a very busy machine needs that long. */
+export const warmUpMaxMs = 600_000;
+
 /** A contender that is ready to run one workload. */
 export interface PreparedWorkload {
   readonly round: Round;
+  /** The result of a warm-up that was part of the setup. */
+  readonly warmUp?: WarmUp;
   stop(): Promise<void>;
 }
 

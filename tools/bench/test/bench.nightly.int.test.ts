@@ -94,6 +94,7 @@ const databaseRuns: readonly Run[] = [
   ['cost', 'keyed-postgres', 2, ['ours', 'floor']],
   ['cost', 'purchase-raft', 3, ['ours']],
   ['cost', 'purchase-postgres', 3, ['ours', 'floor', 'DBOS']],
+  ['cost', 'crowd-postgres', 3, ['ours', 'DBOS']],
   ['cost', 'oneShow-http', 3, ['ours']],
   ['idle', '', 3, ['ours']],
   ['workflow', 'stepsOne', 4, ['ours', 'DBOS']],

@@ -21,7 +21,8 @@ async function prepare(assignment: Assignment, dir: string): Promise<PreparedWor
   const shop = await openShop(assignment, dir);
   const { seatCount } = await import('example-tickets/dist/protocol.js');
   const { showIdOf } = await import('../tickets/halls.ts');
-  const halls = assignment.workload.startsWith('oneShow') ? 1 : buyers.length;
+  const active = assignment.workload.startsWith('crowd') ? buyers : buyers.slice(0, 16);
+  const halls = assignment.workload.startsWith('oneShow') ? 1 : active.length;
   const lastSeats: number[] = [];
   /** When a show is sold out, the next one in its hall goes on sale. */
   const takeSeat = (hall: number) => {
@@ -39,12 +40,13 @@ async function prepare(assignment: Assignment, dir: string): Promise<PreparedWor
           if (!(await shop.serve(order))) throw new Error(`Wrong result for ${JSON.stringify(order)}.`);
         } while (performance.now() - startMs < roundMs);
       };
-      await Promise.all(buyers.map(buy));
+      await Promise.all(active.map(buy));
       const perSecond = (orders / (performance.now() - startMs)) * 1_000;
       const { processorMs, ownMs = 0, ...costs } = await costsPer(orders);
       const clientMs = shop.isRemote === true ? ownMs : 0;
       return {
         perSecond,
+        operations: orders,
         ...costs,
         ...(processorMs !== undefined && { processorMs: processorMs - clientMs }),
       };

@@ -9,6 +9,10 @@ const shared = {
   comparisons: [],
 };
 
+/** The CPU time of a purchase levels off within this many. */
+const warmUpPurchases = 2_500;
+const writesPerPurchase = 6;
+
 const column = (role: Column['role'], contender: string): Column => ({
   name: role,
   role,
@@ -23,7 +27,7 @@ export const keyCost: Section = {
   columns: [column('ours', 'keyedAsk'), column('floor', 'plainAsk')],
   workloads: Object.entries({ raft: 'Raft', postgres: 'PostgreSQL' }).map(([store, label]) => ({
     name: `keyed-${store}`,
-    warmUpOperations: 30_000,
+    warmUpOperations: warmUpPurchases * writesPerPurchase,
     measures: costMeasures(label, { processorMs: { toFloor: 1.5 }, walBytes: { toFloor: 3 } }),
   })),
 };
@@ -36,7 +40,7 @@ const purchases = (
   goals?: Parameters<typeof costMeasures>[1],
 ): Workload => ({
   name,
-  warmUpOperations: 5_000,
+  warmUpOperations: warmUpPurchases,
   measures: [...callerWorkload(name, label).measures.slice(0, 1), ...costMeasures(label, goals)],
   without: ['floor', 'DBOS', 'Restate'].filter((other) => !beside.includes(other)),
 });
@@ -44,7 +48,7 @@ const purchases = (
 export const purchaseCost: Section = {
   ...shared,
   title: "The tutorial's hold and purchase (floor: plain SQL)",
-  timing: { roundMs: 2_000, warmUpMs: 8_000 },
+  timing: { roundMs: 2_000 },
   columns: [
     column('ours', 'purchase'),
     { ...column('peer', 'dbos'), name: 'DBOS' },
@@ -53,7 +57,14 @@ export const purchaseCost: Section = {
   ],
   workloads: [
     purchases('purchase-raft', 'Raft', []),
-    purchases('purchase-postgres', 'PostgreSQL', ['floor', 'DBOS']),
+    purchases('purchase-postgres', 'PostgreSQL', ['floor', 'DBOS'], { processorMs: { toPeer: 1.4 } }),
+    {
+      ...purchases('crowd-postgres', '64 buyers, PostgreSQL', ['floor', 'DBOS'], {
+        processorMs: { toPeer: 1 },
+      }),
+      // Each purchase takes longer, and a buyer should make several in a round.
+      roundScale: 2,
+    },
     purchases('purchase-http', 'Raft over HTTP', ['Restate'], {
       processorMs: { toPeer: 0.4 },
       walBytes: { toPeer: 1 },

@@ -1,8 +1,8 @@
 // The interface that each contender implements in the cost benchmark.
 import type { DatabaseServer } from '../workflow/costs.ts';
 
-/** The concurrent buyers. Each has a wallet, and places one order at a time. */
-export const buyers = Array.from({ length: 16 }, (_, at) => `user-${at}`);
+/** All buyers, of whom most workloads use the first 16. Each has a wallet, and places one order at a time. */
+export const buyers = Array.from({ length: 64 }, (_, at) => `user-${at}`);
 /** The initial balance of each wallet, which no run uses up. */
 export const walletCents = 1e9;
 

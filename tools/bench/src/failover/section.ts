@@ -2,6 +2,8 @@
 import type { Measure, Section, Workload } from '../section.ts';
 
 const entryPoint = new URL('main.js', import.meta.url);
+/** Each round starts new nodes, so there is nothing to warm up. */
+const timing = { warmUpMs: 0 };
 
 const killed = (name: string, label: string, goal?: Measure['goal']): Workload => ({
   name,
@@ -11,6 +13,7 @@ const killed = (name: string, label: string, goal?: Measure['goal']): Workload =
 export const failoverWithDefaults: Section = {
   title: 'From kill -9 until an entity replies, three nodes',
   process: entryPoint,
+  timing,
   columns: [
     { name: 'ours, Raft', role: 'ours', contender: 'raft', shapes: 'one' },
     { name: 'ours, PostgreSQL', role: 'ours', contender: 'postgres', shapes: 'one' },
@@ -22,6 +25,7 @@ export const failoverWithDefaults: Section = {
 export const fastFailover: Section = {
   title: 'From kill -9 until an entity replies, three nodes on PostgreSQL with fastFailover',
   process: entryPoint,
+  timing,
   columns: [{ name: 'ours', role: 'ours', contender: 'postgres-fast', shapes: 'one' }],
   workloads: [
     killed('fastFollower', 'the owner is a follower', { at: 1_500 }),

@@ -4,7 +4,7 @@ import { serveBenchmark } from '../contender-process.ts';
 import { withDataDir } from '../on-disk.ts';
 import { pollUntil } from '../poll.ts';
 import { descendantsProcessorMs } from '../process-tree.ts';
-import { inParallel, measureCalls, type Sample } from '../workload.ts';
+import { inParallel, measureCalls, type Sample, warmUpMaxMs } from '../workload.ts';
 import { type Connection, hintedConnection, httpConnection, webSocketConnection } from './connections.ts';
 import { Deployment } from './deployment.ts';
 import { Shoppers } from './shoppers.ts';
@@ -27,8 +27,6 @@ const singleWarmUpRequestsPerMs = 1.5;
 const peerWarmUpShares: Readonly<Record<string, number>> = { workerd: 0.2, restate: 0.05 };
 /** A request to a large cart takes several times as long, mostly in loops that V8 optimizes early. */
 const largeWarmUpShare = 0.3;
-/** The age of this process at which the warm-up ends early, before the parent gives up waiting for it. */
-const warmUpEndMs = 150_000;
 /** The share of requests that may find their cart loaded in a cold workload, or unloaded in a warm one. */
 const strayShareMax = 0.01;
 
@@ -47,14 +45,11 @@ function openConnections(
   });
 }
 
-/** Stores every cart that has had no request yet, and then sends `count` more requests. */
-async function warmUp(shoppers: Shoppers, carts: number, callers: number, count: number): Promise<void> {
-  const total = Math.max(carts, shoppers.sent) + count;
+/** Sends requests until there have been `total`. Even if the time runs out, every cart gets one. */
+async function warmUp(shoppers: Shoppers, carts: number, callers: number, total: number): Promise<void> {
   await inParallel(callers, async () => {
-    while (shoppers.sent < (performance.now() < warmUpEndMs ? total : carts)) await shoppers.add();
+    while (shoppers.sent < (performance.now() < warmUpMaxMs ? total : carts)) await shoppers.add();
   });
-  if (shoppers.sent < total)
-    console.error(`The machine is too busy: the warm-up ended after ${shoppers.sent} of ${total} requests.`);
 }
 
 const untilUnloaded = (deployment: Deployment): Promise<void> =>
@@ -102,9 +97,12 @@ serveBenchmark(({ contender, workload: name, warmUpMs }) => {
     const share =
       (peerWarmUpShares[deployment.kind] ?? deployment.webPorts.length) *
       (load.isLarge === true ? largeWarmUpShare : 1);
-    await warmUp(shoppers, load.carts, callersMax, warmUpMs * warmUpRequestsPerMs * share);
-    if (callers === 1) await warmUp(shoppers, load.carts, 1, warmUpMs * singleWarmUpRequestsPerMs * share);
+    const concurrent = load.carts + warmUpMs * warmUpRequestsPerMs * share;
+    const wanted = concurrent + (callers === 1 ? warmUpMs * singleWarmUpRequestsPerMs * share : 0);
+    await warmUp(shoppers, load.carts, callersMax, concurrent);
+    await warmUp(shoppers, load.carts, 1, wanted);
     return {
+      warmUp: { completed: shoppers.sent, wanted },
       round: (roundMs) => round(deployment, shoppers, load, roundMs),
       async stop() {
         await shoppers.close();

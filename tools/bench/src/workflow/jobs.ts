@@ -65,7 +65,13 @@ export async function jobBenchmark(
       const costs = await costsPer(log.latenciesMs.length);
       const sorted = Float64Array.from(log.latenciesMs.splice(0)).sort();
       if (log.surplus > 0) throw new Error(`${log.surplus} of ${log.sent} jobs ran more than once.`);
-      return { perSecond, p50Ms: quantile(sorted, 0.5), p99Ms: quantile(sorted, 0.99), ...costs };
+      return {
+        perSecond,
+        operations: sorted.length,
+        p50Ms: quantile(sorted, 0.5),
+        p99Ms: quantile(sorted, 0.99),
+        ...costs,
+      };
     },
     async stop() {
       await jobs.stop();

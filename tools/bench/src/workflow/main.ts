@@ -45,7 +45,7 @@ async function prepareSteps(contender: string, dir: string, callers: number): Pr
         { callers, call: (from) => runs.run(from), isCorrect },
         roundMs,
       );
-      return { perSecond: perSecond * stepsOfRun, ...(await costsPer(steps)) };
+      return { perSecond: perSecond * stepsOfRun, operations: steps, ...(await costsPer(steps)) };
     },
     async stop() {
       await runs.stop();

@@ -22,6 +22,7 @@ const ownProcessorTime = (label: string): Measure => ({
 
 const stepWorkload = (name: string, label: string): Workload => ({
   name,
+  warmUpOperations: 10_000,
   measures: [
     ...callerWorkload(name, label, rateGoal).measures.slice(0, 1),
     ...costMeasures(label),
@@ -31,6 +32,8 @@ const stepWorkload = (name: string, label: string): Workload => ({
 
 export const workflow: Section = {
   title: 'Workflows',
+  // A round must be longer than the 50 concurrent runs with which it starts.
+  timing: { roundMs: 1_000 },
   process: entryPoint,
   columns: [
     { name: 'ours', role: 'ours', contender: 'ours', shapes: 'one' },
