@@ -1,5 +1,7 @@
 import { shortHash, toSortedJson } from '@actor/core/internal';
-import { expect, test } from 'vitest';
+import type { StateItems } from '@actor/core/plugin';
+import { expect, test, vi } from 'vitest';
+import { ItemNames, replyGeneration } from '../../src/entity-engine/collections/item-names.ts';
 import { KeyWindows } from '../../src/entity-engine/deduplication/key-windows.ts';
 import type { RetentionClock } from '../../src/entity-engine/deduplication/retention-clock.ts';
 
@@ -30,6 +32,17 @@ test('the filters recognize 99% of new keys, and return their memory when they e
 test('filters that have used up their memory still miss no key', () => {
   const { filterBudget, count } = fill(512);
   expect([filterBudget.freeBytes, count('old')]).toEqual([0, 5_000]);
+});
+
+test('a lookup of several keys reads only those that a filter may have', async () => {
+  const { windows } = fill(20_000);
+  const names = new ItemNames('till/x', replyGeneration);
+  const [first, second] = [Uint8Array.of(1), Uint8Array.of(2)];
+  const get = vi.fn<StateItems['get']>().mockResolvedValue([first, undefined, undefined, second]);
+  const items = { get, range: vi.fn(), clear: vi.fn() };
+  const wanted = ['new0', 'old0', 'new1', 'old1'].map(shortHash);
+  expect(await windows.read(items, names, wanted)).toEqual([false, first, false, second]);
+  expect(get.mock.calls.flat(2)).toHaveLength(4);
 });
 
 test('a payload has the hash that earlier releases stored', () => {

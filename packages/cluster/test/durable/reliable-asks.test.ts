@@ -164,8 +164,8 @@ test('the replies of a stateless entity outlast deploys that change deduplicateF
     on: { draw: () => (runs += 1) },
   });
   const keys: string[] = [];
-  // Each deploy opens another window, so the last lookup of 100 asks needs more names than one read allows.
-  for (const hours of [5, 1, 24, 2, 700, 3, 7, 11, 13, 17, 19, 23]) {
+  // Each deploy opens another window, so the last lookup of 100 repeats needs more names than one read allows.
+  for (const hours of [5, 1, 24, 2, 700, 3, 7, 11, 13, 17, 19, 23, 29]) {
     const node = await world.start('a', { joinAddresses: [] });
     const options = { store: () => store, stateLoss: 'accepted', deduplicateForMs: hours * hour } as const;
     const ref = reliable(node.entities(ticket, options).get('x'));

@@ -67,6 +67,12 @@ function seedOf(hash: string): number {
   return seed;
 }
 
-/** Uses double hashing, with the swapped halves of the seed as the step. A layer's length is a power of two. */
-const bitOf = (layer: Uint8Array, seed: number, probe: number): number =>
-  (seed + Math.imul(probe, (seed >>> 16) | (seed << 16) | 1)) & (layer.length * 8 - 1);
+/**
+ * Mixes the seed anew for each probe, because evenly spaced probes overlap too often in a small layer. A layer's length
+ * is a power of two.
+ */
+function bitOf(layer: Uint8Array, seed: number, probe: number): number {
+  const spread = Math.imul(seed ^ Math.imul(probe, 0x9e3779b9), 0x85ebca6b);
+  const mixed = Math.imul(spread ^ (spread >>> 15), 0xc2b2ae35);
+  return (mixed ^ (mixed >>> 16)) & (layer.length * 8 - 1);
+}

@@ -66,16 +66,20 @@ export class KeyWindows {
     else if (!this.#isScanned && (this.#keysSincePage += hashes.length) >= keysPerPage)
       // Ignore a failure: the scan only fills the filters, and a later lookup retries the page.
       await this.#scanPage(items, names, laterPage).catch(() => {});
-    const windows = hashes.some((hash) => this.mayHave(hash)) ? this.list() : [];
-    const wanted = hashes.flatMap((hash) =>
+    const candidates = hashes.filter((hash) => this.mayHave(hash));
+    const windows = this.list();
+    const wanted = candidates.flatMap((hash) =>
       windows.map((dueMs) => names.nameOfDeduplicationKey(dueMs, hash)),
     );
     const values: (Uint8Array | undefined)[] = [];
     for (let at = 0; at < wanted.length; at += namesPerReadMax)
       values.push(...(await items.get(wanted.slice(at, at + namesPerReadMax))));
-    return hashes.map(
-      (_, at) => values.slice(at * windows.length, (at + 1) * windows.length).findLast(Boolean) ?? false,
-    );
+    return hashes.map((hash) => {
+      const at = candidates.indexOf(hash);
+      return (
+        at >= 0 && (values.slice(at * windows.length, (at + 1) * windows.length).findLast(Boolean) ?? false)
+      );
+    });
   }
 
   /** Returns the memory of the filters to their budget. Call it when the activation has ended. */
