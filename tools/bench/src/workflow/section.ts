@@ -81,7 +81,8 @@ export const jobs: Section = {
       walBytes: { toFloor: 1.3 },
     }),
     jobWorkload('jobsOneSender', 'one sender', 1.5),
-    jobWorkload('jobsInBulk', '1,000 enqueued together', 2),
+    // Much of this code runs only once for each batch.
+    { ...jobWorkload('jobsInBulk', '1,000 enqueued together', 2), warmUpOperations: 50_000 },
     {
       ...jobWorkload('jobsLimited', `${senders} senders, a limit of ${atOnce} at once`),
       // Graphile Worker can limit a queue only to one job at a time.
