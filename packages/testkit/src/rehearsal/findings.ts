@@ -73,7 +73,7 @@ export class Findings {
     for (const { type, id } of this.#problems) this.logged.delete(`${type}/${id}`);
     const groups = new Map<string, Omit<Problem, 'id'> & { ids: Set<string>; steps: Set<string> }>();
     for (const { id, step, ...cause } of [...this.#problems, ...this.logged.values()]) {
-      if (cause.kind !== 'stuck' && this.stuckBefore.has(`${cause.type}/${id}`)) continue;
+      if (this.stuckBefore.has(`${cause.type}/${id}`)) continue;
       const key = JSON.stringify([cause.kind, cause.type, cause.version, cause.at, cause.code]);
       const group = groups.get(key) ?? { ...cause, ids: new Set(), steps: new Set() };
       groups.set(key, group);
