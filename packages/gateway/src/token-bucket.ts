@@ -6,7 +6,7 @@ export class TokenBucket {
   /** The time at which the bucket will be full again. */
   #fullAtMs = -Infinity;
 
-  /** @param burstMs - A full bucket holds the tokens of this much time. */
+  /** @param burstMs - The time in which an empty bucket refills completely. */
   constructor(perSecond: number, burstMs = 1_000) {
     this.#burstMs = burstMs;
     this.#refillMsPerToken = 1_000 / perSecond;

@@ -1,7 +1,8 @@
 // Lets a client that has reconnected start its queued calls without waiting for `callsPerSecond`.
 //
-// The gateway can't verify that the client was offline, because its last session may have been on a failed node. So each
-// user has an allowance that refills at `callsPerSecond`, and a false claim gains no more than one further session would.
+// The gateway can't verify that the client was offline, because its last session may have been on a failed
+// node. So each user has an allowance that refills at `callsPerSecond`, and a false claim gains no more than
+// one further session would.
 
 import { type ActorRef, isActorError } from '@actor/core';
 import { EntityProtocol } from '@actor/core/internal';
@@ -9,9 +10,9 @@ import type { GatewayContext } from '../context.ts';
 import { TokenBucket } from '../token-bucket.ts';
 import { isNonNegativeInteger } from './frame.ts';
 
-/** A full allowance holds the calls of this much time. */
+/** The time in which an empty allowance refills completely. */
 const allowanceMs = 120_000;
-/** No client's send queue holds more calls. */
+/** The maximum backlog, which is the most calls that a client's send queue can hold. */
 const backlogMax = 2_200;
 
 export class CatchUpAllowances {
@@ -54,9 +55,9 @@ export class CatchUp {
   }
 
   /**
-   * Resolves when the next tell may be sent. Tells have no reply that would slow them down, so a backlog could overflow
-   * a mailbox. After each `callsPerSecond` of them, this waits until the receiver has handled those, or for the second
-   * that the rate limit would have taken.
+   * Resolves when the next tell may be sent. Tells have no reply that would slow them down, so a backlog
+   * could overflow a mailbox. After each `callsPerSecond` of them, this waits until the receiver has handled
+   * those, or for the second that the rate limit would have taken.
    */
   async paceTell(receiver: ActorRef): Promise<void> {
     const { runtime, settings } = this.#context;

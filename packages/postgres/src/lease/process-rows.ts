@@ -1,5 +1,6 @@
-// The statements of `fastFailover`. A renewal can record its process and its database session in the lease row. The
-// record includes the row's renewal counter (`beat`), so any later renewal without a record invalidates it.
+// The statements of `fastFailover`. A renewal can record its process and its database session in the lease
+// row. The record includes the row's renewal counter (`beat`), so any later renewal without a record
+// invalidates it.
 
 import type { NodeAddress, NodeId } from '@actor/core';
 
@@ -32,8 +33,9 @@ const microsecondsSql = (time: string): string => `(extract(epoch from ${time}) 
 const serverStartSql = microsecondsSql('pg_postmaster_start_time()');
 
 /**
- * Returns the SQL for a renewal's record, given the parameters that hold its values. A pooler's sessions say nothing
- * about its clients, so the record is null unless the statement runs in the session that the login named.
+ * Returns a SQL expression that describes the process and the database session which renew a lease. The
+ * arguments are the statement's placeholders. The expression is null unless it runs in the session
+ * `loginPid`, because a pooler's session doesn't show whether its client is alive.
  */
 export const processRecordSql = (process: string, beat: string, loginPid: string): string => `
   case when pg_backend_pid() = ${loginPid}::integer then ${process}::jsonb || jsonb_build_object('beat', ${beat}::bigint,
@@ -42,9 +44,9 @@ export const processRecordSql = (process: string, beat: string, loginPid: string
 const isRecordedSql = `not is_closed and beat = (process->>'beat')::bigint`;
 
 /**
- * The SQL condition that the recorded session has ended while the server kept running. A session whose id was reused
- * counts as alive. Some session from before the renewal must still exist: when one session crashes, the server ends all
- * the others without changing its start time.
+ * The SQL condition that the recorded session has ended while the server kept running. A session whose id was
+ * reused counts as alive. Some session from before the renewal must still exist: when one session crashes,
+ * the server ends all the others without changing its start time.
  */
 const hasSessionEndedSql = `(process->>'server')::bigint = ${serverStartSql}
   and not exists (select from pg_stat_activity where pid = (process->>'pid')::integer)
@@ -76,8 +78,9 @@ export class ProcessRows {
   }
 
   /**
-   * Clears the records of earlier processes with this node id and address. This process now has the port and the member
-   * row, so neither shows whether an earlier one is alive. Call it before the first renewal and heartbeat.
+   * Clears the records of earlier processes with this node id and address. This process now has the port and
+   * the member row, so neither shows whether an earlier one is alive. Call it before the first renewal and
+   * heartbeat.
    */
   async withdrawPredecessors(nodeId: NodeId, address: string): Promise<void> {
     const text = `update ${this.#schema}.cluster_lease set process = null
@@ -85,7 +88,9 @@ export class ProcessRows {
     await this.#query("withdrawing the records of this node's earlier processes", text, nodeId, address);
   }
 
-  /** Returns the recorded leases of the processes at these addresses, except those of nodes that have left. */
+  /**
+   * Returns the recorded leases of the processes at these addresses, except those of nodes that have left.
+   */
   async list(addresses: readonly string[]): Promise<readonly RecordedLease[]> {
     const text = `select lease.host, beat, node_id, process->>'address' as address, ${hasSessionEndedSql} as has_ended,
         ${timestampAsTextSql('seen_at')} as seen_at
@@ -103,9 +108,9 @@ export class ProcessRows {
   }
 
   /**
-   * Ends the lease, the leadership and the membership of a process, unless it has renewed since `list`. A lease of
-   * 0 ms counts as expired in every release. A successor with the same node id has another key, and its heartbeat
-   * changes the member row, so it loses neither. Returns true if this call has ended the lease.
+   * Ends the lease, the leadership and the membership of a process, unless it has renewed since `list`. A
+   * lease of 0 ms counts as expired in every release. A successor with the same node id has another key, and
+   * its heartbeat changes the member row, so it loses neither. Returns true if this call has ended the lease.
    */
   async end({ host, beat, seenAt }: RecordedLease, at: NodeAddress): Promise<boolean> {
     const ifLeading = (column: string, value: string): string =>

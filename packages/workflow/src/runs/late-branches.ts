@@ -1,7 +1,9 @@
-// Reports the calls that the branches of an ended workflow function make once their detached calls have outcomes.
+// Reports the calls that the branches of an ended workflow function make once their detached calls have
+// outcomes.
 //
-// The function stays in memory until then. If the run was reloaded meanwhile, the function is replayed. That is
-// impossible after `run.again` or a deletion, which clear the history, or if the code no longer matches it.
+// The function stays in memory until then. If the run was reloaded meanwhile, the function is replayed. That
+// is impossible after `run.again` or a deletion, which clear the history, or if the code no longer matches
+// it.
 
 import { dryRun } from '../history/dry-run.ts';
 import { EndedFunction } from '../history/ended-function.ts';
@@ -25,11 +27,16 @@ export class LateBranches {
   isReplaying = false;
   readonly #run: BranchingRun;
   readonly #onChange: () => void;
-  /** Each function awaits a detached call, and the size of those is limited. */
+  /**
+   * The ended functions. The list is bounded, because each awaits a detached call, and those have a size
+   * limit.
+   */
   #functions: readonly EndedFunction[] = [];
   /** The latest round whose function has ended or was replayed in this activation. */
   #knownToken: string | undefined;
-  /** The calls that got an outcome before the replay had finished, by id. The run doesn't wait for the replay. */
+  /**
+   * The calls that got an outcome before the replay had finished, by id. The run doesn't wait for the replay.
+   */
   #earlyOutcomes: Map<string, DetachedCall> | undefined;
 
   /** @param changed - Called when the replay has finished. */
@@ -64,8 +71,8 @@ export class LateBranches {
   }
 
   /**
-   * Advances the detached calls, reports those that the branches have made since, and releases the functions that can
-   * get no further outcome. Call it after `deliverOutcome` has returned false.
+   * Advances the detached calls, reports those that the branches have made since, and releases the functions
+   * that can get no further outcome. Call it after `deliverOutcome` has returned false.
    */
   continueCalls(nowMs: number): void {
     continueDetachedCalls(this.#run, nowMs);

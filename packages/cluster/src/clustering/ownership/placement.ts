@@ -1,6 +1,6 @@
 // Computes the shard assignments of one entity type from the shard table and the healthy hosts. A shard moves
-// only if the load requires it, or if the hosts' shard counts differ by more than one, for this type or over all
-// types. Only a few shards move at a time.
+// only if the load requires it, or if the hosts' shard counts differ by more than one, for this type or over
+// all types. Only a few shards move at a time.
 
 import type { Metadata } from '@actor/core';
 import { homeOf } from '@actor/core/internal';
@@ -79,7 +79,8 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     countOf(one) - countOf(other) || totals.of(one) - totals.of(other);
   const withFewestShards = (among: readonly Host[]): number =>
     among.reduce((best, host) => (compare(host.id, best.id) < 0 ? host : best)).id;
-  // To even out the totals, only a host above the average gives up a shard. Any other would get one back later.
+  // To even out the totals, only a host above the average gives up a shard. Any other would get one back
+  // later.
   const averageTotal = eligible.reduce((sum, { id }) => sum + totals.of(id), 0) / eligible.length;
   const improvesBalance = (from: number, to: number): boolean => {
     const surplus = countOf(from) - countOf(to);
@@ -104,8 +105,8 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     );
   for (const [number, shard] of shards.entries()) if (shard.owner === undefined) force(number, shard);
   const limit = moves.size + concurrentMovesMax - countActiveMoves(spec.name, shards, loadAdvisor);
-  // The shards of a draining or otherwise ineligible host move first. Balancing moves would slow the drain down, and
-  // would fill the hosts that have yet to take these shards.
+  // The shards of a draining or otherwise ineligible host move first. Balancing moves would slow the drain
+  // down, and would fill the hosts that have yet to take these shards.
   const ineligible = new Set(hosts.map(({ id }) => id).filter((id) => !counts.has(id)));
   for (const [number, shard] of shards.entries()) {
     const { owner, next } = shard;
@@ -118,7 +119,8 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     if (isAsPlanned && moves.size < limit && candidates.some(({ id }) => id === to))
       move(number, shard, to, 'load');
   }
-  // The hosts with more than their share give first. Any other would have to get a shard back later.
+  // First move shards from the hosts that have more than their share. Any other host would need to get a
+  // shard back later.
   for (const keptCount of [shards.length / eligible.length, 0])
     for (const [number, shard] of shards.entries()) {
       const { owner, next } = shard;
@@ -152,15 +154,16 @@ export function eligibleHosts(spec: EntityTypeSpec, hosts: readonly Host[]): rea
     (host) => hostsEntityType(host, spec.name) && hasMetadata(host.metadata, spec.where),
   );
   const able = willing.filter((host) => stateVersionOf(host, spec.name) !== noStateVersion);
-  // If a database fails for every host, an owner can at least give its error to the callers. Replicas are different:
-  // each host registers before its first read, and one of them may need minutes longer than the others.
+  // If a database fails for every host, an owner can at least give its error to the callers. Replicas are
+  // different: each host registers before its first read, and one of them may need minutes longer than the
+  // others.
   return able.length === 0 && spec.group === undefined ? willing : able;
 }
 
 /**
  * Returns the hosts with the newest application version, so that a rolling deploy moves no shard to a node
- * that is about to be replaced. Only hosts that can read what all others store are considered. If a deploy keeps the
- * application version, the state version tells which hosts are new.
+ * that is about to be replaced. Only hosts that can read what all others store are considered. If a deploy
+ * keeps the application version, the state version tells which hosts are new.
  */
 function newestHosts(hosts: readonly Host[], type: string): readonly Host[] {
   const required = Math.max(...hosts.map((host) => readerVersionOf(host, type)));

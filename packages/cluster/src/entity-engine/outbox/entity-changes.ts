@@ -61,8 +61,8 @@ const handledMessageOverheadBytes = 1_000;
 export interface MessageOutcome {
   readonly delivery: QueuedDelivery;
   /**
-   * True if the write deletes the message. Otherwise it records the message as handled, and a later queue update deletes
-   * the message or replaces it with the report of its failure.
+   * True if the write deletes the message. Otherwise it records the message as handled, and a later queue
+   * update deletes the message or replaces it with the report of its failure.
    */
   readonly isConsumed: boolean;
   /** The encoded reason why the message was not applied, or the reply to an ask, for that later update. */
@@ -194,9 +194,9 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   send(type: string, id: string, message: MessageContent, protocol?: Protocol): void {
     const receiver = `${type}/${id}`;
-    // The handler of a queued message may exceed the backlog limit. Otherwise two entities with full backlogs that
-    // send to each other could never work off their messages. The cancellation of a workflow run may exceed it too,
-    // because a run that is stuck never reduces its backlog.
+    // The handler of a queued message may exceed the backlog limit. Otherwise two entities with full backlogs
+    // that send to each other could never work off their messages. The cancellation of a workflow run may
+    // exceed it too, because a run that is stuck never reduces its backlog.
     const mayExceed = (): boolean => this.#isHandlingQueuedMessage || message.name === queuedCancelName;
     if (this.#context.isBacklogFull(receiver, this.#entityKey) && !mayExceed())
       throw backlogFullError(receiver);
@@ -282,7 +282,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     };
   }
 
-  /** Leaves the messages in their queues whose write will never start. */
+  /** Ends the deliveries that wait for a write which will never start. Their messages stay in the queues. */
   #cancelConsumption(): void {
     for (const delivery of this.#deliveriesToConsume ?? [])
       delivery.endWrite({ error: deliveryEndedError() });
@@ -313,10 +313,11 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   }
 
   /**
-   * Returns what a write must store about a queued message whose handler has ended. If the write deletes a refused
-   * message or an ask, it must also send the `report`.
+   * Returns what a write must store about a queued message whose handler has ended. If the write deletes a
+   * refused message or an ask, it must also send the `report`.
    * @throws if the reply to an ask can't be stored.
-   * @param hasState - false if the write stores only a blank tombstone, which is removed once the recorded messages are
+   * @param hasState - false if the write stores only a blank tombstone, which is removed once the recorded
+   * messages are
    */
   outcomeOf(
     receipt: string,
@@ -362,7 +363,8 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    */
   storeOutcome(delivery: QueuedDelivery, failure: string | undefined, initial: () => unknown): Promise<void> {
     const { isInOwnStore } = delivery;
-    // An entity without a state records the message as handled instead, so that its blank tombstone is removed afterwards.
+    // An entity without a state records the message as handled instead, so that its blank tombstone is
+    // removed afterwards.
     const isConsumed = isInOwnStore && failure === undefined && this.#state.hasState;
     const commit =
       failure !== undefined && isInOwnStore && !this.#hasRoomFor(failure)
@@ -376,8 +378,9 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   }
 
   /**
-   * Creates a commit that replaces a failed message with its report, and adds no bytes to a state that is at the
-   * size limit. It needs no token: if the store drops it as a retry, the message is simply delivered again.
+   * Creates a commit that replaces a failed message with its report, and adds no bytes to a state that is at
+   * the size limit. It needs no token: if the store drops it as a retry, the message is simply delivered
+   * again.
    */
   #createReplacement(delivery: QueuedDelivery, failure: string): Commit {
     const report = this.#createReport(delivery, failure);

@@ -1,9 +1,9 @@
-// Lets replies and cancellations reach a workflow run although an earlier message of their sender is waiting. That
-// message usually waits because the run's buffer is full, and the run may need the reply before it can empty the
-// buffer. A start overtakes only a message that waits because the run has not started.
+// Lets replies and cancellations reach a workflow run although an earlier message of their sender is waiting.
+// That message usually waits because the run's buffer is full, and the run may need the reply before it can
+// empty the buffer. A start overtakes only a message that waits because the run has not started.
 //
-// The starts and cancellations of one sender stay in order: the earlier ones are delivered first. Nothing special is
-// stored, so an earlier release simply delivers all messages in order.
+// The starts and cancellations of one sender stay in order: the earlier ones are delivered first. Nothing
+// special is stored, so an earlier release simply delivers all messages in order.
 
 import type { Runtime } from '@actor/core';
 import { parseStoredName, queuedCancelName, queuedReplyName } from '@actor/core/internal';
@@ -20,7 +20,10 @@ export interface OvertakingContext {
 /** Resolves with false if the message has to wait. */
 type Deliver = (message: QueuedMessage) => Promise<boolean> | boolean;
 
-/** The replies, cancellations and starts in one queue, up to the sequence number `after`. Some may have been handled since. */
+/**
+ * The replies, cancellations and starts in one queue, up to the sequence number `after`. Some may have been
+ * handled since.
+ */
 interface Index {
   readonly sinceMs: number;
   readonly urgent: Set<Pick<QueuedMessage, 'id' | 'sequence' | 'sender'> & { readonly name: string }>;
@@ -28,8 +31,8 @@ interface Index {
 }
 
 /**
- * The age at which an index is rebuilt, because a concurrent write can insert a message into the range that it
- * covers.
+ * The age at which an index is rebuilt, because a concurrent write can insert a message into the range that
+ * it covers.
  */
 const indexTtlMs = 10_000;
 const page = { limit: 1_000, maxBytes: 2_000_000 };
@@ -95,8 +98,8 @@ export class Overtaking {
   }
 
   /**
-   * Delivers a sender's starts and cancellations up to `last`. It reads the queue again, because the index may lack
-   * some. Once `last` is visible, all earlier messages of its sender are too.
+   * Delivers a sender's starts and cancellations up to `last`. It reads the queue again, because the index
+   * may lack some. Once `last` is visible, all earlier messages of its sender are too.
    */
   async #deliverInOrder(queue: SourceQueue, last: QueuedMessage, deliver: Deliver): Promise<boolean> {
     let firstPassed: QueuedMessage | undefined;
@@ -107,8 +110,8 @@ export class Overtaking {
       if (name !== queuedCancelName && !isStart(name)) firstPassed ??= message;
       else if (!(await deliver(message))) return false;
     }
-    // Make the overtaken messages due, because the run can now accept or reject them. While they wait, they block the
-    // sender's next start.
+    // Retry the overtaken messages at once, because the run can now accept or reject them. If they waited for
+    // their backoff, they would block the sender's next start.
     if (firstPassed !== undefined) {
       const { sequence, id, attempts } = firstPassed;
       await queue.update(this.#receiver, [{ kind: 'postpone', sequence, id, attempts, dueMs: 0 }]);
