@@ -10,3 +10,7 @@ export const isOldestRelease = (release: string | undefined): boolean => release
 /** Returns true if the release, or the current code for undefined, has the option `deduplicateBy`. */
 export const hasExpiringKeys = (release: string | undefined): boolean =>
   !isOldestRelease(release) && release !== 'e2d6e482';
+
+/** Returns true if a new cluster of the release, or of the current code for undefined, writes patches to its log. */
+export const writesPatches = (release: string | undefined): boolean =>
+  hasExpiringKeys(release) && release !== '0b41224a';

@@ -13,6 +13,7 @@ import type { History } from './history.ts';
 import { Load } from './load.ts';
 import type { ReplicaReport } from './messages.ts';
 import type { Options } from './options.ts';
+import { writesPatches } from './release-features.ts';
 import { RollingDeploy } from './rolling-deploy.ts';
 import { callMixFor } from './round.ts';
 import type { Schedule } from './schedule.ts';
@@ -43,7 +44,7 @@ export class Run {
     this.#cluster = new Cluster(options, history);
     this.#load = new Load(this.#cluster, history, new RandomStream(options.seed).fork('load'));
     const { release } = options;
-    this.#mayHavePatches = release === undefined;
+    this.#mayHavePatches = writesPatches(release);
     this.#operations = [...new Set(callMixFor(release)), 'lock'];
     this.#deploy = release === undefined ? undefined : new RollingDeploy(release, this.#cluster, history);
   }
