@@ -1,5 +1,5 @@
 // Tests that the owner of a shard loads its reminder list only if the store may have one.
-import { actor, message, protocol, type StateStore, tell } from '@actor/core';
+import { actor, ActorError, message, protocol, type StateStore, tell } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
@@ -50,4 +50,10 @@ test('a list that was written to a new store without its index is still migrated
 test('the lists of a wrapped store are loaded, because the wrapper might rename their keys', async () => {
   await start((store) => Object.assign(store, { save: store.save.bind(store) }));
   expect(new Set(loadedLists).size).toBe(8);
+});
+
+test("a failed lookup appears in the node's health, as a failed load does", async () => {
+  const hasAnyKey = () => Promise.reject(new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'The store is down.'));
+  await start((store) => Object.assign(store, { index: { ...store.index, hasAnyKey } }));
+  expect(world.node('a').health().warnings).toEqual([expect.stringContaining('a load failed')]);
 });

@@ -289,8 +289,8 @@ export class EntityTypeStore {
 
   /**
    * Loads a record with the shard's epoch. If the store rejects the load because it has seen a higher epoch,
-   * the shard's epoch is raised so that the next attempt succeeds. Entities, reminders and remembered entities all
-   * start with such a load, so none of them runs on the wrong store or during an import.
+   * the shard's epoch is raised so that the next attempt succeeds. Every entity starts with such a load, so
+   * none runs on the wrong store or during an import.
    */
   async #loadRecord({ number, epoch }: Shard, options: LoadStateOptions): Promise<EntityState> {
     const savesExplicitly = options.isList !== true && !('isDurable' in this.#options.config.actor);

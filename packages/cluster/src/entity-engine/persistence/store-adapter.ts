@@ -329,10 +329,12 @@ export class StoreAdapter implements StateStore {
     const done = skipsQueue ? undefined : await this.#loadPermits.acquire();
     try {
       if (isNeeded()) {
-        const stored = await this.#callWithTimeout('load', 'none', () => this.#store.load(key, epoch, rest), {
-          succeeded: () => this.monitor.recordLoadSuccess(),
-          failed: (error) => this.monitor.recordLoadFailure(key, error),
-        });
+        const stored = await this.#callWithTimeout(
+          'load',
+          'none',
+          () => this.#store.load(key, epoch, rest),
+          this.#loadObserver(key),
+        );
         this.monitor.recordLoad(key, stored);
         return stored;
       }
@@ -409,7 +411,10 @@ export class StoreAdapter implements StateStore {
     const verify = index.verify?.bind(index);
     const hasAnyKey = this.isWrapped ? undefined : index.hasAnyKey?.bind(index);
     return {
-      hasAnyKey: hasAnyKey && ((keys) => this.#startAndCall('hasAnyKey', 'none', () => hasAnyKey(keys))),
+      hasAnyKey:
+        hasAnyKey &&
+        ((keys) =>
+          this.#startAndCall('hasAnyKey', 'none', () => hasAnyKey(keys), this.#loadObserver(keys[0] ?? ''))),
       verify: verify && ((after) => this.#startAndCall('verify', 'none', () => verify(after))),
       otherKinds:
         otherKinds && ((known) => this.#startAndCall('otherKinds', 'none', () => otherKinds(known))),
@@ -440,6 +445,13 @@ export class StoreAdapter implements StateStore {
         this.needsUpgrade = false;
         return result;
       },
+    };
+  }
+
+  #loadObserver(key: string): CallObserver {
+    return {
+      succeeded: () => this.monitor.recordLoadSuccess(),
+      failed: (error) => this.monitor.recordLoadFailure(key, error),
     };
   }
 
