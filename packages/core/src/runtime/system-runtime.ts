@@ -94,7 +94,7 @@ class SystemTimer implements Timer {
   #armTimeout(ms: number): void {
     this.#handle = runInEmptyContext(
       (delayMs) => setTimeout(() => this.#onTimeout(), delayMs),
-      Math.min(Math.ceil(ms), nodeTimerMaxMs),
+      Math.min(Math.max(0, Math.ceil(ms)), nodeTimerMaxMs),
     );
   }
 
