@@ -1,17 +1,17 @@
 // The workload of `pnpm bench tickets` in simulated time, on three nodes that are limited by their processors.
 
-import { ask, durable, protocol, reliable, type StateStore } from '@actor/core';
+import { ask, durable, protocol, reliable, type StateStore, view } from '@actor/core';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { advanceClockDuringWork, resultOf, runPhases } from '../../testkit/test/overload-phases.ts';
 import { strict } from './wallet-world.ts';
 import { ids, World } from './world.ts';
 
-const Show = protocol('show', { hold: ask(), price: ask(), sell: ask() });
+const Show = protocol('show', { hold: ask(), price: ask(), sell: ask(), quote: view<void, number>() });
 const Wallet = protocol('wallet', { pay: ask() });
 const [timeoutMs, handlerMs, storeCallMs] = [5_000, 8, 16];
 
-function startNode(world: World, name: string) {
+function startNode(world: World, name: string, readsView: boolean) {
   return world.start(name, (cluster) => {
     const runtime = cluster.system.runtime as SimulatedRuntime;
     advanceClockDuringWork(world.simulation, runtime);
@@ -31,26 +31,36 @@ function startNode(world: World, name: string) {
     };
     const options = { store, shards: 12 };
     const shows = cluster.entities(
-      durable(Show, { state, on: { hold: write, price: read, sell: write } }),
+      durable(Show, {
+        state,
+        views: { quote: () => (read(), 1) },
+        on: { hold: write, price: read, sell: write },
+      }),
       options,
     );
     cluster.entities(durable(Wallet, { state, on: { pay: write } }), options);
     const purchase = strict(async (run, showId) => {
-      await run.entities(Show).get(showId).ask.price();
+      const show = run.entities(Show).get(showId);
+      await (readsView ? show.read.quote() : show.ask.price());
       await run.entities(Wallet).get(run.id.slice(-2)).ask.pay();
-      await run.entities(Show).get(showId).ask.sell();
+      await show.ask.sell();
     });
     return { runtime, shows, purchases: world.host(name, purchase, options) };
   });
 }
 
-test.each([1, 100])(
-  'a shop with %d shows sells 80 % of its capacity in a rush, also during the onset',
+test.each([
+  [1, false],
+  [100, false],
+  [100, true],
+])(
+  'a shop with %d shows sells 80 % of its capacity in a rush, also during the onset (reads a view: %s)',
   { timeout: 900_000 },
-  async (showCount) => {
+  async (showCount, readsView) => {
     const world = new World({ hasOutbox: true, hasRaft: true });
     world.storeMs = 10;
-    const nodes = [await startNode(world, 'a'), await startNode(world, 'b'), await startNode(world, 'c')];
+    const start = (name: string) => startNode(world, name, readsView);
+    const nodes = [await start('a'), await start('b'), await start('c')];
     await world.pass(10_000);
     const soldAtMs: number[] = [];
     const soldPerSecond = (fromMs: number, forMs: number): number =>

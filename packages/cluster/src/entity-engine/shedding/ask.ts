@@ -1,6 +1,6 @@
 // Classifies the messages to an entity by what an overloaded node may do with them.
 
-import type { Envelope, QueueEstimate } from '@actor/core/internal';
+import { afterWritesHeader, type Envelope, type QueueEstimate } from '@actor/core/internal';
 import type { Backlog } from './backlog.ts';
 import type { EntityTypeHooks } from '../context/entity-type-hooks.ts';
 
@@ -25,7 +25,7 @@ export interface Ask {
 
 /** Returns undefined if load shedding ignores the message, which then gets no `Ticket`. */
 export function askKindOf(
-  { method: { name }, payload, reply }: Envelope,
+  { method: { name }, payload, reply, headers }: Envelope,
   id: string,
   hooks: EntityTypeHooks | undefined,
 ): AskKind | undefined {
@@ -34,6 +34,8 @@ export function askKindOf(
     return undefined;
   // Ignore internal requests, whose names contain a "$", except reads of views.
   if (name.includes('$') && !name.endsWith('$get')) return undefined;
+  // Only a workflow run reads with this header. Rejecting its read would keep the run from finishing.
+  if (name.endsWith('$get') && headers?.[afterWritesHeader] !== undefined) return 'accepted';
   if (hooks?.isNewWork?.(name, payload, id) === false)
     return hooks.resultWaitMs?.(name, payload) === undefined ? 'accepted' : 'result';
   return reply.cause === undefined ? 'new' : 'nested';
