@@ -1,3 +1,4 @@
+import { SimulatedFiles } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
 import { bytes, failureOf, World } from './world.ts';
 
@@ -73,6 +74,23 @@ describe('cluster bootstrap', () => {
     await world.until(() => world.members('c') === 'a b c', 'all nodes are voters');
     await world.simulation.advance(10_000);
     for (const name of 'abc') expect(world.node(name).warnings).toEqual([]);
+  });
+
+  test('nodes that join a node without peers never bootstrap a second cluster', async () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const world = new World('abc', { seed });
+      const { simulation } = world;
+      for (const node of 'abc') world.restore(node, new SimulatedFiles({ simulation, node, syncMs: 30 }));
+      await world.start('b', { peers: [] });
+      await world.start('ac', { peers: [world.addressOf('b')] });
+      // In a cluster, the joining nodes meet through gossip, a little later.
+      await simulation.advance(500);
+      await world.settle(world.node('a').host.context.addresses.connect(world.addressOf('c')));
+      const clusterIds = () => new Set([...world.nodes.values()].map(({ raft }) => raft.clusterId));
+      await world.until(() => !clusterIds().has(undefined), 'every node has a cluster');
+      expect(clusterIds().size, `the clusters of seed ${seed}`).toBe(1);
+      expect((await world.leader()).nodeId).toBe('b');
+    }
   });
 });
 
