@@ -388,7 +388,7 @@ export const allowed: readonly (readonly [file: string, code: string])[] = [
   ],
   [`${core}/explicit-saves/cell.ts`, "export * from '../cell/cell.ts';\nexport * from './b.ts';"],
   [`${cluster}/entity-engine/explicit-saves/state.ts`, "export * from '../persistence/entity-state.ts';"],
-  ['packages/workflow/src/legacy/rules.ts', "export * from '../history/run-rules.ts';"],
+  ['packages/workflow/src/legacy/rules.ts', "export * from '../replay/run-rules.ts';"],
   [`${core}/plugin/index.ts`, "export * from '../kernel/bridge.ts';"],
   ...[cluster, plugin, 'packages/ops/src', 'packages/testkit/src'].map(
     (folder) => [`${folder}/plugin-entry.ts`, "export { pause } from '@actor/core/plugin';"] as const,

@@ -4,7 +4,7 @@ import { conform } from '@actor/core/plugin';
 import { runProtocol, type RunView, workflow, workflows } from '@actor/workflow';
 import { expect, expectTypeOf, test } from 'vitest';
 import { z } from 'zod';
-import { createRunViewDecoder, createRunViewSchema } from '../../workflow/src/run-view.ts';
+import { createRunViewDecoder, createRunViewSchema } from '../../workflow/src/handle/run-view.ts';
 import type { Access } from '../src/index.ts';
 import { record } from './list-world.ts';
 import { ink, openShop, Order, type OrderRun } from './orders.ts';

@@ -1,14 +1,14 @@
 // The handle that applications get. It adds the run's view, and lets a gateway's `to` function return the handle.
 
 import { type ActorRef, live, type LiveOptions, type LiveView, protocol, type Protocol } from '@actor/core';
-import { type ClientCallTarget, createClientRef } from './client-calls.ts';
+import { type ClientCallTarget, createClientRef } from './handle/client-calls.ts';
 import type { ValueCodec } from './history/values.ts';
 import { disablePayloadTransform } from './run-actor.ts';
-import { RemoteRunHandle } from './run-handle.ts';
-import { runProtocol } from './run-protocol.ts';
-import { createRunViewDecoder } from './run-view.ts';
-import type { WorkflowMessages } from './run.ts';
-import type { RunView } from './status.ts';
+import { RemoteRunHandle } from './handle/run-handle.ts';
+import { runProtocol } from './handle/run-protocol.ts';
+import { createRunViewDecoder } from './handle/run-view.ts';
+import type { WorkflowMessages } from './contract/run.ts';
+import type { RunView } from './contract/status.ts';
 
 export class PublicRunHandle extends RemoteRunHandle {
   readonly #target: ClientCallTarget;

@@ -3,7 +3,7 @@
 import { memoryStateStore } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';
-import { pageProtocol } from '../src/page-actor.ts';
+import { pageProtocol } from '../src/worker/page-actor.ts';
 import { testWorkflow } from '../src/testkit/index.ts';
 import { day, ids, Job, World } from './world.ts';
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { type StepOptions, workflow } from '../src/index.ts';
-import { pageProtocol } from '../src/page-actor.ts';
+import { pageProtocol } from '../src/worker/page-actor.ts';
 import { OwnerWorld } from './owner-world.ts';
 import { type JobRun, strict, Wallet, WalletWorld } from './wallet-world.ts';
 import { Job, never, World } from './world.ts';

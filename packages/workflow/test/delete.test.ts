@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type StepContext, workflow } from '../src/index.ts';
-import { pageProtocol } from '../src/page-actor.ts';
+import { pageProtocol } from '../src/worker/page-actor.ts';
 import { day, Job, World } from './world.ts';
 
 function mails() {

@@ -2,7 +2,7 @@
 
 import { ask, protocol } from '@actor/core';
 import { expect, test } from 'vitest';
-import { WorkflowDirectory } from '../src/directory.ts';
+import { WorkflowDirectory } from '../src/handle/directory.ts';
 import { workflow, workflows } from '../src/index.ts';
 import { day, ids, Job, World } from './world.ts';
 

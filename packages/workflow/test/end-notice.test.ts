@@ -2,7 +2,7 @@
 
 import { silentLogger } from '@actor/core';
 import { describe, expect, test } from 'vitest';
-import { batchPositionOf } from '../src/runs/batch-ids.ts';
+import { batchPositionOf } from '../src/handle/batch-ids.ts';
 import { FinalError } from '../src/index.ts';
 import { OwnerWorld } from './owner-world.ts';
 import { strict } from './wallet-world.ts';

@@ -2,8 +2,8 @@
 import { ActorError, protocol, type Runtime } from '@actor/core';
 import { expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';
-import { runMessages, type RunRef } from '../src/messages.ts';
-import { RemoteRunHandle } from '../src/run-handle.ts';
+import { runMessages, type RunRef } from '../src/handle/messages.ts';
+import { RemoteRunHandle } from '../src/handle/run-handle.ts';
 import { day, ids, Job, World } from './world.ts';
 
 const job = workflow(Job, async (run, input) => {

@@ -1,7 +1,7 @@
 // Tests which step gets the next permit of `stepsMax`.
 
 import { expect, test } from 'vitest';
-import { PrioritySemaphore } from '../src/runs/priority-semaphore.ts';
+import { PrioritySemaphore } from '../src/worker/priority-semaphore.ts';
 import { strict } from './wallet-world.ts';
 import { ids, World } from './world.ts';
 

@@ -2,8 +2,8 @@ import { ActorError, protocol } from '@actor/core';
 import { expect, test } from 'vitest';
 import { addReceipt, type Receipt } from '../src/history/receipts.ts';
 import { workflow } from '../src/index.ts';
-import { runMessages, type RunRef } from '../src/messages.ts';
-import { RemoteRunHandle } from '../src/run-handle.ts';
+import { runMessages, type RunRef } from '../src/handle/messages.ts';
+import { RemoteRunHandle } from '../src/handle/run-handle.ts';
 import { ids, Job, World } from './world.ts';
 
 test('each ask is consumed once and answered, even if the replies exceed what a run can store', async () => {

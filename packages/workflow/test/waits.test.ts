@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { emptyHistory, type History } from '../src/history/history.ts';
-import { computeWakeTimeMs } from '../src/history/waits.ts';
+import { computeWakeTimeMs } from '../src/replay/waits.ts';
 
 const endedMs = 1_700_000_000_000;
 const dayMs = 86_400_000;

@@ -8,12 +8,12 @@ import { ActorError, type Interceptor, isActorError } from '@actor/core';
 import { isInHandler } from '@actor/core/internal';
 import { messageOf, optionsError, unlessAborted } from '@actor/core/plugin';
 import { startRetryMaxMs } from '../history/starts.ts';
-import { retryStart } from '../retry-ask.ts';
-import { RunCall } from '../run-call.ts';
-import { type EnqueueOptions, enqueueOptions, RemoteRunHandle } from '../run-handle.ts';
-import { newToken } from '../token.ts';
-import { WorkflowError } from '../workflow-error.ts';
-import { enqueuedBatchId, enqueuedRunId, runIdAt } from '../runs/batch-ids.ts';
+import { retryStart } from '../handle/retry-ask.ts';
+import { RunCall } from '../handle/run-call.ts';
+import { type EnqueueOptions, enqueueOptions, RemoteRunHandle } from '../handle/run-handle.ts';
+import { newToken } from '../handle/token.ts';
+import { WorkflowError } from '../contract/workflow-error.ts';
+import { enqueuedBatchId, enqueuedRunId, runIdAt } from '../handle/batch-ids.ts';
 import { fitsInBatch, serializeInput, type StartAllTarget } from './start-all.ts';
 
 interface Job {

@@ -11,14 +11,14 @@ import {
   type BatchRunReply,
   type BatchRunRequest,
   type StartRequest,
-} from '../messages.ts';
-import { isTransient, makeUnknownMessageRetryable } from '../retry-ask.ts';
+} from '../handle/messages.ts';
+import { isTransient, makeUnknownMessageRetryable } from '../handle/retry-ask.ts';
 import type { RunContext } from '../runs/journal.ts';
-import { type RecheckState, retryStashedLater } from '../runs/recheck.ts';
-import { replyLater, idTakenError } from '../runs/requests.ts';
+import { type RecheckState, retryStashedLater } from '../requests/recheck.ts';
+import { replyLater, idTakenError } from '../requests/requests.ts';
 import type { Runner } from '../runs/runner.ts';
-import { requireSameInput } from '../runs/start.ts';
-import { isBatchId, isEnqueuedId, type BatchPosition, batchPositionOf } from '../runs/batch-ids.ts';
+import { requireSameInput } from '../requests/start.ts';
+import { isBatchId, isEnqueuedId, type BatchPosition, batchPositionOf } from '../handle/batch-ids.ts';
 
 export interface ExternalRequest {
   readonly name: string;

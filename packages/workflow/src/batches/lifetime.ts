@@ -6,11 +6,11 @@
 //   keep its tombstone until then, or the next attempt would recreate the run.
 
 import { hasEnded, type History } from '../history/history.ts';
-import { unwrapReplyError } from '../messages.ts';
-import { makeUnknownMessageRetryable } from '../retry-ask.ts';
+import { unwrapReplyError } from '../handle/messages.ts';
+import { makeUnknownMessageRetryable } from '../handle/retry-ask.ts';
 import type { Runner } from '../runs/runner.ts';
-import { retentionCheckTimeoutMs } from '../runs/tombstones.ts';
-import { runIdAt, batchPositionOf } from '../runs/batch-ids.ts';
+import { retentionCheckTimeoutMs } from '../requests/tombstones.ts';
+import { runIdAt, batchPositionOf } from '../handle/batch-ids.ts';
 
 /** Returns true if the batch might still hand over the run with this id. */
 export function batchMayStillHandOverRun({ seats }: History, id: string): boolean {

@@ -15,15 +15,15 @@ import {
   type CancelRequest,
   validatePayload,
   type BatchRunRequest,
-} from '../messages.ts';
+} from '../handle/messages.ts';
 import { deletedSummary } from '../runs/expired-history.ts';
-import { resolveStartTimeMs, handleCancelRequest, idTakenError } from '../runs/requests.ts';
+import { resolveStartTimeMs, handleCancelRequest, idTakenError } from '../requests/requests.ts';
 import type { Runner } from '../runs/runner.ts';
-import { resetHistory, listLiveTombstones } from '../runs/tombstones.ts';
-import type { RunStatus } from '../status.ts';
+import { resetHistory, listLiveTombstones } from '../requests/tombstones.ts';
+import type { RunStatus } from '../contract/status.ts';
 import type { Batch } from './batch.ts';
 import { withoutRun } from './first-steps.ts';
-import { isBatchId, isEnqueuedId, batchPositionOf } from '../runs/batch-ids.ts';
+import { isBatchId, isEnqueuedId, batchPositionOf } from '../handle/batch-ids.ts';
 
 /**
  * The maximum number of unfinished batches of one workflow on one node. Beyond that, `startAll` has to wait.

@@ -5,10 +5,10 @@
 // whose ids that worker owns. The batch executes the remaining runs itself. Short jobs are never moved,
 // because a move costs a few writes and takes longer than the job.
 
-import type { BatchRunRequest } from '../messages.ts';
-import type { WorkflowHost } from '../runs/workflow-node.ts';
-import type { WorkerLoad } from '../runs/worker.ts';
-import { runIdAt, type BatchPosition } from '../runs/batch-ids.ts';
+import type { BatchRunRequest } from '../handle/messages.ts';
+import type { WorkflowHost } from '../worker/workflow-node.ts';
+import type { WorkerLoad } from '../worker/worker.ts';
+import { runIdAt, type BatchPosition } from '../handle/batch-ids.ts';
 
 interface Backlog {
   waitingRuns(): readonly BatchPosition[];

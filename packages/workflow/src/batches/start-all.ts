@@ -6,11 +6,11 @@ import { optionRules as rules, optionsError, OptionTable, shown } from '@actor/c
 import { batchSizeMax } from '../history/history.ts';
 import { startRetryMaxMs } from '../history/starts.ts';
 import { serializedByteLength, type ValueCodec } from '../history/values.ts';
-import { validatePayload, type RunRef } from '../messages.ts';
-import { retryStart } from '../retry-ask.ts';
-import { toStartTime, delayOptions, type StartOptions } from '../run-handle.ts';
-import { newToken } from '../token.ts';
-import { batchId, runIdAt } from '../runs/batch-ids.ts';
+import { validatePayload, type RunRef } from '../handle/messages.ts';
+import { retryStart } from '../handle/retry-ask.ts';
+import { toStartTime, delayOptions, type StartOptions } from '../handle/run-handle.ts';
+import { newToken } from '../handle/token.ts';
+import { batchId, runIdAt } from '../handle/batch-ids.ts';
 
 export interface StartAllOptions extends Omit<StartOptions, 'replace' | 'subject' | 'label'> {
   /**

@@ -8,8 +8,8 @@
 // has no step to start, and needs its call permit only to call more functions.
 
 import { pause } from '@actor/core/plugin';
-import type { Permit } from '../runs/priority-semaphore.ts';
-import type { WorkflowHost } from '../runs/workflow-node.ts';
+import type { Permit } from '../worker/priority-semaphore.ts';
+import type { WorkflowHost } from '../worker/workflow-node.ts';
 import type { FirstAttempt } from './first-attempt.ts';
 
 export interface StartQueueOptions {

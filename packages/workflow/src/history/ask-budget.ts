@@ -2,7 +2,7 @@
 // budget don't count towards the size limits of the history. Polling therefore takes no space from the
 // workflow function's own steps.
 
-import type { HistoryEntry } from '../status.ts';
+import type { HistoryEntry } from '../contract/status.ts';
 import { bytesMovableToPage, entryOverheadBytes, estimateEntryBytes, type HistoryBounds } from './bounds.ts';
 
 interface AskBytes {

@@ -3,8 +3,8 @@
 // results move to history pages, which are separate entities: see runs/pages.ts.
 
 import type { Protocol } from '@actor/core';
-import type { HistoryEntry } from '../status.ts';
-import { WorkflowError } from '../workflow-error.ts';
+import type { HistoryEntry } from '../contract/status.ts';
+import { WorkflowError } from '../contract/workflow-error.ts';
 import { serializedByteLength } from './values.ts';
 
 export interface HistoryBounds {

@@ -1,8 +1,8 @@
 // The deadline of a run, which is stored with its first round. It has a reminder of its own, so that it survives a
 // rollback: an earlier release clears the usual reminder of a waiting run, but only logs an unknown one.
 
-import { FinalError } from '../final-error.ts';
-import type { Workflow } from '../workflow.ts';
+import { FinalError } from '../contract/final-error.ts';
+import type { Workflow } from '../contract/workflow.ts';
 import { type Change, hasEnded, type History, type WorkflowRunRound } from './history.ts';
 import { timeMaxMs } from './step-options.ts';
 import { writeShortError } from './values.ts';

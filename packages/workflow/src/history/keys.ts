@@ -7,7 +7,7 @@
 // the run stuck. A run without a marker can move freely between releases.
 
 import { createHash } from 'node:crypto';
-import type { HistoryEntry, StepKind } from '../status.ts';
+import type { HistoryEntry, StepKind } from '../contract/status.ts';
 import type { StepIdentity } from './step-id.ts';
 
 /**

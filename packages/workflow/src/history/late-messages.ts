@@ -1,7 +1,7 @@
 // The stored list of late messages, which went to a branch that the workflow function was not awaiting. The
 // list outlives the round, so it holds its own copies of the payloads and is kept small.
 
-import type { HistoryEntry } from '../status.ts';
+import type { HistoryEntry } from '../contract/status.ts';
 import { serializedByteLength, type Serialized } from './values.ts';
 
 /** A message that the workflow function may never have used. This is a stored format. */

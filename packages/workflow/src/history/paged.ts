@@ -2,7 +2,7 @@
 // entities. In memory, the history entries still contain these results. They are stripped from the entries
 // whenever the history is written.
 
-import type { HistoryEntry } from '../status.ts';
+import type { HistoryEntry } from '../contract/status.ts';
 import { bytesMovableToPage } from './bounds.ts';
 import { isStrict } from './keys.ts';
 import type { LoggedEntry } from './retry.ts';

@@ -1,7 +1,7 @@
 // Step ids. Within a round, a step is identified by its kind, its name and the number of earlier uses of that
 // name.
 
-import type { HistoryEntry, StepKind } from '../status.ts';
+import type { HistoryEntry, StepKind } from '../contract/status.ts';
 
 export type StepIdentity = Pick<HistoryEntry, 'kind' | 'name' | 'nth'>;
 

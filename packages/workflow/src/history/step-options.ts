@@ -2,7 +2,14 @@
 
 import { Buffer } from 'node:buffer';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import type { CallOptions, ChildOptions, Limit, ReadOptions, RetryOptions, StepOptions } from '../run.ts';
+import type {
+  CallOptions,
+  ChildOptions,
+  Limit,
+  ReadOptions,
+  RetryOptions,
+  StepOptions,
+} from '../contract/run.ts';
 
 export const priorityMax = 1_000;
 

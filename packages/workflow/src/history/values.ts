@@ -7,9 +7,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { ActorError, type ActorSystem, isActorError } from '@actor/core';
 import { type ErrorData, errorData, errorFrom, toTaggedJson } from '@actor/core/internal';
 import { errorHead, messageOf, TaggedJson } from '@actor/core/plugin';
-import { FinalError } from '../final-error.ts';
-import type { RunError } from '../status.ts';
-import { WorkflowError } from '../workflow-error.ts';
+import { FinalError } from '../contract/final-error.ts';
+import type { RunError } from '../contract/status.ts';
+import { WorkflowError } from '../contract/workflow-error.ts';
 
 /** A value as a JSON string. The value undefined is represented as undefined. */
 export type Serialized = string | undefined;

@@ -4,8 +4,8 @@
 // V8 follows the chain through `Promise.all`, and through a `Promise.race` that has not settled. It stops at
 // a promise that has settled, and at a promise that is awaited in more than one place.
 
-import { captureCallSites } from '../history/race-detection.ts';
-import type { SettleCallback } from '../history/run-promise.ts';
+import { captureCallSites } from '../replay/race-detection.ts';
+import type { SettleCallback } from '../replay/run-promise.ts';
 
 export interface Awaiters {
   /**

@@ -1,10 +1,10 @@
 // Observes one call of a non-strict run's workflow function through stack traces.
 
-import { captureCallSites } from '../history/race-detection.ts';
-import type { Replay, Step } from '../history/replay.ts';
-import type { RunHooks } from '../history/run-hooks.ts';
-import type { PromiseSubscriberObserver, SettleCallback } from '../history/run-promise.ts';
-import type { HistoryEntry } from '../status.ts';
+import { captureCallSites } from '../replay/race-detection.ts';
+import type { Replay, Step } from '../replay/replay.ts';
+import type { RunHooks } from '../replay/run-hooks.ts';
+import type { PromiseSubscriberObserver, SettleCallback } from '../replay/run-promise.ts';
+import type { HistoryEntry } from '../contract/status.ts';
 import { awaitWorkflowFunction } from './awaiters.ts';
 import type { DetachedBranches } from './detached-branches.ts';
 import type { VersionRead, VersionReader } from './version-reads.ts';

@@ -7,10 +7,10 @@
 // function later resumes with the helper's result, the report is withdrawn. Nothing here changes what a
 // replay does.
 
-import type { PromiseSubscriberObserver, SettleCallback } from '../history/run-promise.ts';
-import type { HistoryEntry } from '../status.ts';
+import type { PromiseSubscriberObserver, SettleCallback } from '../replay/run-promise.ts';
+import type { HistoryEntry } from '../contract/status.ts';
 import { type Awaiters, currentAwaiters, findAwaiters } from './awaiters.ts';
-import type { Replay, Step } from '../history/replay.ts';
+import type { Replay, Step } from '../replay/replay.ts';
 
 interface AwaiterTrace {
   readonly resolve: SettleCallback;

@@ -5,11 +5,11 @@
 import { isError } from '@actor/core/plugin';
 import { createRetryMarker, isMarker } from '../history/keys.ts';
 import { applyLateMessageChanges } from '../history/late-messages.ts';
-import type { Replay, Step } from '../history/replay.ts';
+import type { Replay, Step } from '../replay/replay.ts';
 import { buildRetryPositionFields } from '../history/retry.ts';
-import { RunApi, type RunApiOptions } from '../history/run-api.ts';
-import type { RunRules } from '../history/run-rules.ts';
-import type { SchedulerOptions, StuckReason } from '../history/scheduler-types.ts';
+import { RunApi, type RunApiOptions } from '../replay/run-api.ts';
+import type { RunRules } from '../replay/run-rules.ts';
+import type { SchedulerOptions, StuckReason } from '../replay/scheduler-types.ts';
 import { CallObserver } from './call-observer.ts';
 import { DetachedBranches } from './detached-branches.ts';
 import { findNewerVersion, hasStepStarted } from './newer-version.ts';

@@ -2,9 +2,9 @@
 // For example, version 2 reaches a branch on `run.version`, and the deploy is then rolled back. If version 1
 // started its own step there, the history would no longer match when version 2 is deployed again.
 
-import { WorkflowError } from '../workflow-error.ts';
+import { WorkflowError } from '../contract/workflow-error.ts';
 import type { History } from '../history/history.ts';
-import type { Replay, Step } from '../history/replay.ts';
+import type { Replay, Step } from '../replay/replay.ts';
 import { describeStep, stepIdOf } from '../history/step-id.ts';
 
 interface NewerVersion {

@@ -2,9 +2,9 @@
 // history/downgrade.ts). An `undo` may depend on `run.version`, so it must come from a replay in which the
 // function reads the versions with which those steps ran.
 
-import { Replay, type Step } from '../history/replay.ts';
-import { RunApi, type RunApiOptions } from '../history/run-api.ts';
-import type { SchedulerOptions } from '../history/scheduler-types.ts';
+import { Replay, type Step } from '../replay/replay.ts';
+import { RunApi, type RunApiOptions } from '../replay/run-api.ts';
+import type { SchedulerOptions } from '../replay/scheduler-types.ts';
 import { stepIdOf } from '../history/step-id.ts';
 import { noOpRunCallbacks } from './retried-paths.ts';
 

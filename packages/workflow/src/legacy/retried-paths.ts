@@ -8,16 +8,16 @@
 // To detect that, and to find the `undo` of steps that the new path skips, each old path is replayed
 // alongside the current one. These replays run no steps.
 
-import { getWorkflowSourceCode } from '../args.ts';
-import { WorkflowError } from '../workflow-error.ts';
+import { getWorkflowSourceCode } from '../contract/args.ts';
+import { WorkflowError } from '../contract/workflow-error.ts';
 import { CallObserver, originOf } from './call-observer.ts';
 import { areDifferentCalls, isEarlierInSource } from './call-sites.ts';
 import { isStepInFinallyBlock } from './finally-blocks.ts';
 import type { History } from '../history/history.ts';
-import { Replay, type Step } from '../history/replay.ts';
+import { Replay, type Step } from '../replay/replay.ts';
 import { allEntriesInOrder, entriesOfPath, type RetriedPath } from '../history/retry.ts';
-import { RunApi, type RunApiOptions } from '../history/run-api.ts';
-import type { SchedulerOptions } from '../history/scheduler-types.ts';
+import { RunApi, type RunApiOptions } from '../replay/run-api.ts';
+import type { SchedulerOptions } from '../replay/scheduler-types.ts';
 import { getScriptSourceCache } from './script-source.ts';
 import {
   describeStep,

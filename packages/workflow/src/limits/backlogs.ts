@@ -5,8 +5,8 @@
 
 import type { ClusterManager } from '@actor/cluster';
 import { ask, type AskSpec, protocol, type Protocol } from '@actor/core';
-import { findActorOnNode } from '../peer-actor.ts';
-import { WorkflowDirectory } from '../directory.ts';
+import { findActorOnNode } from '../handle/peer-actor.ts';
+import { WorkflowDirectory } from '../handle/directory.ts';
 
 const queryTimeoutMs = 1_000;
 

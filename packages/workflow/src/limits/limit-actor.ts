@@ -19,8 +19,8 @@ import {
   type Timer,
 } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import { WorkflowDirectory } from '../directory.ts';
-import { findActorOnNode, isMissingActorError } from '../peer-actor.ts';
+import { WorkflowDirectory } from '../handle/directory.ts';
+import { findActorOnNode, isMissingActorError } from '../handle/peer-actor.ts';
 import { fetchBacklogs } from './backlogs.ts';
 import { SlotHolder, decodeHeldSlots } from './holder.ts';
 import { SlotAllocator, type LimitSettings } from './slot-allocator.ts';

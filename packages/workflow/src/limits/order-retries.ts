@@ -2,8 +2,8 @@
 // The runs behind such a request wait for it, so a workflow whose requests keep failing gets no further retries.
 
 import type { AskOptions, Runtime } from '@actor/core';
-import { isTransient, retryAsk } from '../retry-ask.ts';
-import { unwrapReplyError } from '../messages.ts';
+import { isTransient, retryAsk } from '../handle/retry-ask.ts';
+import { unwrapReplyError } from '../handle/messages.ts';
 
 /** How long a request is retried. It is longer than a failover with the default settings. */
 const retryMaxMs = 30_000;

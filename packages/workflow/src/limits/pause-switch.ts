@@ -3,8 +3,8 @@
 
 import type { ClusterManager } from '@actor/cluster';
 import { ActorError, isActorError, type Logger } from '@actor/core';
-import { unwrapReplyError } from '../messages.ts';
-import { findActorOnNode, isMissingActorError } from '../peer-actor.ts';
+import { unwrapReplyError } from '../handle/messages.ts';
+import { findActorOnNode, isMissingActorError } from '../handle/peer-actor.ts';
 import { SlotHolder } from './holder.ts';
 import type { SlotAllocator } from './slot-allocator.ts';
 import { requireDurablePause, type WorkflowStore } from './pause-durability.ts';

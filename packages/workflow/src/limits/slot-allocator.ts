@@ -5,7 +5,7 @@
 // A step is identified by its `turn`, which is its sort key in the queue. To "invite" a queued run is to
 // offer a slot to its step. An invited run that can't use its slot returns to its position in the queue.
 
-import type { Limit } from '../run.ts';
+import type { Limit } from '../contract/run.ts';
 import { WaitList } from './wait-list.ts';
 import { RateLimiter } from './rate-limiter.ts';
 import { ParkedSteps } from './parked-steps.ts';

@@ -5,7 +5,7 @@ import { type QueuedReply, stageQueuedAsk } from '@actor/core/internal';
 import { messageOf } from '@actor/core/plugin';
 import type { Call } from '../history/calls.ts';
 import type { History } from '../history/history.ts';
-import type { WorkflowNode } from './workflow-node.ts';
+import type { WorkflowNode } from '../worker/workflow-node.ts';
 
 /**
  * Stages the request of a call for the write that starts next. If that is impossible, the call fails without an

@@ -1,8 +1,8 @@
 // Stops the children of a cancelled run, which is the first phase of its cancellation. The undo starts afterwards, even
 // if a child could not be reached.
 
-import type { Scheduler } from '../history/scheduler.ts';
-import { Attempt } from './attempt.ts';
+import type { Scheduler } from '../replay/scheduler.ts';
+import { Attempt } from '../steps/attempt.ts';
 import { mayHaveChildren, type ParentRun, stopChildren, stopChildrenMaxMs } from './children.ts';
 
 type CancelledRun = ParentRun & { flush(): Promise<void> };

@@ -4,7 +4,7 @@
 import type { Logger } from '@actor/core';
 import { backoffMs, pause } from '@actor/core/plugin';
 import { type DetachedChild, isDetachedChild } from '../history/detached-children.ts';
-import { dryRun } from '../history/dry-run.ts';
+import { dryRun } from '../replay/dry-run.ts';
 import {
   childOutcomeMessageName,
   findChildOutcome,
@@ -13,14 +13,14 @@ import {
 } from '../history/history.ts';
 import { buildIdempotencyKey } from '../history/keys.ts';
 import { allEntriesInOrder } from '../history/retry.ts';
-import { type Child, resolveChildRun } from '../history/run-api.ts';
-import type { Scheduler } from '../history/scheduler.ts';
+import { type Child, resolveChildRun } from '../replay/run-api.ts';
+import type { Scheduler } from '../replay/scheduler.ts';
 import { stepIdOf, parseStepId } from '../history/step-id.ts';
-import type { CancelReply, CancelRequest } from '../messages.ts';
-import { retryAsk } from '../retry-ask.ts';
-import type { ChildAddress } from '../status.ts';
+import type { CancelReply, CancelRequest } from '../handle/messages.ts';
+import { retryAsk } from '../handle/retry-ask.ts';
+import type { ChildAddress } from '../contract/status.ts';
 import type { Journal } from './journal.ts';
-import { type WorkflowHost, sendTimeoutMs } from './workflow-node.ts';
+import { type WorkflowHost, sendTimeoutMs } from '../worker/workflow-node.ts';
 
 export interface ParentRun {
   readonly host: WorkflowHost;

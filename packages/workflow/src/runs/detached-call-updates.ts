@@ -1,14 +1,14 @@
-// Stores, sends and reports what history/detached-calls.ts decides.
+// Stores, sends and reports what replay/detached-calls.ts decides.
 
 import type { Logger } from '@actor/core';
 import {
   advanceDetachedCalls,
   type DetachedCallsUpdate,
   nextDetachedCallMs,
-} from '../history/detached-calls.ts';
+} from '../replay/detached-calls.ts';
 import { restoreError } from '../history/values.ts';
 import type { Journal } from './journal.ts';
-import type { WorkflowHost } from './workflow-node.ts';
+import type { WorkflowHost } from '../worker/workflow-node.ts';
 
 export interface CallingRun {
   readonly host: WorkflowHost;

@@ -1,13 +1,13 @@
 // Reports that a run has ended to its parent, or that it is stuck to the application's `onStuck` callback.
 
 import { childOutcomeMessageName } from '../history/history.ts';
-import type { ChildOutcome } from '../history/run-api.ts';
-import { retryAsk } from '../retry-ask.ts';
-import type { RunStatus } from '../status.ts';
-import { Attempt } from './attempt.ts';
+import type { ChildOutcome } from '../replay/run-api.ts';
+import { retryAsk } from '../handle/retry-ask.ts';
+import type { RunStatus } from '../contract/status.ts';
+import { Attempt } from '../steps/attempt.ts';
 import { abandonChildren, type ParentRun } from './children.ts';
 import type { Journal } from './journal.ts';
-import { sendTimeoutMs } from './workflow-node.ts';
+import { sendTimeoutMs } from '../worker/workflow-node.ts';
 
 interface EndedRun extends ParentRun {
   readonly journal: Journal;

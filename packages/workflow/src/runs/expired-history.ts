@@ -10,7 +10,7 @@ import {
   withTombstone,
 } from '../history/starts.ts';
 import { computeTimes } from './retention.ts';
-import type { WorkflowHost } from './workflow-node.ts';
+import type { WorkflowHost } from '../worker/workflow-node.ts';
 
 export const deletedSummary: Summary = { state: 'new', step: deletedRunStepMarker };
 

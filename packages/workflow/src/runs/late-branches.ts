@@ -5,12 +5,12 @@
 // is impossible after `run.again` or a deletion, which clear the history, or if the code no longer matches
 // it.
 
-import { dryRun } from '../history/dry-run.ts';
-import { EndedFunction } from '../history/ended-function.ts';
+import { dryRun } from '../replay/dry-run.ts';
+import { EndedFunction } from '../replay/ended-function.ts';
 import { copyHistory, withFirstRoundFields, type WorkflowRunRound } from '../history/history.ts';
 import { buildIdempotencyKey } from '../history/keys.ts';
 import type { DetachedCall } from '../history/records.ts';
-import type { Scheduler } from '../history/scheduler.ts';
+import type { Scheduler } from '../replay/scheduler.ts';
 import { type CallingRun, continueDetachedCalls, updateDetachedCalls } from './detached-call-updates.ts';
 import type { Pages } from './pages.ts';
 

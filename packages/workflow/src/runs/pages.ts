@@ -6,10 +6,10 @@ import type { Logger } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { isPagingMarker, createPagingMarker } from '../history/keys.ts';
 import { buildNextPage, type Page, restoreValues } from '../history/paged.ts';
-import { retryAsk } from '../retry-ask.ts';
-import { WorkflowError } from '../workflow-error.ts';
+import { retryAsk } from '../handle/retry-ask.ts';
+import { WorkflowError } from '../contract/workflow-error.ts';
 import type { Journal } from './journal.ts';
-import { type WorkflowHost, sendTimeoutMs } from './workflow-node.ts';
+import { type WorkflowHost, sendTimeoutMs } from '../worker/workflow-node.ts';
 
 interface PagedRun {
   readonly host: WorkflowHost;

@@ -2,10 +2,10 @@
 // costs no extra write. If a retry of the call that started the run could still arrive after that time, the
 // run is woken instead and replaced by a tombstone: see tombstones.ts.
 
-import { nextDetachedCallMs } from '../history/detached-calls.ts';
+import { nextDetachedCallMs } from '../replay/detached-calls.ts';
 import { type Change, hasEnded, type History } from '../history/history.ts';
 import { liveTombstones, retryGraceMs, type StartCall } from '../history/starts.ts';
-import { computeDeleteTimeMs, computeWakeTimeMs, hasEarlyMessages } from '../history/waits.ts';
+import { computeDeleteTimeMs, computeWakeTimeMs, hasEarlyMessages } from '../replay/waits.ts';
 
 const recheckMinMs = 5_000;
 const recheckMaxMs = 3_600_000;

@@ -10,7 +10,7 @@
 import type { IndexOptions } from '@actor/cluster';
 import type { History } from '../history/history.ts';
 import { truncate } from '../history/values.ts';
-import type { RunFields } from '../status.ts';
+import type { RunFields } from '../contract/status.ts';
 
 export const runIndex: IndexOptions<History, RunFields> = {
   fields: ({

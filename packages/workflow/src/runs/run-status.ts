@@ -5,7 +5,7 @@ import { childOutcomeMessageName, hasEnded, type History } from '../history/hist
 import type { LateMessage } from '../history/late-messages.ts';
 import { stepsAfterFailure } from '../history/retry.ts';
 import type { ValueCodec } from '../history/values.ts';
-import type { RunError, RunStatus, UnreadMessage } from '../status.ts';
+import type { RunError, RunStatus, UnreadMessage } from '../contract/status.ts';
 
 /** Returns the messages that a finished run has accepted and never consumed. */
 const listUnreadMessages = ({ summary, inbox }: Readonly<History>): History['inbox'] =>

@@ -2,9 +2,9 @@
 // fires at the run's next due time, if that is near. A later due time is left to the run's reminder.
 
 import type { Timer } from '@actor/core';
-import type { Scheduler } from '../history/scheduler.ts';
-import { inMemoryWaitMaxMs } from '../history/waits.ts';
-import type { WorkflowHost } from './workflow-node.ts';
+import type { Scheduler } from '../replay/scheduler.ts';
+import { inMemoryWaitMaxMs } from '../replay/waits.ts';
+import type { WorkflowHost } from '../worker/workflow-node.ts';
 
 type TimerNode = Pick<WorkflowHost['node'], 'runtime' | 'gate'>;
 

@@ -16,12 +16,12 @@ import {
 import { optionRules as rules, OptionTable, pause } from '@actor/core/plugin';
 import { type SimulatedRuntime, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
-import { WorkflowDirectory } from '../directory.ts';
+import { WorkflowDirectory } from '../handle/directory.ts';
 import type { LiveOptions, LiveView } from '@actor/core';
-import type { RunHandle } from '../run-handle.ts';
-import type { CalledEntities, WorkflowMessages } from '../run.ts';
-import { WorkflowNode } from '../runs/workflow-node.ts';
-import type { Workflow } from '../workflow.ts';
+import type { RunHandle } from '../handle/run-handle.ts';
+import type { CalledEntities, WorkflowMessages } from '../contract/run.ts';
+import { WorkflowNode } from '../worker/workflow-node.ts';
+import type { Workflow } from '../contract/workflow.ts';
 import { workflows, type Workflows } from '../workflows.ts';
 
 interface TestNodeOptions {

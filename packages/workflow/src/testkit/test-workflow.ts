@@ -4,9 +4,9 @@
 import type { Edition } from '@actor/cluster';
 import { messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import type { Actor, Asks, Messages, Protocol } from '@actor/core';
-import { type ArgsOption, withArgs } from '../args.ts';
-import type { CalledEntities, WorkflowMessages } from '../run.ts';
-import type { Workflow } from '../workflow.ts';
+import { type ArgsOption, withArgs } from '../contract/args.ts';
+import type { CalledEntities, WorkflowMessages } from '../contract/run.ts';
+import type { Workflow } from '../contract/workflow.ts';
 import type { Workflows } from '../workflows.ts';
 import { TestNode } from './test-node.ts';
 

@@ -1,0 +1,15 @@
+// Outlines a stored run for the console, which follows the children from run to run without activating any.
+
+import type { RunOutline } from '@actor/cluster';
+import { hasEnded, type History } from '../history/history.ts';
+import { resolveChildRun } from '../replay/run-api.ts';
+import { listUnreportedChildren } from '../runs/children.ts';
+
+export function outlineRun(workflow: string, id: string, history: Readonly<History>): RunOutline {
+  const { state, step, error } = history.summary;
+  const children = (hasEnded(history.summary) ? [] : listUnreportedChildren(history)).map((child) => ({
+    kind: child.workflow,
+    id: resolveChildRun(child, { workflow, id, key: child.key }).id,
+  }));
+  return { state, step, error: error && { name: error.name, message: error.message }, children };
+}

@@ -1,0 +1,134 @@
+// Decides what follows from one attempt of a step: a history entry, a retry after a backoff, or a stuck run.
+
+import { isActorError } from '@actor/core';
+import { errorHead } from '@actor/core/plugin';
+import type { HistoryEntry } from '../contract/status.ts';
+import type { WorkflowError } from '../contract/workflow-error.ts';
+import { bytesInAskBudget } from '../history/ask-budget.ts';
+import { type HistoryBounds, historyTooLargeError } from '../history/bounds.ts';
+import type { History, Start, Wait } from '../history/history.ts';
+import { isStrict } from '../history/keys.ts';
+import { hasPageableResults, inlineBytesOf } from '../history/paged.ts';
+import { decideAfterFailure } from './retry-delay.ts';
+import type { StuckReason, Outcome, Task } from './scheduler-types.ts';
+import { callHashesOf } from './sent.ts';
+import { explainHiddenRefusals } from './undo-attempt.ts';
+import { type Serialized, toRunError, type ValueCodec, writeShortError } from '../history/values.ts';
+import { createDelayTimes } from './waits.ts';
+
+export interface FinishedAttempt {
+  readonly task: Omit<Task, 'work'> & { readonly work: Pick<Task['work'], 'retry' | 'isRead'> };
+  readonly outcome: Outcome;
+  readonly start: Start;
+  /** True if the attempt threw an error that cancels the run. */
+  readonly isCancellation: boolean;
+  /** See `UndoFailure`. */
+  readonly hidesRefusals: boolean | undefined;
+  readonly nowMs: number;
+  /** A random number from 0 to 1, for the jitter of the backoff. */
+  readonly random: number;
+}
+
+/**
+ * What follows from an attempt: either the step's final history entry, or the step's new waiting state. The
+ * step waits for a retry if `delayMs` is set, and for an operator if `fault` is set.
+ */
+type AttemptConclusion =
+  | { readonly entry: HistoryEntry }
+  | { readonly wait: Wait; readonly delayMs?: number; readonly fault?: StuckReason };
+
+export function concludeAttempt(
+  attempt: FinishedAttempt,
+  history: History,
+  values: ValueCodec,
+  bounds: HistoryBounds,
+): AttemptConclusion {
+  const { task, outcome, start, nowMs, random } = attempt;
+  const { id, kind, name, nth, work } = task;
+  const isCancelled = history.cancellation !== undefined;
+  const isAsk = kind === 'call' && work.isRead !== true;
+  const tries = (history.waits[id]?.tries ?? 0) + 1;
+  const end = (is: 'done' | 'failed', value: Serialized, cancels = false): AttemptConclusion => ({
+    entry: {
+      kind,
+      name,
+      nth,
+      is,
+      atMs: nowMs,
+      value,
+      tookMs: outcome.tookMs,
+      tries: tries > 1 ? tries : undefined,
+      ...(start.child && { child: start.child }),
+      ...(start.hasNoUndo && { hasNoUndo: true }),
+      ...(start.payloadHash !== undefined && { payloadHash: start.payloadHash }),
+      ...(isAsk && callHashesOf(history.waits[id]?.calls?.[0])),
+      ...(cancels && { cancels }),
+    },
+  });
+  const fail = (error: unknown, cancels = false): AttemptConclusion => {
+    const isFull = !isAsk && isHistoryFull(history, bounds);
+    return end('failed', isFull ? writeShortError(error, 200) : values.writeError(error), cancels);
+  };
+  // The step gets no entry, so the workflow function doesn't see the error, and `retry()` starts the step again.
+  const getStuck = (error: unknown): AttemptConclusion => ({
+    wait: { tries: 0, start, fault: toRunError(error) },
+    fault: { step: name, error },
+  });
+  if ('error' in outcome) {
+    const { error } = outcome;
+    if (attempt.isCancellation && kind !== 'undo') return fail(error, true);
+    if (isCancelled && kind !== 'undo') return fail(error);
+    // Like a call, a read waits for an unavailable entity for any length of time.
+    const retry =
+      work.isRead === true && isActorError(error) && error.retryable ? { max: Infinity } : work.retry;
+    const next = decideAfterFailure(retry, { error, tries, random, isStrict: isStrict(history) });
+    if (typeof next === 'number')
+      return {
+        wait: { tries, start, error: toRunError(error, 200), ...createDelayTimes(next, nowMs) },
+        delayMs: next,
+      };
+    if (attempt.hidesRefusals === true) return getStuck(explainHiddenRefusals(error));
+    // The rules of a non-strict run find a failed undo in the history.
+    if (kind === 'undo') return isStrict(history) ? getStuck(error) : fail(error);
+    return next === 'stuck' || (kind === 'child' && !isChildStartRefusal(error))
+      ? getStuck(error)
+      : fail(error);
+  }
+  // The run has already stored the reply to a call, and its receiver has checked the size.
+  if (isAsk) return end('done', values.write(outcome.value, 'The reply', Infinity));
+  try {
+    if (isHistoryFull(history, bounds) && outcome.value !== undefined)
+      throw historyFullError(history, bounds);
+    return end('done', values.write(outcome.value, `The result of "${name}"`, bounds.resultMaxBytes));
+  } catch (error) {
+    // The step has taken effect, so the workflow function must not catch this error as if the step had failed.
+    return isCancelled ? fail(error) : getStuck(error);
+  }
+}
+
+/** Returns true if the history can't store another result, even after moving results to a page. */
+export function isHistoryFull(history: History, bounds: HistoryBounds): boolean {
+  if (history.bytes <= bounds.historyMaxBytes && inlineBytesOf(history) <= bounds.inlineMaxBytes)
+    return false;
+  const asks = bytesInAskBudget(history.entries, bounds);
+  if (history.bytes - asks.total > bounds.historyMaxBytes) return true;
+  return (
+    inlineBytesOf(history) - asks.inline > bounds.inlineMaxBytes &&
+    (history.cancellation !== undefined || !hasPageableResults(history))
+  );
+}
+
+export const historyFullError = ({ bytes, entries }: History, bounds: HistoryBounds): WorkflowError =>
+  historyTooLargeError(
+    bytes - bytesInAskBudget(entries, bounds).total > bounds.historyMaxBytes
+      ? bounds.historyMaxBytes
+      : bounds.inlineMaxBytes,
+  );
+
+/**
+ * Returns true if the error proves that a child run was not started: its id is taken, or its input is
+ * invalid. The parent's workflow function may catch such an error. After any other error the child may be
+ * running, so the parent becomes stuck instead.
+ */
+const isChildStartRefusal = (error: unknown): boolean =>
+  ['WORKFLOW_ID_TAKEN', 'ACTOR_PAYLOAD_INVALID'].includes(String(errorHead(error).code));

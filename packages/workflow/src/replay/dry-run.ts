@@ -1,0 +1,70 @@
+// Replays a history without running a step or changing anything, to find out which steps the workflow
+// function requests.
+
+import type { Runtime } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import type { Workflow } from '../contract/workflow.ts';
+import type { HistoryBounds } from '../history/bounds.ts';
+import type { Receipt, WorkflowRunRound } from '../history/history.ts';
+import { Replay, type ReplayInput } from './replay.ts';
+import { RunApi, type RunServices } from './run-api.ts';
+import type { ValueCodec } from '../history/values.ts';
+
+export interface DryRunOptions {
+  readonly workflow: Workflow;
+  readonly id: string;
+  readonly round: WorkflowRunRound;
+  readonly history: ReplayInput;
+  readonly values: ValueCodec;
+  readonly runtime: Runtime;
+  /**
+   * How long to wait for the workflow function to request its next step while it awaits an ordinary promise.
+   */
+  readonly lateMs: number;
+  readonly bounds: HistoryBounds;
+  /** Called with each reply that the workflow function gives to an ask. */
+  readonly onReply?: (receipt: Receipt) => void;
+}
+
+const never = (): Promise<never> => new Promise(() => {});
+
+/**
+ * Replays as much of the history as possible, and returns the replay. If the code doesn't match the history,
+ * the replay's `isCatchingUp` is true.
+ */
+export async function dryRun(options: DryRunOptions): Promise<Replay> {
+  const { workflow, id, round, history, values, runtime, lateMs, bounds, onReply = () => {} } = options;
+  const services: RunServices = {
+    values,
+    isInStep: () => false,
+    readView: never,
+    startChild: never,
+    cancelChild: never,
+  };
+  let changed = new AbortController();
+  const replay = new Replay(history, workflow.version, bounds, () => changed.abort());
+  RunApi.start({
+    workflow,
+    id,
+    round,
+    replay,
+    services,
+    bounds,
+    answer: onReply,
+    onReplayedAnswer: onReply,
+    onProgress() {},
+    onUnhandled() {},
+    childOutcomeOf: () => undefined,
+    childAddressOf: () => undefined,
+    isDetachedChild: () => false,
+    keyOf: () => '',
+  });
+  for (;;) {
+    await new Promise<void>((resolve) => runtime.macrotask(resolve));
+    if (replay.deliverNext()) continue;
+    if (!(replay.isCatchingUp || replay.isIdle) || replay.end !== undefined) return replay;
+    changed = new AbortController();
+    await pause(runtime, lateMs, changed.signal);
+    if (!changed.signal.aborted) return replay;
+  }
+}

@@ -1,0 +1,402 @@
+// Tracks a workflow function's position in its history. The function receives the entries one at a time and
+// in order, each after it has requested that step. New entries are delivered in the same way as stored ones,
+// so a replay follows the same path as the original execution.
+
+import { messageOf } from '@actor/core/plugin';
+import type { Limit, RetryOptions, RunStepContext } from '../contract/run.ts';
+import type { ChildAddress, HistoryEntry, StepKind } from '../contract/status.ts';
+import { WorkflowError } from '../contract/workflow-error.ts';
+import { askBudgetUsage, measureAsks } from '../history/ask-budget.ts';
+import { type HistoryBounds, bytesMovableToPage, estimateEntryBytes } from '../history/bounds.ts';
+import type { Call } from '../history/calls.ts';
+import type { History } from '../history/history.ts';
+import { isMarker, isStrict } from '../history/keys.ts';
+import type { MessagePromise } from './message-promise.ts';
+import type { CallPromise } from './run-promise.ts';
+import {
+  describeStep,
+  hasSideEffects,
+  stepIdOf,
+  type StepIdentity,
+  parseStepId,
+} from '../history/step-id.ts';
+import type { UndoAttempt } from './undo-attempt.ts';
+import type { Serialized } from '../history/values.ts';
+
+/** Everything that a node needs to run a step. */
+export interface StepWork {
+  readonly key: string;
+  readonly body: (context: RunStepContext) => unknown;
+  readonly retry: RetryOptions | undefined;
+  readonly timeoutMs: number;
+  readonly limit: Limit | undefined;
+  readonly priority: number;
+  /** True for the engine's own tasks, which only start or cancel another run, or read a view. */
+  readonly isInternal?: boolean | undefined;
+  /** True for the read of a view. It has no effect, so nothing has to be stored before it starts. */
+  readonly isRead?: boolean | undefined;
+  /** For an undo, the calls to entities that its body makes. */
+  readonly calls?: UndoAttempt | undefined;
+}
+
+/** A request of the workflow function for a step, a child or a wait. */
+export interface StepRequest {
+  readonly kind: StepKind;
+  readonly name: string;
+  readonly work?: ((step: StepIdentity) => StepWork) | undefined;
+  /**
+   * Returns the work that undoes the step. `result` is undefined if the step may or may not have taken
+   * effect.
+   */
+  readonly undo?: ((step: StepIdentity, result: Serialized) => StepWork) | undefined;
+  /** Returns the deadline of a wait that starts at `nowMs`. */
+  readonly dueMs?: ((nowMs: number) => number) | undefined;
+  /** Returns true if the given message ends the wait. */
+  readonly accepts?: ((name: string, key: string) => boolean) | undefined;
+  /** The names of the messages that an `until` waits for. */
+  readonly names?: readonly string[] | undefined;
+  readonly child?: ChildAddress | undefined;
+  readonly childInput?: Serialized;
+  /** True if `run.child` was given an `undo`. */
+  readonly hasChildUndo?: boolean | undefined;
+  readonly call?: (Call & Pick<StepWork, 'retry'>) | undefined;
+}
+
+export type ReplayInput = Pick<
+  History,
+  'entries' | 'spares' | 'waits' | 'cancellation' | 'untracked' | 'retried'
+> & {
+  /** Says whether the run is strict, if the entries come without their markers. */
+  readonly strict?: boolean | undefined;
+};
+
+export interface Step extends StepIdentity {
+  readonly id: string;
+  readonly request: StepRequest;
+  readonly settle: (entry: HistoryEntry, at: number) => void;
+  /** The number of entries that the workflow function had received when it requested this step. */
+  readonly askedAt: number;
+  /** The value of `run.version` when the step was requested. */
+  readonly version: number;
+  /**
+   * The step that led to this one: the step that had finished most recently when the workflow function
+   * requested this step. In sequential code, it is simply the previous step.
+   */
+  readonly cause: Step | undefined;
+  began?: HistoryEntry | undefined;
+  /** The index of the entry that holds the step's outcome. */
+  settledAt?: number | undefined;
+  /** The promise that `run.until` returned to the workflow function. */
+  promise?: MessagePromise | undefined;
+  callPromise?: CallPromise | undefined;
+  /** True if the step belongs to a branch that the workflow function has stopped awaiting. */
+  isDetached?: boolean | undefined;
+}
+
+/** The way in which the workflow function ended. */
+export type FunctionEnd =
+  | { readonly is: 'returned'; readonly value: unknown }
+  | { readonly is: 'threw'; readonly error: unknown }
+  | { readonly is: 'again'; readonly input: Serialized };
+
+export class Replay {
+  /** The requested steps that have no outcome yet, in the order of their requests. */
+  readonly pendingSteps: Map<string, Step> = new Map();
+  /** All steps that the workflow function has requested, by id. */
+  readonly steps: Map<string, Step> = new Map();
+  readonly isStrict: boolean;
+  end: FunctionEnd | undefined;
+  /** The value of `deliveredEntryCount` when the workflow function ended. */
+  endedAt: number = Infinity;
+  /** The number of entries delivered to the workflow function so far. */
+  deliveredEntryCount = 0;
+  /** The value of `deliveredEntryCount` when the workflow function most recently requested a step. */
+  askedAt = 0;
+  readonly #history: ReplayInput;
+  readonly #version: number;
+  readonly #onChange: () => void;
+  readonly #nameCounts = new Map<string, number>();
+  /** The ids of started steps that the workflow function has not requested yet. */
+  readonly #unrequestedStartedSteps = new Set<string>();
+  readonly #bounds: HistoryBounds;
+  #stepCount = 0;
+  /**
+   * The total size of the entries delivered so far. `#unpageableEntryBytes` is the part that can't be moved to a
+   * history page.
+   */
+  #deliveredBytes = 0;
+  #unpageableEntryBytes = 0;
+  /** The size of the asks that have been delivered so far. */
+  readonly #askBytes = { total: 0, inline: 0 };
+  #lastSettledStep: Step | undefined;
+  /**
+   * The value of `run.version` once the workflow function has replayed its whole history. It is cached so
+   * that repeated reads return the same value until the history grows. `at` is the history position for which
+   * it was computed.
+   */
+  #cachedVersionAtHistoryEnd: { readonly at: number; readonly version: number } | undefined;
+
+  /** @param changed - Called when the workflow function requests a step or ends. */
+  constructor(history: ReplayInput, version: number, bounds: HistoryBounds, changed: () => void) {
+    this.#bounds = bounds;
+    this.#history = history;
+    this.#version = version;
+    this.#onChange = changed;
+    this.isStrict = history.strict ?? isStrict(history);
+    if (isStrict(history)) this.deliveredEntryCount = 1;
+    for (const [id, { start, tries }] of Object.entries(history.waits)) {
+      const isOnPath =
+        start === undefined
+          ? tries > 0 && history.retried === undefined
+          : (start.askedAt ?? Infinity) <= history.entries.length;
+      if (isOnPath && hasSideEffects(parseStepId(id))) this.#unrequestedStartedSteps.add(id);
+    }
+  }
+
+  /**
+   * True while the replay has not caught up: the workflow function has not yet received all entries, or has
+   * not yet requested all steps that had started. No new step starts until then.
+   */
+  get isCatchingUp(): boolean {
+    return this.deliveredEntryCount < this.#history.entries.length || this.#unrequestedStartedSteps.size > 0;
+  }
+
+  /**
+   * The step that finished most recently. Undefined if the workflow function has requested another step since
+   * it received that step's outcome.
+   */
+  get settledStepWithoutSuccessor(): Step | undefined {
+    const { settledAt = -1 } = this.#lastSettledStep ?? {};
+    return settledAt >= this.askedAt ? this.#lastSettledStep : undefined;
+  }
+
+  /**
+   * True if the workflow function has not ended and has no pending step, which means that it is awaiting an
+   * ordinary promise.
+   */
+  get isIdle(): boolean {
+    return this.end === undefined && this.pendingSteps.size === 0;
+  }
+
+  /**
+   * True if the replay is behind although the workflow function has requested nothing that contradicts the
+   * history. The function is then awaiting an ordinary promise, such as the start-up of a client.
+   */
+  get isAwaitingOtherCode(): boolean {
+    const hasOnlyRecordedWaits = [...this.pendingSteps.values()].every(({ began }) => began !== undefined);
+    return this.isCatchingUp && this.end === undefined && hasOnlyRecordedWaits;
+  }
+
+  /**
+   * The value of `run.version`. During a replay, it is the version of the workflow code that originally
+   * executed this part of the run. Beyond the recorded history, it is the version that is running now.
+   */
+  get version(): number {
+    const { entries } = this.#history;
+    let at = this.deliveredEntryCount;
+    while (isMarker(entries[at])) at += 1;
+    if (at < entries.length) return entries[at]?.version ?? 1;
+    while (isMarker(entries[at - 1])) at -= 1;
+    if (this.#cachedVersionAtHistoryEnd?.at !== at)
+      this.#cachedVersionAtHistoryEnd = { at, version: this.#findVersionOfStartedStep(at) ?? this.#version };
+    return this.#cachedVersionAtHistoryEnd.version;
+  }
+
+  /**
+   * True if the history determines the value of `run.version` at the current position. If false, the value is
+   * the version of the code that is running now.
+   */
+  get isVersionRecorded(): boolean {
+    const { entries } = this.#history;
+    return (
+      this.deliveredEntryCount < entries.length ||
+      this.#findVersionOfStartedStep(entries.findLastIndex((one) => !isMarker(one)) + 1) !== undefined
+    );
+  }
+
+  /**
+   * The value of `run.usage`, from 0 to 1: how close the history is to the nearest of its size limits at the
+   * current position.
+   */
+  get historyUsageFraction(): number {
+    const { historyMaxSteps, historyMaxBytes, inlineMaxBytes } = this.#bounds;
+    const shares = [
+      this.#stepCount / historyMaxSteps,
+      this.#deliveredBytes / historyMaxBytes,
+      this.#unpageableEntryBytes / inlineMaxBytes,
+      askBudgetUsage(this.#askBytes, this.#bounds),
+    ];
+    return Math.min(1, Math.max(...shares));
+  }
+
+  /** The highest workflow version that has written to the history. */
+  get recordedVersion(): number {
+    const { entries, waits } = this.#history;
+    const records = [
+      ...entries.filter((one) => !isMarker(one)),
+      ...Object.values(waits).map((one) => one.start),
+    ];
+    return records.reduce((max, one) => Math.max(max, one?.version ?? 1), 1);
+  }
+
+  /** The time of the most recently delivered entry. */
+  get lastDeliveredEntryAtMs(): number | undefined {
+    return this.#history.entries[this.deliveredEntryCount - 1]?.atMs;
+  }
+
+  /** Records the end of the workflow function when the promise of its call settles. */
+  follow(call: Promise<unknown>): void {
+    call.then(
+      (value) => this.finish({ is: 'returned', value }),
+      (error: unknown) => this.finish({ is: 'threw', error }),
+    );
+  }
+
+  /**
+   * Notifies the engine that the workflow function has subscribed to a promise, and returns the current
+   * replay position.
+   */
+  recordSubscription(): number {
+    this.#onChange();
+    return this.deliveredEntryCount;
+  }
+
+  finish(end: FunctionEnd): void {
+    this.end ??= end;
+    this.endedAt = Math.min(this.endedAt, this.deliveredEntryCount);
+    this.#onChange();
+  }
+
+  /**
+   * Registers a step that the workflow function requests. If the round has too many steps, it returns
+   * undefined and fails the function with an error that can't be caught.
+   */
+  requestStep(request: StepRequest, settle: Step['settle']): Step | undefined {
+    const { kind, name } = request;
+    const stepsMax = this.#bounds.historyMaxSteps;
+    // `run.until` does not count towards the step limit, because the senders decide how many messages arrive.
+    // It is limited only by the size of the history.
+    if (kind !== 'result' && kind !== 'until' && (this.#stepCount += 1) > stepsMax && !this.isCatchingUp) {
+      const why = `The step "${name}" exceeds the limit of ${stepsMax} steps per round. Start a new round with run.again(), use children, or raise historyMaxSteps.`;
+      this.finish({ is: 'threw', error: new WorkflowError('WORKFLOW_TOO_LARGE', why) });
+      return undefined;
+    }
+    const uses = (this.#nameCounts.get(`${kind} ${name}`) ?? 0) + 1;
+    this.#nameCounts.set(`${kind} ${name}`, uses);
+    const nth = uses === 1 ? undefined : uses;
+    const id = stepIdOf({ kind, name, nth });
+    const step = {
+      id,
+      kind,
+      name,
+      nth,
+      request: request,
+      settle,
+      askedAt: this.deliveredEntryCount,
+      version: this.version,
+      cause: this.#lastSettledStep,
+    };
+    this.pendingSteps.set(id, step);
+    this.steps.set(id, step);
+    this.#unrequestedStartedSteps.delete(id);
+    this.askedAt = this.deliveredEntryCount;
+    this.#onChange();
+    return step;
+  }
+
+  /**
+   * Delivers the next entry to the workflow function. Returns false if there is none, or if the function has
+   * not requested that step.
+   */
+  deliverNext(): boolean {
+    const { entries, cancellation } = this.#history;
+    const at = this.deliveredEntryCount;
+    const entry = entries[at];
+    if (entry === undefined) return false;
+    const step =
+      entry.kind === 'until' ? this.#findUntilStepForEntry(entry) : this.pendingSteps.get(stepIdOf(entry));
+    if (step === undefined && entry.kind !== 'undo' && !isMarker(entry)) return false;
+    this.deliveredEntryCount += 1;
+    if (step === undefined) return true;
+    const bytes = estimateEntryBytes(entry);
+    this.#deliveredBytes += bytes;
+    this.#unpageableEntryBytes += bytes - bytesMovableToPage(entry);
+    if (entry.message !== undefined) {
+      const { total, inline } = measureAsks([entry], this.#bounds.askNames);
+      this.#askBytes.total += total;
+      this.#askBytes.inline += inline;
+    }
+    if (entry.is === 'began') step.began = entry;
+    else {
+      this.pendingSteps.delete(step.id);
+      step.settledAt = at;
+      this.#lastSettledStep = step;
+      if (at < (cancellation?.after ?? Infinity)) step.settle(entry, at);
+    }
+    return true;
+  }
+
+  /**
+   * Describes the difference between the history and the requests of a workflow function that did not catch
+   * up.
+   */
+  describeMismatch(): { readonly step: string; readonly error: WorkflowError } {
+    const { end, pendingSteps, deliveredEntryCount } = this;
+    const [started = ''] = this.#unrequestedStartedSteps;
+    const expectedStep = this.#history.entries[deliveredEntryCount] ?? parseStepId(started);
+    const asked = [...pendingSteps.values()].slice(-3).map(describeStep).join(' and ');
+    const ends = end?.is === 'threw' ? `throws "${messageOf(end.error)}"` : 'ends';
+    const does = asked !== '' ? `asks for ${asked}` : end === undefined ? 'asks for nothing' : ends;
+    const slow =
+      end === undefined
+        ? ' If the code has not changed and was only awaiting something slow outside a step, call retry().'
+        : '';
+    const why = `The history has ${describeStep(expectedStep)} next, but the code ${does}. Use run.since or run.version to keep the old steps for runs that have already passed them.${slow}`;
+    return { step: expectedStep.name, error: new WorkflowError('WORKFLOW_CHANGED', why) };
+  }
+
+  /**
+   * Returns the version of the workflow code that started a step at this position of the history, or
+   * undefined if no step was started there. This includes steps that `retry()` has rewound. Such a step may
+   * have run, so the workflow function must see the same `run.version` and request it again.
+   */
+  #findVersionOfStartedStep(at: number): number | undefined {
+    const { waits, spares } = this.#history;
+    let setAside = spares[0] && (spares[0].version ?? 1);
+    // The version of a step that had started, but that this replay has not requested yet. That happens if the
+    // workflow function awaits an ordinary promise before the step, because the replay delivers further
+    // history entries in the meantime.
+    let expected: number | undefined;
+    for (const [id, { start }] of Object.entries(waits)) {
+      if (start === undefined || id.startsWith('undo ')) continue;
+      if (start.askedAt === undefined) setAside ??= start.version;
+      else if (start.askedAt >= at) return start.version;
+      else if (this.#unrequestedStartedSteps.has(id)) expected ??= start.version;
+    }
+    return expected ?? setAside;
+  }
+
+  /**
+   * Finds the `until` call that an entry belongs to. The code may have added, removed or reordered message
+   * names since the entry was recorded.
+   */
+  #findUntilStepForEntry(entry: HistoryEntry): Step | undefined {
+    const id = stepIdOf(entry);
+    const exact = this.pendingSteps.get(id);
+    if (exact !== undefined && stepIdOf(exact.began ?? exact) === id) return exact;
+    const waits = [...this.pendingSteps.values()].filter(({ kind }) => kind === 'until');
+    const recorded = entry.name.split(' or ');
+    // The name of an `until` entry is its list of message names, truncated to 200 characters. If it was
+    // truncated, the last name may be incomplete.
+    if (entry.name.length === 200) recorded.pop();
+    const fits = ({ began, request: { names = [] } }: Step): boolean =>
+      began === undefined &&
+      (recorded.every((name) => names.includes(name)) || names.every((name) => recorded.includes(name))) &&
+      (entry.message === undefined || names.includes(entry.message.name));
+    return (
+      waits.find(({ began }) => began !== undefined && stepIdOf(began) === id) ??
+      waits.find((step) => step.nth === entry.nth && fits(step)) ??
+      waits.find(fits)
+    );
+  }
+}

@@ -1,0 +1,67 @@
+// Decides whether a failed attempt is retried and after what delay, or whether its failure is final.
+
+import { isActorError } from '@actor/core';
+import { backoffMs, errorHead, withJitter } from '@actor/core/plugin';
+import { FinalError } from '../contract/final-error.ts';
+import type { RetryOptions } from '../contract/run.ts';
+import { retryOptions, timeMaxMs } from '../history/step-options.ts';
+
+interface FailedAttempt {
+  readonly error: unknown;
+  readonly tries: number;
+  /** A random number from 0 up to but excluding 1, for the jitter. */
+  readonly random: number;
+  readonly isStrict: boolean;
+}
+
+/**
+ * Returns the delay before the next attempt in milliseconds. If there is no next attempt, returns `final` if
+ * the workflow function receives the failure, and `stuck` if the step waits for `retry()` instead.
+ */
+export function decideAfterFailure(
+  retry: RetryOptions | undefined,
+  { error, tries, random, isStrict }: FailedAttempt,
+): number | 'final' | 'stuck' {
+  const {
+    max,
+    minMs,
+    maxMs,
+    when,
+    delayMs,
+    exhausted = isStrict ? 'stuck' : 'throw',
+  } = retryOptions.read(retry);
+  if (error instanceof FinalError || (isStrict && isRefusal(error))) return 'final';
+  if (tries > max && exhausted === 'throw') return 'final';
+  try {
+    if (!(when === undefined ? isStrict || isRetryable(error) : when(error))) return 'final';
+  } catch {
+    // The application's `when` callback threw. The error of the attempt is reported, because it is more
+    // useful than the callback's error.
+    return isStrict ? 'stuck' : 'final';
+  }
+  if (tries > max) return 'stuck';
+  const chosenMs = tryCustomRetryDelayMs(() => delayMs?.(error, tries));
+  if (chosenMs !== undefined) return chosenMs;
+  return Math.ceil(withJitter(backoffMs({ minMs, maxMs: Math.max(minMs, maxMs) }, tries), random, 0.25));
+}
+
+/**
+ * Calls the application's `delayMs` callback and returns its delay. Returns undefined if the callback throws
+ * or returns no usable number, for example after failing to parse a header. The normal backoff then applies.
+ */
+function tryCustomRetryDelayMs(choose: () => unknown): number | undefined {
+  try {
+    const ms = choose();
+    return typeof ms === 'number' && ms <= timeMaxMs ? Math.max(1, Math.ceil(ms)) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns true if an actor has refused a request, or a workflow has refused a start. */
+const isRefusal = (error: unknown): boolean =>
+  isActorError(error, 'ACTOR_REFUSED') || errorHead(error).code === 'WORKFLOW_ID_TAKEN';
+
+/** The default of `retry.when` in a run that is not strict. */
+const isRetryable = (error: unknown): boolean =>
+  !isRefusal(error) && !(isActorError(error, 'ACTOR_CONFIG_INVALID') && error.details['path'] === 'run');

@@ -1,0 +1,586 @@
+// Implements the `run` object that a workflow function receives. It validates each call, turns it into a
+// request to the replay, and turns the matching history entry into a value or an error. It runs no steps
+// itself.
+
+import { ActorError, type Protocol, type RunTags } from '@actor/core';
+import { bindOnRead, catchUnhandledRejections, runAsUndo } from '@actor/core/internal';
+import { optionsError, shown } from '@actor/core/plugin';
+import type {
+  CallOptions,
+  ChildOptions,
+  ReadOptions,
+  RunStepContext,
+  RunUndoContext,
+  StepContext,
+  StepOptions,
+} from '../contract/run.ts';
+import type { ChildAddress, HistoryEntry, RunStatus } from '../contract/status.ts';
+import { WorkflowError } from '../contract/workflow-error.ts';
+import { requireProtocol, type Workflow } from '../contract/workflow.ts';
+import type { HistoryBounds } from '../history/bounds.ts';
+import type { Call } from '../history/calls.ts';
+import type { DetachedChild } from '../history/detached-children.ts';
+import { type Ask, createEntityCalls } from './entity-calls.ts';
+import {
+  childOutcomeMessageName,
+  type ParentRunAddress,
+  type Receipt,
+  type WorkflowRunRound,
+} from '../history/history.ts';
+import { MessagePromise } from './message-promise.ts';
+import type { Replay, Step, StepRequest, StepWork } from './replay.ts';
+import type { RunHooks } from './run-hooks.ts';
+import { CallPromise, RunPromise, type SettleCallback } from './run-promise.ts';
+import type { StepIdentity } from '../history/step-id.ts';
+import {
+  callOptions,
+  childOptions,
+  readOptions,
+  stepOptions,
+  timeMaxMs,
+  untilOptions,
+} from '../history/step-options.ts';
+import { UndoAttempt } from './undo-attempt.ts';
+import { restoreError, truncate, type Serialized, type ValueCodec } from '../history/values.ts';
+
+export interface Child {
+  readonly workflow: string;
+  readonly id: string;
+  readonly parent: ParentRunAddress;
+}
+
+export const resolveChildRun = ({ workflow, id }: ChildAddress, parent: ParentRunAddress): Child => ({
+  workflow,
+  id: id ?? `${truncate(parent.id, 40)}/${parent.key}`,
+  parent,
+});
+
+/** The services that the `run` object needs from the node that it runs on. */
+export interface RunServices {
+  readonly values: ValueCodec;
+  /**
+   * Returns true if the calling code runs inside the body of a step. `token` identifies the round of the run
+   * that the step must belong to.
+   */
+  isInStep(token: string): boolean;
+  /** Reads the view `method` of an entity once, with the parameters in `payload`. */
+  readView(protocol: Protocol, read: Call, signal: AbortSignal): Promise<unknown>;
+  startChild(child: Child, input: unknown, signal: AbortSignal, tags: RunTags): Promise<unknown>;
+  /**
+   * Cancels a child, or the unfinished descendants of a child that is done. Resolves once they have ended, or
+   * immediately if the child does not exist.
+   */
+  cancelChild(child: Child, signal: AbortSignal): Promise<RunStatus>;
+}
+
+export interface RunApiOptions {
+  readonly workflow: Workflow;
+  readonly id: string;
+  readonly round: WorkflowRunRound;
+  readonly replay: Replay;
+  readonly services: RunServices;
+  readonly bounds: HistoryBounds;
+  readonly onProgress: (value: Serialized) => void;
+  readonly answer: (receipt: Receipt) => void;
+  /** Called instead of `answer` while the replay is catching up. */
+  readonly onReplayedAnswer?: ((receipt: Receipt) => void) | undefined;
+  /**
+   * Returns the outcome that the child with this key has reported, even if the workflow function has not
+   * received it yet.
+   */
+  readonly childOutcomeOf: (key: string) => Serialized;
+  /** Returns true if the child with this key may have unfinished descendants although it is done. */
+  readonly isDetachedChild: (key: string) => boolean;
+  /** Returns the recorded address of a child that may have started. */
+  readonly childAddressOf: (step: StepIdentity) => ChildAddress | undefined;
+  /**
+   * Returns the idempotency key of a step. Read it only when the step is about to start. Until then the key
+   * can change, because the run may switch to keys that contain a hash of the step's name.
+   */
+  readonly keyOf: (step: StepIdentity) => string;
+  /** Called when a branch of the workflow function rejects and nothing awaits it. */
+  readonly onUnhandled: (error: unknown) => void;
+}
+
+/** The outcome of a child, as its parent stores it. */
+export type ChildOutcome = Pick<RunStatus, 'result' | 'cancelled' | 'error'>;
+
+/** The step options for starting or cancelling a child, which is retried for about 15 minutes. */
+const childStepOptions = {
+  retry: { max: 20 },
+  timeoutMs: 600_000,
+  limit: undefined,
+  priority: 0,
+  isInternal: true,
+};
+
+/** The step options of a read, whose request has a timeout of its own. */
+const readStepOptions = {
+  retry: undefined,
+  timeoutMs: Infinity,
+  limit: undefined,
+  priority: 0,
+  isInternal: true,
+  isRead: true,
+};
+
+const ignore = (): void => {};
+
+const progressMaxBytes = 10_000;
+
+export class RunApi {
+  readonly id: string;
+  /** The highest value that `run.version` has returned, or for which `run.since` has returned true. */
+  highestVersionRead = 1;
+  /** For each error that a step threw, the index of its history entry. */
+  readonly #entryIndexByError = new Map<unknown, number>();
+  /**
+   * The errors that cancel this run if the workflow function throws them. No other error does, whatever its
+   * code.
+   */
+  readonly #cancellationErrors = new Set<unknown>();
+  #sinceAnswers: Map<number, boolean> | undefined;
+  readonly #options: RunApiOptions;
+  readonly #hooks: RunHooks | undefined;
+
+  static {
+    bindOnRead(this, [
+      'since',
+      'progress',
+      'now',
+      'step',
+      'entities',
+      'sleep',
+      'until',
+      'child',
+      'again',
+      'cancel',
+    ]);
+  }
+
+  constructor(options: RunApiOptions, hooks: RunHooks | undefined) {
+    this.id = options.id;
+    this.#options = options;
+    this.#hooks = hooks;
+  }
+
+  /** Creates the `run` object and calls the workflow function with it. */
+  static start(options: RunApiOptions, hooks?: RunHooks): RunApi {
+    const { workflow, replay, services, round, onUnhandled } = options;
+    const runApi = new RunApi(options, hooks);
+    const body = (): unknown => workflow.body(runApi as never, services.values.read(round.input) as never);
+    catchUnhandledRejections(onUnhandled, () =>
+      replay.follow(hooks?.callFunction(body) ?? new Promise((resolve) => resolve(body()))),
+    );
+    return runApi;
+  }
+
+  /** Returns the index of the history entry of the failed step that threw this error, if a step did. */
+  entryIndexOf(error: unknown): number | undefined {
+    return this.#entryIndexByError.get(error);
+  }
+
+  isCancellation(error: unknown): boolean {
+    return this.#cancellationErrors.has(error);
+  }
+
+  get version(): number {
+    const version = this.#hooks?.readVersion() ?? this.#options.replay.version;
+    this.highestVersionRead = Math.max(this.highestVersionRead, version);
+    return version;
+  }
+
+  since(version: number): boolean {
+    const { workflow, replay } = this.#options;
+    const known = this.#sinceAnswers?.get(version);
+    if (known !== undefined) return known;
+    if (!Number.isInteger(version) || version < 1 || version > workflow.version)
+      throw invalidArgument(
+        'version',
+        `an integer from 1 to the workflow's version, ${workflow.version}`,
+        version,
+      );
+    // The answer is not stored. Every replay first asks at the same position, whose version the history records.
+    this.#assertOutsideStep(`since(${version})`);
+    const answer = (this.#hooks?.readVersion() ?? replay.version) >= version;
+    if (answer) this.highestVersionRead = Math.max(this.highestVersionRead, version);
+    (this.#sinceAnswers ??= new Map()).set(version, answer);
+    return answer;
+  }
+
+  get startedBy(): string | undefined {
+    return this.#options.round.startedBy;
+  }
+
+  get scheduledMs(): number | undefined {
+    return this.#options.round.scheduledMs;
+  }
+
+  get usage(): number {
+    return this.#options.replay.historyUsageFraction;
+  }
+
+  progress(value: unknown): void {
+    const { services, replay, onProgress } = this.#options;
+    const serialized = services.values.write(value, 'The progress', progressMaxBytes);
+    // Calls during a replay are ignored, because they would reset the progress to an earlier value.
+    if (!replay.isCatchingUp) onProgress(serialized);
+  }
+
+  now(): number {
+    return this.#options.replay.lastDeliveredEntryAtMs ?? this.#options.round.beganMs;
+  }
+
+  step(
+    name: string,
+    body: (context: RunStepContext) => unknown,
+    options?: StepOptions<unknown>,
+  ): Promise<unknown> {
+    if (typeof body !== 'function') throw invalidArgument('body', 'a function', body);
+    const { undo, retry, timeoutMs, limit, priority } = stepOptions.read(options);
+    // A job in a batch has no position in any queue, so its order would depend on the jobs that share its batch.
+    if (this.#options.workflow.batched === true && (limit !== undefined || priority !== 0))
+      throw optionsError([
+        {
+          path: limit === undefined ? 'priority' : 'limit',
+          message: `can't be set for the step "${name}", because its workflow is batched. Remove it or the option batched`,
+        },
+      ]);
+    const { values } = this.#options.services;
+    const settings = { retry, timeoutMs, limit, priority };
+    return this.#requestStep(
+      {
+        kind: 'step',
+        name,
+        work: (step) => ({ key: this.#getIdempotencyKey(step), body, ...settings }),
+        undo:
+          undo &&
+          ((step, result) =>
+            this.#createUndoWork(step, settings, (context) => undo(values.read(result), context))),
+      },
+      ({ value }) => values.read(value),
+    ).answer;
+  }
+
+  entities(protocol: Protocol): object {
+    this.#requireStrict();
+    const { values } = this.#options.services;
+    const ask: Ask = (call, given, options, parse) => {
+      const { name = call.name, retry, undo } = callOptions.read(options as CallOptions<unknown>);
+      const payload = this.#serialize(given, `The payload of "${name}"`);
+      const settings = { retry, timeoutMs: stepOptions.read({}).timeoutMs, limit: undefined, priority: 0 };
+      return this.#requestStep(
+        {
+          kind: 'call',
+          name,
+          call: { ...call, payload, retry },
+          undo:
+            undo &&
+            ((step, result) =>
+              this.#createUndoWork(step, settings, (context) => undo(parse(values.read(result)), context))),
+        },
+        ({ value }) => {
+          try {
+            return parse(values.read(value));
+          } catch (error) {
+            // The call has taken effect, so the function must not continue as if it had failed.
+            this.#options.replay.finish({ is: 'threw', error });
+            throw error;
+          }
+        },
+      ).answer;
+    };
+    return createEntityCalls(protocol, ask, (call, params, options) =>
+      this.#read(protocol, call, params, options),
+    );
+  }
+
+  /**
+   * Requests the read of a view. Its outcome is stored like that of a call with the same name. So every release can
+   * replay it, and a deploy or a rollback can exchange a read and an ask.
+   */
+  #read(protocol: Protocol, call: Omit<Call, 'payload'>, given: unknown, options: unknown): Promise<unknown> {
+    const { services } = this.#options;
+    const { name = call.name } = readOptions.read(options as ReadOptions);
+    const params = this.#serialize(given, `The parameters of "${name}"`);
+    const body = ({ signal }: StepContext): Promise<unknown> =>
+      services.readView(protocol, { ...call, payload: params }, signal);
+    return this.#requestStep(
+      {
+        kind: 'call',
+        name,
+        work: (step) => ({ ...readStepOptions, key: this.#getIdempotencyKey(step), body }),
+      },
+      ({ value }) => services.values.read(value),
+    ).answer;
+  }
+
+  sleep(name: string, time: number | Date): Promise<unknown> {
+    const dueMs = createDeadlineCalculator(time);
+    return this.#requestStep({ kind: 'sleep', name, dueMs }, () => undefined).answer;
+  }
+
+  until(name: string | readonly string[], options?: { readonly timeoutMs: number } | Date): Promise<unknown> {
+    const { workflow, services, replay, round, answer, onReplayedAnswer } = this.#options;
+    const { methods } = workflow.protocol;
+    const names = [name].flat();
+    if (
+      names.length === 0 ||
+      names.some((one) => one === 'run' || (methods.get(one)?.kind ?? 'stream') === 'stream')
+    )
+      throw invalidArgument('name', `a message of "${workflow.protocol.name}"`, name);
+    // oxlint-disable-next-line no-restricted-globals -- a date is a value here, and no clock is read
+    const time = options instanceof Date ? options : untilOptions.read(options).timeoutMs;
+    const dueMs = Number(time) > timeMaxMs ? undefined : createDeadlineCalculator(time);
+    const accepts = (one: string): boolean => names.includes(one);
+    const request = { kind: 'until', name: names.join(' or ').slice(0, 200), dueMs, accepts, names } as const;
+    return this.#requestStep(request, ({ message, value, sentBy }) => {
+      if (message === undefined) return undefined;
+      const received = {
+        name: message.name,
+        payload: services.values.read(value),
+        ...(sentBy !== undefined && { sentBy }),
+      };
+      if (methods.get(message.name)?.kind !== 'ask') return received;
+      const reply = (given: unknown): void => {
+        const serialized = this.#serialize(given, `The reply to "${message.name}"`);
+        const isReplayed = replay.isStrict && !services.isInStep(round.token);
+        const receipt = { ...message, answer: { value: serialized }, ...(isReplayed && { isReplayed }) };
+        // A replay doesn't store the reply again. The original execution stored it before the next history
+        // entry.
+        if (replay.isCatchingUp) onReplayedAnswer?.(receipt);
+        else answer(receipt);
+      };
+      return { ...received, reply };
+    }).answer;
+  }
+
+  child(name: string, protocol: Protocol, input: unknown, options?: ChildOptions<unknown>): Promise<unknown> {
+    requireProtocol(protocol);
+    const { id, undo } = childOptions.read(options);
+    const { services, workflow, round, childOutcomeOf, childAddressOf, isDetachedChild } = this.#options;
+    const { values } = services;
+    const serialized = this.#serialize(input, `The input of "${name}"`);
+    const child = { workflow: protocol.name, id };
+    const childAt = (own: StepIdentity, key: string): Child =>
+      resolveChildRun(childAddressOf(own) ?? child, { workflow: workflow.protocol.name, id: this.id, key });
+    const cancel = async (own: StepIdentity, context: RunUndoContext): Promise<void> => {
+      // Use the child's outcome if it has already reported one, because the child's entity may have been
+      // deleted since.
+      const known = values.read(childOutcomeOf(context.key)) as ChildOutcome | undefined;
+      if (known !== undefined && isDetachedChild(context.key))
+        await services.cancelChild(childAt(own, context.key), context.signal);
+      const status = known ?? (await services.cancelChild(childAt(own, context.key), context.signal));
+      const isDone = 'state' in status ? status.state === 'done' : status.cancelled === undefined;
+      if (isDone) await undo?.(status.result, context);
+    };
+    const start = async (own: StepIdentity, { key, signal }: StepContext): Promise<void> => {
+      // A child that has reported its outcome may have been deleted since, and starting it would then run it
+      // a second time.
+      if (childOutcomeOf(key) === undefined)
+        await services.startChild(childAt(own, key), values.read(serialized), signal, {
+          subject: round.startedBy,
+          label: round.label,
+        });
+    };
+    const { answer, step } = this.#requestStep(
+      {
+        kind: 'child',
+        name,
+        child,
+        childInput: serialized,
+        hasChildUndo: undo !== undefined,
+        work: (own) => ({
+          ...childStepOptions,
+          key: this.#getIdempotencyKey(own),
+          body: (context) => start(own, context),
+        }),
+        undo: (own) => this.#createUndoWork(own, childStepOptions, (context) => cancel(own, context)),
+      },
+      () => undefined,
+      () => ended,
+    );
+    let key: string | undefined;
+    const accepts = (one: string, messageKey: string): boolean =>
+      one === childOutcomeMessageName && messageKey === (key ??= step && this.#getIdempotencyKey(step));
+    const result = ({ value }: HistoryEntry): unknown => {
+      const end = values.read(value) as ChildOutcome;
+      if (end.cancelled === undefined) return end.result;
+      throw this.#createCancellation(
+        `The child "${name}" was cancelled: ${end.cancelled}`,
+        restoreError(end.error),
+      );
+    };
+    const ended: Promise<unknown> = answer.then(
+      () => this.#requestStep({ kind: 'result', name, accepts }, result, () => ended).answer,
+    );
+    return ended;
+  }
+
+  /** Returns the work that cancels children for which the code has no step, newest first. */
+  static createUndoOfChildren(
+    { workflow, id, round, services }: Pick<RunApiOptions, 'workflow' | 'id' | 'round' | 'services'>,
+    children: readonly DetachedChild[],
+  ): StepWork {
+    const body = async ({ signal }: StepContext): Promise<void> => {
+      for (const child of children.toReversed()) {
+        const parent = { workflow: workflow.protocol.name, id, key: child.key };
+        await services.cancelChild(resolveChildRun(child, parent), signal);
+      }
+    };
+    return { ...childStepOptions, key: `${round.token}-earlier-children`, body };
+  }
+
+  again(input: unknown): Promise<never> {
+    this.#assertOutsideStep('again');
+    this.#options.replay.finish({
+      is: 'again',
+      input: this.#serialize(input, 'The input of the next round', this.#options.bounds.resultMaxBytes),
+    });
+    return new Promise(() => {});
+  }
+
+  cancel(why: string): Error {
+    return this.#createCancellation(why, undefined);
+  }
+
+  #createCancellation(why: string, cause: Error | undefined): Error {
+    const error = new WorkflowError('WORKFLOW_CANCELLED', why, cause && { cause });
+    this.#cancellationErrors.add(error);
+    return error;
+  }
+
+  /**
+   * Serializes a value. If the value can't be stored, the run becomes stuck, even if the workflow function
+   * catches the error.
+   */
+  #serialize(value: unknown, what: string, maxBytes?: number): Serialized {
+    const { replay, services } = this.#options;
+    try {
+      return services.values.write(value, what, maxBytes);
+    } catch (error) {
+      // Make the run stuck, unless this is a replay. In an earlier release, the workflow function could catch
+      // this error and continue. A run that did so must be able to catch it again when its history is
+      // replayed.
+      if (!replay.isCatchingUp) replay.finish({ is: 'threw', error });
+      throw error;
+    }
+  }
+
+  /**
+   * Registers a step or a wait with the replay, and returns its promise as `answer`.
+   * @param outer - Returns the promise that the workflow function receives, if that is not
+   * `answer` itself. For example, `run.child` returns a promise that it derives from `answer`.
+   */
+  #requestStep(
+    request: StepRequest,
+    read: (entry: HistoryEntry) => unknown,
+    outer?: () => Promise<unknown>,
+  ): { readonly answer: Promise<unknown>; readonly step: StepIdentity | undefined } {
+    const { name } = request;
+    validateStepName(name);
+    this.#assertOutsideStep(name);
+    const { replay, services } = this.#options;
+    const hooks = this.#hooks;
+    let resolve: SettleCallback = ignore;
+    let reject: SettleCallback = ignore;
+    const executor = (onValue: SettleCallback, onError: SettleCallback): void => {
+      resolve = onValue;
+      reject = onError;
+    };
+    const promise =
+      request.kind === 'until' ? new MessagePromise(executor, () => replay.recordSubscription()) : undefined;
+    const callPromise = request.kind === 'call' ? new CallPromise(executor) : undefined;
+    const answer = promise ?? callPromise ?? new RunPromise(executor);
+    const settle = (entry: HistoryEntry, at: number): void => {
+      try {
+        if (entry.is === 'failed') throw services.values.readError(entry.value);
+        // The original execution has decided these races before it took the message, so a replay must too.
+        if (entry.message !== undefined) promise?.tryWinPendingPromiseRaces(replay.isStrict);
+        resolve(read(entry));
+      } catch (error) {
+        if (entry.is === 'failed') this.#entryIndexByError.set(error, at);
+        if (entry.cancels === true) this.#cancellationErrors.add(error);
+        // The workflow function may await this promise later, or never, so mark the rejection as handled.
+        // Don't attach this handler before the step fails: a second subscriber would keep `findAwaiters` from
+        // seeing which functions await the promise.
+        void Promise.prototype.then.call(outer?.() ?? answer, undefined, ignore);
+        if (callPromise !== undefined) callPromise.subscriberCount -= 1;
+        reject(error);
+      }
+    };
+    const step: Step | undefined = replay.requestStep(request, (entry, at) => {
+      if (hooks === undefined || step === undefined) settle(entry, at);
+      else hooks.deliver(step, entry, () => settle(entry, at));
+    });
+    if (step === undefined) return { answer, step };
+    step.promise = promise;
+    if (callPromise !== undefined) step.callPromise = callPromise;
+    if (hooks !== undefined) answer.subscriberObserver = hooks.onRequest(step, resolve);
+    return { answer, step };
+  }
+
+  /**
+   * Throws if called inside a step. A replay skips the body of a completed step, so it would never repeat the
+   * request.
+   */
+  #assertOutsideStep(name: string): void {
+    if (!this.#options.services.isInStep(this.#options.round.token)) return;
+    const why = `"${name}" was requested inside of a step. Steps can't be nested: call run's methods from the workflow function itself. In a step, use ({ entities }) => …. In an undo, use its own entities: (result, { entities }) => entities(Protocol).get(id).`;
+    throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'run' } });
+  }
+
+  #getIdempotencyKey(step: StepIdentity): string {
+    return this.#options.keyOf(step);
+  }
+
+  #createUndoWork(
+    step: StepIdentity,
+    settings: Omit<StepWork, 'key' | 'body'>,
+    undo: (context: RunUndoContext) => unknown,
+  ): StepWork {
+    const key = this.#getIdempotencyKey(step);
+    const calls = new UndoAttempt(key, this.#options.services.values);
+    const body = ({ attempt, signal }: StepContext): Promise<void> =>
+      calls.run((ask) => {
+        const entities = ((protocol: Protocol) =>
+          this.#entitiesOfUndo(protocol, ask)) as RunUndoContext['entities'];
+        return runAsUndo(key, () => undo({ key, attempt, signal, undoKey: `undo-${key}`, entities }));
+      });
+    return { ...settings, key, body, calls };
+  }
+
+  #entitiesOfUndo(protocol: Protocol, ask: (call: Call) => Promise<unknown>): object {
+    this.#requireStrict();
+    const { values } = this.#options.services;
+    return createEntityCalls(protocol, (call, payload, options, parse) => {
+      if (options !== undefined) throw invalidArgument('options', 'left out in an undo', options);
+      return ask({ ...call, payload: values.write(payload, `The payload of "${call.name}"`) }).then(parse);
+    });
+  }
+
+  #requireStrict(): void {
+    if (this.#options.replay.isStrict) return;
+    const why =
+      'Only a strict run can call entities(). Give the workflow the option strict: true. Runs that started without it must use run.step.';
+    throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'strict' } });
+  }
+}
+
+/**
+ * Returns a function that computes the deadline of a wait. A time in the past makes the wait end immediately.
+ */
+function createDeadlineCalculator(time: number | Date): (nowMs: number) => number {
+  const ms = typeof time === 'object' && time !== null ? Number(time) : time;
+  if (typeof ms !== 'number' || !(ms <= timeMaxMs))
+    throw invalidArgument('time', 'a number of milliseconds or a Date', time);
+  return (nowMs) => Math.max(nowMs, typeof time === 'number' ? nowMs + ms : ms);
+}
+
+function validateStepName(name: unknown): void {
+  if (typeof name !== 'string' || !/^[^\0\p{Surrogate}]+$/u.test(name) || name.length > 200)
+    throw invalidArgument('name', 'a string of 1 to 200 characters', name);
+}
+
+const invalidArgument = (path: string, what: string, value: unknown): ActorError =>
+  optionsError([{ path, message: `must be ${what}, not ${shown(value)}` }]);

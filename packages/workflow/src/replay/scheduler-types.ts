@@ -1,0 +1,60 @@
+// The options of the scheduler, and the values that it exchanges with the code that runs steps.
+
+import type { Workflow } from '../contract/workflow.ts';
+import type { HistoryBounds } from '../history/bounds.ts';
+import type { Call } from '../history/calls.ts';
+import type { Change, History, WorkflowRunRound, Summary } from '../history/history.ts';
+import type { StepWork } from './replay.ts';
+import type { RunServices } from './run-api.ts';
+import type { StepIdentity } from '../history/step-id.ts';
+
+export interface SchedulerOptions {
+  readonly workflow: Workflow;
+  readonly id: string;
+  readonly round: WorkflowRunRound;
+  /** The run's history. `change` must apply each change to it immediately. */
+  readonly history: History;
+  readonly services: RunServices;
+  readonly bounds: HistoryBounds;
+  /**
+   * Returns true if hashed idempotency keys may be used. It returns false while any member of the cluster
+   * runs a release that doesn't support them.
+   */
+  readonly mayHashKeys: () => boolean;
+  /** Returns a random number from 0 to 1, for the jitter of a backoff. */
+  readonly random: () => number;
+  readonly change: (change: Change) => void;
+  /** Sends a call with the write that stores the changes so far. A batch has none, because it stores no such change. */
+  readonly send?: ((id: string, call: Call) => void) | undefined;
+  /**
+   * Called for every unhandled rejection in the workflow function, even if it is too late to fail the run.
+   */
+  readonly onUnhandled: (error: unknown) => void;
+  /** Called when a non-strict run reuses the result of a step that followed a retried failure. */
+  readonly onReuse: (step: string) => void;
+  /** Called when the workflow function has made progress, so that the scheduler may have more to decide. */
+  readonly changed: () => void;
+  /** Called for each `run.progress`. The value is recorded only with the next call of `advance`. */
+  readonly onProgress?: (() => void) | undefined;
+}
+
+/** A step or an undo that a node has to run. */
+export interface Task extends StepIdentity {
+  readonly id: string;
+  readonly work: StepWork;
+}
+
+export type Outcome = ({ readonly value: unknown } | { readonly error: unknown }) & {
+  /** Undefined for a call, which has no body. */
+  readonly tookMs: number | undefined;
+};
+
+/** The reason why a run is stuck. */
+export interface StuckReason extends Pick<
+  Summary,
+  'step' | 'retryFrom' | 'markedRetryFrom' | 'handledFailures' | 'needsVersion'
+> {
+  readonly error: unknown;
+  /** True if the function has thrown a failure that the last `retry()` took to be handled. That retry then covers it too. */
+  readonly continuesRetry?: boolean | undefined;
+}

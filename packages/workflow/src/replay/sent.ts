@@ -1,0 +1,74 @@
+// Compares what a run has sent with what a replay of its history would send: calls to entities, starts of children and
+// replies to asks. The history has only hashes of most of these. Whatever an earlier release didn't record is accepted.
+
+import type { HistoryEntry, RunHistory, StartedStep } from '../contract/status.ts';
+import type { Call } from '../history/calls.ts';
+import type { Receipt } from '../history/receipts.ts';
+import type { CallRecord } from '../history/records.ts';
+import type { Replay, StepRequest } from './replay.ts';
+import { hashInputs } from '../history/starts.ts';
+import { stepIdOf } from '../history/step-id.ts';
+import type { Serialized } from '../history/values.ts';
+
+type CallHashes = Pick<CallRecord, 'payloadHash' | 'receiverHash'>;
+
+export const hashValue = (value: Serialized): string => hashInputs([value]).slice(0, 11);
+
+/** The receiver has a hash of its own, because the `fits` of an earlier release compares `payloadHash` with the payload alone. */
+export const hashCall = ({ to, method, payload }: Call): CallHashes => ({
+  payloadHash: hashValue(payload),
+  receiverHash: hashValue(JSON.stringify([to.type, to.id, method])),
+});
+
+export const callHashesOf = (record: CallRecord | undefined): CallHashes | undefined =>
+  record && { payloadHash: record.payloadHash, receiverHash: record.receiverHash };
+
+const differs = (recorded: string | undefined, computed: string | undefined): boolean =>
+  recorded !== undefined && recorded !== computed;
+
+function describeChangedRequest(
+  sent: HistoryEntry | StartedStep,
+  { call, child, childInput }: StepRequest,
+): string | undefined {
+  if (call !== undefined) {
+    const { payloadHash, receiverHash } = hashCall(call);
+    if (differs(sent.receiverHash, receiverHash))
+      return `sent the call "${sent.name}" to another entity or ask`;
+    if (differs(sent.payloadHash, payloadHash)) return `sent the call "${sent.name}" with another payload`;
+  }
+  if (child === undefined) return undefined;
+  if (sent.child !== undefined && (sent.child.workflow !== child.workflow || sent.child.id !== child.id))
+    return `started the child "${sent.name}" with another workflow or id`;
+  return differs(sent.payloadHash, hashValue(childInput))
+    ? `started the child "${sent.name}" with another input`
+    : undefined;
+}
+
+/**
+ * Returns a step for which the code computes another message than the run has sent, if there is one.
+ * @param replayed - The replies that the code has given during the replay.
+ */
+export function findChangedMessage(
+  { entries, started = [], replies = [], strict }: RunHistory,
+  { steps }: Replay,
+  replayed: readonly Receipt[],
+): { readonly step: string; readonly why: string } | undefined {
+  // After `retry()`, the unchanged code of a run that is not strict can take a new path, and give a step's name to another child.
+  if (strict !== true) return undefined;
+  const describe = (step: string, what: string): { step: string; why: string } => ({
+    step,
+    why: `The run has ${what} than the code computes. That is not repeated, but an undo and later steps may use the new value. Use run.since to keep the old one.`,
+  });
+  for (const sent of [...entries, ...started]) {
+    const request = steps.get(stepIdOf(sent))?.request;
+    const what = request && describeChangedRequest(sent, request);
+    if (what !== undefined) return describe(sent.name, what);
+  }
+  for (const { name, key, hash } of replies) {
+    // A key can be used again once its receipt is evicted, so a replay may give several replies under one key.
+    const given = replayed.filter((one) => one.name === name && one.key === key);
+    if (given.length > 0 && !given.some(({ answer }) => hashValue(answer?.value) === hash))
+      return describe(name, `answered "${name}" with another reply`);
+  }
+  return undefined;
+}

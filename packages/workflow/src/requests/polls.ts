@@ -1,0 +1,54 @@
+// Implements long polling. A caller that waits for a run gets a "pending" reply before its ask times out, and
+// then asks again. A wait of any length therefore causes no failed asks or dead letters, which would raise
+// alerts.
+
+import type { Timer } from '@actor/core';
+import { type PendingPollReply, pendingReply, type Poll } from '../handle/messages.ts';
+import type { RunContext } from '../runs/journal.ts';
+
+export class Polls {
+  readonly #ctx: RunContext;
+  /** The ids of the stashed polls. */
+  #stashedPollIds = new Set<string>();
+  /** The ids of the polls whose wait is over. They get the "pending" reply when they are handled again. */
+  #expiredPollIds = new Set<string>();
+  #timer: { readonly timer: Timer; readonly dueMs: number } | undefined;
+
+  constructor(ctx: RunContext) {
+    this.#ctx = ctx;
+  }
+
+  /**
+   * Stashes a long poll and returns undefined. If the poll has already waited long enough, returns the
+   * "pending" reply instead. All polls share one timer, so they all get that reply as soon as the first of
+   * them is due.
+   */
+  stashPollUntilExpired({ id, waitMs }: Poll, nowMs: number): PendingPollReply | undefined {
+    if (this.#expiredPollIds.delete(id)) return pendingReply(id);
+    this.#ctx.stash();
+    this.#stashedPollIds.add(id);
+    const dueMs = nowMs + waitMs;
+    if (dueMs < (this.#timer?.dueMs ?? Infinity)) {
+      this.#timer?.timer.cancel();
+      this.#timer = { dueMs, timer: this.#ctx.after(waitMs, () => this.#expireAllPolls()) };
+    }
+    return undefined;
+  }
+
+  /**
+   * Forgets a poll that has been answered. The timer is cancelled with the last poll, so that the entity can
+   * be passivated.
+   */
+  end({ id }: Poll): void {
+    if (!this.#stashedPollIds.delete(id) || this.#stashedPollIds.size > 0) return;
+    this.#timer?.timer.cancel();
+    this.#timer = undefined;
+  }
+
+  #expireAllPolls(): void {
+    this.#timer = undefined;
+    this.#expiredPollIds = this.#stashedPollIds;
+    this.#stashedPollIds = new Set();
+    this.#ctx.unstashAll();
+  }
+}

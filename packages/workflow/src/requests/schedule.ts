@@ -1,0 +1,146 @@
+// A schedule is an id that starts a run at each occurrence of a cron expression. If it can't start a run, it
+// becomes stuck. It then retries with a backoff, at each later occurrence, and on `retry()`.
+
+import { message } from '@actor/core';
+import { hasEnded, type History } from '../history/history.ts';
+import { truncate, toRunError } from '../history/values.ts';
+import type { RunRef, ScheduleRequest } from '../handle/messages.ts';
+import { retryAsk, startWithInheritedTags } from '../handle/retry-ask.ts';
+import type { RunStatus } from '../contract/status.ts';
+import { newToken } from '../handle/token.ts';
+import { WorkflowError } from '../contract/workflow-error.ts';
+import type { RunContext } from '../runs/journal.ts';
+import { serializePayload, handleStatusRequest, idTakenError } from './requests.ts';
+import type { Runner } from '../runs/runner.ts';
+import { sendTimeoutMs } from '../worker/workflow-node.ts';
+
+type StoredSchedule = NonNullable<History['schedule']>;
+
+const activeStates = ['running', 'queued', 'waiting', 'sleeping'];
+
+export function schedule(runner: Runner, request: ScheduleRequest): Promise<RunStatus> {
+  const { cron, timezone, input, overlap } = request;
+  const { journal, host } = runner;
+  const { round } = journal.history;
+  const before: StoredSchedule = journal.history.schedule ?? {
+    token: newToken(host.node.runtime, 3),
+    count: 0,
+  };
+  if (round !== undefined)
+    throw idTakenError(runner, "is a run and can't become a schedule. Use a different id");
+  const { subject: startedBy = before.startedBy, label = before.label } = request;
+  if (before.startedBy !== undefined && before.startedBy !== startedBy)
+    throw idTakenError(runner, "is another user's schedule. Use a different id");
+  // Validate the input now, but store it untransformed, because each start applies the schema again.
+  serializePayload(runner, 'run', input);
+  const given = serializePayload(runner, 'run', input, true);
+  journal.applyChange({ is: 'schedule', schedule: { ...before, input: given, overlap, startedBy, label } });
+  journal.queueReminderChange({
+    name: 'schedule',
+    time: { cron, timezone },
+    message: message('workflow-tick'),
+  });
+  runner.setSummary({
+    state: 'scheduled',
+    step: `${cron}${timezone === undefined ? '' : ` ${timezone}`}`.slice(0, 200),
+  });
+  return handleStatusRequest(runner);
+}
+
+/** Returns the time of the occurrence that is being handled, or else of the next one. */
+export async function readOccurrenceMs(ctx: Pick<RunContext, 'reminders'>): Promise<number | undefined> {
+  const dueMs = (await ctx.reminders()).find(({ name }) => name === 'schedule')?.dueMs;
+  // Cron times are whole seconds. A reminder adds milliseconds to them after the clock was set back.
+  return dueMs && dueMs - (dueMs % 1_000);
+}
+
+export async function readScheduleStatus(
+  runner: Runner,
+  ctx: Pick<RunContext, 'reminders'>,
+): Promise<RunStatus> {
+  const status = await handleStatusRequest(runner);
+  const input = runner.host.node.values.read(runner.journal.history.schedule?.input);
+  const dueMs = await readOccurrenceMs(ctx);
+  return { ...status, ...(input !== undefined && { input }), ...(dueMs !== undefined && { dueMs }) };
+}
+
+/**
+ * Returns true if the id is a schedule that has failed to start a run. Such a schedule is normally
+ * `stuck`, but it is `running` if an older release of this package has handled a `retry()` for it.
+ */
+export const isBehindSchedule = ({ schedule: stored, summary }: History): boolean =>
+  stored !== undefined && summary.state !== 'scheduled' && !hasEnded(summary);
+
+/** Returns true if the schedule might still send a start request with this deduplication key. */
+export const mayStillStartRun = ({ schedule: stored }: History, key: string | undefined): boolean =>
+  stored !== undefined && key === buildStartKey(stored, stored.count + 1);
+
+/**
+ * Starts the schedule's next run. If this is repeated after a failure, before the schedule has stored its new
+ * count, it uses the same run id, so no second run starts.
+ * @param occurrenceMs - The occurrence that is due, unless a stuck schedule is only retrying.
+ */
+export async function startScheduledRun(runner: Runner, occurrenceMs?: number): Promise<void> {
+  const { schedule: before, summary } = runner.journal.history;
+  if (before === undefined || hasEnded(summary)) return;
+  const { step, missedMs: scheduledMs = occurrenceMs } = summary;
+  let count = before.count;
+  try {
+    if (before.overlap === 'skip' && (await isLastRunActive(runner, before)))
+      runner.log.info({}, 'the schedule skipped an occurrence because its previous run is still active');
+    else await startRun(runner, before, (count += 1), scheduledMs);
+  } catch (error) {
+    runner.log.warn({ err: error }, 'the schedule failed to start its run and will retry later');
+    if (summary.state !== 'stuck')
+      runner.setSummary({ state: 'stuck', step, error: toRunError(error), missedMs: scheduledMs });
+    return runner.flush();
+  }
+  await runner.flush();
+  runner.journal.applyChange({ is: 'schedule', schedule: { ...before, count } });
+  runner.setSummary({ state: 'scheduled', step });
+  // Write from within the handler, so that the write also records that this occurrence of the reminder was
+  // handled.
+  await runner.write();
+}
+
+const buildStartKey = ({ token }: StoredSchedule, count: number): string => `${token}-${count}`;
+
+const getScheduledRunAskMethods = ({ host, id }: Runner, key: string): RunRef['ask'] =>
+  host.node.getRunRef(host.workflow.protocol.name, `${truncate(id, 240)}/${key}`).ask;
+
+async function isLastRunActive(runner: Runner, stored: StoredSchedule): Promise<boolean> {
+  if (stored.count === 0) return false;
+  const ask = getScheduledRunAskMethods(runner, buildStartKey(stored, stored.count));
+  const { state } = await retryAsk(runner.host.node.runtime, { timeoutMs: sendTimeoutMs }, (askOptions) =>
+    ask['workflow-status'](undefined, askOptions),
+  );
+  return activeStates.includes(state);
+}
+
+async function startRun(
+  runner: Runner,
+  stored: StoredSchedule,
+  count: number,
+  scheduledMs: number | undefined,
+): Promise<void> {
+  const { node } = runner.host;
+  const key = buildStartKey(stored, count);
+  const ask = getScheduledRunAskMethods(runner, key);
+  const request = {
+    input: node.values.read(stored.input),
+    key,
+    holder: runner.id,
+    scheduledMs,
+    subject: stored.startedBy,
+    label: stored.label,
+  };
+  try {
+    await retryAsk(node.runtime, { timeoutMs: sendTimeoutMs }, (askOptions) =>
+      startWithInheritedTags(ask, request, askOptions),
+    );
+  } catch (error) {
+    // Ignore WORKFLOW_ID_TAKEN. It means that an earlier attempt has already started this run, with the input
+    // that the schedule had at that time.
+    if (!(error instanceof WorkflowError) || error.code !== 'WORKFLOW_ID_TAKEN') throw error;
+  }
+}

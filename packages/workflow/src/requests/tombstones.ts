@@ -1,0 +1,131 @@
+// Turns a run into a tombstone when `keepMs` expires, on `delete()`, or when a new run replaces it. The id is
+// then free for a new call, while retries of earlier calls are still recognized.
+
+import { hasEnded, type History } from '../history/history.ts';
+import { withoutResult, retryGraceMs, liveTombstones, type Tombstone } from '../history/starts.ts';
+import type { RunError, RunStatus } from '../contract/status.ts';
+import { WorkflowError } from '../contract/workflow-error.ts';
+import { expireEarlyMessages } from './early-messages.ts';
+import {
+  buildExpiredHistory,
+  deletedSummary,
+  replaceCurrentRunWithTombstone,
+} from '../runs/expired-history.ts';
+import type { Runner } from '../runs/runner.ts';
+
+/**
+ * The timeout for the asks with which a run, batch or schedule checks whether it may be deleted. After a
+ * timeout, the check is repeated later.
+ */
+export const retentionCheckTimeoutMs = 5_000;
+
+export const describeRun = ({ host, id }: Runner): string => `${host.workflow.protocol.name} "${id}"`;
+
+/** Returns the token that identifies the id's current run across all its rounds. */
+export const getRunToken = ({ first, round }: History): string | undefined => (first ?? round)?.token;
+
+export const listLiveTombstones = ({ journal, nowMs }: Runner): readonly Tombstone[] =>
+  liveTombstones(journal.history.starts, nowMs);
+
+/**
+ * Returns the tombstone of a run that was deleted within the last `ms` milliseconds. Returns undefined if
+ * there is none, or if the id has a new run.
+ */
+export function recentTombstone(runner: Runner, ms: number = retryGraceMs): Tombstone | undefined {
+  const last = runner.journal.history.summary.state === 'new' ? listLiveTombstones(runner).at(-1) : undefined;
+  return last !== undefined && last.atMs >= runner.nowMs - ms ? last : undefined;
+}
+
+export function statusOfTombstone(
+  { host }: Runner,
+  { state, atMs, result, cancelled, failure }: Tombstone,
+): RunStatus {
+  const { values } = host.node;
+  const status = { state, sinceMs: atMs, result: values.read(result), cancelled };
+  return failure === undefined ? status : { ...status, error: values.read(failure) as RunError };
+}
+
+/**
+ * Returns the outcome of a deleted run.
+ * @throws WORKFLOW_DELETED if the outcome is no longer stored.
+ */
+export function outcomeOfTombstone(runner: Runner, tombstone: Tombstone | undefined): RunStatus {
+  if (tombstone !== undefined && tombstone.isErased !== true) return statusOfTombstone(runner, tombstone);
+  throw new WorkflowError(
+    'WORKFLOW_DELETED',
+    `${describeRun(runner)} has ended, and its result was deleted.`,
+  );
+}
+
+/** Empties the history, except for `retained`. By default the unfinished calls stay with the id, and are still retried. */
+export function resetHistory({ journal }: Runner, retained: Partial<History>): void {
+  const { wakeMs, deleteMs, detachedCalls } = journal.history;
+  journal.applyChange({ is: 'reset', retained: { detachedCalls, ...retained, wakeMs, deleteMs } });
+}
+
+/** Returns true if the run's end is stored and its parent has been notified. */
+export const isEndStoredAndReported = ({ journal: { history, stored } }: Runner): boolean =>
+  hasEnded(history.summary) && hasEnded(stored.summary) && history.isUntold !== true;
+
+/** Turns a run into a tombstone if its end is stored and its `keepMs` has expired. */
+export function expireIfDue(runner: Runner): void {
+  const { journal, host } = runner;
+  journal.adoptStoredTombstone();
+  if (host.node.gate.isPaused) return;
+  const remaining = expireEarlyMessages(runner);
+  if (remaining !== undefined) resetHistory(runner, remaining);
+  const expired = hasEnded(journal.stored.summary) ? buildExpiredHistory(journal.history, host) : undefined;
+  if (expired === undefined) return;
+  resetHistory(runner, expired);
+  runner.flush().catch(() => {});
+}
+
+/** Deletes all application data of an id whose run has ended. */
+export function eraseRunData(runner: Runner): void {
+  const { summary, inbox, receipts, starts: before, detachedCalls } = runner.journal.history;
+  if (summary.state === 'new' && inbox.length === 0 && before === undefined) return;
+  if (detachedCalls !== undefined)
+    runner.log.warn(
+      { count: detachedCalls.length },
+      'removing a run whose unfinished calls will not be retried',
+    );
+  const starts = replaceCurrentRunWithTombstone(runner.journal.history, runner.nowMs);
+  resetHistory(runner, {
+    detachedCalls: undefined,
+    summary: deletedSummary,
+    starts: { ...starts, tombstones: starts.tombstones?.map(withoutResult) },
+    receipts: receipts.map(({ name, key, untilMs, digest, token }) => ({
+      name,
+      key,
+      untilMs,
+      digest,
+      token,
+    })),
+  });
+}
+
+/**
+ * Lets a tombstone expire once the batch or schedule that started its run has confirmed that it won't send the start request
+ * again. Until then, the tombstone keeps that request from starting a second run. Call this outside the run's handlers,
+ * because the handler of a schedule waits for its runs.
+ */
+export async function releaseHeldTombstone(runner: Runner, signal: AbortSignal): Promise<void> {
+  const { journal, host, id } = runner;
+  const { holder, key } = listLiveTombstones(runner).find((one) => one.holder !== undefined) ?? {};
+  if (holder === undefined) return;
+  const { ask } = host.node.getRunRef(host.workflow.protocol.name, holder);
+  const isHeld = await ask['workflow-needs'](
+    { id, key },
+    { timeoutMs: retentionCheckTimeoutMs, signal },
+  ).catch(() => true);
+  if (isHeld) return;
+  const untilMs = runner.nowMs + retryGraceMs;
+  const tombstones = listLiveTombstones(runner).map((one) =>
+    one.holder === holder && one.key === key
+      ? { ...one, holder: undefined, untilMs: Math.max(one.untilMs, untilMs) }
+      : one,
+  );
+  journal.applyChange({ is: 'starts', starts: { ...journal.history.starts, tombstones } });
+  // If the write fails, the run's reminder repeats the check.
+  await runner.flush().catch(() => {});
+}

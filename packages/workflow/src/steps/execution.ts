@@ -1,0 +1,497 @@
+// Executes one attempt of a step on this node. The step starts only when the run's history is stored, the
+// node is below its maximum number of concurrent steps (`stepsMax`), and the step's concurrency or rate
+// limit, if any, has granted it a slot. Until then it can be withdrawn without any effect.
+
+import { isActorError, type Logger, type Timer } from '@actor/core';
+import { catchUnhandledErrors } from '@actor/core/internal';
+import { pause } from '@actor/core/plugin';
+import { FinalError } from '../contract/final-error.ts';
+import type { Scheduler } from '../replay/scheduler.ts';
+import type { Task } from '../replay/scheduler-types.ts';
+import type { History, Start, Wait } from '../history/history.ts';
+import { isStrict } from '../history/keys.ts';
+import { createDelayTimes } from '../replay/waits.ts';
+import type { UndoAttempt } from '../replay/undo-attempt.ts';
+import type { SlotTicket } from '../limits/node-slots.ts';
+import { WorkflowError } from '../contract/workflow-error.ts';
+import type { Permit } from '../worker/priority-semaphore.ts';
+import type { Journal } from '../runs/journal.ts';
+import type { WorkflowHost, WorkflowNode } from '../worker/workflow-node.ts';
+import { Attempt } from './attempt.ts';
+import type { OpenCalls } from './open-calls.ts';
+import { LazyStepContext } from './step-context.ts';
+import { StepPermit } from './step-permit.ts';
+import { UnawaitedCalls } from './unawaited-calls.ts';
+import { reportEndOfUndo } from './undo-reports.ts';
+import { UndoTimer } from './undo-timer.ts';
+import { UnhandledErrors } from './unhandled-errors.ts';
+
+/** The parts of a run that the execution of a step needs. */
+export interface StepOwner {
+  readonly id: string;
+  readonly host: WorkflowHost;
+  readonly journal: Pick<Journal, 'history'>;
+  readonly log: Logger;
+  readonly openCalls: OpenCalls;
+  /**
+   * False while the node has no lease, in which case another node may own the run, and just before a reload.
+   */
+  readonly isOwner: boolean;
+  /** True if the run is executed inside a batch. A batch records the starts of its steps itself. */
+  readonly isInBatch?: boolean;
+  /** Resolves when all changes made so far are stored. */
+  flush(): Promise<void>;
+  /** Resolves when the node has time for a step, so that timers and I/O run between slow ones. */
+  waitForTurn?(): Promise<void>;
+  /** Called when the step has started. */
+  began?(priority: number): void;
+}
+
+/** After this many crashes in a row, a step is suspected of crashing its process. */
+const crashesBeforeStepIsolation = 3;
+const interruptionsMax = 10;
+/**
+ * How long a step may wait for a slot while the history says that it has started. After this time the start
+ * record is removed again, so that a crash during the wait is not blamed on the step.
+ */
+const removeStartRecordAfterMs = 250;
+/** How long a step that is suspected of crashing the process may keep other suspected steps from starting. */
+const suspectStepIsolationMaxMs = 60_000;
+/**
+ * The maximum number of steps of one workflow that wait in memory because the node is already running its
+ * maximum number of steps (`stepsMax`). Further steps are postponed by about `stepPostponeDelayMs`.
+ */
+const waitingStepsMax = 10_000;
+const stepPostponeDelayMs = 30_000;
+const leasePollMs = 50;
+/**
+ * How long a step holds its permit while its limit doesn't reply. A limit that is merely full replies sooner.
+ */
+const limitReplyWaitMs = 300;
+
+const processIds = new WeakMap<WorkflowNode, string>();
+
+/**
+ * Returns a unique id for this process, which distinguishes a crash from a reload of the run in the same
+ * process.
+ */
+function processIdOf(node: WorkflowNode): string {
+  const name = processIds.get(node) ?? node.createUniqueToken();
+  processIds.set(node, name);
+  return name;
+}
+
+type Interruptions = Pick<Start, 'crashes' | 'reloads'>;
+
+/**
+ * Counts how many attempts of a step in a row were cut off before their outcome was stored, by a crash or by
+ * a reload of the run. An attempt that a graceful shutdown interrupted is not counted.
+ */
+function countInterruptedAttempts({ waits }: History, task: Task, node: WorkflowNode): Interruptions {
+  // Starting a child runs no application code, so it can't be the cause of a crash.
+  if (task.kind === 'child') return {};
+  const start = waits[task.id]?.start;
+  if (start === undefined) return {};
+  const { process, crashes, reloads } = start;
+  if (process === undefined) return { crashes, reloads };
+  return process === processIdOf(node)
+    ? { crashes, reloads: (reloads ?? 0) + 1 }
+    : { crashes: (crashes ?? 0) + 1, reloads };
+}
+
+function interruptionError(step: string, { crashes = 0, reloads = 0 }: Interruptions): Error | undefined {
+  if (Math.max(crashes, reloads) < interruptionsMax) return undefined;
+  const why =
+    crashes >= interruptionsMax
+      ? `The process crashed ${crashes} times in a row while "${step}" was running. The step may be the cause.`
+      : `The outcome of "${step}" couldn't be stored in ${reloads} attempts in a row. Check the store and its size limit.`;
+  return new WorkflowError('WORKFLOW_CRASHES', why);
+}
+
+export class StepExecution {
+  readonly #owner: StepOwner;
+  readonly #scheduler: Scheduler;
+  readonly #task: Task;
+  readonly #ticket: SlotTicket | undefined;
+  readonly #permit: StepPermit;
+  #isolationPermit: Permit | undefined;
+  /** The start record that earlier attempts left, if any. */
+  readonly #previousStartRecord: Start | undefined;
+  readonly #interruptions: Interruptions;
+  #isStartRecorded = false;
+  #suspectStepIsolationTimer: Timer | undefined;
+  #attempt: Attempt | undefined;
+  #undoTimer: UndoTimer | undefined;
+  #endBusyStep: (() => void) | undefined;
+  #postponedWaitState: Partial<Wait> | undefined;
+  #stopWaitingForGate: (() => void) | undefined;
+  #isWithdrawn = false;
+  #isDropped = false;
+  #isCancelled = false;
+
+  constructor(owner: StepOwner, scheduler: Scheduler, task: Task) {
+    this.#owner = owner;
+    this.#scheduler = scheduler;
+    this.#task = task;
+    this.#permit = new StepPermit(owner.host.stepPermits, owner.id);
+    const { limit, priority } = task.work;
+    const wait = this.#stepState;
+    this.#previousStartRecord = wait?.start;
+    this.#interruptions = countInterruptedAttempts(owner.journal.history, task, owner.host.node);
+    const turn = wait?.limit === limit?.name ? wait?.turn : undefined;
+    this.#ticket = limit && owner.host.node.slots.createTicket(limit, priority, turn);
+  }
+
+  /** True once the body of the step has been called. */
+  get hasStarted(): boolean {
+    return this.#attempt !== undefined;
+  }
+
+  get isRead(): boolean {
+    return this.#task.work.isRead === true;
+  }
+
+  /** True if the step was dropped, but one of its calls can still take effect. */
+  get isDraining(): boolean {
+    return this.#isDropped && this.#attempt !== undefined && this.#owner.openCalls.has(this.#attempt);
+  }
+
+  /** Waits for the step's slots, runs the attempt and releases the slots. Rejects if a write fails. */
+  async run(): Promise<void> {
+    try {
+      if ((await this.#prepareToStart()) && this.#isNeeded) await this.#runAttempt();
+      else {
+        this.#removeStartRecord();
+        this.#scheduler.releaseTask(this.#task, this.#isNeeded ? this.#postponedWaitState : undefined);
+      }
+      // Steps that are suspected of crashing the process run one at a time. Store this step's outcome before
+      // the next suspect starts. Otherwise a crash caused by the next suspect would lose the outcome, and
+      // this step would be blamed too.
+      if (this.#suspectStepIsolationTimer !== undefined) await this.#owner.flush();
+    } finally {
+      const release = (): void => {
+        this.#suspectStepIsolationTimer?.cancel();
+        this.#ticket?.release();
+        this.#releasePermits();
+      };
+      if (this.#attempt?.isRunning !== true) release();
+      else
+        this.#owner.host.node.worker.abandonedSteps.add(
+          this.#owner,
+          this.#task,
+          this.#attempt.ended,
+          release,
+        );
+    }
+  }
+
+  /** Prevents the step from starting. A step that has already started continues. */
+  withdraw(): void {
+    this.#isWithdrawn = true;
+    if (this.#attempt !== undefined) return;
+    this.#stopWaitingForGate?.();
+    this.#ticket?.withdraw();
+    this.#releasePermits();
+  }
+
+  /**
+   * Withdraws the step because the node is shutting down or the run is moving. An interruption after this
+   * call does not count as a crash.
+   */
+  stop(): void {
+    const start = this.#stepState?.start;
+    this.withdraw();
+    this.#undoTimer?.prepareToMove();
+    if (this.#attempt !== undefined && !this.#isDropped && start?.process !== undefined)
+      this.#scheduler.recordStart(this.#task, { ...start, process: undefined });
+  }
+
+  /** Aborts the step's signal because the run is cancelled. The step's outcome is still stored. */
+  abort(reason: unknown): void {
+    if (this.#task.kind === 'undo') return;
+    this.#isCancelled = true;
+    this.withdraw();
+    this.#attempt?.abort(reason);
+  }
+
+  /** Aborts the step and discards its outcome. */
+  drop(reason: unknown): void {
+    if (this.#attempt?.isRunning === true)
+      this.#owner.host.node.worker.stepRestarts.announceInterruption(
+        this.#task,
+        this.#owner.host.deployGapMs,
+      );
+    this.#isDropped = true;
+    this.withdraw();
+    this.#attempt?.abandon(reason);
+  }
+
+  get #stepState(): Wait | undefined {
+    return this.#owner.journal.history.waits[this.#task.id];
+  }
+
+  get #isNeeded(): boolean {
+    return !this.#isWithdrawn && this.#scheduler.isTaskStillNeeded(this.#task);
+  }
+
+  /** Stores the start record and waits for the step's slots. Returns false if the step can't start now. */
+  async #prepareToStart(): Promise<boolean> {
+    const owner = this.#owner;
+    const { node, stepPermits } = owner.host;
+    const { runtime } = node;
+    if (this.isRead) return this.#waitUntilOwnerMayWork();
+    if (stepPermits.waitingCount >= waitingStepsMax)
+      return this.#postpone(
+        createDelayTimes(stepPostponeDelayMs * (0.5 + runtime.random()), runtime.wallMs()),
+      );
+    const restartMs = node.worker.stepRestarts.computeRestartDelayMs(this.#task, owner.host.deployGapMs);
+    if (restartMs > 0) return this.#postpone(createDelayTimes(restartMs, runtime.wallMs()));
+    const undoMs = node.worker.abandonedSteps.undoDelayMs(this.#task, owner.journal.history);
+    if (undoMs > 0) return this.#postpone(createDelayTimes(undoMs, runtime.wallMs()));
+    const error = interruptionError(this.#task.name, this.#interruptions);
+    if (error !== undefined) {
+      this.#scheduler.fault ??= { step: this.#task.name, error };
+      return false;
+    }
+    const isSuspect =
+      this.#task.work.isInternal !== true && (this.#interruptions.crashes ?? 0) >= crashesBeforeStepIsolation;
+    // Record the step's start now, before it has a slot, so that the record is stored together with the run's
+    // other pending changes. Most steps get their slot immediately, so this saves a second write.
+    if (!isSuspect) this.#recordStart();
+    await owner.flush();
+    const { priority, isInternal = false } = this.#task.work;
+    if (isSuspect && this.#isNeeded) {
+      const isolation = (this.#isolationPermit = node.crashSuspectSemaphore.acquire(priority));
+      await isolation.granted;
+      this.#suspectStepIsolationTimer = runtime.after(suspectStepIsolationMaxMs, () => isolation.release());
+    }
+    // Starting or cancelling a child does not count towards `stepsMax`. Otherwise the parent could hold the
+    // permit that the child's own step needs.
+    const entered = isInternal || !this.#isNeeded ? undefined : this.#permit.acquire(priority);
+    if (entered !== undefined) await this.#waitForSlot(entered);
+    const ticket = this.#ticket;
+    if (!this.#isNeeded) return false;
+    const fromMs = ticket === undefined ? 0 : await this.#acquireSlot(ticket);
+    if (fromMs === undefined) return this.#postpone({ limit: ticket?.limit, turn: ticket?.turn });
+    const delayMs = fromMs > 0 ? fromMs - runtime.monotonicMs() : 0;
+    if (delayMs > 0) await this.#waitForSlot(pause(runtime, delayMs));
+    if (this.#isNeeded && this.#recordStart()) await owner.flush();
+    return this.#waitUntilOwnerMayWork();
+  }
+
+  async #waitUntilOwnerMayWork(): Promise<true> {
+    const owner = this.#owner;
+    const { node } = owner.host;
+    if (owner.waitForTurn !== undefined) await owner.waitForTurn();
+    // If the process was suspended, the node's lease may have expired without the run having been stopped
+    // yet. Another node may own the run by now, so wait until the run stops or the lease is renewed.
+    while ((!owner.isOwner || !node.gate.isOpen) && this.#isNeeded)
+      await (node.gate.isOpen ? pause(node.runtime, leasePollMs) : this.#waitForGate());
+    return true;
+  }
+
+  /**
+   * Acquires the limit's slot, and releases the node's `stepsMax` permit while the limit is unreachable. A
+   * parked step retains the permit, because it might otherwise never hold the permit and the slot at once.
+   */
+  async #acquireSlot(ticket: SlotTicket): Promise<number | undefined> {
+    if (ticket.isParked()) return ticket.acquire();
+    let isReleased = false;
+    const timer = this.#owner.host.node.runtime.after(limitReplyWaitMs, () => {
+      isReleased = true;
+      this.#permit.release();
+    });
+    const fromMs = await ticket.acquire();
+    timer.cancel();
+    if (!isReleased || fromMs === undefined) return fromMs;
+    return this.#permit.acquire(this.#task.work.priority) === undefined ? fromMs : undefined;
+  }
+
+  /** Resolves when the cluster is resumed or the step is withdrawn. */
+  #waitForGate(): Promise<void> {
+    return new Promise((resolve) => {
+      const unsubscribe = this.#owner.host.node.gate.onOpen(() => this.#stopWaitingForGate?.());
+      this.#stopWaitingForGate = () => {
+        unsubscribe();
+        resolve();
+      };
+    });
+  }
+
+  async #waitForSlot(turn: Promise<unknown>): Promise<void> {
+    const owner = this.#owner;
+    const timer = this.#isStartRecorded
+      ? owner.host.node.runtime.after(removeStartRecordAfterMs, () => {
+          this.#removeStartRecord();
+          // If this write fails, the next write reports the error.
+          owner.flush().catch(() => {});
+        })
+      : undefined;
+    await turn;
+    timer?.cancel();
+  }
+
+  /**
+   * Records in the history that the step is starting, unless that is already recorded or the run is in a
+   * batch. Returns true if it added the record, which must be stored before the step starts.
+   */
+  #recordStart(): boolean {
+    if (this.#isStartRecorded || this.#owner.isInBatch === true) return false;
+    this.#isStartRecorded = true;
+    const process = processIdOf(this.#owner.host.node);
+    this.#scheduler.recordStart(this.#task, {
+      process,
+      ...this.#scheduler.buildStartRecord(this.#task),
+      ...this.#interruptions,
+    });
+    return true;
+  }
+
+  #removeStartRecord(): void {
+    if (this.#isStartRecorded && !this.#isDropped)
+      this.#scheduler.recordStart(this.#task, this.#previousStartRecord);
+    this.#isStartRecorded = false;
+  }
+
+  #releasePermits(): void {
+    this.#isolationPermit?.release();
+    this.#permit.release();
+  }
+
+  #postpone(why: Partial<Wait>): false {
+    this.#postponedWaitState = why;
+    return false;
+  }
+
+  /**
+   * Tells the node whether the application's code is running, as opposed to ended or waiting for an entity.
+   */
+  #setRunning(isRunning: boolean): void {
+    const { node, busyRuns } = this.#owner.host;
+    if (this.#task.work.isInternal === true) return;
+    this.#endBusyStep?.();
+    this.#endBusyStep = isRunning ? busyRuns.beginStep(this.#owner.id) : undefined;
+    if (isRunning) node.runningSteps.add(this);
+    else node.runningSteps.delete(this);
+  }
+
+  async #runAttempt(): Promise<void> {
+    const { host, journal } = this.#owner;
+    const { runtime, stepAsyncContext, tracing, errorStacks } = host.node;
+    const { kind, name, work } = this.#task;
+    const { timeoutMs } = work;
+    const attempt = (this.#stepState?.tries ?? 0) + 1;
+    const { token = '', trace: headers } = journal.history.round ?? {};
+    const step = {
+      workflow: host.workflow.protocol.name,
+      runId: this.#owner.id,
+      kind,
+      name,
+      attempt,
+      headers,
+    };
+    const start = (): Attempt =>
+      new Attempt(runtime, { name, timeoutMs }, (signals) =>
+        stepAsyncContext.run(token, () => this.#callBody(attempt, signals)),
+      );
+    this.#attempt = tracing.run(step, this.#owner, start);
+    this.#ticket?.markStarted();
+    this.#owner.began?.(work.priority);
+    this.#setRunning(true);
+    if (work.calls !== undefined) await this.#followUndo(this.#attempt, work.calls);
+    const outcome = await this.#attempt.outcome;
+    const callsClosed = this.#owner.openCalls.whenClosed(this.#attempt);
+    if (callsClosed !== undefined) {
+      void this.#attempt.ended.then(() => this.#permit.release());
+      await callsClosed;
+    }
+    this.#setRunning(false);
+    if (this.#isDropped) return;
+    if ('error' in outcome) errorStacks.cacheStack({ token, step: name }, outcome.error);
+    const retryMs = this.#scheduler.finishTask(
+      host.node.worker.stepRestarts.allowRetryIfLeaving(this.#task, outcome, attempt),
+      outcome,
+      Math.floor(runtime.wallMs()),
+      runtime.random(),
+    );
+    if ('error' in outcome) this.#reportError(outcome.error, attempt, retryMs);
+    else if (work.calls?.hasAbandonedCall === true) host.reportAttempt('cancelled');
+    else {
+      host.reportAttempt('ok');
+      if (work.calls !== undefined) reportEndOfUndo(this.#owner, name, work.calls, this.#stepState?.calls);
+    }
+  }
+
+  #callBody(attempt: number, signals: Attempt): unknown {
+    const [owner, { name, work }] = [this.#owner, this.#task];
+    const callBody = (calls?: UnawaitedCalls): unknown =>
+      work.body(new LazyStepContext(work.key, attempt, signals, owner, calls));
+    // An internal task runs no application code and needs no error tracking, unless it is the undo of a
+    // child.
+    if (work.isInternal === true && work.calls === undefined) return callBody();
+    const strict = isStrict(owner.journal.history);
+    const errors = new UnhandledErrors(owner, signals, name, strict);
+    // A test node stops its clock while a step is running, so a step that only awaits a macrotask must not
+    // count.
+    const onWaiting = (hasOpenCall = false): void =>
+      hasOpenCall ? this.#permit.release() : void owner.host.node.runningSteps.delete(this);
+    return catchUnhandledErrors(errors, () => {
+      if (!strict) return callBody();
+      const calls = new UnawaitedCalls(owner, signals, name, errors);
+      return work.calls === undefined
+        ? calls.finishStep(callBody(calls), onWaiting)
+        : calls.finishUndo(callBody(calls), work.calls, onWaiting);
+    });
+  }
+
+  #followUndo(attempt: Attempt, calls: UndoAttempt): Promise<void> {
+    const { limit, isInternal } = this.#task.work;
+    // The flush sends the calls and delivers the replies. If it fails, the run stops and drops this attempt.
+    const flush = (): void => void this.#owner.flush().catch(() => {});
+    this.#undoTimer = new UndoTimer(
+      this.#owner.host.node.runtime,
+      attempt,
+      calls,
+      limit?.atOnce !== undefined,
+    );
+    return this.#undoTimer.follow((isWaiting) => {
+      this.#setRunning(!isWaiting);
+      if (isInternal === true) calls.resume();
+      else this.#permit.followUndo(calls, flush);
+      if (isWaiting) flush();
+    });
+  }
+
+  #reportError(error: unknown, attempt: number, retryMs: number | undefined): void {
+    const { host, id, log } = this.#owner;
+    const { kind, name: step } = this.#task;
+    if (this.#isCancelled || (kind !== 'undo' && this.#scheduler.isCancellation(error))) {
+      log.info({ err: error, step }, 'a step was cancelled');
+      return host.reportAttempt('cancelled');
+    }
+    // A refusal or a `FinalError` is a normal answer, and needs no attention.
+    if (error instanceof FinalError) log.info({ err: error, step }, 'a step failed with a final error');
+    else if (isActorError(error, 'ACTOR_REFUSED') && retryMs === undefined)
+      log.info({ step, refusal: error.refusal?.name }, 'a step was refused');
+    else {
+      log.warn({ err: error, step, attempt, retryMs }, 'a step failed');
+      return host.reportAttempt({
+        entity: host.node.getRunRef(host.workflow.protocol.name, id).address,
+        error,
+      });
+    }
+    host.reportAttempt('refused');
+  }
+}
+
+/**
+ * Queues a task without asking its limit for a slot if the limit was recently full. Returns true if it
+ * queued the task.
+ */
+export function queueIfLimitFull({ journal, host }: StepOwner, scheduler: Scheduler, task: Task): boolean {
+  const { limit, priority } = task.work;
+  if (limit === undefined || journal.history.waits[task.id]?.limit === limit.name) return false;
+  const turn = host.node.slots.createSortKeyIfLimitFull(limit.name, priority);
+  if (turn !== undefined) scheduler.releaseTask(task, { limit: limit.name, turn });
+  return turn !== undefined;
+}

@@ -1,0 +1,106 @@
+// The context that the body of a step receives. Its calls to entities are reliable asks that belong to one execution:
+// each send checks the run's lease, and the end of the execution withdraws the calls that are still unsent.
+
+import { type ActorRef, type Protocol, reliable, type ReliableOptions, type Runtime } from '@actor/core';
+import { leaseOption } from '@actor/core/internal';
+import { OptionTable, optionRules as rules, unlessAborted, withTimeout } from '@actor/core/plugin';
+import { createEntityCalls } from '../replay/entity-calls.ts';
+import type { RunStepContext, StepCallOptions } from '../contract/run.ts';
+import type { AttemptSignals } from './attempt.ts';
+import type { OpenCalls } from './open-calls.ts';
+import type { UnawaitedCalls } from './unawaited-calls.ts';
+
+interface CallOwner {
+  readonly isOwner: boolean;
+  readonly openCalls: OpenCalls;
+  readonly host: {
+    readonly node: { readonly runtime: Runtime; getEntityRef(protocol: Protocol, id: string): ActorRef };
+  };
+}
+
+type ReliableAsk = (payload: unknown, options: ReliableOptions) => Promise<unknown>;
+
+const stepCallOptions: OptionTable<StepCallOptions, 'key' | 'signal'> = new OptionTable({
+  key: { rule: rules.string },
+  timeoutMs: { rule: rules.duration(1), default: 60_000 },
+  signal: { rule: rules.signal },
+});
+
+/** The signal is created lazily, because that is slow and few steps use it. */
+export class LazyStepContext implements RunStepContext {
+  readonly key: string;
+  readonly attempt: number;
+  readonly entities: RunStepContext['entities'];
+  declare readonly signal: AbortSignal;
+  readonly #signals: AttemptSignals;
+  /** The signal is an own property rather than a prototype getter, so that it survives an object spread. */
+  static readonly #signal: PropertyDescriptor = {
+    enumerable: true,
+    get(this: LazyStepContext) {
+      return this.#signals.signal;
+    },
+  };
+
+  /** @param calls - Undefined in a run that is not strict, whose step doesn't wait for its calls. */
+  constructor(
+    key: string,
+    attempt: number,
+    signals: AttemptSignals,
+    owner: CallOwner,
+    calls?: UnawaitedCalls,
+  ) {
+    this.key = key;
+    this.attempt = attempt;
+    this.#signals = signals;
+    this.entities = ((protocol: Protocol) =>
+      bindEntities(protocol, signals, owner, calls)) as RunStepContext['entities'];
+    Object.defineProperty(this, 'signal', LazyStepContext.#signal);
+  }
+}
+
+/** Stops waiting for a call when the step's code aborts its `own` signal. */
+function unlessWithdrawn(call: Promise<unknown>, own: AbortSignal, attempt: AbortSignal): Promise<unknown> {
+  return unlessAborted(call, own).catch((cause: unknown) => {
+    // `own` may follow the step's signal, and an undo or a retry must still wait for a call in flight.
+    if (attempt.aborted || cause !== own.reason) return call;
+    // The error is a new one, because other calls and the application may share the signal's reason.
+    throw Object.assign(new Error('The call was withdrawn.', { cause }), { name: 'AbortError' });
+  });
+}
+
+function bindEntities(
+  protocol: Protocol,
+  attempt: AttemptSignals,
+  owner: CallOwner,
+  calls?: UnawaitedCalls,
+): object {
+  const signal = attempt.callSignal;
+  const untilAborted = {
+    runtime: owner.host.node.runtime,
+    timeoutMs: Infinity,
+    onTimeout() {},
+    signals: [signal],
+  };
+  // A process that was suspended can send before a timer has noticed that the lease has expired.
+  const lease = {
+    get isHeld() {
+      return owner.isOwner;
+    },
+  };
+  return createEntityCalls(protocol, ({ to, method }, payload, given) => {
+    const { ask } = reliable(owner.host.node.getEntityRef(protocol, to.id));
+    const { signal: own, ...rest } = stepCallOptions.read(given as StepCallOptions);
+    const options = { ...rest, signal: own ? AbortSignal.any([signal, own]) : signal, [leaseOption]: lease };
+    const send = Reflect.get(ask, method) as ReliableAsk;
+    const sent = send.call(ask, payload, options);
+    const call = own ? unlessWithdrawn(sent, own, signal) : sent;
+    owner.openCalls.add(attempt, call);
+    if (calls !== undefined) return calls.add(withTimeout(call, untilAborted), own);
+    const reply: Promise<unknown> = withTimeout(call, untilAborted).catch((error: unknown) => {
+      // The end of the execution must not turn a call that the step didn't await into an unhandled rejection.
+      if (signal.aborted || !lease.isHeld) reply.catch(() => {});
+      throw error;
+    });
+    return reply;
+  });
+}
