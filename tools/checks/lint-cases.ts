@@ -387,7 +387,7 @@ export const allowed: readonly (readonly [file: string, code: string])[] = [
     "import { connect } from 'node:net';\nimport { createHash, hkdfSync } from 'node:crypto';\nimport type { KeyObject } from 'node:crypto';\nimport { a } from '@actor/core';\nimport third from 'third-party';\nexport const x: readonly unknown[] = [connect, createHash, hkdfSync, a, third];\nexport type K = KeyObject;",
   ],
   [`${core}/explicit-saves/cell.ts`, "export * from '../cell/cell.ts';\nexport * from './b.ts';"],
-  [`${cluster}/entity-engine/explicit-saves/state.ts`, "export * from '../persistence/entity-state.ts';"],
+  [`${cluster}/entity-engine/own-writes/state.ts`, "export * from '../persistence/entity-state.ts';"],
   ['packages/workflow/src/legacy/rules.ts', "export * from '../replay/run-rules.ts';"],
   [`${core}/plugin/index.ts`, "export * from '../kernel/bridge.ts';"],
   ...[cluster, plugin, 'packages/ops/src', 'packages/testkit/src'].map(

@@ -14,7 +14,7 @@ import {
   type StateStoreOptions,
 } from '@actor/core';
 import { RandomStream, Simulation } from '@actor/core/testkit';
-import { ExplicitSaveState } from '../../src/entity-engine/explicit-saves/explicit-save-state.ts';
+import { OwnWritesState } from '../../src/entity-engine/own-writes/own-writes-state.ts';
 import { StoreAdapter } from '../../src/entity-engine/persistence/store-adapter.ts';
 import { EntityState } from '../../src/entity-engine/persistence/entity-state.ts';
 import type { EntityStateOptions, StateHolder } from '../../src/entity-engine/persistence/state-holder.ts';
@@ -42,7 +42,7 @@ export function stateLoads(options: Omit<EntityStateOptions, 'key' | 'runtime'>)
   return {
     async load(key, epoch, holder) {
       const onLost = (): void => void lostStates.add(state);
-      const state = await (options.isList === true ? EntityState : ExplicitSaveState).load(
+      const state = await (options.isList === true ? EntityState : OwnWritesState).load(
         { ...options, key, runtime, holder: { onLost, ...holder } },
         epoch,
       );

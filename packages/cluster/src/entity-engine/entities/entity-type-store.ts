@@ -6,8 +6,8 @@ import type { BridgePort, KeptState } from '@actor/core/internal';
 import { type Serializer, type StoredState, TaggedJson } from '@actor/core/plugin';
 
 import { reminderListRules, ReminderList } from '../reminders/reminder-list.ts';
-/* oxlint-disable no-restricted-imports -- chooses the code for explicit saves, and for stores of earlier releases */
-import { ExplicitSaveState } from '../explicit-saves/explicit-save-state.ts';
+import { OwnWritesState } from '../own-writes/own-writes-state.ts';
+/* oxlint-disable no-restricted-imports -- chooses the code for stores of earlier releases */
 import { ReminderMigration } from '../legacy/reminder-migration.ts';
 import { UnnamedStates } from '../legacy/unnamed-states.ts';
 /* oxlint-enable no-restricted-imports */
@@ -295,9 +295,7 @@ export class EntityTypeStore {
   async #loadRecord({ number, epoch }: Shard, options: LoadStateOptions): Promise<EntityState> {
     const savesExplicitly = options.isList !== true && !('isDurable' in this.#options.config.actor);
     try {
-      return await this.ifOpen(() =>
-        (savesExplicitly ? ExplicitSaveState : EntityState).load(options, epoch),
-      );
+      return await this.ifOpen(() => (savesExplicitly ? OwnWritesState : EntityState).load(options, epoch));
     } catch (error) {
       const { ownership, config } = this.#options;
       const { epoch: seen } = isActorError(error, 'ACTOR_LEASE_LOST') ? error.details : {};

@@ -1,4 +1,4 @@
-// The copy of an `entity()`'s state that its views read. It is decoded from the bytes that the store has acknowledged, so
+// The copy of an entity's state that its views read. It is decoded from the bytes that the store has acknowledged, so
 // it is what a load would restore, whatever handlers have done to the state in memory.
 
 import type { CommittedState } from '@actor/core/internal';

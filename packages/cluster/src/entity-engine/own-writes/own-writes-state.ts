@@ -11,7 +11,7 @@ import { EventDryRun } from './event-dry-run.ts';
 import { writeEvent, writeEventWithChanges } from './recorded-event.ts';
 import { createStateComparer } from './state-comparer.ts';
 
-export class ExplicitSaveState extends EntityState implements StateKeeper, RecordListener {
+export class OwnWritesState extends EntityState implements StateKeeper, RecordListener {
   readonly #dryRun = new EventDryRun(this.stateRecord.options.format);
   /** Undefined unless the entity has views. */
   #committed: CommittedCopy | undefined;
