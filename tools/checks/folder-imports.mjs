@@ -2,9 +2,13 @@
 
 const belowCell = ['options', 'runtime', 'async', 'contract', 'addresses', 'kernel', 'ref'];
 
+/** Returns the imports of folders that are listed from the bottom up, where each may import those below it. */
+const layers = (...folders) =>
+  Object.fromEntries(folders.map((folder, at) => [folder, folders.slice(0, at)]));
+
 /**
  * For each package, its source folders and the names of the folders that each may import from. Any folder
- * may import `primitives` and the top-level files.
+ * may import `primitives` and, except in the workflow package, the top-level files.
  */
 export const folderImports = {
   core: {
@@ -118,5 +122,21 @@ export const folderImports = {
       'services',
       'upgrade',
     ],
+  },
+  workflow: {
+    ...layers(
+      'contract',
+      'history',
+      'replay',
+      'handle',
+      'limits',
+      'worker',
+      'steps',
+      'runs',
+      'requests',
+      'batches',
+      'inspection',
+    ),
+    legacy: ['contract', 'history', 'replay'],
   },
 };

@@ -251,6 +251,8 @@ export const violations: readonly Violation[] = [
       [`${cluster}/entity-engine/entities`, '../legacy'],
       ['packages/workflow/src', './legacy'],
       ['packages/workflow/src/history', '../legacy'],
+      ['packages/workflow/src/replay', '../steps'],
+      ['packages/workflow/src/runs', '..'],
     ] as const
   ).map(([folder, form]) =>
     violation(`${folder} imports ${form}`, folder, `export type { A } from '${form}/a.ts';`, imports),

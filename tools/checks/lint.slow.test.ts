@@ -91,7 +91,7 @@ describe('the linter', () => {
       `oxlint -c ${config} --type-aware --deny-warnings`,
     );
   });
-  test.each(['core', 'cluster'] as const)(
+  test.each(['core', 'cluster', 'workflow'] as const)(
     'the lint configuration lists every source folder of %s',
     (name) => {
       const entriesOf = (path: string) =>

@@ -15,7 +15,6 @@ import type { UndoAttempt } from '../replay/undo-attempt.ts';
 import type { SlotTicket } from '../limits/node-slots.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
 import type { Permit } from '../worker/priority-semaphore.ts';
-import type { Journal } from '../runs/journal.ts';
 import type { WorkflowHost, WorkflowNode } from '../worker/workflow-node.ts';
 import { Attempt } from './attempt.ts';
 import type { OpenCalls } from './open-calls.ts';
@@ -30,7 +29,7 @@ import { UnhandledErrors } from './unhandled-errors.ts';
 export interface StepOwner {
   readonly id: string;
   readonly host: WorkflowHost;
-  readonly journal: Pick<Journal, 'history'>;
+  readonly journal: { readonly history: History };
   readonly log: Logger;
   readonly openCalls: OpenCalls;
   /**
