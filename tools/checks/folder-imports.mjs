@@ -1,6 +1,6 @@
 // The layers of the large packages, which the linter enforces.
 
-const belowCell = ['options', 'runtime', 'async', 'contract', 'addresses', 'kernel', 'ref'];
+const belowCell = ['options', 'runtime', 'async', 'values', 'contract', 'addresses', 'kernel', 'ref'];
 
 /** Returns the imports of folders that are listed from the bottom up, where each may import those below it. */
 const layers = (...folders) =>
@@ -15,12 +15,13 @@ export const folderImports = {
     options: [],
     runtime: [],
     async: ['runtime'],
-    contract: ['options', 'runtime', 'async'],
-    draft: ['contract'],
-    exchange: ['runtime', 'async', 'contract'],
-    addresses: ['runtime', 'async', 'contract'],
-    kernel: ['options', 'runtime', 'async', 'contract', 'addresses'],
-    ref: ['options', 'runtime', 'async', 'contract', 'addresses', 'kernel'],
+    values: [],
+    contract: ['options', 'runtime', 'async', 'values'],
+    draft: ['values'],
+    exchange: ['runtime', 'async', 'values', 'contract'],
+    addresses: ['runtime', 'async', 'values', 'contract'],
+    kernel: ['options', 'runtime', 'async', 'values', 'contract', 'addresses'],
+    ref: ['options', 'runtime', 'async', 'values', 'contract', 'addresses', 'kernel'],
     cell: belowCell,
     durable: [...belowCell, 'cell', 'draft'],
     'own-writes': [...belowCell, 'cell'],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { declaresPrivateField } from '../src/contract/private-fields.ts';
+import { declaresPrivateField } from '../src/values/private-fields.ts';
 
 test.each([
   'class A { #a; }',

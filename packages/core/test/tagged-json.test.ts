@@ -1,7 +1,7 @@
 import { actor, ActorSystem, isActorRef, protocol, tell } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 
-import { TaggedJson } from '../src/contract/tagged-json.ts';
+import { TaggedJson } from '../src/values/tagged-json.ts';
 
 const json = new TaggedJson();
 const text = (value: unknown): string => new TextDecoder().decode(json.encode(value));

@@ -1,12 +1,12 @@
 // Runs the function of one view, and checks that it is synchronous, changes nothing and returns valid data.
 
 import type { Method } from '../contract/method.ts';
-import { diff } from '../contract/patch-diff.ts';
+import { diff } from '../values/patch-diff.ts';
 import type { PrepareView } from '../contract/prepared-view.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { viewMethodsOf } from '../contract/view-frame.ts';
-import { fromWire, toWire } from '../contract/wire-value.ts';
+import { fromWire, toWire } from '../values/wire-value.ts';
 import { ActorError } from '../errors.ts';
 import { messageOf } from '../thrown.ts';
 import { findMutation } from './mutation-check.ts';

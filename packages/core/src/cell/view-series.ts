@@ -1,9 +1,9 @@
 // The successive values of one view with given parameters. All streams of that view share one series, so each value is
 // computed, validated and compared once.
 
-import { PatchSource } from '../contract/patch-source.ts';
+import { PatchSource } from '../values/patch-source.ts';
 import type { ViewFrame } from '../contract/view-frame.ts';
-import { fromWire } from '../contract/wire-value.ts';
+import { fromWire } from '../values/wire-value.ts';
 
 export class ViewSeries {
   readonly life: string;

@@ -1,7 +1,7 @@
 // Keeps the views of one actor up to date while they are in use. A view is computed again only after something that it
 // reads may have changed: the stored state at each write, and data in memory whenever the actor's code runs.
 
-import { toBase64 } from '../contract/base64.ts';
+import { toBase64 } from '../values/base64.ts';
 import { ActorError } from '../errors.ts';
 import type { ProtocolCounts } from '../kernel/counts.ts';
 import type { Kernel } from '../kernel/kernel.ts';

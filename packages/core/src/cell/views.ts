@@ -18,7 +18,7 @@ import type { SendResult } from '../contract/ref.ts';
 import type { ReplySink, StreamSink } from '../contract/reply.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { afterWritesHeader, viewMethodsOf, type ViewPosition } from '../contract/view-frame.ts';
-import { toWire } from '../contract/wire-value.ts';
+import { toWire } from '../values/wire-value.ts';
 import type { ActorError } from '../errors.ts';
 import { outcomeOf } from '../kernel/counts.ts';
 import { RingBuffer } from '../ring-buffer.ts';

@@ -1,6 +1,6 @@
 // Creates the errors that callers receive when a message to an actor fails.
 
-import { errorHead } from './error-data.ts';
+import { errorHead } from '../values/error-data.ts';
 import { ActorError, isActorError, type Outcome } from '../errors.ts';
 import type { StopReason } from './event.ts';
 import type { Method } from './method.ts';

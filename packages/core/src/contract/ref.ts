@@ -3,6 +3,7 @@
 // sends then report the failure.
 
 import type { AskSpec, Messages, Protocol, StreamSpec, TellSpec } from './protocol.ts';
+import { refBrand } from '../values/ref-brand.ts';
 
 /**
  * The immediate result of a send. Any result other than `accepted` also produces a dead letter.
@@ -194,9 +195,6 @@ export interface ActorRef<P extends Protocol = Protocol> {
   /** Returns the actor's address. */
   toString(): string;
 }
-
-/** @internal The brand by which {@link isActorRef} recognizes refs from any copy of this package. */
-export const refBrand: unique symbol = Symbol.for('@actor/ref');
 
 /**
  * Returns true if the value is an actor ref, even one from another copy of this package. Serializers use it

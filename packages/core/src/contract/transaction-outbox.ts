@@ -8,7 +8,7 @@ import type { Protocol } from './protocol.ts';
 import { taggedStartContent } from './queued-run-request.ts';
 import { conform } from './standard-schema.ts';
 import { storedNameOf } from './stored-name.ts';
-import { TaggedJson } from './tagged-json.ts';
+import { TaggedJson } from '../values/tagged-json.ts';
 import { ActorError } from '../errors.ts';
 import { messageOf } from '../thrown.ts';
 

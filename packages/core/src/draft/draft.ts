@@ -4,7 +4,7 @@
 // `immer` and `mutative` work the same way, but a change to a date or to bytes reaches their committed state,
 // `console.log` prints their internals, and their maps and sets fail `assert.deepStrictEqual`.
 
-import { hasToJson } from '../contract/object-kind.ts';
+import { hasToJson } from '../values/object-kind.ts';
 import { ActorError } from '../errors.ts';
 import { CollectionPart } from './collection-part.ts';
 import { absent, adoptedNesting, type Nesting, partOf, type SlotHolder } from './part.ts';

@@ -2,7 +2,7 @@
 // data is copied, as if it had come from another node. An object with methods or getters may have private data that a
 // copy would lack. It is borrowed instead: the handler gets the original, and the state gets its plain data.
 
-import { hasToJson, objectKind, typeTag, usesToJson } from '../contract/object-kind.ts';
+import { hasToJson, objectKind, typeTag, usesToJson } from '../values/object-kind.ts';
 import { ActorError } from '../errors.ts';
 import { partOf } from './part.ts';
 import { plainCopy } from './plain-copy.ts';

@@ -2,7 +2,7 @@
 
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
-import { isSubclass, objectKind, typeTag } from '../contract/object-kind.ts';
+import { isSubclass, objectKind, typeTag } from '../values/object-kind.ts';
 
 export type ContainerKind = 'object' | 'array' | 'map' | 'set';
 /** `leaf` is a date or bytes. `opaque` is anything whose changes a draft can't see, such as a class instance. */

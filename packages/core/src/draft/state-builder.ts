@@ -2,7 +2,7 @@
 // adds up their size. A committed subtree is reused at most once, and only at its old nesting, so it adds neither size
 // nor depth. Anywhere else it is copied like a new value.
 
-import { typeTag } from '../contract/object-kind.ts';
+import { typeTag } from '../values/object-kind.ts';
 import { ActorError, isActorError } from '../errors.ts';
 import { messageOf } from '../thrown.ts';
 import {

@@ -1,13 +1,13 @@
 // The part of `@actor/core/plugin` that a browser client needs. Bundlers for browsers and React Native use
 // this file instead of the full entry point, whose type declarations it shares.
-export { fromBase64, toBase64 } from '../contract/base64.ts';
+export { fromBase64, toBase64 } from '../values/base64.ts';
 export { Envelope } from '../contract/envelope.ts';
-export { errorData, errorFrom } from '../contract/error-data.ts';
+export { errorData, errorFrom } from '../values/error-data.ts';
 export { createLiveView, pendingViewState } from '../contract/live-view.ts';
-export { applyPatch } from '../contract/patch.ts';
-export { fromWire, toWire } from '../contract/wire-value.ts';
+export { applyPatch } from '../values/patch.ts';
+export { fromWire, toWire } from '../values/wire-value.ts';
 export { Method } from '../contract/method.ts';
-export { TaggedJson } from '../contract/tagged-json.ts';
+export { TaggedJson } from '../values/tagged-json.ts';
 export { Asking } from '../exchange/asking.ts';
 export { Watching } from '../exchange/watching.ts';
 export { messageOf } from '../thrown.ts';

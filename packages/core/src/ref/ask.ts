@@ -9,7 +9,7 @@ import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Method } from '../contract/method.ts';
 import type { Answer, ReplySink, Stage, Withdrawal } from '../contract/reply.ts';
-import { copyIfContainsBytes } from '../contract/snapshot.ts';
+import { copyIfContainsBytes } from '../values/snapshot.ts';
 import { conform } from '../contract/standard-schema.ts';
 import type { PendingWork } from '../kernel/pending-work.ts';
 import type { OpenRequest, Run } from '../kernel/run.ts';

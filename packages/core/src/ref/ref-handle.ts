@@ -3,6 +3,7 @@
 
 import { pathOf } from '../addresses/address.ts';
 import { RemoteAddress } from '../addresses/remote-address.ts';
+import { refBrand } from '../values/ref-brand.ts';
 import { ActorError } from '../errors.ts';
 import type { Envelope, Headers } from '../contract/envelope.ts';
 import type { Recipient } from '../contract/recipient.ts';
@@ -11,14 +12,7 @@ import { InterceptedRecipient } from './intercepted-recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { getMethodTables, type MethodTable, type MethodTables } from './method-table.ts';
 import type { Protocol } from '../contract/protocol.ts';
-import {
-  refBrand,
-  type ActorRef,
-  type Asks,
-  type SendResult,
-  type Streams,
-  type Tells,
-} from '../contract/ref.ts';
+import { type ActorRef, type Asks, type SendResult, type Streams, type Tells } from '../contract/ref.ts';
 
 export class RefHandle<P extends Protocol> implements ActorRef<P> {
   readonly #kernel: Kernel;

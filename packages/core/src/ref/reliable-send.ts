@@ -11,7 +11,7 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { Method } from '../contract/method.ts';
 import type { ReliableOptions } from '../contract/ref.ts';
 import type { GeneratedKey } from '../contract/reply.ts';
-import { copyIfContainsBytes } from '../contract/snapshot.ts';
+import { copyIfContainsBytes } from '../values/snapshot.ts';
 import { mayFareBetter, overloadBackoffMs, pauseUnlessStopped, waitBeforeRetry } from './retry.ts';
 import { startStopwatch } from './stopwatch.ts';
 import type { Runtime } from '../runtime/runtime.ts';

@@ -8,7 +8,7 @@ import { invalidReplyError, askTimeoutError } from '../contract/caller-errors.ts
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Method } from '../contract/method.ts';
 import type { Answer, Cause, Stage, StreamSink, Withdrawal } from '../contract/reply.ts';
-import { copyIfContainsBytes } from '../contract/snapshot.ts';
+import { copyIfContainsBytes } from '../values/snapshot.ts';
 import { conform } from '../contract/standard-schema.ts';
 
 export interface StreamCallOptions {

@@ -4,7 +4,7 @@ import type { Headers } from '../contract/envelope.ts';
 import { type PresenceProtocol, profileSchemaOf } from '../contract/presence.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import { conform } from '../contract/standard-schema.ts';
-import { fromWire, toWire } from '../contract/wire-value.ts';
+import { fromWire, toWire } from '../values/wire-value.ts';
 import { ActorError } from '../errors.ts';
 import { RefHandle } from './ref-handle.ts';
 

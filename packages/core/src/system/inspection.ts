@@ -2,7 +2,7 @@
 // take no longer than a few thousand.
 
 import type { DeadLetterReason } from '../contract/dead-letter.ts';
-import { errorHead } from '../contract/error-data.ts';
+import { errorHead } from '../values/error-data.ts';
 import type { Failure } from '../kernel/failures.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { PendingAsk } from '../ref/ask.ts';

@@ -2,13 +2,13 @@
 // Buffers keep their type, a small view of a large buffer copies only its own bytes, and memory marked by
 // `move` is transferred.
 
-import { classSurvivesStructuredClone, isSharedArrayBuffer, copyViewBytes } from '../contract/cloning.ts';
+import { classSurvivesStructuredClone, isSharedArrayBuffer, copyViewBytes } from '../values/cloning.ts';
 import type { Headers } from '../contract/envelope.ts';
-import { type ErrorData, errorFrom, serializeErrorWithAllCauses } from '../contract/error-data.ts';
-import { wouldLoseFieldData } from '../contract/hidden-content.ts';
-import { objectKind, usesToJson } from '../contract/object-kind.ts';
+import { type ErrorData, errorFrom, serializeErrorWithAllCauses } from '../values/error-data.ts';
+import { wouldLoseFieldData } from '../values/hidden-content.ts';
+import { objectKind, usesToJson } from '../values/object-kind.ts';
 import type { ActorRef } from '../contract/ref.ts';
-import { consumeMoveMark } from '../contract/move.ts';
+import { consumeMoveMark } from '../values/move.ts';
 import { isError } from '../thrown.ts';
 
 /** The serialized form of a ref. */

@@ -13,7 +13,7 @@ import { type WorkerConfig, WorkerActorHost } from './worker-actor-host.ts';
 import { findExportedActor } from './module.ts';
 import { packError } from './payload.ts';
 import { isError } from '../thrown.ts';
-import { errorHead } from '../contract/error-data.ts';
+import { errorHead } from '../values/error-data.ts';
 
 const post: PostBatch = (batch, moved) => parentPort?.postMessage(batch, moved);
 const config = Reflect.get(workerData as object, workerDataKey) as WorkerConfig;

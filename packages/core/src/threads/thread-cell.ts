@@ -21,7 +21,7 @@ import { RefHandle } from '../ref/ref-handle.ts';
 import type { Threads } from '../runtime/threads.ts';
 import { sendThroughInterceptors } from './thread-interceptors.ts';
 import { PayloadPacker, type RefData, serializeRef } from './payload.ts';
-import { withSnapshot } from '../contract/snapshot.ts';
+import { withSnapshot } from '../contract/envelope-copy.ts';
 import { isPermanentStartError, type ThreadOwner, ThreadLink } from './thread-link.ts';
 
 /**

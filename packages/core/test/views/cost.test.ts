@@ -3,7 +3,7 @@
 import { types } from 'node:util';
 import { actor, live, protocol, type StandardSchema, tell, view } from '@actor/core';
 import { afterEach, expect, test, vi } from 'vitest';
-import { PatchSource } from '../../src/contract/patch-source.ts';
+import { PatchSource } from '../../src/values/patch-source.ts';
 import { TestSystem } from '../test-system.ts';
 import { record } from './list.ts';
 

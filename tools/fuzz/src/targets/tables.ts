@@ -1,7 +1,7 @@
 // Fuzzes the data stored in PostgreSQL: JSON states and log entries.
 import { actor, ActorSystem, protocol, silentLogger } from '@actor/core';
 import { StateFormat } from '../../../../packages/cluster/src/entity-engine/persistence/state-format.ts';
-import { TaggedJson } from '../../../../packages/core/src/contract/tagged-json.ts';
+import { TaggedJson } from '../../../../packages/core/src/values/tagged-json.ts';
 import { toContentColumns, fromContentColumns } from '../../../../packages/postgres/src/store/content.ts';
 import { decodeEntries, encodeEntries } from '../../../../packages/postgres/src/log/entries.ts';
 import { assertThat, allDecoders, roundTrip } from '../reading.ts';

@@ -3,7 +3,6 @@
 
 import { containsBytes } from './byte-search.ts';
 import { classSurvivesStructuredClone, isSharedArrayBuffer, copyViewBytes } from './cloning.ts';
-import { Envelope } from './envelope.ts';
 import { wouldLoseFieldData } from './hidden-content.ts';
 import { isMarkedToMove } from './move.ts';
 import { isSubclass, type ObjectKind, objectKind, usesToJson } from './object-kind.ts';
@@ -14,17 +13,6 @@ interface DeepCopyState {
   /** Maps each original to its copy, which preserves cycles and shared parts. */
   readonly copies: Map<object, unknown>;
   readonly instances: 'flatten' | 'keep';
-}
-
-/**
- * Returns the envelope with a copy of its payload. Shared memory and bytes marked by `move` are not copied.
- * @param instances - `flatten` turns a class instance into plain data, as a thread gets it. `keep` preserves its class for a serializer.
- * @experimental
- */
-export function withSnapshot(envelope: Envelope, instances: 'flatten' | 'keep'): Envelope {
-  const { method, payload, sender, reply, headers } = envelope;
-  const copy = snapshotOf(payload, instances);
-  return Object.is(copy, payload) ? envelope : new Envelope(method, copy, sender, reply, headers);
 }
 
 /**
@@ -53,16 +41,6 @@ export function copyIfContainsBytes(value: unknown): unknown {
     // Reading the value threw an error, which the receiver will get when it reads the value.
     return value;
   }
-}
-
-/**
- * Returns the envelope with a copy of its payload if that contains bytes, so that the sender may reuse them.
- * @experimental
- */
-export function withCopiedBytes(envelope: Envelope): Envelope {
-  const payload = copyIfContainsBytes(envelope.payload);
-  if (Object.is(payload, envelope.payload)) return envelope;
-  return new Envelope(envelope.method, payload, envelope.sender, envelope.reply, envelope.headers);
 }
 
 /** Returns true if the snapshot refers to the original object, because a copy would not be equivalent. */

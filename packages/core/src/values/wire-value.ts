@@ -6,7 +6,7 @@
 
 /* oxlint-disable no-restricted-globals -- this file uses `Date` for values, not to read the clock */
 
-import { isActorRef } from './ref.ts';
+import { refBrand } from './ref-brand.ts';
 import { fromBase64, toBase64 } from './base64.ts';
 
 /**
@@ -31,9 +31,10 @@ export function toWire(value: unknown, tag: Tag = wrapInTag, depth = 0): unknown
   if (depth > depthMax) throw new TypeError('it is nested too deeply');
   const encodeChild = (part: unknown): unknown => toWire(part, tag, depth + 1);
   const encodeItems = (): unknown[] => Array.from(value as Iterable<unknown>, encodeChild);
+  const isRef = typeof value === 'object' && value !== null && refBrand in value;
   // Compare type names instead of using `instanceof`, so that values from other iframes and realms are
   // recognized.
-  const type = isActorRef(value) ? 'ref' : Object.prototype.toString.call(value).slice(8, -1);
+  const type = isRef ? 'ref' : Object.prototype.toString.call(value).slice(8, -1);
   switch (type) {
     case 'Null':
     case 'String':

@@ -8,7 +8,8 @@ import { fromBase64, toBase64 } from './base64.ts';
 import { causesMax, errorFrom, serializeErrorWithAllCauses } from './error-data.ts';
 import { hidesContent } from './hidden-content.ts';
 import { hasToJson, objectKind, typeTag, usesToJson } from './object-kind.ts';
-import type { ActorRef } from './ref.ts';
+// oxlint-disable-next-line no-restricted-imports -- the public `RefMaker` names this type
+import type { ActorRef } from '../contract/ref.ts';
 import { isError } from '../thrown.ts';
 
 type TaggedValue = Readonly<Record<`$${string}`, unknown>>;

@@ -2,7 +2,7 @@
 // it is false for objects from another `vm` context, and Jest runs each test file in one.
 
 import { isError } from '../thrown.ts';
-import { isActorRef } from './ref.ts';
+import { refBrand } from './ref-brand.ts';
 
 /**
  * The kinds of object that the encoders distinguish. `plain` is an object literal of this realm. `view` is a
@@ -45,7 +45,7 @@ export function objectKind(value: object): ObjectKind {
   if (value instanceof Set) return 'set';
   if (value instanceof RegExp) return 'regexp';
   if (value instanceof ArrayBuffer) return 'array-buffer';
-  if (isActorRef(value)) return 'ref';
+  if (refBrand in value) return 'ref';
   if (isError(value)) return 'error';
   // The type tag is trusted only for objects from another realm. A class of this realm could set its
   // `toStringTag` to "Map" without being a Map.
