@@ -1,0 +1,74 @@
+// The state of a loaded run that has to move to another node or be passivated. Running steps may finish, and
+// the next activation starts the others. The run sets a reminder that should wake it there.
+//
+// If that reminder fires while a step is still running here, the move is postponed: the workflow function
+// continues on this node until the running steps end, so that its other branches aren't blocked.
+
+import { backoffMs } from '@actor/core/plugin';
+import type { StepExecution } from '../steps/execution.ts';
+import type { WorkflowNode } from '../worker/workflow-node.ts';
+
+const stoppingWakeBackoff = { minMs: 20, maxMs: 5_000 };
+const shutdownCheckIntervalMs = 1_000;
+
+export class RunMove {
+  /** True while the run starts no steps. */
+  isStopping = false;
+  /** The earliest time for the run's reminder. */
+  earliestWakeMs: number = -Infinity;
+  readonly #node: WorkflowNode;
+  readonly #executions: ReadonlySet<StepExecution>;
+  readonly #onStopping: () => void;
+  /** The running steps that have postponed the move. It is undefined unless the move is postponed. */
+  #postponingSteps: Set<StepExecution> | undefined;
+  #wakeCount = 0;
+
+  constructor(node: WorkflowNode, executions: ReadonlySet<StepExecution>, onStopping: () => void) {
+    this.#node = node;
+    this.#executions = executions;
+    this.#onStopping = onStopping;
+  }
+
+  readonly prepare = (): void => {
+    this.isStopping = true;
+    for (const execution of this.#executions) execution.stop();
+    this.#onStopping();
+  };
+
+  /** Handles a wake-up message. Returns true if that has postponed the move. */
+  handleWake(isReminder: boolean): boolean {
+    if (!this.isStopping) return false;
+    if (this.#executions.size > 0 && !this.#node.isLeaving) {
+      this.#postponingSteps = new Set(this.#executions);
+      this.isStopping = false;
+      return true;
+    }
+    // A stopping run sets its reminder again. If that fired at once, the run would never be idle, and so
+    // never stop.
+    if (isReminder)
+      this.earliestWakeMs = this.#node.nowMs + backoffMs(stoppingWakeBackoff, ++this.#wakeCount);
+    return false;
+  }
+
+  handleStepEnd(execution: StepExecution): void {
+    if (this.#postponingSteps?.delete(execution) && this.#postponingSteps.size === 0) this.#endPostponement();
+  }
+
+  /**
+   * Stops a run whose move is postponed if its node is shutting down. The entity's stop signal can't do that,
+   * because it fires only once and has already fired for the move.
+   */
+  checkForShutdown(): void {
+    if (this.#postponingSteps !== undefined && this.#node.isLeaving) this.#endPostponement();
+  }
+
+  /** The time within which the run must call `checkForShutdown` again. */
+  get checkDelayMs(): number {
+    return this.#postponingSteps === undefined ? Infinity : shutdownCheckIntervalMs;
+  }
+
+  #endPostponement(): void {
+    this.#postponingSteps = undefined;
+    this.prepare();
+  }
+}
