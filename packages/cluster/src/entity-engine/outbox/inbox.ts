@@ -7,36 +7,28 @@
 // - The store rejects that write if another node has taken over the entity.
 // - A single loop reads and delivers, so no other reader can consume a message after the loop has read it.
 
-import { ActorError, isActorError, type Logger, type Timer } from '@actor/core';
+import { ActorError, type Timer } from '@actor/core';
 import { type QueuedAsk, queuedAskName } from '@actor/core/internal';
-import { type LogThrottle, type MessageContent, messageOf, type QueuedMessage } from '@actor/core/plugin';
-import type { EntityState } from '../persistence/entity-state.ts';
+import type { LogThrottle, MessageContent, QueuedMessage } from '@actor/core/plugin';
 import { BlockedSenders, blockedSendersMax } from './blocked-senders.ts';
-import type { EntityChanges } from './entity-changes.ts';
+import {
+  DeliveryOutcomes,
+  type OutcomeContext,
+  type OutcomeOwner,
+  toActorError,
+} from './delivery-outcomes.ts';
 import { changesMaxBytes } from './staged-changes.ts';
-import type { LocalFailures } from './local-failures.ts';
-import type { MessageCodec } from './message-codec.ts';
 import type { MessageVersions } from './message-versions.ts';
 import { OpenDeliveries } from './open-deliveries.ts';
 import { Overtaking } from './overtaking.ts';
-import { storeOutcomeInQueue } from './queue-outcome.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import { QueuedDelivery } from './queued-delivery.ts';
-import {
-  attemptsMax,
-  countsAsAttempt,
-  isDue,
-  isOutage,
-  outageDelayMs,
-  retryDelayMs,
-} from './retry-policy.ts';
-import { type DequeueContext, dequeueHandledMessages } from './dequeue.ts';
+import { attemptsMax, isDue, isOutage } from './retry-policy.ts';
+import { dequeueHandledMessages } from './dequeue.ts';
 
 /** What the inboxes of one entity type share. */
-export interface InboxContext extends DequeueContext {
-  readonly codec: MessageCodec;
+export interface InboxContext extends OutcomeContext {
   readonly versions: MessageVersions;
-  readonly logger: Logger;
   /** Limits the errors about stuck inboxes, which the periodic queue scan would repeat every few seconds. */
   readonly stuckLog: LogThrottle;
   /** Returns the queues (sources) to read when the entity is notified of a message in `source`. */
@@ -46,31 +38,14 @@ export interface InboxContext extends DequeueContext {
    * until the store has been checked.
    */
   isOwnStore(source: string): boolean | Promise<boolean>;
-  /**
-   * The errors of messages that have failed permanently, by message id. An error is held here if the entity
-   * stopped before it could store the failure. The entity's next activation on this node then stores it,
-   * without running the handler again.
-   */
-  readonly finalErrors: Map<string, ActorError>;
-  readonly localFailures: LocalFailures;
 }
 
 /** The entity that an inbox delivers to. */
-export interface InboxOwner {
-  /** The entity's key, `type/id`. */
-  readonly key: string;
-  readonly changes: EntityChanges;
+export interface InboxOwner extends OutcomeOwner {
   /** True for a `durable()` entity. No other kind can store a reply together with the effects of its handler. */
   readonly isDurable: boolean;
-  readonly isWorkflowRun: boolean;
-  /** See `EntityTypeHooks.isFinalFailure`. */
-  isFinalFailure(error: ActorError): boolean;
-  /** Returns false once the entity is stopping, or is paused because its shard is about to move. */
-  acceptsMessages(): boolean;
   /** Passes a message to the actor, which reports the result to `delivery`. */
   deliver(content: MessageContent, delivery: QueuedDelivery): void;
-  initialState(): unknown;
-  readonly state: Pick<EntityState, 'canCommitToStoredState' | 'confirmOwnership' | 'dropBlankTombstone'>;
 }
 
 const pageMessagesMax = 100;
@@ -80,11 +55,11 @@ const skippingPageMessagesMax = 1_000;
 const backlogMin = 4;
 /** The inbox stops reading once this many messages are stashed. */
 const stashedMax = 100;
-const cachedFinalErrorsMax = 1_000;
 
 export class Inbox {
   readonly #context: InboxContext;
   readonly #owner: InboxOwner;
+  readonly #outcomes: DeliveryOutcomes;
   /** The sources that may have messages, in the order in which they will be read. */
   readonly #sourcesToRead = new Set<string>();
   /** The deliveries that the actor has stashed, each with the function that stops tracking it. */
@@ -108,12 +83,16 @@ export class Inbox {
   /** The senders that the latest pass has skipped, if the entity is a workflow run. */
   #sendersToOvertake: ReadonlySet<string> | undefined;
   #overtaking: Overtaking | undefined;
-  #hasMadeProgress = false;
   #hasWarnedOfBlockedInbox = false;
 
   constructor(context: InboxContext, owner: InboxOwner) {
     this.#context = context;
     this.#owner = owner;
+    this.#outcomes = new DeliveryOutcomes(context, owner, {
+      readAgain: (source) => this.#sourcesToRead.add(source),
+      blockSender: (source, sender, dueMs) => this.#blockedSendersOf(source).block(sender, dueMs),
+      admitStartOf: (sender) => this.#getOvertaking().admitStartOf(sender),
+    });
   }
 
   get isBusy(): boolean {
@@ -194,8 +173,8 @@ export class Inbox {
    * keeps failing would be activated in a tight loop.
    */
   #renotifyUnreadSources(): void {
-    if (!this.#hasMadeProgress) return;
-    this.#hasMadeProgress = false;
+    if (!this.#outcomes.hasMadeProgress) return;
+    this.#outcomes.hasMadeProgress = false;
     for (const source of this.#sourcesToRead) this.#context.notify(this.#owner.key, source);
   }
 
@@ -205,7 +184,7 @@ export class Inbox {
     for (const [delivery, untrack] of this.#stashed) {
       if (!delivery.closed) continue;
       this.#stashed.delete(delivery);
-      await this.#handleDeliveryResult(delivery).finally(untrack);
+      await this.#outcomes.handleResult(delivery).finally(untrack);
     }
     if (changes.outboxMarkerAfterDeletion !== undefined) await this.#dequeueHandledMessages(source);
     const isOwn = this.#context.isOwnStore(source);
@@ -361,44 +340,31 @@ export class Inbox {
     const { id, attempts, content } = delivery.message;
     const finalError =
       finalErrors.get(id) ?? (attempts >= attemptsMax ? attemptsExhaustedError() : undefined);
-    if (finalError !== undefined) return this.#storeOutcome(delivery, finalError);
+    if (finalError !== undefined) return this.#outcomes.store(delivery, finalError);
     let decoded: MessageContent | undefined;
     try {
       decoded = codec.decode(content);
     } catch (error) {
-      return this.#storeOutcome(delivery, toActorError(error));
+      return this.#outcomes.store(delivery, toActorError(error));
     }
     delivery.startOptions = decoded.startOptions;
     delivery.isAsk = decoded.name === queuedAskName;
     this.#isDeliveringAsks ||= delivery.isAsk;
     if (delivery.isAsk && !this.#owner.isDurable)
-      return this.#storeOutcome(delivery, notDurableError(this.#owner.key));
+      return this.#outcomes.store(delivery, notDurableError(this.#owner.key));
     try {
       decoded = delivery.isAsk ? unwrapAsk(decoded) : versions.toCurrent(delivery.message, decoded);
     } catch (error) {
-      return this.#handleFailure(delivery, toActorError(error));
+      return this.#outcomes.handleFailure(delivery, toActorError(error));
     }
     if (decoded === undefined) {
       this.#blockedSendersOf(delivery.source).block(delivery.message.sender, Infinity);
-      return delivery.message.dueMs === 0 && this.#markAsWaiting(delivery);
+      return delivery.message.dueMs === 0 && this.#outcomes.markAsWaiting(delivery);
     }
     const untrack = this.#track(delivery);
     this.#owner.deliver(decoded, delivery);
     this.#onDeliveryOrIdle?.();
     return delivery.handlerReleased.then((error) => this.#onHandlerReleased(delivery, error, untrack));
-  }
-
-  /**
-   * Gives a message a due time that has already passed. That delays nothing, but a full backlog then counts the
-   * messages of its sender against that sender only: see backlog-survey.ts.
-   */
-  async #markAsWaiting({ source, message }: QueuedDelivery): Promise<false> {
-    const { sequence, id, receiver, attempts } = message;
-    const dueMs = Math.min(message.sentMs, Math.floor(this.#context.runtime.wallMs()));
-    await this.#context
-      .queueOf(source)
-      .update(receiver, [{ kind: 'postpone', sequence, id, attempts, dueMs }]);
-    return false;
   }
 
   /** Tracks a delivery that is passed to the actor, until the returned function is called. */
@@ -417,143 +383,19 @@ export class Inbox {
     untrack: () => void,
   ): boolean | Promise<boolean> {
     if (delivery.isWriteQueued) {
-      const result = this.#handleDeliveryResult(delivery).finally(untrack);
+      const result = this.#outcomes.handleResult(delivery).finally(untrack);
       this.#queuedWrites.push(result.then(noError, (error: unknown) => ({ error })));
       return true;
     }
-    // This is the usual case. `#handleDeliveryResult` would reach the same result, but only after several more promises.
+    // This is the usual case. `handleResult` would reach the same result, but only after several more promises.
     if (delivery.closed && delivery.isStored && handlerError === undefined) {
       untrack();
-      this.#hasMadeProgress = true;
+      this.#outcomes.hasMadeProgress = true;
       return true;
     }
-    if (delivery.closed) return this.#handleDeliveryResult(delivery).finally(untrack);
+    if (delivery.closed) return this.#outcomes.handleResult(delivery).finally(untrack);
     this.#stashed.set(delivery, untrack);
     void delivery.failure.then(() => this.notify(delivery.source));
-    return true;
-  }
-
-  /**
-   * Acts on the result of a delivery that has ended. Resolves with false if the message will be retried later, and
-   * throws if the receiver was unavailable.
-   */
-  async #handleDeliveryResult(delivery: QueuedDelivery): Promise<boolean> {
-    const handlerError = await delivery.failure;
-    if (delivery.write !== undefined) {
-      const result = await delivery.write;
-      const isRefused = handlerError?.code === 'ACTOR_REFUSED';
-      if (result !== undefined) {
-        const writeError = toActorError(result.error);
-        // A handler may turn the failure of its write, such as a constraint violation, into a refusal. After
-        // an outage, the message waits even so.
-        const usesRefusal = isRefused && countsAsAttempt(writeError, true);
-        return this.#handleFailure(delivery, usesRefusal ? handlerError : writeError);
-      }
-      // The write succeeded, so the message counts as applied, even if its handler threw afterwards.
-      if (isRefused) this.#logLateRefusal(delivery, handlerError);
-      this.#hasMadeProgress = true;
-      return true;
-    }
-    if (handlerError !== undefined) return this.#handleFailure(delivery, handlerError);
-    if (delivery.withdrawn === undefined) return this.#storeOutcome(delivery, undefined);
-    this.#sourcesToRead.add(delivery.source);
-    return false;
-  }
-
-  #logLateRefusal({ message: { receiver, sender } }: QueuedDelivery, err: ActorError): void {
-    this.#context.logger.error(
-      { err, entity: this.#entityId, receiver, sender },
-      'a handler refused an outbox message after its write had applied it, so the sender is not told; refuse before you save or record',
-    );
-  }
-
-  async #handleFailure(delivery: QueuedDelivery, error: ActorError): Promise<boolean> {
-    const { runtime, logger } = this.#context;
-    const { source, message, stage, write } = delivery;
-    const isRefused = error.code === 'ACTOR_REFUSED';
-    const nowMs = Math.floor(runtime.wallMs());
-    if (!isRefused && !countsAsAttempt(error, stage === 'started' || write !== undefined)) {
-      // If this entity or its store is unavailable, no message can be delivered, so throw. If something that the
-      // handler has called is unavailable, postpone only this sender's message.
-      if (stage !== 'started' || write !== undefined || error.details['remote'] === undefined) throw error;
-      if (
-        this.#owner.isWorkflowRun &&
-        isActorError(error.cause) &&
-        error.cause.details['awaitsStart'] === true
-      )
-        this.#getOvertaking().admitStartOf(message.sender);
-      // The delay grows with the message's age, but the first one is always short. A message may be old only because
-      // it was behind others, and long delays would slow a workflow run whose buffer is often full.
-      const waitedMs = message.dueMs === 0 ? 0 : nowMs - message.sentMs;
-      return this.#postpone(delivery, message.attempts, nowMs + outageDelayMs(waitedMs));
-    }
-    // An attempt before the due time is an extra one (see local-failures.ts). It changes neither the count nor the
-    // due time, so restarts of the node don't use up the retries.
-    const isExtra = !isDue(message, nowMs);
-    const attempts = message.attempts + (isExtra ? 0 : 1);
-    // The sender of an ask decides whether to send it again.
-    const isFinal =
-      isRefused || delivery.isAsk || this.#owner.isFinalFailure(error) || attempts >= attemptsMax;
-    if (!isFinal) {
-      const { receiver, sender } = message;
-      logger.warn(
-        { err: error, entity: this.#entityId, receiver, sender, attempts },
-        'failed to handle an outbox message; it will be retried',
-      );
-      return this.#postpone(delivery, attempts, isExtra ? message.dueMs : nowMs + retryDelayMs(attempts));
-    }
-    // Cache the error of the last attempt. The entity restarts after a failure, which can interrupt the write of the
-    // outcome, and the handler must not run again then.
-    if (attempts >= attemptsMax) this.#cacheFinalError(message.id, error);
-    if (write === undefined && this.#owner.acceptsMessages()) return this.#storeOutcome(delivery, error);
-    this.#cacheFinalError(message.id, error);
-    return this.#leaveInQueue(source);
-  }
-
-  async #postpone({ source, message }: QueuedDelivery, attempts: number, dueMs: number): Promise<false> {
-    const { sequence, id, receiver } = message;
-    await this.#context
-      .queueOf(source)
-      .update(receiver, [{ kind: 'postpone', sequence, id, attempts, dueMs }]);
-    this.#context.localFailures.add(id, dueMs);
-    this.#blockedSendersOf(source).block(message.sender, dueMs);
-    return this.#leaveInQueue(source);
-  }
-
-  /** Ends a failed delivery whose message stays queued. If the entity is stopping, its next activation continues. */
-  #leaveInQueue(source: string): false {
-    this.#hasMadeProgress = true;
-    if (!this.#owner.acceptsMessages()) this.#sourcesToRead.add(source);
-    return false;
-  }
-
-  #cacheFinalError(id: string, error: ActorError): void {
-    const { finalErrors } = this.#context;
-    if (finalErrors.size >= cachedFinalErrorsMax) finalErrors.clear();
-    finalErrors.set(id, error);
-  }
-
-  /**
-   * Stores that a message was handled, without changing the state. If `error` is given, the message is
-   * recorded as failed.
-   */
-  async #storeOutcome(delivery: QueuedDelivery, error: ActorError | undefined): Promise<true> {
-    const { codec, logger, finalErrors } = this.#context;
-    const { id, receiver, sender } = delivery.message;
-    const { changes, state } = this.#owner;
-    const initialState = (): unknown => this.#owner.initialState();
-    const failure = error && codec.encodeFailure(error);
-    if (state.canCommitToStoredState(initialState))
-      await changes.storeOutcome(delivery, failure, initialState);
-    else {
-      // If this is interrupted, the queue records only that the message has failed, and not why.
-      if (error !== undefined) this.#cacheFinalError(id, error);
-      await storeOutcomeInQueue(this.#context, delivery, failure, () => state.confirmOwnership());
-    }
-    finalErrors.delete(id);
-    this.#hasMadeProgress = true;
-    if (error !== undefined && error.code !== 'ACTOR_REFUSED' && !delivery.isAsk)
-      logger.error({ err: error, entity: this.#entityId, receiver, sender }, 'gave up on an outbox message');
     return true;
   }
 }
@@ -573,9 +415,6 @@ function notDurableError(key: string): ActorError {
 }
 
 const noError = (): undefined => undefined;
-
-const toActorError = (cause: unknown): ActorError =>
-  isActorError(cause) ? cause : new ActorError('ACTOR_REMOTE', messageOf(cause), { cause });
 
 const attemptsExhaustedError = (): ActorError =>
   new ActorError('ACTOR_REMOTE', `The message could not be handled in ${attemptsMax} attempts.`);
