@@ -54,7 +54,7 @@ export const folderImports = {
     'entity-engine/deduplication': ['collections', 'context', 'persistence', 'reminders'],
     'entity-engine/shedding': ['context'],
     'entity-engine/reminders': ['codec', 'context', 'persistence', 'shards'],
-    'entity-engine/legacy': ['reminders', 'shards'],
+    'entity-engine/legacy': ['context', 'reminders', 'shards'],
     'entity-engine/outbox': [
       'codec',
       'collections',

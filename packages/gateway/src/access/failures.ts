@@ -82,12 +82,11 @@ const storedAnswers = new WeakSet<ActorError>();
 
 /**
  * Marks a receiver's error for a reliable ask as stored, which tells the client that every attempt gets the same error.
- * A refusal by the `to` function is not stored. Neither is a `WORKFLOW_` error, which describes the run's current
- * state.
+ * A refusal is stored only if it names the actor that refused. The `to` function and the handle of a workflow
+ * run create theirs on this node, and those describe the current state.
  */
 export function markIfStored<E>(error: E): E {
-  const isRefusal =
-    isActorError(error, 'ACTOR_REFUSED') && error.refusal?.name.startsWith('WORKFLOW_') === false;
+  const isRefusal = isActorError(error, 'ACTOR_REFUSED') && error.refusal?.actor !== undefined;
   if (isRefusal || isActorError(error, 'ACTOR_KEY_REUSED')) storedAnswers.add(error);
   return error;
 }

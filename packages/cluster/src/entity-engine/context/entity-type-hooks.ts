@@ -5,6 +5,16 @@ import type { QueueEstimate } from '@actor/core/internal';
 
 /** The entity option `hooks`. @experimental */
 export interface EntityTypeHooks {
+  /**
+   * True if the entities are workflow runs. They accept an outbox's `cancel()` and the options of its `start()`,
+   * and their urgent outbox messages can overtake one that waits.
+   */
+  readonly isWorkflow?: boolean | undefined;
+  /**
+   * Returns true if the entities report an error as a refusal with this name. No protocol declares such a
+   * refusal, so the sender of an outbox message gets a failure with that code.
+   */
+  readonly isErrorCode?: ((refusalName: string) => boolean) | undefined;
   /** The entity types that an export or import with `--type` includes together with this one. */
   readonly helperTypes?: readonly string[] | undefined;
   /** Returns true if an outbox message that has failed with this error must not be retried. */

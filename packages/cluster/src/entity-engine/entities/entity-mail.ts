@@ -2,7 +2,7 @@
 // yet, and passes the messages that the entity's inbox reads to its activation. It is created only for an entity that
 // uses the outbox or a collection.
 
-import type { ActorError, SendResult } from '@actor/core';
+import type { SendResult } from '@actor/core';
 import type { Envelope } from '@actor/core/internal';
 import type { MessageContent } from '@actor/core/plugin';
 import { EntityChanges } from '../outbox/entity-changes.ts';
@@ -48,8 +48,8 @@ export class EntityMail implements InboxOwner {
     return 'isDurable' in this.#context.config.actor;
   }
 
-  get isWorkflowRun(): boolean {
-    return this.#context.config.actor.protocol.methods.has('workflow-cancel');
+  get hooks(): InboxOwner['hooks'] {
+    return this.#context.config.hooks;
   }
 
   /** Makes the entity read its messages from the queue named `source`. */
@@ -59,10 +59,6 @@ export class EntityMail implements InboxOwner {
 
   acceptsMessages(): boolean {
     return this.#context.gate.isOpen && this.#activation.acceptsQueuedMessages;
-  }
-
-  isFinalFailure(error: ActorError): boolean {
-    return this.#context.config.hooks?.isFinalFailure?.(error) === true;
   }
 
   initialState(): unknown {

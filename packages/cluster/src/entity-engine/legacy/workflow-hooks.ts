@@ -1,28 +1,23 @@
-// Supplies the `hooks` of a workflow that an earlier release of `@actor/workflow` registers without them. The
+// Supplies the `hooks` that an earlier release of `@actor/workflow` omits when it registers a workflow. The
 // redaction is frozen at the replies of those releases, so it doesn't follow the one in that package.
 
-import type { ActorError, Protocol } from '@actor/core';
+import type { Protocol } from '@actor/core';
 import { helperTypeOfWorkflow } from '../../primitives/implied-types.ts';
+import type { EntityTypeHooks, RedactionContext } from '../context/entity-type-hooks.ts';
 
-interface RedactionContext {
-  readonly message: string | undefined;
-  readonly entityTypesQuotedIn: (text: string) => readonly string[];
-  readonly showsAll: (type: string) => Promise<boolean | undefined>;
-}
-
-interface WorkflowHooks {
-  readonly helperTypes: readonly string[];
-  readonly isFinalFailure: (error: ActorError) => boolean;
-  readonly redactConsoleReply: (reply: unknown, context: RedactionContext) => Promise<unknown>;
-}
-
-/** Returns undefined unless the protocol is that of a workflow's runs. */
-export function hooksOfEarlierWorkflow({ name, methods }: Protocol): WorkflowHooks | undefined {
-  if (!methods.has('workflow-status')) return undefined;
+/** Returns the hooks unchanged, unless they are those of an earlier release's workflow. */
+export function completeEarlierHooks(
+  { name, methods }: Protocol,
+  hooks: EntityTypeHooks | undefined,
+): EntityTypeHooks | undefined {
+  if (hooks?.isWorkflow !== undefined || !methods.has('workflow-status')) return hooks;
   return {
+    isWorkflow: true,
+    isErrorCode: (refusalName) => refusalName.startsWith('WORKFLOW_'),
     helperTypes: [helperTypeOfWorkflow(name).name],
     isFinalFailure: ({ code, details }) => code === 'ACTOR_PAYLOAD_INVALID' && details['method'] === 'run',
     redactConsoleReply: hideQuotedErrors,
+    ...hooks,
   };
 }
 

@@ -3,6 +3,7 @@
 
 import { ActorError, isActorError, type Logger } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
+import type { EntityTypeHooks } from '../context/entity-type-hooks.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { DequeueContext } from './dequeue.ts';
@@ -29,9 +30,7 @@ export interface OutcomeOwner {
   /** The entity's key, `type/id`. */
   readonly key: string;
   readonly changes: EntityChanges;
-  readonly isWorkflowRun: boolean;
-  /** See `EntityTypeHooks.isFinalFailure`. */
-  isFinalFailure(error: ActorError): boolean;
+  readonly hooks: EntityTypeHooks | undefined;
   /** Returns false once the entity is stopping, or is paused because its shard is about to move. */
   acceptsMessages(): boolean;
   initialState(): unknown;
@@ -96,6 +95,7 @@ export class DeliveryOutcomes {
 
   async handleFailure(delivery: QueuedDelivery, error: ActorError): Promise<boolean> {
     const { runtime, logger } = this.#context;
+    const { hooks } = this.#owner;
     const { source, message, stage, write } = delivery;
     const isRefused = error.code === 'ACTOR_REFUSED';
     const nowMs = Math.floor(runtime.wallMs());
@@ -103,11 +103,7 @@ export class DeliveryOutcomes {
       // If this entity or its store is unavailable, no message can be delivered, so throw. If something that the
       // handler has called is unavailable, postpone only this sender's message.
       if (stage !== 'started' || write !== undefined || error.details['remote'] === undefined) throw error;
-      if (
-        this.#owner.isWorkflowRun &&
-        isActorError(error.cause) &&
-        error.cause.details['awaitsStart'] === true
-      )
+      if (hooks?.isWorkflow && isActorError(error.cause) && error.cause.details['awaitsStart'] === true)
         this.#inbox.admitStartOf(message.sender);
       // The delay grows with the message's age, but the first one is always short. A message may be old only because
       // it was behind others, and long delays would slow a workflow run whose buffer is often full.
@@ -120,7 +116,7 @@ export class DeliveryOutcomes {
     const attempts = message.attempts + (isExtra ? 0 : 1);
     // The sender of an ask decides whether to send it again.
     const isFinal =
-      isRefused || delivery.isAsk || this.#owner.isFinalFailure(error) || attempts >= attemptsMax;
+      isRefused || delivery.isAsk || hooks?.isFinalFailure?.(error) === true || attempts >= attemptsMax;
     if (!isFinal) {
       const { receiver, sender } = message;
       logger.warn(
@@ -167,9 +163,9 @@ export class DeliveryOutcomes {
   async store(delivery: QueuedDelivery, error: ActorError | undefined): Promise<true> {
     const { codec, logger, finalErrors } = this.#context;
     const { id, receiver, sender } = delivery.message;
-    const { changes, state } = this.#owner;
+    const { changes, state, hooks } = this.#owner;
     const initialState = (): unknown => this.#owner.initialState();
-    const failure = error && codec.encodeFailure(error);
+    const failure = error && codec.encodeFailure(error, hooks?.isErrorCode);
     if (state.canCommitToStoredState(initialState))
       await changes.storeOutcome(delivery, failure, initialState);
     else {

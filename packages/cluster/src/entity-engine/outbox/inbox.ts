@@ -192,7 +192,7 @@ export class Inbox {
     const { runtime } = this.#context;
     const blocked = this.#blockedSendersOf(source);
     const skippedSenders = blocked.startPass(runtime.wallMs(), runtime.monotonicMs());
-    if (this.#owner.isWorkflowRun) this.#sendersToOvertake = skippedSenders;
+    if (this.#owner.hooks?.isWorkflow) this.#sendersToOvertake = skippedSenders;
     // After a skipped backlog, read only the oldest message first. If its sender is still blocked, the next read
     // excludes that sender. This changes only the page size, never which messages are delivered.
     let limit = this.#sourcesWithBacklog.delete(source) && skippedSenders.size === 0 ? 1 : pageMessagesMax;
@@ -352,8 +352,9 @@ export class Inbox {
     this.#isDeliveringAsks ||= delivery.isAsk;
     if (delivery.isAsk && !this.#owner.isDurable)
       return this.#outcomes.store(delivery, notDurableError(this.#owner.key));
+    const isForRun = this.#owner.hooks?.isWorkflow === true;
     try {
-      decoded = delivery.isAsk ? unwrapAsk(decoded) : versions.toCurrent(delivery.message, decoded);
+      decoded = delivery.isAsk ? unwrapAsk(decoded) : versions.toCurrent(delivery.message, decoded, isForRun);
     } catch (error) {
       return this.#outcomes.handleFailure(delivery, toActorError(error));
     }

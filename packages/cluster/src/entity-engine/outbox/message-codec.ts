@@ -98,17 +98,16 @@ export class MessageCodec {
   /**
    * Converts an error to the `DeliveryFailure` that tells the sender why its outbox message failed, and
    * encodes that as tagged JSON.
+   * @param isErrorCode - the receiver's `EntityTypeHooks.isErrorCode`
    */
-  encodeFailure(error: ActorError): string {
+  encodeFailure(error: ActorError, isErrorCode?: (name: string) => boolean): string {
     const { code, message, refusal, details } = error;
     const encode = (failure: AnyDeliveryFailure): string => textDecoder.decode(this.#json.encode(failure));
     // If the outcome is unknown, the refusal came from another actor that the handler asked. The receiver's
     // protocol doesn't declare that refusal, so report it as a failure.
     if (code !== 'ACTOR_REFUSED' || refusal === undefined || error.outcome === 'unknown')
       return encode({ reason: 'failed', code, message: message.slice(0, failureMessageMaxLength) });
-    // A workflow run refuses with an error code as the name. No protocol declares such a refusal, so it is reported as
-    // an error.
-    if (isActorErrorCode(refusal.name) || refusal.name.startsWith('WORKFLOW_')) {
+    if (isActorErrorCode(refusal.name) || isErrorCode?.(refusal.name) === true) {
       const { message: detail } = details;
       const why = (typeof detail === 'string' ? detail : message).slice(0, failureMessageMaxLength);
       return encode({ reason: 'failed', code: refusal.name, message: why });

@@ -64,12 +64,12 @@ export class MessageVersions {
    * @param content - the decoded content of `queued`, which this method may modify
    * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID if the payload can't be converted.
    */
-  toCurrent(queued: QueuedMessage, content: MessageContent): MessageContent | undefined {
+  toCurrent(queued: QueuedMessage, content: MessageContent, isForRun: boolean): MessageContent | undefined {
     const { protocolOf } = this.#options;
     const { name, version, failedName = content.failedName } = parseStoredName(content.name);
     const own = protocolOf(parseEntityKey(queued.receiver).type);
     if (content.name === queuedCancelName || (content.name === queuedStartName && content.startOptions)) {
-      if (own?.methods.has('workflow-cancel') === true) return { ...content, name };
+      if (isForRun) return { ...content, name };
       const why = `entity://${queued.receiver} is not a workflow run, so it accepts neither cancel() nor the options of start().`;
       throw new ActorError('ACTOR_PAYLOAD_INVALID', why, { details: { method: name } });
     }
