@@ -7,7 +7,7 @@
 import { hasEnded } from '../history/history.ts';
 import {
   type CancelRequest,
-  unwrapReplyError,
+  withUnwrappedError,
   type BatchRunReply,
   type BatchRunRequest,
   type StartRequest,
@@ -84,10 +84,7 @@ async function handleBatchedRun(
     fields: Omit<BatchRunRequest, 'at'>,
     message: 'workflow-seat' | 'workflow-seal' = 'workflow-seat',
   ): Promise<BatchRunReply | undefined> =>
-    ask[message]({ at, ...fields }, { timeoutMs: batchTimeoutMs }).catch((error: unknown) => {
-      // The caller retries only if it can see the batch's own error, such as that of its store.
-      throw unwrapReplyError(error);
-    });
+    withUnwrappedError(ask[message]({ at, ...fields }, { timeoutMs: batchTimeoutMs }));
   if (name === 'workflow-status' || name === 'workflow-result') {
     const status = await askBatch({});
     if (status === undefined) return handle();

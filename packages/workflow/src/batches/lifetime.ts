@@ -6,10 +6,10 @@
 //   keep its tombstone until then, or the next attempt would recreate the run.
 
 import { hasEnded, type History } from '../history/history.ts';
-import { unwrapReplyError } from '../handle/messages.ts';
+import { withUnwrappedError } from '../handle/messages.ts';
 import { makeUnknownMessageRetryable } from '../handle/retry-ask.ts';
 import type { Runner } from '../runs/runner.ts';
-import { retentionCheckTimeoutMs } from '../requests/tombstones.ts';
+import { isNeededBy, retentionCheckTimeoutMs } from '../requests/tombstones.ts';
 import { runIdAt, batchPositionOf } from '../handle/batch-ids.ts';
 
 /** Returns true if the batch might still hand over the run with this id. */
@@ -26,14 +26,7 @@ export async function markDeletableIfDrained(runner: Runner, signal: AbortSignal
   const { seats = [], summary, sinceMs } = journal.history;
   if (!hasEnded(summary) || sinceMs + host.keepMs > runner.nowMs) return;
   for (const [at, state] of seats.entries()) {
-    if (state !== 'left') continue;
-    const { ask } = host.node.getRunRef(host.workflow.protocol.name, runIdAt({ batch, at }));
-    if (
-      await ask['workflow-needs']({ id: batch }, { timeoutMs: retentionCheckTimeoutMs, signal }).catch(
-        () => true,
-      )
-    )
-      return;
+    if (state === 'left' && (await isNeededBy(runner, runIdAt({ batch, at }), signal))) return;
   }
   runner.submit({ is: 'starts', starts: { ...journal.history.starts, isDrained: true } });
 }
@@ -46,9 +39,6 @@ export async function eraseFromBatch({ host, id }: Runner): Promise<void> {
   const position = batchPositionOf(id);
   if (position === undefined) return;
   const { ask } = host.node.getRunRef(host.workflow.protocol.name, position.batch);
-  await makeUnknownMessageRetryable(
-    ask['workflow-erase']({ at: position.at }, { timeoutMs: retentionCheckTimeoutMs }),
-  ).catch((error: unknown) => {
-    throw unwrapReplyError(error);
-  });
+  const erased = ask['workflow-erase']({ at: position.at }, { timeoutMs: retentionCheckTimeoutMs });
+  await withUnwrappedError(makeUnknownMessageRetryable(erased));
 }

@@ -500,6 +500,10 @@ export function unwrapReplyError(error: unknown): unknown {
     : new WorkflowError(name as WorkflowErrorCode, String(message));
 }
 
+/** Rejects with the receiver's own error, such as that of its store, which tells the caller whether to retry. */
+export const withUnwrappedError = <T>(reply: Promise<T>): Promise<T> =>
+  reply.catch((error: unknown) => Promise.reject(unwrapReplyError(error)));
+
 /**
  * Returns the result of a run that has ended or is stuck.
  * @throws WORKFLOW_CANCELLED, WORKFLOW_STUCK

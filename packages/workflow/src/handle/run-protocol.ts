@@ -12,7 +12,7 @@ import {
   type ViewSpec,
   withDescription,
 } from '@actor/core';
-import { createRunViewSchema } from './run-view.ts';
+import { createRunViewSchema, createSchema } from './run-view.ts';
 import type { InputOf, MessageName, ProgressOf, ResultOf, WorkflowMessages } from '../contract/run.ts';
 import type { RunView } from '../contract/status.ts';
 import { requireProtocol } from '../contract/workflow.ts';
@@ -51,30 +51,17 @@ export type RunProtocolMessages<M extends WorkflowMessages> = {
     : RunControls<M>[K & keyof RunControls<M>];
 };
 
-const startReplyStandard = {
-  version: 1,
-  vendor: 'actor',
-  validate: (value: unknown) => ({ value: { started: (value as { started?: unknown }).started === true } }),
-  jsonSchema: {
-    output: () => ({ type: 'object', required: ['started'], properties: { started: { type: 'boolean' } } }),
-  },
-} as const;
-const startReplySchema: StandardSchema = { '~standard': startReplyStandard };
+const startReplySchema = createSchema(
+  (value) => ({ value: { started: (value as { started?: unknown }).started === true } }),
+  { type: 'object', required: ['started'], properties: { started: { type: 'boolean' } } },
+);
 
-const failureStandard = {
-  version: 1,
-  vendor: 'actor',
-  validate: (value: unknown) => ({ value }),
-  jsonSchema: {
-    output: () => ({
-      type: 'object',
-      description: 'The run was cancelled. The details identify its final failure, if any.',
-      properties: { code: { type: 'string' }, refusal: { type: 'string' }, details: { type: 'object' } },
-    }),
-  },
-} as const;
 const detailsSchemas: Partial<Record<keyof RunRefusals, StandardSchema>> = {
-  WORKFLOW_CANCELLED: { '~standard': failureStandard },
+  WORKFLOW_CANCELLED: createSchema((value) => ({ value }), {
+    type: 'object',
+    description: 'The run was cancelled. The details identify its final failure, if any.',
+    properties: { code: { type: 'string' }, refusal: { type: 'string' }, details: { type: 'object' } },
+  }),
 };
 
 const refusing = (...names: readonly (keyof RunRefusals)[]): Pick<MessageSpec, 'refusals'> => ({

@@ -57,7 +57,7 @@ export function createRunViewSchema(
     progress: progressMethod?.view && progressMethod.reply,
     result: methods.get('run')?.reply,
   };
-  const validate: StandardSchema<RunView>['~standard']['validate'] = (given) => {
+  return createSchema<RunView>((given) => {
     const view = given as RunView;
     const value: { -readonly [K in keyof RunView]: RunView[K] } = { state: view.state, steps: view.steps };
     for (const name of ['progress', 'result'] as const) {
@@ -68,13 +68,15 @@ export function createRunViewSchema(
       value[name] = checked.value;
     }
     return { value };
-  };
-  const standard = {
-    version: 1,
-    vendor: 'actor',
-    validate,
-    jsonSchema: { output: () => jsonSchema },
-  } as const;
+  }, jsonSchema);
+}
+
+/** Returns a schema whose output has the JSON Schema `output`, for a gateway's OpenAPI document. */
+export function createSchema<T>(
+  validate: StandardSchema<T>['~standard']['validate'],
+  output: object,
+): StandardSchema<T> {
+  const standard = { version: 1, vendor: 'actor', validate, jsonSchema: { output: () => output } } as const;
   return { '~standard': standard };
 }
 

@@ -24,28 +24,24 @@ const hashedKeysMarkerName = 'hashed keys, which need a newer @actor/workflow';
 const retryMarkerName = 'a retry, which needs a newer @actor/workflow';
 const pagingMarkerName = 'paged results, which need a newer @actor/workflow';
 
+function createMarker(name: string, atMs: number, kind = markerKind): HistoryEntry {
+  return { kind, name, is: 'done', atMs, version: markerEntryVersion };
+}
+
 /**
  * Returns the history entry which records that the run's idempotency keys contain hashed step names. The
  * entry's name is a readable phrase, because an older release of this package can't replay the entry and
  * quotes its name in the error message.
  */
-export const createHashedKeysMarker = (atMs: number): HistoryEntry => ({
-  kind: markerKind,
-  name: hashedKeysMarkerName,
-  is: 'done',
-  atMs,
-  version: markerEntryVersion,
-});
+export const createHashedKeysMarker = (atMs: number): HistoryEntry =>
+  createMarker(hashedKeysMarkerName, atMs);
 
 /**
  * Returns the history entry which records that some step results were moved to separate entities (history
  * pages). An older release of this package can't replay past this entry, which keeps it from continuing the
  * run without those results.
  */
-export const createPagingMarker = (atMs: number): HistoryEntry => ({
-  ...createHashedKeysMarker(atMs),
-  name: pagingMarkerName,
-});
+export const createPagingMarker = (atMs: number): HistoryEntry => createMarker(pagingMarkerName, atMs);
 
 /**
  * Returns a history entry that keeps an older release of this package from continuing a retried run, because
@@ -54,20 +50,14 @@ export const createPagingMarker = (atMs: number): HistoryEntry => ({
  * The entry is needed if more steps ran between a failure and `retry()`, such as in a `catch` block. The
  * older release could give the results of those steps to the wrong steps, or fail to undo them.
  */
-export const createRetryMarker = (atMs: number): HistoryEntry => ({
-  ...createHashedKeysMarker(atMs),
-  name: retryMarkerName,
-});
+export const createRetryMarker = (atMs: number): HistoryEntry => createMarker(retryMarkerName, atMs);
 
 /**
  * Returns the first entry of each round of a strict run. A release that doesn't know strict runs can't replay
  * past it, so it neither shows a failure to the function nor rewinds the history.
  */
-export const createStrictMarker = (atMs: number): HistoryEntry => ({
-  ...createHashedKeysMarker(atMs),
-  kind: strictMarkerKind,
-  name: 'a strict run, which needs a newer @actor/workflow',
-});
+export const createStrictMarker = (atMs: number): HistoryEntry =>
+  createMarker('a strict run, which needs a newer @actor/workflow', atMs, strictMarkerKind);
 
 export const isStrict = ({ entries }: { readonly entries: readonly HistoryEntry[] }): boolean =>
   entries[0]?.kind === strictMarkerKind;

@@ -6,12 +6,7 @@ import { WorkflowError } from '../contract/workflow-error.ts';
 import type { History } from '../history/history.ts';
 import type { Replay, Step } from '../replay/replay.ts';
 import { describeStep, stepIdOf } from '../history/step-id.ts';
-
-interface NewerVersion {
-  readonly step: string;
-  readonly needsVersion: number;
-  readonly error: WorkflowError;
-}
+import type { StuckReason } from '../replay/scheduler-types.ts';
 
 export const hasStepStarted = ({ waits, spares }: History, { id, began }: Step): boolean =>
   began !== undefined || waits[id]?.start !== undefined || spares.some((one) => stepIdOf(one) === id);
@@ -24,7 +19,7 @@ export function findNewerVersion(
   history: History,
   { pendingSteps, end }: Replay,
   version: number,
-): NewerVersion | undefined {
+): StuckReason | undefined {
   if (end !== undefined) return undefined;
   for (const step of pendingSteps.values()) {
     if (step.version <= version || hasStepStarted(history, step)) continue;

@@ -17,7 +17,7 @@ import type { History } from '../history/history.ts';
 import { Replay, type Step } from '../replay/replay.ts';
 import { allEntriesInOrder, entriesOfPath, type RetriedPath } from '../history/retry.ts';
 import { RunApi, type RunApiOptions } from '../replay/run-api.ts';
-import type { SchedulerOptions } from '../replay/scheduler-types.ts';
+import type { SchedulerOptions, StuckReason } from '../replay/scheduler-types.ts';
 import { getScriptSourceCache } from './script-source.ts';
 import {
   describeStep,
@@ -36,11 +36,6 @@ interface ReplayedPath {
   /** The ids of the steps that failed in this execution of the workflow function and were then retried. */
   readonly failed: ReadonlySet<string>;
   readonly failedAt: number;
-}
-
-export interface Conflict {
-  readonly step: string;
-  readonly error: WorkflowError;
 }
 
 export const noOpRunCallbacks: Pick<RunApiOptions, 'answer' | 'onProgress' | 'onUnhandled'> = {
@@ -129,7 +124,7 @@ export class RetriedPaths {
    * Returns a conflict if the workflow function has requested a step that can't be distinguished from a
    * different, recorded step.
    */
-  findConflict(): Conflict | undefined {
+  findConflict(): StuckReason | undefined {
     if (this.#history.retried === undefined) return undefined;
     for (const step of this.#currentReplay.pendingSteps.values()) {
       if (this.#checkedStepIds.has(step.id) || this.#history.waits[step.id]?.start?.askedAt !== undefined)
@@ -153,7 +148,7 @@ export class RetriedPaths {
    * Returns a conflict if a step ran or a message was consumed before `retry()`, and the workflow function
    * has not requested it again since.
    */
-  findSkippedStep(): Conflict | undefined {
+  findSkippedStep(): StuckReason | undefined {
     const { retried, spares, waits } = this.#history;
     if (retried === undefined) return undefined;
     const recorded: StepIdentity[] = [

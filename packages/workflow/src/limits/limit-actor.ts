@@ -23,17 +23,10 @@ import { WorkflowDirectory } from '../handle/directory.ts';
 import { findActorOnNode, isMissingActorError } from '../handle/peer-actor.ts';
 import { fetchBacklogs } from './backlogs.ts';
 import { SlotHolder, decodeHeldSlots } from './holder.ts';
-import { SlotAllocator, type LimitSettings } from './slot-allocator.ts';
+import { SlotAllocator, type SlotRequest } from './slot-allocator.ts';
 import { OrderRetries } from './order-retries.ts';
 import { PauseSwitch } from './pause-switch.ts';
 import { queuePageSize, type QueuedRun } from './queue.ts';
-
-interface SlotRequest {
-  readonly turn: string;
-  readonly node: string;
-  readonly terms: LimitSettings;
-  readonly isInvited: boolean;
-}
 
 /** The state of a limit at one moment. */
 export interface LimitStatus {

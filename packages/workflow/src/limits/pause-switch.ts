@@ -3,7 +3,7 @@
 
 import type { ClusterManager } from '@actor/cluster';
 import { ActorError, isActorError, type Logger } from '@actor/core';
-import { unwrapReplyError } from '../handle/messages.ts';
+import { withUnwrappedError } from '../handle/messages.ts';
 import { findActorOnNode, isMissingActorError } from '../handle/peer-actor.ts';
 import { SlotHolder } from './holder.ts';
 import type { SlotAllocator } from './slot-allocator.ts';
@@ -122,10 +122,3 @@ export class PauseSwitch {
     }
   }
 }
-
-/**
- * Unwraps the error of a failed ask, so that the caller gets the store's own error and can tell from it
- * whether to retry.
- */
-const withUnwrappedError = <T>(reply: Promise<T>): Promise<T> =>
-  reply.catch((error: unknown) => Promise.reject(unwrapReplyError(error)));

@@ -11,7 +11,15 @@ import { RateLimiter } from './rate-limiter.ts';
 import { ParkedSteps } from './parked-steps.ts';
 import { QueueHead, type QueuedRun } from './queue.ts';
 
-export type LimitSettings = Omit<Limit, 'name'>;
+type LimitSettings = Omit<Limit, 'name'>;
+
+export interface SlotRequest {
+  readonly turn: string;
+  readonly node: string;
+  readonly terms: LimitSettings;
+  /** True if the step was at the head of the queue and has been offered a slot. */
+  readonly isInvited: boolean;
+}
 
 /**
  * The next thing that the limit's entity must do for the slot allocator.
@@ -111,20 +119,9 @@ export class SlotAllocator {
    * - `soon`: the step waits in memory, and must ask again when a slot is released.
    * - `parked`: the step had lost its slot because its node was too busy, and must ask again after the action
    *   `unparked`.
-   * @param isInvited - True if the step was at the head of the queue and has been offered a slot.
    */
   acquire(
-    {
-      turn,
-      node,
-      terms,
-      isInvited,
-    }: {
-      readonly turn: string;
-      readonly node: string;
-      readonly terms: LimitSettings;
-      readonly isInvited: boolean;
-    },
+    { turn, node, terms, isInvited }: SlotRequest,
     nowMs: number,
   ): number | 'soon' | 'parked' | undefined {
     this.#settings = terms;

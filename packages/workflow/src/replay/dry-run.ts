@@ -3,17 +3,12 @@
 
 import type { Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import type { Workflow } from '../contract/workflow.ts';
-import type { HistoryBounds } from '../history/bounds.ts';
-import type { Receipt, WorkflowRunRound } from '../history/history.ts';
+import type { Receipt } from '../history/history.ts';
 import { Replay, type ReplayInput } from './replay.ts';
-import { RunApi, type RunServices } from './run-api.ts';
+import { RunApi, type RoundOptions, type RunServices } from './run-api.ts';
 import type { ValueCodec } from '../history/values.ts';
 
-export interface DryRunOptions {
-  readonly workflow: Workflow;
-  readonly id: string;
-  readonly round: WorkflowRunRound;
+export interface DryRunOptions extends Omit<RoundOptions, 'services'> {
   readonly history: ReplayInput;
   readonly values: ValueCodec;
   readonly runtime: Runtime;
@@ -21,7 +16,6 @@ export interface DryRunOptions {
    * How long to wait for the workflow function to request its next step while it awaits an ordinary promise.
    */
   readonly lateMs: number;
-  readonly bounds: HistoryBounds;
   /** Called with each reply that the workflow function gives to an ask. */
   readonly onReply?: (receipt: Receipt) => void;
 }

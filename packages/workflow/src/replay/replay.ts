@@ -290,7 +290,7 @@ export class Replay {
       kind,
       name,
       nth,
-      request: request,
+      request,
       settle,
       askedAt: this.deliveredEntryCount,
       version: this.version,

@@ -73,13 +73,17 @@ export interface RunServices {
   cancelChild(child: Child, signal: AbortSignal): Promise<RunStatus>;
 }
 
-export interface RunApiOptions {
+/** What every call of a round's workflow function needs. */
+export interface RoundOptions {
   readonly workflow: Workflow;
   readonly id: string;
   readonly round: WorkflowRunRound;
-  readonly replay: Replay;
   readonly services: RunServices;
   readonly bounds: HistoryBounds;
+}
+
+export interface RunApiOptions extends RoundOptions {
+  readonly replay: Replay;
   readonly onProgress: (value: Serialized) => void;
   readonly answer: (receipt: Receipt) => void;
   /** Called instead of `answer` while the replay is catching up. */
@@ -252,7 +256,7 @@ export class RunApi {
       {
         kind: 'step',
         name,
-        work: (step) => ({ key: this.#getIdempotencyKey(step), body, ...settings }),
+        work: (step) => ({ key: this.#options.keyOf(step), body, ...settings }),
         undo:
           undo &&
           ((step, result) =>
@@ -309,7 +313,7 @@ export class RunApi {
       {
         kind: 'call',
         name,
-        work: (step) => ({ ...readStepOptions, key: this.#getIdempotencyKey(step), body }),
+        work: (step) => ({ ...readStepOptions, key: this.#options.keyOf(step), body }),
       },
       ({ value }) => services.values.read(value),
     ).answer;
@@ -392,7 +396,7 @@ export class RunApi {
         hasChildUndo: undo !== undefined,
         work: (own) => ({
           ...childStepOptions,
-          key: this.#getIdempotencyKey(own),
+          key: this.#options.keyOf(own),
           body: (context) => start(own, context),
         }),
         undo: (own) => this.#createUndoWork(own, childStepOptions, (context) => cancel(own, context)),
@@ -402,7 +406,7 @@ export class RunApi {
     );
     let key: string | undefined;
     const accepts = (one: string, messageKey: string): boolean =>
-      one === childOutcomeMessageName && messageKey === (key ??= step && this.#getIdempotencyKey(step));
+      one === childOutcomeMessageName && messageKey === (key ??= step && this.#options.keyOf(step));
     const result = ({ value }: HistoryEntry): unknown => {
       const end = values.read(value) as ChildOutcome;
       if (end.cancelled === undefined) return end.result;
@@ -419,7 +423,7 @@ export class RunApi {
 
   /** Returns the work that cancels children for which the code has no step, newest first. */
   static createUndoOfChildren(
-    { workflow, id, round, services }: Pick<RunApiOptions, 'workflow' | 'id' | 'round' | 'services'>,
+    { workflow, id, round, services }: RoundOptions,
     children: readonly DetachedChild[],
   ): StepWork {
     const body = async ({ signal }: StepContext): Promise<void> => {
@@ -530,16 +534,12 @@ export class RunApi {
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'run' } });
   }
 
-  #getIdempotencyKey(step: StepIdentity): string {
-    return this.#options.keyOf(step);
-  }
-
   #createUndoWork(
     step: StepIdentity,
     settings: Omit<StepWork, 'key' | 'body'>,
     undo: (context: RunUndoContext) => unknown,
   ): StepWork {
-    const key = this.#getIdempotencyKey(step);
+    const key = this.#options.keyOf(step);
     const calls = new UndoAttempt(key, this.#options.services.values);
     const body = ({ attempt, signal }: StepContext): Promise<void> =>
       calls.run((ask) => {

@@ -1,21 +1,14 @@
 // The options of the scheduler, and the values that it exchanges with the code that runs steps.
 
-import type { Workflow } from '../contract/workflow.ts';
-import type { HistoryBounds } from '../history/bounds.ts';
 import type { Call } from '../history/calls.ts';
-import type { Change, History, WorkflowRunRound, Summary } from '../history/history.ts';
+import type { Change, History, Summary } from '../history/history.ts';
 import type { StepWork } from './replay.ts';
-import type { RunServices } from './run-api.ts';
+import type { RoundOptions } from './run-api.ts';
 import type { StepIdentity } from '../history/step-id.ts';
 
-export interface SchedulerOptions {
-  readonly workflow: Workflow;
-  readonly id: string;
-  readonly round: WorkflowRunRound;
+export interface SchedulerOptions extends RoundOptions {
   /** The run's history. `change` must apply each change to it immediately. */
   readonly history: History;
-  readonly services: RunServices;
-  readonly bounds: HistoryBounds;
   /**
    * Returns true if hashed idempotency keys may be used. It returns false while any member of the cluster
    * runs a release that doesn't support them.

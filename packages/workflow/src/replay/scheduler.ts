@@ -70,6 +70,8 @@ export class Scheduler {
   fault: StuckReason | undefined;
   /** If set, the caller must lower the history's versions to this one, and replace the scheduler: see downgrade.ts. */
   downgradeVersion: number | undefined;
+  /** The caller sets this once all children of a cancelled run have stopped, which allows the undo to start. */
+  areChildrenStopped = false;
   readonly #options: SchedulerOptions;
   readonly #replay: Replay;
   readonly #rules: RunRules;
@@ -80,7 +82,6 @@ export class Scheduler {
   #result: { readonly value: Serialized } | undefined;
   /** The latest value of `run.progress`, until `recordProgress` adds it to the history. */
   #unrecordedProgressValue: { readonly value: Serialized } | undefined;
-  #areChildrenStopped = false;
   #nextUndoCheckMs = 0;
   #scheduledReplayCheck: { readonly step: StepIdentity; readonly atMs: number } | undefined;
   #hasReplayWaitTimedOut = false;
@@ -268,18 +269,6 @@ export class Scheduler {
     return this.#rules.runApi.isCancellation(error);
   }
 
-  get areChildrenStopped(): boolean {
-    return this.#areChildrenStopped;
-  }
-
-  /**
-   * Records that all children have stopped, which ends the first phase of a cancellation and allows the undo
-   * to start.
-   */
-  markChildrenStopped(): void {
-    this.#areChildrenStopped = true;
-  }
-
   /**
    * Records that a concurrency or rate limit has offered a slot to a queued step. `turn` is the step's sort
    * key in the limit's queue.
@@ -381,7 +370,7 @@ export class Scheduler {
       isCancellation,
       hidesRefusals: undoFailure?.hidesRefusals,
       nowMs,
-      random: random,
+      random,
     };
     const result = concludeAttempt(attempt, history, services.values, bounds);
     if ('entry' in result) return void this.#undeliveredOutcomes.push(result.entry);
@@ -400,7 +389,7 @@ export class Scheduler {
     const { fault } = this;
     if (this.#result !== undefined && !this.#isCancelled)
       return { state: 'done', result: this.#result.value };
-    const isBusy = this.#activeTasks.size > 0 || (this.#isCancelled && !this.#areChildrenStopped);
+    const isBusy = this.#activeTasks.size > 0 || (this.#isCancelled && !this.areChildrenStopped);
     if (fault !== undefined)
       return isBusy ? { state: 'running' } : { ...fault, state: 'stuck', error: toRunError(fault.error) };
     if (this.#laggingReplay !== undefined || this.needsNewHistoryPage) return { state: 'running' };
@@ -644,7 +633,7 @@ export class Scheduler {
     const { cancellation } = this.#options.history;
     if (cancellation !== undefined) {
       const mayUndo =
-        this.#activeTasks.size === 0 && this.#areChildrenStopped && cancellation.defersUndo !== true;
+        this.#activeTasks.size === 0 && this.areChildrenStopped && cancellation.defersUndo !== true;
       const next = mayUndo && this.#stepsWithCallInFlight.length === 0 ? this.#nextUndo() : undefined;
       return next !== undefined && 'work' in next
         ? [{ ...next.named, id: stepIdOf(next.named), work: next.work }]

@@ -33,6 +33,8 @@ import {
 export const replyLater: unique symbol = Symbol('later');
 export type ReplyLater = typeof replyLater;
 
+type MessageRequest = Omit<SendRequest, 'key'> & { readonly key?: string };
+
 const inboxMax = 1_000;
 const inboxMaxBytes = 150_000;
 
@@ -92,7 +94,7 @@ export function handleResultRequest(
  */
 export async function handleSendRequest(
   runner: Runner,
-  request: Omit<SendRequest, 'key'> & { readonly key?: string },
+  request: MessageRequest,
   queued?: TakenMessage,
 ): Promise<unknown> {
   const { node, workflow } = runner.host;
@@ -145,11 +147,7 @@ export async function handleSendRequest(
  * Adds a new message to the run's inbox.
  * @throws ACTOR_KEY_EXPIRED, ACTOR_MAILBOX_FULL, ACTOR_PAYLOAD_INVALID, WORKFLOW_DELETED, WORKFLOW_ENDED, WORKFLOW_NOT_STARTED, WORKFLOW_TOO_LARGE
  */
-function addToInbox(
-  runner: Runner,
-  request: Omit<SendRequest, 'key'> & { readonly key?: string },
-  key: string,
-): void {
+function addToInbox(runner: Runner, request: MessageRequest, key: string): void {
   const { node, workflow } = runner.host;
   const { history } = runner.journal;
   const { name, payload, subject, digest } = request;
@@ -201,7 +199,7 @@ function addToInbox(
  * Rejects the retry of a message whose key the run doesn't know, but may have evicted.
  * @throws WORKFLOW_DELETED
  */
-function rejectRetryOfEvictedKey(runner: Runner, request: Omit<SendRequest, 'key'>): void {
+function rejectRetryOfEvictedKey(runner: Runner, request: MessageRequest): void {
   const { name, ageMs } = request;
   const { evictedReceiptMs = -Infinity } = runner.journal.history;
   if (ageMs === undefined || evictedReceiptMs < Math.min(callStartMs(runner, request), runner.nowMs - ageMs))
@@ -215,7 +213,7 @@ function rejectRetryOfEvictedKey(runner: Runner, request: Omit<SendRequest, 'key
  * the message is buffered for the next run.
  * @param hasReceipt - True if the deleted run accepted a message with the same deduplication key.
  */
-function isForDeletedRun(runner: Runner, request: Omit<SendRequest, 'key'>, hasReceipt: boolean): boolean {
+function isForDeletedRun(runner: Runner, request: MessageRequest, hasReceipt: boolean): boolean {
   const { expiredMs, isErased = false } = listLiveTombstones(runner).at(-1) ?? {};
   // The previous run was removed abruptly, by `delete()` or because `keepMs` is 0. Senders may still believe
   // that the run exists. So treat every message that arrives within a minute of the deletion as meant for the

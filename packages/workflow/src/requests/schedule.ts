@@ -5,14 +5,13 @@ import { message } from '@actor/core';
 import { hasEnded, type History } from '../history/history.ts';
 import { truncate, toRunError } from '../history/values.ts';
 import type { RunRef, ScheduleRequest } from '../handle/messages.ts';
-import { retryAsk, startWithInheritedTags } from '../handle/retry-ask.ts';
+import { startWithInheritedTags } from '../handle/retry-ask.ts';
 import type { RunStatus } from '../contract/status.ts';
 import { newToken } from '../handle/token.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
 import type { RunContext } from '../runs/journal.ts';
 import { serializePayload, handleStatusRequest, idTakenError } from './requests.ts';
 import type { Runner } from '../runs/runner.ts';
-import { sendTimeoutMs } from '../worker/workflow-node.ts';
 
 type StoredSchedule = NonNullable<History['schedule']>;
 
@@ -111,9 +110,7 @@ const getScheduledRunAskMethods = ({ host, id }: Runner, key: string): RunRef['a
 async function isLastRunActive(runner: Runner, stored: StoredSchedule): Promise<boolean> {
   if (stored.count === 0) return false;
   const ask = getScheduledRunAskMethods(runner, buildStartKey(stored, stored.count));
-  const { state } = await retryAsk(runner.host.node.runtime, { timeoutMs: sendTimeoutMs }, (askOptions) =>
-    ask['workflow-status'](undefined, askOptions),
-  );
+  const { state } = await runner.host.node.send((options) => ask['workflow-status'](undefined, options));
   return activeStates.includes(state);
 }
 
@@ -135,9 +132,7 @@ async function startRun(
     label: stored.label,
   };
   try {
-    await retryAsk(node.runtime, { timeoutMs: sendTimeoutMs }, (askOptions) =>
-      startWithInheritedTags(ask, request, askOptions),
-    );
+    await node.send((options) => startWithInheritedTags(ask, request, options));
   } catch (error) {
     // Ignore WORKFLOW_ID_TAKEN. It means that an earlier attempt has already started this run, with the input
     // that the schedule had at that time.

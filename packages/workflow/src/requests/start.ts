@@ -157,12 +157,14 @@ function findTombstoneForRequest(runner: Runner, request: StartRequest): Tombsto
   // key of the call that started it, and a node of an older release stores no key at all. Some calls also
   // have no key. So compare inputs instead, and treat the call as a retry if a recently deleted run had the
   // same input.
-  const recent = recentTombstone(runner, ageMs);
-  if (recent === undefined || recent.digest !== hashInputs([serializeRawInput(runner, request)]))
-    return undefined;
-  if (request.subject !== undefined && recent.user !== hashUser(request.subject))
-    throw otherUserError(runner);
-  return recent;
+  return ifSameInput(runner, request, recentTombstone(runner, ageMs));
+}
+
+/** Returns the tombstone if its run had the request's input. Throws if another user has started that run. */
+function ifSameInput(runner: Runner, request: StartRequest, run?: Tombstone): Tombstone | undefined {
+  if (run === undefined || run.digest !== hashInputs([serializeRawInput(runner, request)])) return undefined;
+  if (request.subject !== undefined && run.user !== hashUser(request.subject)) throw otherUserError(runner);
+  return run;
 }
 
 /**
@@ -171,10 +173,8 @@ function findTombstoneForRequest(runner: Runner, request: StartRequest): Tombsto
  */
 function findExpiredJob(runner: Runner, request: StartRequest): Tombstone | undefined {
   const last = isEnqueuedId(runner.id) ? listLiveTombstones(runner).at(-1) : undefined;
-  if (last === undefined || last.isErased === true || request.parent !== undefined) return undefined;
-  if (last.digest !== hashInputs([serializeRawInput(runner, request)])) return undefined;
-  if (request.subject !== undefined && last.user !== hashUser(request.subject)) throw otherUserError(runner);
-  return last;
+  if (last?.isErased === true || request.parent !== undefined) return undefined;
+  return ifSameInput(runner, request, last);
 }
 
 function startNewRun(runner: Runner, request: StartRequest, input: Serialized): Reply {

@@ -104,21 +104,26 @@ export function eraseRunData(runner: Runner): void {
   });
 }
 
+/** Asks a run, batch or schedule whether it still needs this one. Resolves with true if it doesn't reply. */
+export function isNeededBy(
+  { host, id }: Runner,
+  other: string,
+  signal: AbortSignal,
+  key?: string,
+): Promise<boolean> {
+  const { ask } = host.node.getRunRef(host.workflow.protocol.name, other);
+  return ask['workflow-needs']({ id, key }, { timeoutMs: retentionCheckTimeoutMs, signal }).catch(() => true);
+}
+
 /**
  * Lets a tombstone expire once the batch or schedule that started its run has confirmed that it won't send the start request
  * again. Until then, the tombstone keeps that request from starting a second run. Call this outside the run's handlers,
  * because the handler of a schedule waits for its runs.
  */
 export async function releaseHeldTombstone(runner: Runner, signal: AbortSignal): Promise<void> {
-  const { journal, host, id } = runner;
+  const { journal } = runner;
   const { holder, key } = listLiveTombstones(runner).find((one) => one.holder !== undefined) ?? {};
-  if (holder === undefined) return;
-  const { ask } = host.node.getRunRef(host.workflow.protocol.name, holder);
-  const isHeld = await ask['workflow-needs'](
-    { id, key },
-    { timeoutMs: retentionCheckTimeoutMs, signal },
-  ).catch(() => true);
-  if (isHeld) return;
+  if (holder === undefined || (await isNeededBy(runner, holder, signal, key))) return;
   const untilMs = runner.nowMs + retryGraceMs;
   const tombstones = listLiveTombstones(runner).map((one) =>
     one.holder === holder && one.key === key

@@ -21,7 +21,7 @@ export class ChildrenStop {
   start(scheduler: Scheduler): void {
     const run = this.#run;
     if (this.#attempt !== undefined || scheduler.areChildrenStopped) return;
-    if (!mayHaveChildren(run.journal.history)) return scheduler.markChildrenStopped();
+    if (!mayHaveChildren(run.journal.history)) return void (scheduler.areChildrenStopped = true);
     const options = { name: 'stopping the children', timeoutMs: stopChildrenMaxMs };
     const attempt = (this.#attempt = new Attempt(run.host.node.runtime, options, ({ signal }) =>
       run.flush().then(() => stopChildren(run, signal)),
@@ -33,7 +33,7 @@ export class ChildrenStop {
           { err: outcome.error },
           'failed to stop all children of a cancelled run; starting its undo anyway',
         );
-      scheduler.markChildrenStopped();
+      scheduler.areChildrenStopped = true;
       this.#onStopped();
     });
   }

@@ -17,10 +17,9 @@ import { type Child, resolveChildRun } from '../replay/run-api.ts';
 import type { Scheduler } from '../replay/scheduler.ts';
 import { stepIdOf, parseStepId } from '../history/step-id.ts';
 import type { CancelReply, CancelRequest } from '../handle/messages.ts';
-import { retryAsk } from '../handle/retry-ask.ts';
 import type { ChildAddress } from '../contract/status.ts';
 import type { Journal } from './journal.ts';
-import { type WorkflowHost, sendTimeoutMs } from '../worker/workflow-node.ts';
+import type { WorkflowHost } from '../worker/workflow-node.ts';
 
 export interface ParentRun {
   readonly host: WorkflowHost;
@@ -155,9 +154,7 @@ function cancelChild(
 ): Promise<CancelReply> {
   const { ask } = node.getRunRef(child.workflow, child.id);
   const request = { ...options, why: 'its parent was cancelled', parentKey: child.parent.key };
-  return retryAsk(node.runtime, { timeoutMs: sendTimeoutMs, signal }, (askOptions) =>
-    ask['workflow-cancel'](request, askOptions),
-  );
+  return node.send((askOptions) => ask['workflow-cancel'](request, askOptions), signal);
 }
 
 /**

@@ -2,7 +2,6 @@
 
 import { childOutcomeMessageName } from '../history/history.ts';
 import type { ChildOutcome } from '../replay/run-api.ts';
-import { retryAsk } from '../handle/retry-ask.ts';
 import type { RunStatus } from '../contract/status.ts';
 import { Attempt } from '../steps/attempt.ts';
 import { abandonChildren, type ParentRun } from './children.ts';
@@ -95,7 +94,5 @@ async function reportToParent(run: EndedRun, signal: AbortSignal): Promise<unkno
     ...(state === 'done' &&
       detachedChildren && { withDescendants: { workflow: workflow.protocol.name, id: run.id } }),
   };
-  return retryAsk(node.runtime, { timeoutMs: sendTimeoutMs, signal }, (askOptions) =>
-    ask['workflow-send'](request, askOptions),
-  );
+  return node.send((options) => ask['workflow-send'](request, options), signal);
 }

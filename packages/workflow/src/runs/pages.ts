@@ -2,21 +2,13 @@
 // back before a replay. A page is stored before the history refers to it, and is deleted only after the
 // history no longer refers to it.
 
-import type { Logger } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { isPagingMarker, createPagingMarker } from '../history/keys.ts';
 import { buildNextPage, type Page, restoreValues } from '../history/paged.ts';
-import { retryAsk } from '../handle/retry-ask.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
-import type { Journal } from './journal.ts';
-import { type WorkflowHost, sendTimeoutMs } from '../worker/workflow-node.ts';
+import type { ParentRun } from './children.ts';
 
-interface PagedRun {
-  readonly host: WorkflowHost;
-  readonly id: string;
-  readonly log: Logger;
-  readonly journal: Pick<Journal, 'history' | 'applyChange'>;
-}
+type PagedRun = Omit<ParentRun, 'pages'>;
 
 const retryDelayMs = 5_000;
 
@@ -57,11 +49,7 @@ export class Pages {
       const values: Record<string, string> = {};
       for (const id of pages) {
         const { ask } = host.pages.get(id);
-        const askOptions = { timeoutMs: sendTimeoutMs, signal };
-        Object.assign(
-          values,
-          await retryAsk(host.node.runtime, askOptions, (one) => ask.read(undefined, one)),
-        );
+        Object.assign(values, await host.node.send((options) => ask.read(undefined, options), signal));
       }
       const missing = restoreValues(journal.history, values);
       const why = `The store has lost the result of "${missing?.name}". Restore it, or cancel the run with { undo: false }.`;
@@ -83,9 +71,7 @@ export class Pages {
     this.#isWriting = this.#hasLoaded = true;
     void this.#retryUntilClosed('write', async (signal) => {
       const { ask } = host.pages.get(id);
-      await retryAsk(host.node.runtime, { timeoutMs: sendTimeoutMs, signal }, (askOptions) =>
-        ask.write({ run, values }, askOptions),
-      );
+      await host.node.send((options) => ask.write({ run, values }, options), signal);
       this.#isWriting = false;
       // Discard the page if the run changed while the page was being written. After `run.again`, the page
       // belongs to a history that no longer exists. After a cancellation, only undo entries may be appended

@@ -68,18 +68,6 @@ const leasePollMs = 50;
  */
 const limitReplyWaitMs = 300;
 
-const processIds = new WeakMap<WorkflowNode, string>();
-
-/**
- * Returns a unique id for this process, which distinguishes a crash from a reload of the run in the same
- * process.
- */
-function processIdOf(node: WorkflowNode): string {
-  const name = processIds.get(node) ?? node.createUniqueToken();
-  processIds.set(node, name);
-  return name;
-}
-
 type Interruptions = Pick<Start, 'crashes' | 'reloads'>;
 
 /**
@@ -93,7 +81,7 @@ function countInterruptedAttempts({ waits }: History, task: Task, node: Workflow
   if (start === undefined) return {};
   const { process, crashes, reloads } = start;
   if (process === undefined) return { crashes, reloads };
-  return process === processIdOf(node)
+  return process === node.processId
     ? { crashes, reloads: (reloads ?? 0) + 1 }
     : { crashes: (crashes ?? 0) + 1, reloads };
 }
@@ -337,9 +325,8 @@ export class StepExecution {
   #recordStart(): boolean {
     if (this.#isStartRecorded || this.#owner.isInBatch === true) return false;
     this.#isStartRecorded = true;
-    const process = processIdOf(this.#owner.host.node);
     this.#scheduler.recordStart(this.#task, {
-      process,
+      process: this.#owner.host.node.processId,
       ...this.#scheduler.buildStartRecord(this.#task),
       ...this.#interruptions,
     });

@@ -4,6 +4,7 @@
 import type { ClusterManager, EntityHandle, WorkGate } from '@actor/cluster';
 import {
   type ActorRef,
+  type AskOptions,
   isActorError,
   live,
   type LiveView,
@@ -96,6 +97,7 @@ export class WorkflowNode implements RunServices {
   readonly stepAsyncContext: AsyncContext<string>;
   readonly #cluster: ClusterManager;
   #nextMacrotask: Promise<void> | undefined;
+  #processId: string | undefined;
 
   private constructor(cluster: ClusterManager) {
     this.#cluster = cluster;
@@ -141,6 +143,11 @@ export class WorkflowNode implements RunServices {
     return Math.floor(this.runtime.wallMs());
   }
 
+  /** A unique id, which distinguishes a crash from a reload of a run in the same process. */
+  get processId(): string {
+    return (this.#processId ??= this.createUniqueToken());
+  }
+
   get isLeaving(): boolean {
     return this.#cluster.status() === 'leaving';
   }
@@ -176,6 +183,11 @@ export class WorkflowNode implements RunServices {
     return WorkflowDirectory.of(this.#cluster).getWorkflowRuns(workflow).get(id);
   }
 
+  /** Retries an ask to another run or a history page, for up to `sendTimeoutMs`. */
+  send<T>(ask: (options: AskOptions) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    return retryAsk(this.runtime, { timeoutMs: sendTimeoutMs, signal }, ask);
+  }
+
   getEntityRef(protocol: Protocol, id: string): ActorRef {
     return this.#cluster.entities(protocol).get(id);
   }
@@ -205,9 +217,7 @@ export class WorkflowNode implements RunServices {
     tags: RunTags,
   ): Promise<unknown> {
     const { ask } = this.getRunRef(workflow, id);
-    return retryAsk(this.runtime, { timeoutMs: sendTimeoutMs, signal }, (askOptions) =>
-      startWithInheritedTags(ask, { input, parent, ...tags }, askOptions),
-    );
+    return this.send((options) => startWithInheritedTags(ask, { input, parent, ...tags }, options), signal);
   }
 
   async cancelChild({ workflow, id, parent }: Child, signal: AbortSignal): Promise<RunStatus> {
