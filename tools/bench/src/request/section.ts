@@ -77,8 +77,11 @@ export const requestBesidePeers: Section = {
     { name: 'ours, PostgreSQL', role: 'variant', contender: 'postgres', shapes: 'one' },
     { name: 'Restate', role: 'peer', ...offlinePeer('restate', restatePackage, restateSdkPackage) },
   ],
-  workloads: peerWorkloads.map(({ name, label, goal }) => ({
+  workloads: peerWorkloads.map(({ name, label, goal, isKeyed }) => ({
     name,
+    // Stored keys grow the heap, so some rounds have a full garbage collection. The interval of seven rounds
+    // is their whole range, which one such round would decide.
+    repeats: isKeyed === true ? 3 : 1,
     measures: [
       ...callerWorkload(name, label, { rate: { toFloor: goal } }).measures,
       ...costMeasures(label).filter(({ key }) => key === 'processorMs'),
