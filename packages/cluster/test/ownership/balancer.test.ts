@@ -4,7 +4,7 @@ import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import type { LoadReport } from '../../src/clustering/load/load-report.ts';
 import { Balancer } from '../../src/clustering/ownership/balancer.ts';
-import type { Host } from '../../src/clustering/ownership/host.ts';
+import { type Host, noStateVersion } from '../../src/clustering/ownership/host.ts';
 import { planPlacement } from '../../src/clustering/ownership/placement.ts';
 import { LogRecorder } from '../world.ts';
 
@@ -54,15 +54,30 @@ function shardsPerSurvivor(nodes: readonly Node[], lost: LostNode, shardLoad: nu
 function countsAfterJoin(load: number, report: Partial<LoadReport>): number[] {
   const busy = { load: 0.91, shards: 90 };
   const nodes = [busy, busy, { load, shards: 0, report }];
-  const input = placementOf(nodes, { load: 0, shards: 0, wasHeard: false }, 0.01);
+  return countsAfterMoves(placementOf(nodes, { load: 0, shards: 0, wasHeard: false }, 0.01));
+}
+
+function countsAfterMoves(input: ReturnType<typeof placementOf>): number[] {
   for (let moves = planPlacement(input); moves.length > 0; moves = planPlacement(input))
     for (const [, number, epoch, owner] of moves)
       input.shards[number] = { epoch: epoch + 1, owner, next: undefined };
-  return nodes.map((_, id) => input.shards.filter(({ owner }) => owner === id).length);
+  return input.hosts.map(({ id }) => input.shards.filter(({ owner }) => owner === id).length);
 }
 
 test.each([0, 0.95])('a node whose start caused a load of %f gets an equal share of busy shards', (load) => {
   expect(countsAfterJoin(load, { number: 2, busyKinds: [] })).toEqual([60, 60, 60]);
+});
+
+test.each([
+  ['goes to the new version if that has room', 0.3, {}, [120, 0, 60]],
+  ['is shared with the old version if the new one would be saturated', 0.6, {}, [90, 0, 90]],
+  ['never goes to a version that cannot read the new states', 0.6, { cart: 2 }, [120, 0, 60]],
+])('in a rolling deploy, the load of a draining node %s', (_, load, stateVersions, counts) => {
+  const node = { load, shards: 60 };
+  const input = placementOf([node, node, node], { load: 0, shards: 0, wasHeard: false }, load / 60);
+  const changes = [{ appVersion: '2', stateVersions }, { stateVersions: { cart: noStateVersion } }];
+  const hosts = input.hosts.map((host) => ({ ...host, appVersion: '1', ...changes[host.id] }));
+  expect(countsAfterMoves({ ...input, hosts })).toEqual(counts);
 });
 
 test('a node that is busy with other work long after its start gets no busy shards', () => {

@@ -36,6 +36,8 @@ export interface BalancerOptions {
  * measurement intervals. The time doubles whenever the shard is moved again soon afterwards.
  */
 const [cooldownMinIntervals, cooldownMaxIntervals] = [12, 720];
+/** The load above which a host's calls queue up during ordinary bursts. */
+const saturatedLoad = 0.8;
 
 export class Balancer implements LoadAdvisor {
   /** The number of moves that this node has committed as the leader, by reason. */
@@ -150,6 +152,11 @@ export class Balancer implements LoadAdvisor {
     const loadWith = ({ id }: Host): number => loads.hostLoadWithShard(type, number, id);
     const loadMax = Math.max(rules.minLoad, Math.min(...hosts.map(loadWith)) * imbalanceRatio);
     return hosts.filter((host) => loadWith(host) <= loadMax);
+  }
+
+  wouldSaturate(type: string, number: number, host: number): boolean {
+    const isMeasured = this.#isEnabled && this.#loads.hasShardLoad(type, number);
+    return isMeasured && this.#loads.hostLoadWithShard(type, number, host) > saturatedLoad;
   }
 
   recordMove(move: Move, from: number | undefined, reason: MoveReason): void {

@@ -32,6 +32,8 @@ export interface LoadAdvisor {
    * and keeps the given order.
    */
   hostsWithCapacity(type: string, shard: number, hosts: readonly Host[]): readonly Host[];
+  /** Returns true if the host would have almost no idle time left with the shard. */
+  wouldSaturate?(type: string, shard: number, host: number): boolean;
   /**
    * Returns how many of the entity type's shard moves their owners have postponed. These don't count against
    * `concurrentMovesMax`.
@@ -97,12 +99,7 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     if (owner !== undefined && counts.has(owner)) counts.set(owner, countOf(owner) - 1);
   };
   const force = (number: number, shard: Shard): void =>
-    move(
-      number,
-      shard,
-      withFewestShards(loadAdvisor?.hostsWithCapacity(spec.name, number, candidates) ?? candidates),
-      'forced',
-    );
+    move(number, shard, withFewestShards(forcedMoveTargets(input, number, candidates)), 'forced');
   for (const [number, shard] of shards.entries()) if (shard.owner === undefined) force(number, shard);
   const limit = moves.size + concurrentMovesMax - countActiveMoves(spec.name, shards, loadAdvisor);
   // The shards of a draining or otherwise ineligible host move first. Balancing moves would slow the drain
@@ -137,6 +134,25 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
   return [...moves.values()];
 }
 
+/**
+ * Returns the hosts that may take a shard that has to move. Early in a rolling deploy, the few newest hosts may not
+ * cope with the shards of a draining host. The hosts that run the same version as that host then take a part of them.
+ */
+function forcedMoveTargets(
+  { spec, shards, hosts, loadAdvisor }: PlacementInput,
+  number: number,
+  newest: readonly Host[],
+): readonly Host[] {
+  if (loadAdvisor === undefined) return newest;
+  const version = hosts.find(({ id }) => id === shards[number]?.owner)?.appVersion;
+  const needsOlderHosts = newest.every(
+    ({ id, appVersion }) => appVersion !== version && loadAdvisor.wouldSaturate?.(spec.name, number, id),
+  );
+  const others = needsOlderHosts ? hostsThatReadAllStates(eligibleHosts(spec, hosts), spec.name) : [];
+  const older = others.filter(({ appVersion }) => appVersion === version);
+  return loadAdvisor.hostsWithCapacity(spec.name, number, [...newest, ...older]);
+}
+
 /** Returns the number of the entity type's moves that are in progress and not postponed. */
 export function countActiveMoves(type: string, shards: readonly Shard[], loadAdvisor?: LoadAdvisor): number {
   const moving = shards.filter(({ next }) => next !== undefined).length;
@@ -166,8 +182,7 @@ export function eligibleHosts(spec: EntityTypeSpec, hosts: readonly Host[]): rea
  * keeps the application version, the state version tells which hosts are new.
  */
 function newestHosts(hosts: readonly Host[], type: string): readonly Host[] {
-  const required = Math.max(...hosts.map((host) => readerVersionOf(host, type)));
-  const eligible = hosts.filter((host) => stateVersionOf(host, type) >= required);
+  const eligible = hostsThatReadAllStates(hosts, type);
   const version = eligible
     .map(({ appVersion }) => appVersion)
     .toSorted(compareVersions)
@@ -175,6 +190,11 @@ function newestHosts(hosts: readonly Host[], type: string): readonly Host[] {
   const newest = eligible.filter(({ appVersion }) => appVersion === version);
   const stateVersion = Math.max(...newest.map((host) => stateVersionOf(host, type)));
   return newest.filter((host) => stateVersionOf(host, type) === stateVersion);
+}
+
+function hostsThatReadAllStates(hosts: readonly Host[], type: string): readonly Host[] {
+  const required = Math.max(...hosts.map((host) => readerVersionOf(host, type)));
+  return hosts.filter((host) => stateVersionOf(host, type) >= required);
 }
 
 /**
