@@ -75,6 +75,11 @@ export interface AdminOptions {
    * variable your application reads. By default, the message names these options.
    */
   readonly accessAdvice?: string | undefined;
+  /**
+   * Returns the application's own reason why `/health/ready` should fail, such as a cache that is still empty, or
+   * undefined if there is none. It is called for each such request while the node itself is ready.
+   */
+  readonly notReadyReason?: (() => string | undefined) | undefined;
 }
 
 /** The methods of a node that the admin endpoint uses. `ClusterManager` implements them. */
@@ -117,7 +122,7 @@ const tokenRule: OptionRule = (value, show) =>
 
 const adminOptions: OptionTable<
   AdminOptions,
-  'metrics' | 'token' | 'backupToken' | 'metricsToken' | 'authenticate' | 'accessAdvice'
+  'metrics' | 'token' | 'backupToken' | 'metricsToken' | 'authenticate' | 'accessAdvice' | 'notReadyReason'
 > = new OptionTable(
   {
     host: { rule: rules.string, default: '127.0.0.1' },
@@ -128,6 +133,7 @@ const adminOptions: OptionTable<
     metricsToken: { rule: tokenRule, secret: true },
     authenticate: { rule: rules.callable },
     accessAdvice: { rule: rules.string },
+    notReadyReason: { rule: rules.callable },
   },
   {
     together: ({ host, token, backupToken, metricsToken, authenticate }) => ({
@@ -279,7 +285,8 @@ export class Admin implements NodePart<AdminNode> {
     const method = request.method === 'HEAD' ? 'GET' : request.method;
     const name = `${method} ${path}`;
     if (name === 'GET /health/live') return serveHealth(endpoint, request, 'live');
-    if (name === 'GET /health/ready') return serveHealth(endpoint, request, 'ready');
+    if (name === 'GET /health/ready')
+      return serveHealth(endpoint, request, 'ready', this.#options.notReadyReason);
     // The page contains no cluster data and prompts for the token itself, so it is served without
     // authentication.
     if (name === 'GET /' && access.requiresAuthentication) return this.#serveConsole();
@@ -334,11 +341,14 @@ async function serveHealth(
   { node, access }: EndpointContext,
   request: IncomingMessage,
   check: 'live' | 'ready',
+  notReadyReason?: AdminOptions['notReadyReason'],
 ): Promise<AdminResponse> {
   // A health probe sends no credentials, and must not wait for `authenticate`.
   const isProbe = access.requiresAuthentication && !hasCredentials(request.headers);
   const maySee = !isProbe && 'subject' in (await access.check(request, `GET /health/${check}`, 'see'));
-  const { live, ready, reasons, warnings } = node.health();
+  const health = node.health();
+  const reason = health.ready ? notReadyReason?.() : undefined;
+  const { live, ready, reasons, warnings } = reason ? { ...health, ready: false, reasons: [reason] } : health;
   // The `reasons` and `warnings` contain node names and errors, so they are sent only to a user with the
   // `see` permission or the metrics token.
   const body = maySee ? { live, ready, reasons, warnings } : { live, ready };

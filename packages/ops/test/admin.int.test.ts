@@ -60,6 +60,16 @@ describe('the admin endpoint', () => {
     expect(await get(`${url}/health/ready`)).toMatchObject({ status: 200 });
   });
 
+  test('reports a running node as live but not ready while the application has a reason', async () => {
+    let reason: string | undefined = 'The cache is empty.';
+    const { cluster, url } = await startEndpoint({ notReadyReason: () => reason });
+    await cluster.start();
+    expect(await get(`${url}/health/live`)).toMatchObject({ status: 200 });
+    expect(await get(`${url}/health/ready`)).toEqual({ status: 503, body: expect.stringContaining(reason) });
+    reason = undefined;
+    expect(await get(`${url}/health/ready`)).toMatchObject({ status: 200 });
+  });
+
   test("serves the node's metrics at /metrics", async () => {
     const { cluster, url } = await startEndpoint({ metrics: prometheus() });
     await cluster.start();

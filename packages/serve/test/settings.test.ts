@@ -81,6 +81,7 @@ test.each<[NodeJS.ProcessEnv, unknown]>([
   [{ ...node, STATES_ON_DISK: '' }, { nodeName: 'one' }], // as Compose passes it
   [{ ...node, STATES_ON_DISK: 'disk' }, invalid('STATES_ON_DISK')],
   [{ ...node, DRAIN_MS: '5s' }, 'DRAIN_MS is invalid. Set it to a number of milliseconds.'],
+  [{ ...node, WARM_UP_MS: '20s' }, invalid('WARM_UP_MS')],
   [{ ...node, DRAIN_MS: '5.000' }, invalid('DRAIN_MS')],
   [{ ...node, DRAIN_MS: '5,000' }, invalid('DRAIN_MS')],
   [{ ...node, NODES: '' }, missing('NODES')],
