@@ -1,11 +1,11 @@
 import { beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../testkit/test/simulated-time.ts';
 import { FakeAgent } from './fake-agent.ts';
 import { nodeOf } from './observers.ts';
 
 let agent: FakeAgent;
 beforeEach(() => void (agent = new FakeAgent()));
-const advance = (ms: number): Promise<void> => agent.simulation.advance(ms);
-const settle = <T>(promise: Promise<T>): Promise<T> => agent.simulation.settle(promise);
+const { settle, advance } = simulatedTime(() => agent.simulation);
 
 test('the registered health check tells the agent when to unlist and when to delete a crashed node', async () => {
   await agent.registered('a', { ttlMs: 6_000, deregisterAfterMs: 90_000 });

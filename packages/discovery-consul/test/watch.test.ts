@@ -1,10 +1,11 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../testkit/test/simulated-time.ts';
 import { FakeAgent } from './fake-agent.ts';
 import { idsOf, recordWatch } from './observers.ts';
 
 let agent: FakeAgent;
 beforeEach(() => void (agent = new FakeAgent()));
-const advance = (ms: number): Promise<void> => agent.simulation.advance(ms);
+const { advance } = simulatedTime(() => agent.simulation);
 
 describe('blocking queries', () => {
   test('watching an unchanged service sends one query per wait time and yields once', async () => {

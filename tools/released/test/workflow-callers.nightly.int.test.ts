@@ -7,6 +7,7 @@ import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import * as currentEngine from '@actor/workflow';
 import { describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../packages/testkit/test/simulated-time.ts';
 import { releasedEngines } from './workflow-engines.ts';
 
 const releasedEngine = releasedEngines['7561df54'];
@@ -24,7 +25,7 @@ async function startCallerAndOwner(
   keepMs?: number,
 ) {
   const [simulation, fabric] = [new Simulation(), memoryFabric()];
-  const settle = <T>(call: Promise<T>): Promise<T> => simulation.settle(call, { withinMs: 600_000 });
+  const { settle } = simulatedTime(() => simulation, { withinMs: 600_000 });
   const node = (nodeName: string, port: number, joinAddresses: string[]): ClusterManager =>
     new ClusterManager({
       clusterName: 'test',

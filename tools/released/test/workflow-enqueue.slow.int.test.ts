@@ -7,6 +7,7 @@ import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import * as current from '@actor/workflow';
 import { expect, test } from 'vitest';
+import { simulatedTime } from '../../../packages/testkit/test/simulated-time.ts';
 import { type Engine, importEngine } from './workflow-engines.ts';
 
 const released = await importEngine('a5a7a689');
@@ -16,7 +17,7 @@ const inputs = ['a', 'b', 'c'];
 /** Starts a node that only enqueues, beside a worker that `deploy` replaces. */
 async function startCaller(engine: Engine) {
   const [simulation, fabric, data] = [new Simulation(), memoryFabric(), memoryStateStore()()];
-  const settle = <T>(call: Promise<T>): Promise<T> => simulation.settle(call, { withinMs: 600_000 });
+  const { settle } = simulatedTime(() => simulation, { withinMs: 600_000 });
   const node = (port: number): ClusterManager =>
     new ClusterManager({
       clusterName: 'test',

@@ -7,6 +7,7 @@ import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import * as current from '@actor/workflow';
 import { describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../packages/testkit/test/simulated-time.ts';
 import { type Engine, releasedEngines } from './workflow-engines.ts';
 
 const Job = protocol('job', { run: ask<string, unknown>(), go: tell() });
@@ -15,7 +16,7 @@ const everyMinute = { cron: '* * * * *' };
 function createCluster() {
   const [simulation, fabric] = [new Simulation(), memoryFabric()];
   const store = Object.assign(memoryStateStore()(), { scope: 'cluster', stop: async () => {} });
-  const settle = <T>(call: Promise<T>): Promise<T> => simulation.settle(call, { withinMs: 600_000 });
+  const { settle } = simulatedTime(() => simulation, { withinMs: 600_000 });
   const times = new Map<string, number | undefined>();
   let port = 7_000;
   async function start(nodeName: string, engine: Engine, joinAddresses: string[] = []) {

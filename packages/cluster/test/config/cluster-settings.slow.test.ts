@@ -4,6 +4,7 @@ import type { AgreedSettings } from '@actor/core';
 import { type ConsensusFactory, PeerFeatures } from '@actor/core/plugin';
 import { fileStorage, raft } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterConfig, ClusterManager, Lock } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -14,8 +15,7 @@ afterEach(() => {
   return world.stop();
 });
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
-const advance = (ms: number): Promise<void> => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 
 /** Starts three Raft nodes and returns them with the leader first. */
 async function startCluster(

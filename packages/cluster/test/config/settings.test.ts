@@ -5,6 +5,7 @@ import { gossip } from '@actor/gossip';
 import { memory } from '@actor/transport-memory';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { PartContext } from '../../src/node/parts.ts';
 import { ClusterManager, type NodeChanges } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
@@ -13,7 +14,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const withoutSeeds = { joinAddresses: [] };
 const Slow = protocol('sloth', { wait: ask<void, void>(), poke: tell<void>(), feed: tell<string>() });
 const slow = actor(Slow, {

@@ -13,6 +13,7 @@ import {
   view,
 } from '@actor/core';
 import { onTestFinished } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ConsoleQuestions, replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -92,7 +93,7 @@ export async function startShop(options: object = {}, storeScope: 'cluster' | 'n
   }
   await world.simulation.advance(10_000);
   const orders = world.node('c').entities(Order);
-  const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+  const { settle } = simulatedTime(() => world.simulation);
   return {
     world,
     orders,

@@ -20,6 +20,7 @@ import {
   tell,
   view,
 } from '@actor/core';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterConfig, EntityOptions, IndexOptions } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -117,7 +118,7 @@ export async function open({ definition, options, config, store = memoryStateSto
   const call = (body: Body, id = 'x'): Promise<any> => boxes.get(id).ask.act(register(body), slow);
   const callAsync = (body: Body, id = 'x', timeout = slow): Promise<any> =>
     boxes.get(id).ask.actAsync(register(body), timeout);
-  const settle = <T>(promise: Promise<T>): Promise<T> => simulation.settle(promise);
+  const { settle } = simulatedTime(() => simulation);
   return {
     ...{ world, simulation, cluster, boxes, witness, store, control, seen, warnings },
     ...{ pause, register, call, callAsync, settle },

@@ -3,6 +3,7 @@
 
 import { ask, collection, durable, memoryStateStore, message, protocol, tell } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterConfig } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -29,7 +30,7 @@ beforeEach(async () => {
   Object.assign(store, { start: async () => {}, stop: async () => {}, snapshot: undefined });
 });
 afterEach(() => world.stop());
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 async function start(options: object = {}, config: Partial<ClusterConfig> = {}) {
   const cluster = world.make('a', { joinAddresses: [], ...config });

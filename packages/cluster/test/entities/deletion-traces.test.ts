@@ -10,6 +10,7 @@ import {
 } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { World } from '../world.ts';
 
 let world: World;
@@ -17,7 +18,7 @@ let paid: number;
 beforeEach(() => ([world, paid] = [new World(), 0]));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 const Order = protocol('order', { add: ask<void, number>(), count: ask<void, number>(), pay: tell() });
 const order = actor(Order, {

@@ -10,6 +10,7 @@ import {
   stop,
   tell,
 } from '@actor/core';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterConfig, ClusterManager, EntityHandle } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
 
@@ -58,7 +59,7 @@ async function counters(
 }
 
 const of = (handles: Map<string, Counters>, name: string): Counters => handles.get(name) as Counters;
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const total = async (ref: ActorRef<typeof Counter>): Promise<number> => (await settle(ref.ask.seen())).total;
 
 describe.each(Object.entries(modes))('entities %s', (_, configOf) => {

@@ -13,6 +13,7 @@ import {
 import { fileStorage, raft } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type EntitiesOf, replicatedState } from '../../src/index.ts';
 import { reminderStore, layouts } from '../reminders/reminder-stores.ts';
 import { World } from '../world.ts';
@@ -21,7 +22,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle, advance } = simulatedTime(() => world.simulation);
 
 const Order = protocol('order', {
   add: ask<string, number>(),
@@ -72,8 +73,6 @@ type Orders = EntitiesOf<typeof Order>;
 
 beforeEach(() => (activations = []));
 
-const pass = (ms: number): Promise<void> => world.simulation.advance(ms);
-
 describe('a deleted entity', () => {
   let orders: Orders;
   beforeEach(async () => {
@@ -89,7 +88,7 @@ describe('a deleted entity', () => {
     ['from outside while it is passivated', 2_000, () => orders.delete('7')],
   ])('an entity that is deleted (%s) restarts with its initial state', async (_, idleMs, remove) => {
     expect([await add('7'), await add('7')]).toEqual([1, 2]);
-    await pass(idleMs);
+    await advance(idleMs);
     await settle(remove());
     expect(activations).toEqual(['7']);
     expect(await add('7')).toBe(1);
@@ -138,7 +137,7 @@ describe('a deleted entity', () => {
     expect(await add('7')).toBe(1);
     await settle(sender.put('ink', { key: 'k' }));
     expect(await add('7')).toBe(2);
-    await pass(600_000);
+    await advance(600_000);
     await settle(sender.put('ink', { key: 'k' }));
     expect(await add('7')).toBe(4);
   });
@@ -151,7 +150,7 @@ describe('a deleted entity', () => {
     await settle(sender.close(undefined, { key: 'c' }));
     runtime.jump(-yearMs);
     await settle(sender.close(undefined, { key: 'd' }));
-    await pass(1_300_000);
+    await advance(1_300_000);
     activations = [];
     for (const key of ['c', 'd']) await settle(sender.close(undefined, { key }));
     expect(activations).toEqual(['7', '7']);
@@ -166,7 +165,7 @@ describe('a deleted entity', () => {
     for (let round = 0; round < 3; round += 1) {
       for (let number = 0; number < 30; number += 1)
         await settle(reliable(orders.get(`${number}`)).tell.close(undefined, { key: `${round}` }));
-      await pass(1_300_000);
+      await advance(1_300_000);
     }
     expect(await add('large', 'x'.repeat(4_000))).toBe(1);
   });
@@ -178,7 +177,7 @@ test('deleted entities stay deleted after their node crashes, even if earlier me
   const host = (name: string): Orders =>
     world.node(name).entities(order, { shards: 4, store: replicatedState(), remember: true });
   host('a');
-  await pass(3_000);
+  await advance(3_000);
   const orders = world.node('c').entities(Order);
   const ids = Array.from({ length: 12 }, (_, number) => `${number}`);
   for (const id of ids) {
@@ -186,11 +185,11 @@ test('deleted entities stay deleted after their node crashes, even if earlier me
     if (id === '0') orders.get(id).tell.closeAndWait();
     else await settle(orders.delete(id));
   }
-  await pass(100);
+  await advance(100);
   world.crash('a');
   activations.length = 0;
   host('b');
-  await pass(10_000);
+  await advance(10_000);
   for (const id of ids) await settle(reliable(orders.get(id)).tell.put('ink', { key: 'k' }));
   expect(activations).toEqual([]);
   for (const id of ids) expect(await settle(orders.get(id).ask.add('pen'))).toBe(1);
@@ -207,7 +206,7 @@ test('an entity whose deletion failed stays in the list of remembered entities',
   );
   const orders = all.at(0);
   if (orders === undefined) throw new Error('no node');
-  await pass(1_000);
+  await advance(1_000);
   const ids = Array.from({ length: 12 }, (_, number) => `${number}`);
   for (const id of ids) {
     await settle(orders.get(id).ask.add('ink'));
@@ -217,7 +216,7 @@ test('an entity whose deletion failed stays in the list of remembered entities',
   }
   const activationCount = activations.length;
   world.crash('b');
-  await pass(30_000);
+  await advance(30_000);
   expect(activations.length).toBeGreaterThan(activationCount);
 });
 
@@ -265,7 +264,7 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
       const orders = await hostOf(store);
       await settle(orders.remind('7', 'close', { afterMs: 1_000 }, message('close')));
       arm(moment);
-      await pass(3_600_000);
+      await advance(3_600_000);
       expect(await retryUntilSuccess(() => orders.reminders('7'))).toEqual([]);
       expect(await retryUntilSuccess(() => orders.get('7').ask.add('pen'))).toBe(1);
     },
@@ -286,7 +285,7 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
       expect(activations).toHaveLength(activationCount);
       const later = { afterMs: 200_000_000 };
       await retryUntilSuccess(() => orders.remind('7', 'next', later, message('close')));
-      await pass(60_000);
+      await advance(60_000);
       expect(await retryUntilSuccess(() => orders.reminders('7'))).toMatchObject([{ name: 'next' }]);
       expect(await retryUntilSuccess(() => orders.get('7').ask.add('pen'))).toBe(1);
     },
@@ -301,7 +300,7 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
       return save(key, ...given);
     };
     await settle(orders.delete('7'));
-    await pass(7_500);
+    await advance(7_500);
     store.save = save;
     const { runtime } = world.seat('a');
     const fromMs = runtime.monotonicMs();
@@ -321,7 +320,7 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
     };
     await settle(orders.delete('7'));
     await retryUntilSuccess(remind);
-    await pass(60_000);
+    await advance(60_000);
     expect(await settle(orders.reminders('7'))).toMatchObject([{ name: 'yearly' }]);
   });
 });
@@ -359,6 +358,6 @@ test('the data of a deleted entity disappears from the Raft log and snapshots af
   // Each state differs entirely from the one before, or the log would hold only short patches.
   for (let writes = 0; writes * 5_000 < segmentBytes + 2 * snapshotAfterBytes; writes += 1)
     await settle(orders.get('other').ask.replace(`${writes % 10}`.repeat(5_000)));
-  await pass(1_000);
+  await advance(1_000);
   expect(await left()).toEqual([]);
 });

@@ -12,13 +12,14 @@ import {
   type Timer,
 } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { World } from '../world.ts';
 
 let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const pause = (ms: number): Promise<void> =>
   new Promise((resolve) => void world.simulation.after(ms, resolve));
 

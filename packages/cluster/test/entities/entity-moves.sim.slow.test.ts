@@ -1,6 +1,7 @@
 // Tests what happens to work in flight when entities move because a node leaves or joins.
 import { actor, ask, isActorError, protocol, stream } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterConfig, ClusterManager } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -13,7 +14,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const pause = (ms: number): Promise<void> =>
   new Promise((resolve) => void world.simulation.after(ms, resolve));
 const ids = Array.from({ length: 10 }, (_, number) => `${number}`);

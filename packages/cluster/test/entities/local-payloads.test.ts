@@ -2,6 +2,7 @@
 
 import { ask, durable, memoryStateStore, message, protocol, reliable, stream, tell } from '@actor/core';
 import { describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, msgpack } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
 
@@ -66,7 +67,7 @@ async function open(serializePayloads: boolean | undefined, config: Partial<Clus
   const options = { store: memoryStateStore(), stateLoss: 'accepted', shards: 1, serializePayloads } as const;
   const local = a.entities(poll, options).get('p');
   await world.agree('ab');
-  const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+  const { settle } = simulatedTime(() => world.simulation);
   await settle(local.ask.show(undefined));
   seen.length = 0;
   const warnings = () => log.at('warn').filter((line) => line.includes('serializePayloads'));

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { actor, ActorError, type ActorRef, ask, memoryStateStore, protocol, stop, tell } from '@actor/core';
 import { gossip } from '@actor/gossip';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, type ClusterManager, replicatedState } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
 
@@ -43,7 +44,7 @@ function runningNodes(): readonly string[] {
   return [...nodes];
 }
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 type Mode = (name: string) => Partial<ClusterConfig>;
 const modes: Readonly<Record<string, Mode>> = {

@@ -1,6 +1,7 @@
 // Tests that an export or an import in maintenance mode has the stores to itself, whichever nodes join meanwhile.
 import { ask, entity, message, protocol, tell } from '@actor/core';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import {
   type ClusterManager,
   type ImportRequest,
@@ -17,7 +18,7 @@ const counter = entity(protocol('counter', { add: ask(), tick: tell() }), {
   state: () => ({ count: 0 }),
   on: { add: ({ state }) => void (state.count += 1), tick: () => {} },
 });
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const failureOf = (promise: Promise<unknown>): Promise<string> =>
   settle(
     promise.then(

@@ -15,6 +15,7 @@ import {
 } from '@actor/core';
 import { gossip, GossipConsensus } from '@actor/gossip';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, type ClusterManager, replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -22,7 +23,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const startAlone = (changes: Partial<ClusterConfig> = {}): Promise<ClusterManager> =>
   world.start('a', { joinAddresses: [], ...changes });
 const warningsOf = (node: ClusterManager): readonly string[] => node.health().warnings ?? [];

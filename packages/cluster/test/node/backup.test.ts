@@ -3,13 +3,14 @@
 import type { StateMachine } from '@actor/core';
 import { fileStorage, memoryStorage, RaftConsensus, restoreBackup, type RestoreOptions } from '@actor/raft';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { World } from '../world.ts';
 
 let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const failureOf = (promise: Promise<unknown>): Promise<string> =>
   settle(promise.then(String, ({ code, message }) => `${code} ${message}`));
 const startCluster = (names: string) =>

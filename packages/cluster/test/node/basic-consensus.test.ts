@@ -5,6 +5,7 @@ import { actor, ask, protocol } from '@actor/core';
 import { basicConsensus } from '@actor/core/plugin';
 import { raft } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
 import { Table, TableConsensus } from './table-consensus.ts';
@@ -32,8 +33,7 @@ beforeEach(() => {
 });
 afterEach(() => world.stop());
 
-const settle = <T>(work: Promise<T>): Promise<T> => world.simulation.settle(work);
-const advance = (ms: number): Promise<unknown> => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 const pluginOf = (name: string): TableConsensus => world.node(name).plugin(TableConsensus);
 const startA = (overrides: Parameters<Table['config']>[0]): Promise<ClusterManager> =>
   world.start('a', { ...alone, logger: log.logger, ...table.config(overrides) });

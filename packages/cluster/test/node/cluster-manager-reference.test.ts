@@ -3,6 +3,7 @@
 import { actor, message, parseAddress, protocol, tell } from '@actor/core';
 import { RaftConsensus } from '@actor/raft';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -10,7 +11,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const startAlone = (name: string, bootstrapExpect?: number): Promise<ClusterManager> =>
   world.start(name, { ...world.withRaft(name), joinAddresses: [], bootstrapExpect });
 

@@ -3,6 +3,7 @@
 import { actor, ask, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterManager, type ReplicatedState, replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -13,7 +14,7 @@ afterEach(() => {
   return world.stop();
 });
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const Note = protocol('note', { keep: ask<void, void>(), read: ask<void, void>() });
 const note = actor(Note, { state: () => ({}), on: { keep: (ctx) => ctx.save(), read() {} } });
 

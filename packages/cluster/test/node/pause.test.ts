@@ -2,6 +2,7 @@
 import { ask, entity, memoryStateStore, message, protocol, tell } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, ClusterManager } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
 
@@ -13,8 +14,7 @@ afterEach(() => {
   return world.stop();
 });
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
-const pass = (ms: number): Promise<void> => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 const warningsOf = (name: string): string => world.node(name).health().warnings?.join('\n') ?? '';
 const pausedNodes = (names: string): string => [...names].filter((n) => world.node(n).isPaused()).join('');
 
@@ -77,11 +77,11 @@ describe('a paused node', () => {
     const { effects, start } = shops();
     const { cluster, shops: all } = await start('a', { startPaused: true });
     await settle(all.get('1').ask.order());
-    await pass(70_000);
+    await advance(70_000);
     expect(effects).toEqual([]);
     expect(cluster.inspect().outbox).toMatchObject([{ backlogs: [{ count: 1 }] }]);
     expect(await settle(cluster.resume())).toEqual({ wasPaused: true, pending: [] });
-    await pass(2_500);
+    await advance(2_500);
     expect(effects.toSorted()).toEqual(['outbox', 'reminder']);
   });
 
@@ -89,11 +89,11 @@ describe('a paused node', () => {
     const { cluster, shops: all } = await shops().start('a', { startPaused: true });
     const counts = () => settle(Promise.all(['kept', 'gone'].map((id) => all.get(id).ask.count())));
     for (const id of ['kept', 'gone']) await settle(all.get(id).ask.expire(1_000));
-    await pass(30_000);
+    await advance(30_000);
     expect(await counts()).toEqual([1, 1]);
     await settle(all.get('kept').ask.expire(null));
     await settle(cluster.resume());
-    await pass(1_000);
+    await advance(1_000);
     expect(await settle(all.expiresAt('gone'))).toBeUndefined();
     expect(await counts()).toEqual([2, 0]);
   });
@@ -104,10 +104,10 @@ describe('a paused node', () => {
     world.crash('a');
     effects.length = 0;
     const { cluster } = await start('a', { startPaused: true }, true);
-    await pass(20_000);
+    await advance(20_000);
     expect(effects).toEqual([]);
     await settle(cluster.resume());
-    await pass(100);
+    await advance(100);
     expect(effects.toSorted()).toEqual(['remembered', 'singleton']);
   });
 
@@ -131,7 +131,7 @@ describe('in a cluster', () => {
     await start('b');
     await settle(world.node('a').stop());
     await start('c');
-    await pass(30_000);
+    await advance(30_000);
     expect([pausedNodes('bc'), effects]).toEqual(['bc', []]);
   });
 
@@ -142,7 +142,7 @@ describe('in a cluster', () => {
       await settle(world.node(name).stop());
       await world.start(name, { startPaused: true });
       await world.agree('ab');
-      await pass(100);
+      await advance(100);
       expect(pausedNodes('ab')).toBe('');
     }
     expect(warningsOf('b')).toMatch(/still has startPaused/);
@@ -161,7 +161,7 @@ describe('in a cluster', () => {
     await world.of('ab');
     expect(await settle(world.node('a').resume())).toEqual({ wasPaused: false, pending: [] });
     await world.start('c', { startPaused: true });
-    await pass(1_000);
+    await advance(1_000);
     expect(pausedNodes('abc')).toBe('abc');
   });
 
@@ -176,7 +176,7 @@ describe('in a cluster', () => {
       introduced.call(this, id, id === 'b' ? names.filter((name) => !name.startsWith('pause')) : names);
     });
     await world.of('ab', {}, { a: { startPaused: true } });
-    await pass(1_000);
+    await advance(1_000);
     expect(warningsOf('a')).toMatch(/earlier release, which ignores the pause: b\./);
     expect(await settle(world.node('a').resume())).toEqual({ wasPaused: true, pending: [] });
   });
@@ -187,7 +187,7 @@ describe('in a cluster', () => {
       return world.of('abc', config, Object.fromEntries([...'abc'].map((n) => [n, world.withRaft(n)])));
     };
     await restart({ startPaused: true });
-    await pass(1_000);
+    await advance(1_000);
     await restart();
     expect(pausedNodes('abc')).toBe('abc');
     await settle(world.node('b').resume());

@@ -4,6 +4,7 @@
 import { actor, ask, message, parseActorAddress, parseAddress, protocol, tell } from '@actor/core';
 import type { BasicDiscovery, DiscoveryFactory } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, expectTypeOf, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, ClusterManager, type DefaultConfig, defaultConfig } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -22,7 +23,7 @@ const greeter = (label: string) =>
   actor(Greeter, {
     on: { greeting: (_, text) => void received.push(`${label}: ${text}`), who: () => label },
   });
-const settle = <T>(work: Promise<T>): Promise<T> => world.simulation.settle(work);
+const { settle } = simulatedTime(() => world.simulation);
 const whoIsAt = (from: ClusterManager, address: string): Promise<unknown> =>
   settle(from.ref(Greeter, address).ask.who()).catch((error: { code: string }) => error.code);
 

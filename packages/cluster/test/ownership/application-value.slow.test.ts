@@ -3,6 +3,7 @@ import type { ConsensusFactory } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { fileStorage, raft, RaftConsensus, type RaftOptions } from '@actor/raft';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterConfig } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -18,7 +19,7 @@ afterEach(() => {
   return world.stop();
 });
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const consensusOf = (name: string): RaftConsensus => world.node(name).plugin(RaftConsensus);
 const propose = (name: string, text: string) => settle(consensusOf(name).propose(Buffer.from(text)));
 const read = async (name: string): Promise<string> =>

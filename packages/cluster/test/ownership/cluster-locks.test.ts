@@ -1,6 +1,7 @@
 // Tests of distributed locks in simulated clusters whose nodes crash, pause, leave or are partitioned.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { actor, ask, protocol } from '@actor/core';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { ClusterManager, type Lock, type LockOptions } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -8,8 +9,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
-const advance = (ms: number): Promise<void> => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 const startCluster = (names: string): Promise<readonly ClusterManager[]> =>
   world.of(names, {}, Object.fromEntries([...names].map((name) => [name, world.withRaft(name)])));
 

@@ -4,6 +4,7 @@ import { actor, ask, type ConsensusFactory, memoryStateStore, protocol, type Sta
 import { PeerFeatures } from '@actor/core/plugin';
 import { fileStorage, raft, RaftConsensus, recover } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -14,7 +15,7 @@ afterEach(() => {
   return world.stop();
 });
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 const Probe = protocol('probe', { epoch: ask<void, number>() });
 const probe = actor(Probe, { on: { epoch: (ctx) => ctx.epoch ?? 0 } });

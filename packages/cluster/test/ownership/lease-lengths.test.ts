@@ -2,6 +2,7 @@
 
 import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
 import { initialSettingsState } from '../../src/clustering/ownership/agreement.ts';
 import type { Host } from '../../src/clustering/ownership/host.ts';
@@ -15,7 +16,7 @@ afterEach(() => {
   return world.stop();
 });
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 /**
  * Starts a cluster. Returns the leader, which has a 2-second lease, and the node `d`, which joins later with

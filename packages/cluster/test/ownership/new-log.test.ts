@@ -3,6 +3,7 @@
 import { actor, ask, memoryStateStore, type MemoryStateStore, message, protocol, tell } from '@actor/core';
 import { raft } from '@actor/raft';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterConfig, EntitiesOf } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -10,7 +11,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 interface Visit {
   readonly visits: number;

@@ -1,6 +1,7 @@
 // Tests that moving a shard away from a node that stays in the cluster never interrupts a handler.
 import { actor, ask, protocol, stream, tell } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -25,8 +26,7 @@ beforeEach(() => {
 });
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
-const advance = (ms: number) => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 const pause = (ms: number) => new Promise<void>((resolve) => void world.simulation.after(ms, resolve));
 /** Entity ids that together cover all 4 shards. */
 const ids = Array.from({ length: 16 }, (_, number) => `${number}`);

@@ -9,6 +9,7 @@ import {
   protocol,
   tell,
 } from '@actor/core';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -17,7 +18,7 @@ beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
 const ids = Array.from({ length: 20 }, (_, number) => `user-${number}`);
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 const Account = protocol('account', {
   deposit: ask<number, number>(),

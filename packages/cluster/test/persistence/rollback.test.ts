@@ -1,6 +1,7 @@
 // Tests an older application version against states that a newer one has stored.
 import { actor, ask, type Actor, memoryStateStore, protocol, type StateStore } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
 
@@ -13,7 +14,7 @@ beforeEach(() => {
 });
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const Cart = protocol('cart', { add: ask<void, string>() });
 const on = {
   async add(ctx: { state: { n: number }; save(): Promise<void> }): Promise<string> {

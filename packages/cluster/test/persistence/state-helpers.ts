@@ -15,6 +15,7 @@ import {
 } from '@actor/core';
 import { RandomStream, Simulation } from '@actor/core/testkit';
 import { OwnWritesState } from '../../src/entity-engine/own-writes/own-writes-state.ts';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { StoreAdapter } from '../../src/entity-engine/persistence/store-adapter.ts';
 import { EntityState } from '../../src/entity-engine/persistence/entity-state.ts';
 import type { EntityStateOptions, StateHolder } from '../../src/entity-engine/persistence/state-holder.ts';
@@ -23,7 +24,7 @@ import { msgpack } from '../../src/index.ts';
 
 export const simulation: Simulation = new Simulation();
 export const runtime = simulation.runtime('a');
-export const settle = <T>(promise: Promise<T>): Promise<T> => simulation.settle(promise);
+export const { settle } = simulatedTime(() => simulation);
 
 interface Event {
   readonly what: string;

@@ -3,6 +3,7 @@
 import { actor, type ActorError, ask, memoryStateStore, protocol } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -15,7 +16,7 @@ beforeEach(() => {
 });
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 const Auction = protocol('auction', { bid: ask<number, string>() });
 const bid = async (ctx: { record(event: unknown): Promise<void>; state: unknown }): Promise<string> => {

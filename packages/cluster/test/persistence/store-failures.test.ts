@@ -12,6 +12,7 @@ import {
   storeFailureOf,
 } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -19,7 +20,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const errorOf = (promise: Promise<unknown>): Promise<unknown> =>
   settle(promise.catch((error: unknown) => error));
 

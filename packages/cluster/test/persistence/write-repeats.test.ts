@@ -3,6 +3,7 @@
 import { ActorError, type StateStore } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ReminderWriteWrapper } from '../../src/entity-engine/persistence/contributors.ts';
 import { FencedWriter } from '../../src/entity-engine/persistence/fenced-writer.ts';
 
@@ -34,7 +35,7 @@ function createWriter() {
       if (simulation.nowMs < untilMs) throw error;
     });
   };
-  const settle = <T>(promise: Promise<T>): Promise<T> => simulation.settle(promise, { withinMs: 120_000 });
+  const { settle } = simulatedTime(() => simulation, { withinMs: 120_000 });
   return { simulation, entity, writer, failing, settle };
 }
 

@@ -3,6 +3,7 @@
 import { type ActorError, memoryStateStore, type StateStore, type StateStoreFactory } from '@actor/core';
 import { PeerFeatures, type StateIndex, storageFull } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { AnyFields, FindableEntities, IndexOptions } from '../../src/index.ts';
 import { World } from '../world.ts';
 import { activations, database, findAll, idsOf, Order, order, type OrderState } from './shop.ts';
@@ -23,8 +24,7 @@ afterEach(async () => {
   vi.restoreAllMocks();
 });
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
-const pass = (ms: number): Promise<void> => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 
 const byTotal: Index = { fields: ({ total }) => ({ total }), lists: [['total']] };
 const byCustomer: Index = { fields: ({ customer }) => ({ customer }), lists: [['customer']] };
@@ -58,7 +58,7 @@ test('a query that needs a new composite index fails with a retryable error unti
   for (let tries = 0; tries < 20; tries += 1) {
     const counting = orders.count({ where: { total: 3 } });
     answers.add(await settle(counting.catch((error: ActorError) => `${error.retryable} ${error.message}`)));
-    await pass(10);
+    await advance(10);
   }
   expect([...answers]).toEqual(['true The list "total" of "order" is being built. Retry later.', 70]);
   expect(activations).toEqual([]);
@@ -68,11 +68,11 @@ test('a node builds missing composite indexes at startup, and does not rebuild t
   await fill(await deploy(), 300);
   const fields = vi.fn<Index['fields']>(byTotal.fields);
   await deploy({ ...byTotal, fields });
-  await pass(1_000);
+  await advance(1_000);
   expect(await staleKeys('total')).toEqual([]);
   fields.mockClear();
   await deploy({ ...byTotal, fields });
-  await pass(1_000);
+  await advance(1_000);
   expect(fields).toHaveBeenCalledTimes(1);
 });
 
@@ -94,7 +94,7 @@ test('entities that were saved by a version without the index are found after th
 test('two application versions with different composite indexes each find the entities that the other saves', async () => {
   await world.of('ab');
   const [one, other] = [host('a', byTotal), host('b', byCustomer)];
-  await pass(2_000);
+  await advance(2_000);
   const ids = numbers(10);
   // Each change leaves one version's fields unchanged, after the other version has added to the row.
   for (const change of [{ total: 1 }, { customer: 'ada' }, { total: 2 }, { customer: 'bob' }]) {
@@ -102,7 +102,7 @@ test('two application versions with different composite indexes each find the en
     const [asker, second] = 'total' in change ? [one, other] : [other, one];
     expect(idsOf(await settle(findAll(asker, { where: change, limit: 4 })))).toEqual(ids);
     await settle(second.find({ orderBy: 'total' in change ? 'customer' : 'total' }));
-    await pass(1_000);
+    await advance(1_000);
     expect([await staleKeys('total'), await staleKeys('customer')]).toEqual([[], []]);
   }
 });
@@ -112,7 +112,7 @@ test('a query names the entity that can’t be indexed, until that entity is del
   await fill(earlier, 3);
   await settle(earlier.get('odd').ask.save({ total: Number.NaN }));
   const orders = await deploy(byTotal);
-  await pass(1_000);
+  await advance(1_000);
   await expect(settle(orders.find({ orderBy: 'total' }))).rejects.toMatchObject({
     retryable: false,
     details: { id: 'odd' },
@@ -128,9 +128,9 @@ test('an index build that makes no progress stops, and queries report the cause'
     total: total === 0 ? 0 : (total as never)['a']['b'],
   }));
   const orders = await deploy({ ...byTotal, fields });
-  await pass(5_000);
+  await advance(5_000);
   const calls = fields.mock.calls.length;
-  await pass(5_000);
+  await advance(5_000);
   expect(fields).toHaveBeenCalledTimes(calls);
   await expect(settle(orders.find({ orderBy: 'total' }))).rejects.toThrow(
     /being built.*index.fields threw an error/,
@@ -141,7 +141,7 @@ test('if a composite index can’t be built because the store is full, a query t
   await fill(await deploy(), 300);
   vi.spyOn(store.index as StateIndex, 'putRow').mockRejectedValue(storageFull('no room for a row'));
   const orders = await deploy(byTotal);
-  await pass(1_000);
+  await advance(1_000);
   await expect(settle(orders.find({ orderBy: 'total' }))).rejects.toThrow(/being built.*no room for a row/);
 });
 
@@ -153,13 +153,13 @@ test('a node with an earlier release is never queried, but its entities are foun
   await world.agree('abc');
   const remote = world.node('c').entities<typeof Order, AnyFields>(Order);
   await fill(host('a'), 20);
-  await pass(2_000);
+  await advance(2_000);
   await expect(settle(remote.find())).rejects.toMatchObject({
     code: 'ACTOR_SHARD_MOVING',
     message: expect.stringContaining('release'),
   });
   host('b', byTotal);
-  await pass(2_000);
+  await advance(2_000);
   expect(await settle(remote.count({ where: { total: 1 } }))).toBe(2);
   expect(await settle(Promise.all(numbers(21).map((id) => remote.exists(id))))).toEqual([
     ...Array(20).fill(true),
@@ -178,7 +178,7 @@ test('with node-local stores, a query returns the indexed fields that the callin
   const earlier = own('a', byTotal);
   await fill(earlier, 3);
   const later = own('b', withStatus);
-  await pass(2_000);
+  await advance(2_000);
   const { items } = await settle(later.find({ where: { total: 1 } }));
   expect(items).toEqual([{ id: '1', total: 1, status: 'open' }]);
   expect(await settle(later.count({ where: { total: 1 } }))).toBe(1);
@@ -223,7 +223,7 @@ test('with node-local stores, query results omit the fields that only the owner�
   await world.of('ab');
   await fill(own('a', withStatus), 3);
   const earlier = own('b', byTotal);
-  await pass(2_000);
+  await advance(2_000);
   expect((await settle(earlier.find({ where: { total: 1 } }))).items).toEqual([{ id: '1', total: 1 }]);
 });
 
@@ -243,14 +243,14 @@ async function startThreeBuilders() {
   await fill(await deploy(), 900);
   await settle(world.node('a').stop());
   await settle(Promise.all([...'abc'].map((name) => world.make(name, world.withRaft(name)).start())));
-  await pass(3_000);
+  await advance(3_000);
   return vi.spyOn(store.index as StateIndex, 'putRow');
 }
 
 test('three nodes that have the same new index write each row once', async () => {
   const putRow = await startThreeBuilders();
   for (const name of 'abc') host(name, byTotal);
-  await pass(5_000);
+  await advance(5_000);
   expect(await staleKeys('total')).toEqual([]);
   expect(putRow).toHaveBeenCalledTimes(900);
 });
@@ -266,7 +266,7 @@ test('another node finishes the index if the node that builds it crashes', async
   await world.simulation.runUntil(() => putRow.mock.calls.length > 300);
   expect(builders.size).toBe(1);
   for (const name of builders) world.crash(name);
-  await pass(30_000);
+  await advance(30_000);
   expect(await staleKeys('total')).toEqual([]);
 });
 
@@ -284,7 +284,7 @@ test('a builder keeps its claim although the store is slow', async () => {
   (await startThreeBuilders()).mockRestore();
   const putRow = delayRowWrites(1_000);
   for (const name of 'abc') host(name, byTotal);
-  await pass(70_000);
+  await advance(70_000);
   expect(await staleKeys('total')).toEqual([]);
   expect(putRow).toHaveBeenCalledTimes(900);
 });
@@ -296,11 +296,11 @@ test('a build slows down but continues while its node is busy, and speeds up aft
   const runtime = world.seats.get('a')?.runtime;
   for (let elapsedMs = 0; elapsedMs < 3_000; elapsedMs += 10) {
     runtime?.work(9);
-    await pass(10);
+    await advance(10);
   }
   expect(putRow.mock.calls.length).toBeGreaterThan(50);
   expect(putRow.mock.calls.length).toBeLessThan(150);
-  await pass(3_000);
+  await advance(3_000);
   expect(await staleKeys('total')).toEqual([]);
 });
 
@@ -308,7 +308,7 @@ test('a query that is rejected because its list is being built reads no states',
   await fill(await deploy(), 700);
   delayRowWrites(5_000);
   const orders = await deploy(byTotal);
-  await pass(1_000);
+  await advance(1_000);
   const read = vi.spyOn(store as { read: NonNullable<StateStore['read']> }, 'read');
   await expect(settle(orders.count({ where: { total: 3 } }))).rejects.toThrow('is being built');
   expect(read.mock.calls.filter(([key]) => /^order\/\d/.test(key))).toEqual([]);

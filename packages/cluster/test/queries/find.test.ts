@@ -3,6 +3,7 @@
 import { memoryStateStore } from '@actor/core';
 import { RandomStream } from '@actor/core/testkit';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { FindableEntities, FindQuery } from '../../src/index.ts';
 import { World } from '../world.ts';
 import { activations, blank, type Change, database, findAll, idsOf, index, Order, order } from './shop.ts';
@@ -15,7 +16,7 @@ beforeEach(() => {
 });
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 type Orders = FindableEntities<typeof Order, OrderFields>;
 

@@ -9,6 +9,7 @@ import {
 } from '@actor/core';
 import { type IndexRow, isRowStamp, type StateIndex, storageCorrupt, storageFull } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { AnyFields, FindableEntities, IndexOptions } from '../../src/index.ts';
 import { World } from '../world.ts';
 import { blank, database, findAll, idsOf, Order, order, type OrderState } from './shop.ts';
@@ -30,8 +31,7 @@ afterEach(async () => {
   vi.restoreAllMocks();
 });
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
-const pass = (ms: number): Promise<void> => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 
 /** More stale rows than a query computes on its own. */
 const many = 300;
@@ -100,7 +100,7 @@ describe('while a new indexed field or composite index is being built', () => {
     const first = await settle((await deploy(index)).find(query));
     stalled.mockRestore();
     const orders = await deploy(index);
-    await pass(1_000);
+    await advance(1_000);
     const second = await settle(orders.find({ ...query, after: first.next }));
     expect(idsOf([...first.items, ...second.items])).toEqual(['0', '1', '2', '3']);
     expect(idsOf((await settle(orders.find({ ...query, limit: 3 }))).items)).toEqual(['0', '1', '10']);
@@ -117,7 +117,7 @@ describe('while a new indexed field or composite index is being built', () => {
     await fill(await deploy(byTotal), 3);
     stallBuild();
     const orders = await deploy({ ...withStatus, lists: [['total']] });
-    await pass(2_000);
+    await advance(2_000);
     const find = storeIndex.find.bind(storeIndex);
     vi.spyOn(storeIndex, 'find').mockImplementationOnce(async (...all) => {
       const page = await find(...all);
@@ -156,7 +156,7 @@ describe('when `fields` throws for some states', () => {
   test('an index build reaches every indexable entity, however many entities fail before it', async () => {
     await fill(await deploy(byTotal), many);
     const orders = await deploy(throwing((total) => total !== 99));
-    await pass(1_000);
+    await advance(1_000);
     expect((await store.read?.('order/99'))?.row?.fields).toMatchObject({ status: 'open' });
     expect(world.node('a').inspect().entities).toMatchObject([{ unindexed: many - 1 }]);
     expect(await settle(orders.count({ where: { total: {} } }))).toBe(many);
@@ -165,12 +165,12 @@ describe('when `fields` throws for some states', () => {
   test('health() warns until the entities that can’t be indexed are repaired or deleted', async () => {
     await fill(await deploy(byTotal), 3);
     const orders = await deploy(throwing((total) => total < 2));
-    await pass(1_000);
+    await advance(1_000);
     expect(world.node('a').health().warnings).toEqual([
       expect.stringMatching(/^2 entities of "order" can't be indexed/),
     ]);
     await settle(Promise.all([orders.delete('0'), orders.get('1').ask.save({ total: 5 })]));
-    await pass(31_000);
+    await advance(31_000);
     expect(world.node('a').health().warnings).toBeUndefined();
   });
 });
@@ -183,7 +183,7 @@ test('a corrupt state stops neither queries on existing composite indexes nor th
     return read?.(key);
   });
   const orders = await deploy(withStatus);
-  await pass(1_000);
+  await advance(1_000);
   expect(await settle(orders.find({ orderBy: 'total' }))).toMatchObject({
     items: { length: 3 },
     incomplete: ['0'],
@@ -205,7 +205,7 @@ test('a new field that only some states have appears in their query results, and
   expect(items).toEqual([{ id: '9', total: 9, isTop: true }]);
   stalled.mockRestore();
   await deploy(index);
-  await pass(1_000);
+  await advance(1_000);
   expect((await store.read?.('order/9'))?.row?.fields).toMatchObject({ isTop: true });
 });
 
@@ -217,7 +217,7 @@ test('after a deploy changes how a field is computed, queries that use the field
   await expect(settle((await deploy(index)).count(query))).rejects.toThrow('being built');
   stalled.mockRestore();
   const orders = await deploy(index);
-  await pass(1_000);
+  await advance(1_000);
   expect(await settle(orders.count(query))).toBe(many);
 });
 
@@ -229,9 +229,9 @@ test('after the `fields` function changes, queries reject until the index is reb
   const query = { where: { isLarge: true } };
   await expect(settle(orders.count(query))).rejects.toMatchObject({ code: 'ACTOR_STORAGE_UNAVAILABLE' });
   stalled.mockRestore();
-  await pass(5_000);
+  await advance(5_000);
   await settle(orders.count(query).catch(() => 0));
-  await pass(5_000);
+  await advance(5_000);
   expect(await settle(orders.count(query))).toBe(1);
 });
 
@@ -243,7 +243,7 @@ test('index rows in the format of an older release can be queried at once, and a
   expect((await settle((await deploy(byTotal)).find(query))).items).toEqual([{ id: '7', total: 7 }]);
   stalled.mockRestore();
   const orders = await deploy(byTotal);
-  await pass(1_000);
+  await advance(1_000);
   const read = spyOnReads();
   expect((await settle(orders.find(query))).items).toEqual([{ id: '7', total: 7 }]);
   expect(read).not.toHaveBeenCalled();
@@ -257,9 +257,9 @@ describe('while another application version computes different values for the sa
     await world.of('ab');
     const ours = host('a', byTotal);
     await fill(ours, count);
-    await pass(1_000);
+    await advance(1_000);
     const theirs = host('b', shifted);
-    await pass(1_000);
+    await advance(1_000);
     return { ours, theirs };
   }
 
@@ -274,7 +274,7 @@ describe('while another application version computes different values for the sa
     await expect(settle(ours.count(query))).rejects.toThrow('being built');
     stalled.mockRestore();
     await settle(Promise.allSettled([ours.count(query)]));
-    await pass(2_000);
+    await advance(2_000);
     expect(await settle(ours.count(query))).toBe(many);
   });
 
@@ -284,13 +284,13 @@ describe('while another application version computes different values for the sa
     for (let round = 0; round < 40; round += 1)
       for (const orders of [ours, theirs]) {
         expect(await settle(orders.count(query))).toBe(orders === ours ? 3 : 0);
-        await pass(200);
+        await advance(200);
       }
     // Without a backoff, each of the 80 queries leads to 3 writes.
     expect(putRow.mock.calls.length).toBeLessThan(60);
     await settle(world.node('b').stop());
     await settle(ours.count(query));
-    await pass(61_000);
+    await advance(61_000);
     expect((await store.read?.('order/2'))?.row?.fields).toMatchObject({ total: 2 });
   });
 });
@@ -306,7 +306,7 @@ describe('a migrate step', () => {
     });
     stalled.mockRestore();
     const orders = await deploy(byTotal, inCents);
-    await pass(1_000);
+    await advance(1_000);
     expect(await settle(orders.count(fromHundred))).toBe(many - 1);
   });
 
@@ -325,7 +325,7 @@ describe('a migrate step', () => {
         else expect(outcome).toEqual({ status: 'fulfilled', value: expected });
       };
       for (let round = 0; round < 3; round += 1) {
-        await pass(500);
+        await advance(500);
         await orRetryable(euros.count(fromHundred), count - 100);
         await orRetryable(cents.count(fromHundred), count - 1);
         await orRetryable(euros.find({ where: { total: 2 } }), { items: [{ id: '2', total: 2 }] });
@@ -333,7 +333,7 @@ describe('a migrate step', () => {
       }
       await settle(world.node('b').stop());
       const rolledBack = await deploy(byTotal);
-      await pass(1_000);
+      await advance(1_000);
       expect(await settle(rolledBack.count(fromHundred))).toBe(count - 100);
       expect((await store.read?.('order/7'))?.row?.fields).toMatchObject({ total: 7 });
     },
@@ -344,10 +344,10 @@ describe('a migrate step', () => {
     const before = host('a', byTotal);
     await fill(before, many);
     const after = host('b', byTotal, migrated({ 1: { additive: true } }));
-    await pass(1_000);
+    await advance(1_000);
     const putRow = vi.spyOn(storeIndex, 'putRow');
     for (const orders of [before, after]) expect(await settle(orders.count(fromHundred))).toBe(200);
-    await pass(1_000);
+    await advance(1_000);
     expect(putRow).not.toHaveBeenCalled();
   });
 
@@ -365,9 +365,9 @@ describe('a migrate step', () => {
     async (count) => {
       await fill(await deploy(byTotal), count);
       await deploy(byTotal, migrated({ 1: { state: (old: OrderState) => ({ ...old, total: 0 }) } }));
-      await pass(1_000);
+      await advance(1_000);
       const orders = await deploy(byTotal, inCents);
-      await pass(1_000);
+      await advance(1_000);
       expect(await settle(orders.count(fromHundred))).toBe(count - 1);
     },
   );
@@ -375,7 +375,7 @@ describe('a migrate step', () => {
   test('index rows from an older library release can be queried if the application’s migrations are unchanged', async () => {
     await fill(await deploy(byTotal, inCents), many);
     const orders = await deploy(byTotal, inCents);
-    await pass(1_000);
+    await advance(1_000);
     for (let id = 0; id < many; id += 1)
       await rewriteRow(`${id}`, (row) => {
         expect(Object.keys(row.places).toSorted()).toEqual(['id', 'total']);
@@ -389,7 +389,7 @@ describe('a migrate step', () => {
     await fill(await deploy(byTotal), 3);
     const state = (old: OrderState): OrderState => (old.total === 1 ? expect.unreachable() : old);
     const orders = await deploy(byTotal, migrated({ 1: { state } }));
-    await pass(1_000);
+    await advance(1_000);
     const where = { total: {} };
     await expect(settle(orders.count({ where }))).rejects.toMatchObject({ details: { id: '1' } });
     expect(await settle(orders.count({ where, allowIncomplete: true }))).toBe(2);
@@ -412,10 +412,10 @@ describe('a migrate step', () => {
   test('an index row gets its migrated values back after an earlier release has overwritten them', async () => {
     await fill(await deploy(byTotal), 3);
     const orders = await deploy(byTotal, inCents);
-    await pass(1_000);
+    await advance(1_000);
     await rewriteRow('2', ({ fields, places }) => ({ fields: { ...fields, total: 2 }, places }));
     expect((await settle(orders.find({ where: { total: 200 } }))).items).toEqual([{ id: '2', total: 200 }]);
-    await pass(1_000);
+    await advance(1_000);
     expect((await store.read?.('order/2'))?.row?.fields).toMatchObject({ total: 200 });
   });
 
@@ -424,7 +424,7 @@ describe('a migrate step', () => {
     const options = { stateLoss: 'accepted', shards: 1, index: byTotal } as const;
     await fill(world.node('a').entities(order, { ...options, store: memoryStateStore() }), 3);
     const cents = world.node('b').entities(inCents, { ...options, store: memoryStateStore() });
-    await pass(2_000);
+    await advance(2_000);
     await expect(settle(cents.count(fromHundred))).rejects.toMatchObject({ code: 'ACTOR_SHARD_MOVING' });
   });
 });

@@ -2,6 +2,7 @@
 
 import { actor, ask, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager, FindableEntities } from '../../src/index.ts';
 import { World } from '../world.ts';
 import { database, index, Order, order, type OrderFields } from './shop.ts';
@@ -14,7 +15,7 @@ beforeEach(async () => {
 });
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const invalid = (why: string): unknown =>
   expect.objectContaining({ code: 'ACTOR_CONFIG_INVALID', message: expect.stringContaining(why) });
 const host = (store = database().factory): FindableEntities<typeof Order, OrderFields> =>

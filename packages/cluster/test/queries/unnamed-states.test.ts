@@ -2,6 +2,7 @@
 
 import { memoryStateStore, type Metrics, type StateStore, type StateStoreFactory } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 import { idsOf, index, order } from './shop.ts';
@@ -10,7 +11,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const refusal = (unnamed: number) => ({ code: 'ACTOR_CONFIG_INVALID', details: { unnamed } });
 
 function gauges(): { readonly metrics: Metrics; readonly read: (name: string) => number | undefined } {

@@ -13,6 +13,7 @@ import {
 import { storageFull } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager, FindableEntities } from '../../src/index.ts';
 import { reminderStore, layouts } from './reminder-stores.ts';
 import { LogRecorder, World } from '../world.ts';
@@ -38,8 +39,7 @@ let log: LogRecorder;
 let fired: string[];
 let hooks: { start?: Hook; stop?: Hook; ring?: Hook };
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
-const pass = (ms: number): Promise<void> => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 const sleep = (ms: number): Promise<void> =>
   new Promise((resolve) => void world.simulation.after(ms, resolve));
 
@@ -76,7 +76,7 @@ function host(node: ClusterManager): FindableEntities<typeof Cart> {
 /** Starts a single node, or replaces it after an outage of that length. */
 async function start(outageMs = 0): Promise<void> {
   if (outageMs > 0) world.crash('a');
-  await pass(outageMs);
+  await advance(outageMs);
   carts = host(
     await world.start('a', { joinAddresses: [], heartbeatIntervalMs: minute, logger: log.logger }),
   );
@@ -108,12 +108,12 @@ describe('on one node', () => {
     beforeEach(async () => {
       const firstMs = now() + minute;
       for (const [at, id] of ids.entries()) await settle(carts.get(id).ask.open(firstMs + 2 * at - now()));
-      await pass(firstMs + 100 - now());
+      await advance(firstMs + 100 - now());
     });
 
     test('are deleted together, at most 250 ms late', async () => {
       expect(await countStored()).toBe(30);
-      await pass(175);
+      await advance(175);
       expect(await countStored()).toBe(0);
     });
 
@@ -121,7 +121,7 @@ describe('on one node', () => {
       expect(await settle(carts.get('20').ask.count())).toBe(0);
       expect(await countStored()).toBe(29);
       await settle(carts.get('20').ask.open(day));
-      await pass(second);
+      await advance(second);
       expect([await countStored(), await isStored('20')]).toEqual([1, true]);
     });
   });
@@ -179,10 +179,10 @@ describe('on one node', () => {
     await open(20 * second);
     await remind(10 * second);
     hooks.ring = () => Promise.reject(new Error('unavailable'));
-    await pass(minute);
+    await advance(minute);
     await expect(count()).rejects.toThrow('an earlier reminder, which may renew it, keeps failing');
     hooks.ring = (ctx) => ctx.save({ deleteAfterMs: day });
-    await pass(2 * minute);
+    await advance(2 * minute);
     expect(await count()).toBe(1);
   });
 
@@ -196,10 +196,10 @@ describe('on one node', () => {
       };
       await remind(second);
       await open(second);
-      await pass(2 * second + idleMs);
+      await advance(2 * second + idleMs);
       carts.get('7').tell.ring('late');
       await expect(count()).rejects.toMatchObject({ code: 'ACTOR_SHARD_MOVING' });
-      await pass(minute);
+      await advance(minute);
       expect([fired.at(-1), await count()]).toEqual(['late', 1]);
     },
   );
@@ -208,10 +208,10 @@ describe('on one node', () => {
     hooks.ring = async (ctx) => (fired.length === 1 ? ctx.stash() : undefined);
     await remind(second);
     await open(2 * second);
-    await pass(3 * second);
+    await advance(3 * second);
     expect(await count()).toBe(1);
     carts.get('7').tell.release();
-    await pass(10 * second);
+    await advance(10 * second);
     expect([fired, await isStored()]).toEqual([['a', 'a'], false]);
   });
 
@@ -223,10 +223,10 @@ describe('on one node', () => {
     const set: Hook = (ctx) => ctx.remind('a', { at }, message('ring', 'a'));
     hooks.ring = async (ctx) => (fired.length === 1 ? ctx.stash() : undefined);
     await run(set);
-    await pass(2 * second);
+    await advance(2 * second);
     await run(change === 'set' ? set : (ctx) => ctx.forget('a'));
     carts.get('7').tell.release();
-    await pass(20 * second);
+    await advance(20 * second);
     expect(fired).toEqual(expected);
   });
 
@@ -238,7 +238,7 @@ describe('on one node', () => {
       await settle(carts.remind(id, 'a', { afterMs: minute + at }, message('ring', id)));
     }
     await start(day);
-    await pass(second);
+    await advance(second);
     expect(await settle(carts.get('199').ask.count())).toBe(0);
     expect(fired).toContain('199');
   });
@@ -247,7 +247,7 @@ describe('on one node', () => {
     const again = { name: 'a', time: { at: now() + second }, message: message('ring', 'a') };
     hooks.ring = (ctx) => (fired.length < 3 ? ctx.save({ remind: again }) : undefined);
     await run((ctx) => ctx.save({ remind: again }));
-    await pass(minute);
+    await advance(minute);
     expect(fired).toEqual(['a', 'a', 'a']);
   });
 
@@ -255,9 +255,9 @@ describe('on one node', () => {
     await open(second);
     await run(async (ctx) => void ctx.after(10 * minute, () => {}));
     carts.get('7').tell.later();
-    await pass(30 * second);
+    await advance(30 * second);
     expect(await isStored()).toBe(true);
-    await pass(minute);
+    await advance(minute);
     expect(await isStored()).toBe(false);
   });
 
@@ -267,7 +267,7 @@ describe('on one node', () => {
       all[3]?.times === undefined ? save(...all) : Promise.reject(storageFull('too large'));
     hooks.ring = (ctx) => ((ctx.state.count += 1), ctx.save());
     await remind(second);
-    await pass(minute);
+    await advance(minute);
     expect([fired, await count(), await settle(carts.reminders('7'))]).toEqual([['a'], 1, []]);
   });
 });
@@ -291,7 +291,7 @@ describe.each(layouts)('with reminders %s', (way) => {
         carts.get('7').tell.ring('behind');
         await ctx.remind('a', { at }, message('ring', payload));
       });
-      await pass(minute);
+      await advance(minute);
       expect(fired).toEqual(expected);
     },
   );
@@ -301,14 +301,14 @@ describe.each(layouts)('with reminders %s', (way) => {
     const arm: Hook = (ctx) => ctx.remind('a', { at }, message('ring', 'a'));
     hooks.ring = (ctx) => (fired.length < 3 ? arm(ctx) : undefined);
     await run(arm);
-    await pass(minute);
+    await advance(minute);
     expect(fired).toEqual(['a', 'a', 'a']);
   });
 
   test('a due reminder still fires if the entity’s onStart reschedules it during activation', async () => {
     hooks.start = (ctx) => ctx.remind('a', { afterMs: minute }, message('ring', 'a'));
     await count();
-    await pass(3.5 * minute);
+    await advance(3.5 * minute);
     expect(fired).toEqual(['a', 'a', 'a']);
   });
 
@@ -320,7 +320,7 @@ describe.each(layouts)('with reminders %s', (way) => {
         .catch((error: unknown) => errors.push(error));
     hooks.stop = missYou;
     await run((ctx) => ctx.delete().then(() => missYou(ctx)));
-    await pass(minute);
+    await advance(minute);
     expect([errors, fired]).toMatchObject([[{ code: 'ACTOR_TERMINATED' }, { code: 'ACTOR_TERMINATED' }], []]);
   });
 });
@@ -344,7 +344,7 @@ describe('in a cluster', () => {
       : {};
     const nodes = await world.of(names, { logger: log.logger }, own);
     for (const node of nodes.toReversed()) carts = host(node);
-    await pass(3 * second);
+    await advance(3 * second);
   }
 
   test.each([true, false])(
@@ -355,9 +355,9 @@ describe('in a cluster', () => {
       await all((id) => carts.get(id).ask.open(2 * second));
       for (const id of ids) carts.get(id).tell.sleep(3 * second);
       const bought = Promise.all(timely.map((id) => carts.get(id).ask.buy(undefined, { timeoutMs: minute })));
-      await pass(500);
+      await advance(500);
       const stopped = world.node('b').stop({ deadlineMs: 20 * second });
-      await pass(2 * second);
+      await advance(2 * second);
       expect(await settle(carts.get(late).ask.count(undefined, { timeoutMs: minute }))).toBe(0);
       expect(await settle(bought)).toEqual(timely.map(() => [1, undefined]));
       expect(timely).not.toEqual([]);
@@ -372,10 +372,10 @@ describe('in a cluster', () => {
     const storeDelete = store.delete?.bind(store);
     const slow: StateStore['delete'] = (...call) => sleep(20 * second).then(() => storeDelete?.(...call));
     Object.assign(store, { delete: slow });
-    await pass(2 * second);
+    await advance(2 * second);
     Object.assign(store, { delete: storeDelete });
     const stopped = world.node('b').stop({ deadlineMs: 10 * minute });
-    await pass(15 * second);
+    await advance(15 * second);
     expect([world.node('b').status(), await isStored(id)]).toEqual(['stopped', false]);
     await settle(stopped);
   });
@@ -386,7 +386,7 @@ describe('in a cluster', () => {
       await form(names);
       await all((id) => carts.get(id).ask.open(day));
       world.seat('b').runtime.jump(60 * day);
-      await pass(15 * second);
+      await advance(15 * second);
       expect(await all((id) => carts.get(id).ask.count())).toEqual(ids.map(() => 1));
       expect(world.node('b').health().warnings).toContainEqual(expect.stringContaining('ahead of its peers'));
       expect(log.at('warn')).toContainEqual(expect.stringContaining('clock of this node'));
@@ -399,11 +399,11 @@ describe('in a cluster', () => {
     world.seat('b').runtime.jump(-day);
     await all((id) => carts.get(id).ask.open(5 * second));
     expect(await all((id) => carts.get(id).ask.count())).toEqual(ids.map(() => 1));
-    await pass(15 * second);
+    await advance(15 * second);
     expect(await stored()).toEqual(owned);
     await expect(settle(carts.get(owned[0] ?? '').ask.count())).rejects.toThrow('Synchronize the clocks');
     world.seat('b').runtime.jump(day);
-    await pass(25 * second);
+    await advance(25 * second);
     expect([await stored(), world.node('b').health().warnings ?? []]).toEqual([
       [],
       expect.not.arrayContaining([expect.stringContaining('clock')]),
@@ -417,7 +417,7 @@ describe('in a cluster', () => {
     world.seat('c').runtime.jump(60 * day);
     host(node);
     await settle(node.start());
-    await pass(15 * second);
+    await advance(15 * second);
     expect(await stored()).toEqual(ids);
   });
 });

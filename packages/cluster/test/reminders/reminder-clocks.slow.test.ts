@@ -1,6 +1,7 @@
 // Tests reminders on a node whose clock is set back.
 import { actor, ActorError, message, pause, protocol, type StateStore, tell } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { EntitiesOf } from '../../src/index.ts';
 import { reminderStore, layouts } from './reminder-stores.ts';
 import { World } from '../world.ts';
@@ -9,8 +10,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
-const pass = (ms: number): Promise<void> => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 const [second, minute, hour] = [1_000, 60_000, 3_600_000];
 
 const Bell = protocol('bell', { ring: tell() });
@@ -50,17 +50,17 @@ describe.each(layouts)('%s', (way) => {
     async (_, afterMs, takesMs, outageMs) => {
       const all = await bells();
       const { runtime } = world.seat('a');
-      await pass(minute - (runtime.wallMs() % minute));
+      await advance(minute - (runtime.wallMs() % minute));
       await settle(all.remind('7', 'poll', { cron: '* * * * *' }, message('ring')));
       ringMs = takesMs;
-      await pass(3 * minute + afterMs);
+      await advance(3 * minute + afterMs);
       runtime.jump(-24 * hour);
       isUnavailable = outageMs > 0;
-      await pass(outageMs);
+      await advance(outageMs);
       isUnavailable = false;
-      await pass(minute);
+      await advance(minute);
       rings = 0;
-      await pass(10 * minute);
+      await advance(10 * minute);
       expect(rings).toBe(10);
     },
   );
@@ -76,11 +76,11 @@ describe.each(layouts)('%s', (way) => {
       const due = async (): Promise<unknown> => (await settle(all.reminders('7'))).map(({ dueMs }) => dueMs);
       const before = await due();
       [rings, ringMs] = [0, 0];
-      await pass(minute);
+      await advance(minute);
       runtime.jump(-hours * hour);
-      await pass(minute);
+      await advance(minute);
       runtime.jump(hours * hour);
-      await pass(minute);
+      await advance(minute);
       expect([rings, await due()]).toEqual([0, before]);
     },
   );
@@ -105,12 +105,12 @@ describe.each(layouts)('%s', (way) => {
     test('a reminder that its entity has handled does not fire again after the restart', async () => {
       await settle((await startNode()).remind('7', 'once', { afterMs: minute }, message('ring')));
       storesOutcomes = false;
-      await pass(2 * minute);
+      await advance(2 * minute);
       expect(rings).toBe(1);
       world.crash('a');
       storesOutcomes = true;
       await startNode(-hour);
-      await pass(2 * hour);
+      await advance(2 * hour);
       expect(rings).toBe(1);
     });
 
@@ -118,7 +118,7 @@ describe.each(layouts)('%s', (way) => {
       await settle((await startNode()).remind('7', 'once', { afterMs: second }, message('ring')));
       world.crash('a');
       await startNode(-hour);
-      await pass(2 * second);
+      await advance(2 * second);
       expect(rings).toBe(1);
     });
 
@@ -132,10 +132,10 @@ describe.each(layouts)('%s', (way) => {
         const before = await settle(first.reminders('7'));
         world.crash('a');
         await startNode(-hours * hour);
-        await pass(minute);
+        await advance(minute);
         world.crash('a');
         const last = await startNode();
-        await pass(minute);
+        await advance(minute);
         expect([rings, await settle(last.reminders('7'))]).toEqual([0, before]);
       },
     );

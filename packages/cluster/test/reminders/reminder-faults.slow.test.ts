@@ -14,12 +14,12 @@ import {
 import { type StateIndex, storageFull } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager, EntitiesOf } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
 
 const [second, minute, day] = [1_000, 60_000, 86_400_000];
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
-const pass = (ms: number): Promise<void> => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 const sleep = (ms: number): Promise<void> =>
   new Promise((resolve) => void world.simulation.after(ms, resolve));
 
@@ -94,13 +94,13 @@ test.each(['with', 'without'])(
     const own = how === 'with' ? Object.fromEntries([...'abc'].map((n) => [n, world.withRaft(n)])) : {};
     const nodes = await world.of('abc', {}, own);
     const handles = nodes.map((node) => hostBells(node, 16));
-    await pass(3 * second);
+    await advance(3 * second);
     const ids = idsOf(20);
     for (const id of ids) handles[1]?.get(id).tell.work();
     for (const id of ids) handles[1]?.get(id).tell.keep();
-    await pass(second);
+    await advance(second);
     await settle(world.node('b').leave());
-    await pass(minute);
+    await advance(minute);
     const counts = await settle(Promise.all(ids.map(async (id) => handles[0]?.get(id).ask.count())));
     expect(counts).not.toContain(0);
     expect(fired).toEqual([]);
@@ -123,7 +123,7 @@ test('the body of a transaction that saves a reminder can call `remind`', async 
       },
     }),
   );
-  await pass(minute);
+  await advance(minute);
   expect(fired).toEqual(['7', '7']);
 });
 
@@ -137,21 +137,21 @@ test('a store wrapper that drops the last argument of a write loses no reminder 
     await settle(bells.delete(id));
   }
   await run((ctx) => ctx.record(1, { remind: after(minute) }), '9');
-  await pass(2 * minute);
+  await advance(2 * minute);
   expect(fired).toEqual(['9']);
   expect(log.at('warn')).toEqual(Array.from({ length: 2 }, () => expect.stringContaining('last argument')));
 });
 
 test('a reminder whose write was applied but not acknowledged still fires, and the reminder count stays correct', async () => {
   await start();
-  await pass(10 * minute);
+  await advance(10 * minute);
   const putTimes = store.index.putTimes.bind(store.index);
   store.index.putTimes = (...all) => putTimes(...all).then(() => Promise.reject(new Error('ECONNRESET')));
   await expect(settle(remind('7', 0))).rejects.toThrow('ECONNRESET');
   store.index.putTimes = putTimes;
-  await pass(2 * minute);
+  await advance(2 * minute);
   await settle(remind('8', day));
-  await pass(minute);
+  await advance(minute);
   expect([fired, world.node('a').inspect().entities]).toMatchObject([['7'], [{ reminders: 1 }]]);
 });
 
@@ -179,7 +179,7 @@ test('the migration of reminders to the new storage format ends when the node st
   isUpgraded = true;
   await world.simulation.runUntil(() => writes > 0, { what: 'the first write', withinMs: 2 * minute });
   await settle(world.node('a').stop());
-  await pass(minute);
+  await advance(minute);
   expect(writes).toBe(20);
 });
 
@@ -187,7 +187,7 @@ test('a warning is logged once when the store fails to report due reminders', as
   await start();
   await settle(remind('7', minute));
   store.index.due = () => Promise.reject(new Error('permission denied'));
-  await pass(2 * minute);
+  await advance(2 * minute);
   expect(log.at('warn')).toEqual(['failed to read due reminders from the store; reminders may be late']);
 });
 
@@ -202,12 +202,12 @@ test('a full store pauses the migration of reminders to the new storage format, 
   await start();
   await settle(Promise.all(idsOf(50).map((id) => remind(id, id === '49' ? 2 * minute : 10 * minute))));
   isUpgraded = true;
-  await pass(3 * minute);
+  await advance(3 * minute);
   await settle(bells.delete('0'));
   expect([fired, log.at('warn')]).toEqual([['49'], [expect.stringContaining('too full to migrate')]]);
   remainingWrites = Infinity;
-  await pass(2 * minute);
+  await advance(2 * minute);
   expect(await store.index.tally('bell', [0])).toMatchObject([{ count: 48 }]);
-  await pass(10 * minute);
+  await advance(10 * minute);
   expect(fired.toSorted()).toEqual(idsOf(50).slice(1).toSorted());
 });

@@ -1,6 +1,7 @@
 // Tests reminders when their entities move and when their nodes crash.
 import { actor, ask, Envelope, message, Method, protocol, type ReplySink, tell } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterManager, type EntitiesOf, replicatedState } from '../../src/index.ts';
 import { createSystemRequestHandlers } from '../../src/entity-engine/entities/system-requests.ts';
 import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
@@ -12,8 +13,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
-const pass = (ms: number): Promise<void> => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 
 const Bell = protocol('bell', { ring: tell<number>(), count: ask<void, number>() });
 
@@ -52,7 +52,7 @@ const handle = (name: string): EntitiesOf<typeof Bell> => world.node(name).entit
 async function start(names: string): Promise<void> {
   const configs = Object.fromEntries([...names].map((name) => [name, world.withRaft(name)]));
   for (const node of await world.of(names, {}, configs)) hostBells(node);
-  await pass(3_000);
+  await advance(3_000);
 }
 
 const ids = Array.from({ length: 40 }, (_, number) => `${number}`);
@@ -65,12 +65,12 @@ test('replicated reminders fire on time after every node has crashed and restart
   await remindAll(120_000);
   for (const name of 'abc') {
     world.crash(name);
-    await pass(10_000);
+    await advance(10_000);
     hostBells(await world.start(name, world.withRaft(name)));
     await world.agree('abc');
   }
   expect(fired).toEqual([]);
-  await pass(120_000);
+  await advance(120_000);
   expect(sorted()).toEqual(ids);
 });
 
@@ -83,7 +83,7 @@ test('an entity that saves handles each reminder once, even if its node crashes 
     lost = name;
     world.crash(name);
   };
-  await pass(60_000);
+  await advance(60_000);
   expect(lost).toBeDefined();
   for (const id of ids) expect(await settle(handle('a').get(id).ask.count())).toBe(1);
 });
@@ -115,7 +115,7 @@ test('a remind request that arrives while the shard changes owner is routed agai
     answerQuery: expect.unreachable,
   });
   expect(requests.get('$remind')?.({ id: 'a', shard }, envelope)).toBe(true);
-  await pass(1_000);
+  await advance(1_000);
   expect(resent).toMatchObject([['a', { method: envelope.method, payload: envelope.payload }]]);
 });
 
@@ -126,7 +126,7 @@ test('a reminder handler that is running when its node leaves finishes, and does
     what: 'a reminder to fire on b',
   });
   await settle(world.node('b').leave());
-  await pass(60_000);
+  await advance(60_000);
   expect(sorted()).toEqual(ids);
 });
 
@@ -134,13 +134,13 @@ test('a reminder whose handler was removed by one deployment fires after a later
   const redeploy = async (host: (node: ClusterManager) => unknown): Promise<void> => {
     world.crash('a');
     host(await world.start('a', { ...world.withRaft('a'), joinAddresses: [] }));
-    await pass(5_000);
+    await advance(5_000);
   };
   hostBells(await world.start('a', { ...world.withRaft('a'), joinAddresses: [] }));
   await settle(handle('a').remind('7', 'x', { afterMs: 20_000 }, message('ring', 0)));
   const other = actor(protocol('bell', { count: ask<void, number>() }), { on: { count: () => 0 } });
   await redeploy((node) => node.entities(other, { shards: 16, store: replicatedState() }));
-  await pass(60_000);
+  await advance(60_000);
   expect(await settle(handle('a').reminders('7'))).toMatchObject([
     { dueMs: undefined, failure: 'the actor has no message "ring"' },
   ]);
@@ -159,14 +159,14 @@ test('a singleton that was down when its nightly reminder was due runs the remin
   const start = async (): Promise<void> => {
     const node = await world.start('a', { ...world.withRaft('a'), joinAddresses: [] });
     node.singleton(job, { name: 'nightly', store: replicatedState() });
-    await pass(5_000);
+    await advance(5_000);
   };
   await start();
   world.crash('a');
-  await pass(30 * 3_600_000);
+  await advance(30 * 3_600_000);
   expect(runs).toBe(0);
   await start();
   expect(runs).toBe(1);
-  await pass(3_600_000);
+  await advance(3_600_000);
   expect(runs).toBe(1);
 });

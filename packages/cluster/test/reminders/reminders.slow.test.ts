@@ -1,6 +1,7 @@
 import { actor, ActorError, message, refuse, type ReminderTime, type StateStore } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager, EntitiesOf } from '../../src/index.ts';
 import { Bell } from './bell-contract.ts';
 import { reminderStore, type ReminderStore, layouts } from './reminder-stores.ts';
@@ -10,8 +11,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
-const pass = (ms: number): Promise<void> => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 const [second, minute, hour, day] = [1_000, 60_000, 3_600_000, 86_400_000];
 
 /** The reminders that have fired, in order, each with the time on the node's clock. */
@@ -66,10 +66,10 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     const dueMs = now() + 40 * day;
     await set('late', { at: new Date(dueMs) });
     await set('soon', { afterMs: minute });
-    await pass(minute - second);
+    await advance(minute - second);
     expect(fired).toEqual([]);
     world.seat('a').runtime.jump(40 * day - hour);
-    await pass(2 * hour);
+    await advance(2 * hour);
     expect(firedPayloads()).toEqual(['soon', 'late']);
     expect((fired[1]?.atMs ?? 0) - dueMs).toBeGreaterThanOrEqual(0);
     expect((fired[1]?.atMs ?? 0) - dueMs).toBeLessThan(second);
@@ -77,7 +77,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
 
   test('a reminder in the past fires immediately, and its handler can set it again', async () => {
     await set('again', { at: 0 });
-    await pass(second);
+    await advance(second);
     expect(firedPayloads()).toEqual(['again', 'again', 'again', 'again']);
   });
 
@@ -87,23 +87,23 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     await set('b', { afterMs: minute });
     await settle(bells.get('7').ask.forget('b'));
     await settle(bells.get('7').ask.forget('never set'));
-    await pass(hour);
+    await advance(hour);
     expect(firedPayloads()).toEqual(['second']);
   });
 
   test('a forgotten reminder does not fire, even if it was already queued behind another message', async () => {
     await set('a', { afterMs: second });
     const waited = bells.get('7').ask.wait(10 * second, { timeoutMs: minute });
-    await pass(5 * second);
+    await advance(5 * second);
     await settle(bells.forget('7', 'a'));
     await settle(waited);
-    await pass(minute);
+    await advance(minute);
     expect(fired).toEqual([]);
   });
 
   test('a recurring reminder ends when its handler forgets it, and that handler is not aborted', async () => {
     await set('enough', { cron: '*/10 * * * *' });
-    await pass(hour);
+    await advance(hour);
     expect(firedPayloads()).toEqual(['enough']);
     expect(await settle(bells.get('7').ask.count())).toBe(1);
   });
@@ -114,7 +114,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     await set('night', { cron: '30 2 * * *', timezone: 'Europe/Berlin' });
     for (const date of ['03-28', '03-29', '03-30', '10-24', '10-25', '10-26']) {
       runtime.jump(Date.parse(`2026-${date}T00:00Z`) - now());
-      await pass(2 * hour);
+      await advance(2 * hour);
     }
     const minutes = fired.map(({ atMs }) => new Date(atMs).toISOString().slice(5, 16));
     expect(minutes).toEqual([
@@ -128,21 +128,21 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     const { runtime } = world.seat('a');
     await set('noon', { at: now() + 10 * hour });
     runtime.jump(9 * hour);
-    await pass(hour - minute);
+    await advance(hour - minute);
     expect(fired).toEqual([]);
     runtime.jump(-2 * hour);
-    await pass(2 * hour);
+    await advance(2 * hour);
     expect(fired).toEqual([]);
-    await pass(2 * minute);
+    await advance(2 * minute);
     runtime.jump(-hour);
-    await pass(2 * hour);
+    await advance(2 * hour);
     expect(firedPayloads()).toEqual(['noon']);
   });
 
   test('a reminder fires soon after the machine was suspended past its due time', async () => {
     await set('a', { afterMs: hour });
     world.simulation.pause('a', 10 * hour, { suspended: true });
-    await pass(10 * hour + 15 * second);
+    await advance(10 * hour + 15 * second);
     expect(firedPayloads()).toEqual(['a']);
   });
 
@@ -150,16 +150,16 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     const { runtime } = world.seat('a');
     await set('hourly', { cron: '0 * * * *' });
     runtime.jump(365 * day);
-    await pass(3 * hour);
+    await advance(3 * hour);
     fired = [];
     runtime.jump(-365 * day);
-    await pass(3 * hour + minute);
+    await advance(3 * hour + minute);
     expect(fired).toHaveLength(3);
   });
 
   test('a failing reminder is attempted ten times with exponential backoff, and is then reported as failed', async () => {
     await set('fail', { afterMs: 0 });
-    await pass(3 * hour);
+    await advance(3 * hour);
     const pauses = fired
       .slice(1)
       .map(({ atMs }, index) => Math.round((atMs - (fired[index]?.atMs ?? 0)) / second));
@@ -186,7 +186,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
       return save(key, value, ...rest);
     };
     await set('often', { cron: '* * * * * *' });
-    await pass(10 * minute);
+    await advance(10 * minute);
     expect(fired.length).toBeGreaterThan(590);
     expect(stateBytes).toBeLessThan(5_000);
   });
@@ -201,7 +201,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
       ),
     );
     world.seat('a').runtime.jump(2 * day);
-    await pass(minute);
+    await advance(minute);
     expect(firedPayloads()).toEqual(names.toReversed());
   });
 
@@ -209,13 +209,13 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     await set('a', { afterMs: minute });
     const load = store.load.bind(store);
     store.load = () => Promise.reject(new Error('ECONNREFUSED'));
-    await pass(3 * hour);
+    await advance(3 * hour);
     expect(fired).toEqual([]);
     expect(await settle(bells.reminders('7'))).toMatchObject([
       { dueMs: expect.any(Number), failures: 0, failure: expect.stringContaining('ECONNREFUSED') },
     ]);
     store.load = load;
-    await pass(minute);
+    await advance(minute);
     expect(firedPayloads()).toEqual(['a']);
     expect(await settle(bells.reminders('7'))).toEqual([]);
   });
@@ -226,7 +226,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
       return Promise.reject(new ActorError('ACTOR_LEASE_LOST', 'The key has not been loaded.'));
     };
     await settle(bells.remind('7', 'a', { afterMs: minute }, message('ring', 'a')));
-    await pass(hour);
+    await advance(hour);
     expect(firedPayloads()).toEqual(['a']);
   });
 
@@ -236,16 +236,16 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
       if (fired.length === 0) throw new ActorError('ACTOR_LEASE_LOST', 'Another node owns the key.');
     };
     await settle(bells.remind('7', 'a', { afterMs: 10 }, message('ring', 'a')));
-    await pass(hour);
+    await advance(hour);
     expect(firedPayloads()).toEqual(['a']);
   });
 
   test('a reminder does not fire again if the store fails while its outcome is being stored', async () => {
     await set('a', { afterMs: minute });
     fixture.onWrite = () => Promise.reject(new Error('ECONNREFUSED'));
-    await pass(hour);
+    await advance(hour);
     fixture.onWrite = (write) => write();
-    await pass(hour);
+    await advance(hour);
     expect(await settle(bells.get('7').ask.count())).toBe(1);
     expect(await settle(bells.reminders('7'))).toEqual([]);
   });
@@ -266,7 +266,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
 
   test('a recurring reminder that fails continues with its next occurrence', async () => {
     await set('fail', { cron: '0 * * * *' });
-    await pass(4 * hour);
+    await advance(4 * hour);
     const minutes = fired.map(({ atMs }) => Math.floor((atMs % hour) / minute));
     const each = [0, 0, 0, 0, 1, 2, 5, 10, 21, 42];
     expect(minutes.slice(0, 30)).toEqual([...each, ...each, ...each]);
@@ -277,7 +277,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
 
   test('a reminder whose handler refuses it counts as handled', async () => {
     await set('refuse', { afterMs: 0 });
-    await pass(hour);
+    await advance(hour);
     expect(firedPayloads()).toEqual(['refuse']);
     expect(await settle(bells.reminders('7'))).toEqual([]);
     expect(log.at('warn')).toEqual([]);
@@ -286,7 +286,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
   test('deleting an entity deletes its reminders', async () => {
     await set('a', { afterMs: minute });
     await settle(bells.delete('7'));
-    await pass(hour);
+    await advance(hour);
     expect(fired).toEqual([]);
     expect(await settle(bells.reminders('7'))).toEqual([]);
   });
@@ -295,7 +295,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     await set('a', { afterMs: minute });
     store.save = store.delete = () => Promise.reject(new Error('no'));
     await expect(settle(bells.delete('7'))).rejects.toThrow('no');
-    await pass(hour);
+    await advance(hour);
     expect(firedPayloads()).toContain('a');
   });
 
@@ -311,7 +311,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     ]);
     await settle(bells.forget('8', 'b'));
     expect(node.inspect().entities).toMatchObject([{ count: 0, reminders: 1, failedReminders: 0 }]);
-    await pass(2 * hour);
+    await advance(2 * hour);
     expect(firedPayloads()).toEqual(['outside']);
   });
 
@@ -387,7 +387,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     expect(first.find(({ status }) => status === 'rejected')).toMatchObject({
       reason: { code: 'ACTOR_STORAGE_FULL', details: { limitBytes: 50_000 } },
     });
-    await pass(hour);
+    await advance(hour);
     expect(fired).toHaveLength(kept);
     expect((await setAll()).filter(({ status }) => status === 'fulfilled')).toHaveLength(kept);
   });

@@ -18,12 +18,12 @@ import {
 import { notUpgraded } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager, EntitiesOf } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
 
 const [second, minute, hour, day] = [1_000, 60_000, 3_600_000, 86_400_000];
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
-const pass = (ms: number): Promise<void> => world.simulation.advance(ms);
+const { settle, advance } = simulatedTime(() => world.simulation);
 
 type Ctx = HandlerContext<Messages, { count: number }, void>;
 const Bell = protocol('bell', {
@@ -125,9 +125,9 @@ describe('a save with a reminder', () => {
     async (write, body) => {
       await run(body);
       await restart();
-      await pass(minute - second);
+      await advance(minute - second);
       expect(fired).toEqual([]);
-      await pass(10 * minute);
+      await advance(10 * minute);
       // A snapshot of the initial state precedes the first event.
       const base = write === 'append' ? ['save'] : [];
       expect([fired, writes, await names()]).toEqual([['a'], [...base, write, 'append'], []]);
@@ -139,7 +139,7 @@ describe('a save with a reminder', () => {
     await save({
       remind: [after(minute), { name: 'b', time: { cron: '* * * * *' }, message: message('ring', 'b') }],
     });
-    await pass(5 * minute + second);
+    await advance(5 * minute + second);
     expect(fired.toSorted().join('')).toBe('aaaaabbbbb');
     expect(writes).toEqual(Array.from({ length: 11 }, () => 'save'));
   });
@@ -149,7 +149,7 @@ describe('a save with a reminder', () => {
     await save({ remind: { name: 'b', time: null } });
     await save({});
     expect(node.inspect().entities).toMatchObject([{ reminders: 2 }]);
-    await pass(5 * minute);
+    await advance(5 * minute);
     expect(fired).toEqual(['a', 'c']);
   });
 
@@ -158,7 +158,7 @@ describe('a save with a reminder', () => {
     onRing = async (ctx) => void (headers = ctx.headers);
     const ref = withHeaders(bells.get('7'), { tenant: 'x' });
     await settle(ref.ask.run((ctx) => ctx.save({ remind: after(1) })));
-    await pass(second);
+    await advance(second);
     expect(headers).toEqual({ tenant: 'x' });
   });
 
@@ -193,7 +193,7 @@ describe('a save with a reminder', () => {
     store.save = () => Promise.reject(new ActorError('ACTOR_STORAGE_FULL', 'Full.', { outcome: 'none' }));
     await expect(save({ remind: [after(second, 'b'), { name: 'a', time: null }] })).rejects.toThrow('Full.');
     store.save = write;
-    await pass(2 * minute);
+    await advance(2 * minute);
     expect(fired).toEqual(['a']);
   });
 
@@ -201,7 +201,7 @@ describe('a save with a reminder', () => {
     const write = store.save.bind(store);
     store.save = (...all) => write(...all).then(() => Promise.reject(new Error('ECONNRESET')));
     await expect(save({ remind: after(minute) })).rejects.toThrow('ECONNRESET');
-    await pass(3 * minute);
+    await advance(3 * minute);
     expect(fired).toEqual(['a']);
   });
 
@@ -209,7 +209,7 @@ describe('a save with a reminder', () => {
     await save({ remind: after(minute) });
     const options = { remind: [after(second, 'b'), { name: 'a', time: null }], deleteAt: now() + second };
     await expect(run((ctx) => ctx.record('once', options))).rejects.toThrow('not twice');
-    await pass(2 * minute);
+    await advance(2 * minute);
     expect([fired, await count()]).toEqual([['a'], 2]);
   });
 
@@ -228,23 +228,23 @@ describe('a save with a reminder', () => {
     const { times } = (await store.read?.('bell/7')) ?? {};
     store = spied();
     await restart();
-    await pass(hour);
+    await advance(hour);
     await store.load('bell/7', 1);
     world.seat('a').runtime.jump(day);
     await store.index?.putTimes('bell/7', times as never, 1);
-    await pass(minute + second);
+    await advance(minute + second);
     expect(fired).toEqual(['a']);
   });
 
   test('a reminder does not fire if the previous owner deleted it after the shard had moved', async () => {
     await save({ remind: after(20 * second) });
     await restart();
-    await pass(second);
+    await advance(second);
     const epoch = Math.floor(now());
     await store.load('bell/7', epoch);
     await store.index?.putTimes('bell/7', { revision: 2 }, epoch);
     activations = [];
-    await pass(minute);
+    await advance(minute);
     expect([fired, activations]).toEqual([[], []]);
   });
 });
@@ -255,10 +255,10 @@ describe('`deleteAt`', () => {
   test('deleteAt deletes a passivated entity in one write, without activating it', async () => {
     await save({ deleteAt: new Date(now() + hour), remind: [after(minute), after(day, 'b')] });
     expect(await names()).toEqual(['a', 'b']);
-    await pass(2 * minute);
+    await advance(2 * minute);
     await restart();
     [activations, writes] = [[], []];
-    await pass(hour);
+    await advance(hour);
     expect([[...activations], writes, await names(), await count()]).toEqual([[], ['delete'], [], 0]);
   });
 
@@ -280,7 +280,7 @@ describe('`deleteAt`', () => {
         await new Promise<void>((resolve) => void world.simulation.after(second, resolve));
         await ctx.save({ deleteAt: ms && now() + ms });
       });
-      await pass(minute);
+      await advance(minute);
       expect(await count()).toBe(1);
     },
   );
@@ -289,9 +289,9 @@ describe('`deleteAt`', () => {
     await save({ deleteAt: now() + minute });
     const write = store.delete.bind(store);
     store.delete = () => Promise.reject(new ActorError('ACTOR_STORAGE_CORRUPT', 'No.', { outcome: 'none' }));
-    await pass(hour);
+    await advance(hour);
     store.delete = write;
-    await pass(minute);
+    await advance(minute);
     expect(await count()).toBe(0);
   });
 
@@ -299,7 +299,7 @@ describe('`deleteAt`', () => {
     await save({ deleteAt: now() + minute });
     await settle(bells.delete('7'));
     await save({});
-    await pass(2 * minute);
+    await advance(2 * minute);
     expect(await count()).toBe(1);
   });
 });
@@ -336,14 +336,14 @@ describe('a store that an earlier release has written to', () => {
     await expect(save({ remind: after(1) })).rejects.toMatchObject({
       cause: { message: notUpgraded('keep "remind" and "deleteAt" with a save').message },
     });
-    await pass(5 * minute);
+    await advance(5 * minute);
     expect([writes, await isListed()]).toEqual([[], true]);
   });
 
   test.each([
-    ['in the background', () => pass(minute + second)],
-    ['on the first save with deleteAt', () => save({ deleteAt: now() + day }).then(() => pass(second))],
-    ['at the next start', () => restart().then(() => pass(second))],
+    ['in the background', () => advance(minute + second)],
+    ['on the first save with deleteAt', () => save({ deleteAt: now() + day }).then(() => advance(second))],
+    ['at the next start', () => restart().then(() => advance(second))],
   ])(
     'reminders move from per-shard lists to their entities after the store is upgraded, %s',
     async (_, next) => {
@@ -352,7 +352,7 @@ describe('a store that an earlier release has written to', () => {
       await next();
       expect([await isListed(), await settle(bells.reminders('7'))]).toEqual([false, before]);
       expect(node.inspect().entities).toMatchObject([{ reminders: 100 }]);
-      await pass(10 * minute);
+      await advance(10 * minute);
       expect(fired.toSorted()).toEqual(ids.toSorted());
       expect(log.at('warn')).toEqual([]);
     },
@@ -365,12 +365,12 @@ describe('a store that an earlier release has written to', () => {
       writes.length < 50 ? putTimes(...all) : new Promise(() => {});
     Object.assign(store.index ?? {}, { putTimes: stuck });
     isUpgraded = true;
-    await pass(minute + second);
+    await advance(minute + second);
     expect([writes.length, await isListed()]).toEqual([50, true]);
     Object.assign(store.index ?? {}, { putTimes });
     await restart();
     await settle(bells.forget('0', 'a'));
-    await pass(10 * minute);
+    await advance(10 * minute);
     expect(fired.toSorted()).toEqual(ids.slice(1).toSorted());
   });
 
@@ -383,7 +383,7 @@ describe('a store that an earlier release has written to', () => {
         : bells.remind(id, 'a', { afterMs: minute }, message('ring', `new ${id}`)));
     });
     await settle(Promise.all(changes));
-    await pass(11 * minute);
+    await advance(11 * minute);
     expect(fired.toSorted()).toEqual(
       ids
         .filter((id) => Number(id) % 2 === 1)

@@ -14,6 +14,7 @@ import {
 import { pause, type TransportFactory } from '@actor/core/plugin';
 import { memory } from '@actor/transport-memory';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
 import { msgpack } from '../../src/codec/msgpack.ts';
 import { storageSerializer } from '../../src/clustering/remoting/payload-codec.ts';
@@ -45,7 +46,7 @@ beforeEach(() => {
 });
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 /** Starts a node with `tcp://` addresses on the simulated network, with a DNS that answers after 5 ms. */
 async function startNode(

@@ -17,6 +17,7 @@ import {
   type TransportFactory,
 } from '@actor/core';
 import { staticDiscovery } from '@actor/discovery-static';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import * as api from '../../src/index.ts';
 import {
   ClusterManager,
@@ -59,7 +60,7 @@ function simulationOptions(name: string): Pick<ClusterConfig, 'transport' | 'run
 }
 
 test('the public API covers creating, starting, joining, using, observing, leaving and stopping a cluster', async () => {
-  const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+  const { settle } = simulatedTime(() => world.simulation);
   const first = await world.start('node-2', { host: '127.0.0.1', port: 8082, joinAddresses: [] });
   first.registerActor(cart, { name: 'cart', args: { currency: 'EUR' } });
 

@@ -1,12 +1,13 @@
 import { actor, ask, memoryStateStore, pause, protocol, reliable, tell } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
 import { World } from '../world.ts';
 
 let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 const Till = protocol('till', { pay: tell<string>() });
 

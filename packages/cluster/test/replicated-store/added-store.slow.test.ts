@@ -2,6 +2,7 @@
 import { ask, durable, protocol, reliable } from '@actor/core';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -9,7 +10,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const protocolOf = (type: string) => protocol(type, { add: ask<void, number>() });
 const counterOf = (type: string) =>
   durable(protocolOf(type), { state: () => ({ count: 0 }), on: { add: (ctx) => (ctx.state.count += 1) } });

@@ -2,6 +2,7 @@
 import { actor, ask, protocol, type StateStoreFactory } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
 import { ShardTable } from '../../src/clustering/ownership/shard-table.ts';
 import { decode, encode } from '../../src/clustering/ownership/table-command.ts';
@@ -15,7 +16,7 @@ afterEach(() => {
   return world.stop();
 });
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const Note = protocol('note', { keep: ask<void, void>(), read: ask<void, void>() });
 const note = actor(Note, { state: () => ({}), on: { keep: (ctx) => ctx.save(), read() {} } });
 const ids = ['kept-id', 'deleted-id', 'read-id'];

@@ -3,6 +3,7 @@ import { actor, ask, protocol, type StateStoreFactory } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -27,7 +28,7 @@ const note = actor(Note, {
 
 const storage = simulatedReplica({ dir: 'states', pendingMaxBytes: 1_000 });
 const [onDisk, inMemory] = [replicatedState({ storage }), replicatedState()];
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const noteOn = (name: string) => world.node(name).entities(Note).get('1').ask;
 
 /** Starts the nodes with their old disks. A node whose store is undefined registers no entity type. */

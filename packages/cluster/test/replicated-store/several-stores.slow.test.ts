@@ -3,6 +3,7 @@ import { ask, durable, protocol, type StateStoreFactory } from '@actor/core';
 import { fileStorage, recover } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { describeRecovery, replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -10,7 +11,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const storage = simulatedReplica({ dir: 'states' });
 const protocolOf = (type: string) => protocol(type, { add: ask<void, number>() });
 const counterOf = (type: string) =>

@@ -4,6 +4,7 @@
 import { actor, type ActorRef, ask, type Interceptor, protocol, type Serializer, tell } from '@actor/core';
 import { gossip } from '@actor/gossip';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterConfig, ClusterManager } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -18,7 +19,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 /** Returns the actors that a node finds, formatted as `a/one b/two`. */
 const found = (node: string, service = 'carts'): string =>

@@ -4,6 +4,7 @@
 import { type StandardSchema, topic, type Topic } from '@actor/core';
 import { gossip } from '@actor/gossip';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
 
@@ -12,7 +13,7 @@ beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
 const prices = topic<unknown>('prices');
-const advance = (ms = 100): Promise<void> => world.simulation.advance(ms);
+const { advance } = simulatedTime(() => world.simulation);
 const publish = (node: string, value: unknown) => world.node(node).publish(prices, value);
 
 function subscribe(cluster: ClusterManager, of: Topic<unknown> = prices) {
@@ -49,7 +50,7 @@ describe('ready', () => {
       await abandoned.return?.();
       const seen = await ready('a');
       expect([publish('b', round), publish('c', round)]).toEqual(['accepted', 'accepted']);
-      await advance();
+      await advance(100);
       expect(seen).toMatchObject({ values: [round, round], reports: 0 });
       await seen.feed.return?.();
     }
@@ -67,7 +68,7 @@ describe('ready', () => {
     heal();
     await world.simulation.runUntil(() => publish('b', 2) === 'accepted', { what: 'b knows' });
     const { gaps } = seen.feed;
-    await advance();
+    await advance(100);
     expect(seen.feed.gaps).toBe(gaps + 1);
   });
 
@@ -146,7 +147,7 @@ describe('gaps are reported without waiting for a later value', () => {
     await world.of('ab', { remoting: { windowMaxBytes: 65_536 } });
     const [seen, other] = [await ready('a'), await ready('a', topic('other'))];
     while (publish('b', 'x'.repeat(10_000)) === 'accepted');
-    await advance();
+    await advance(100);
     expect([seen.reports, seen.feed.gaps, other.reports]).toEqual([1, 1, 0]);
   });
 
@@ -155,7 +156,7 @@ describe('gaps are reported without waiting for a later value', () => {
     const seen = await ready('a');
     const heal = world.network.oneWay(['b'], ['a']);
     publish('b', () => {});
-    await advance();
+    await advance(100);
     world.network.reset('a', 'b');
     heal();
     await advance(1_000);
@@ -166,7 +167,7 @@ describe('gaps are reported without waiting for a later value', () => {
     await world.of('ab', {}, { a: { remoting: { depthMax: 4 } } });
     const seen = await ready('a');
     expect(publish('b', [[[[[[1]]]]]])).toBe('accepted');
-    await advance();
+    await advance(100);
     expect(seen).toMatchObject({ values: [], reports: 1 });
   });
 
@@ -174,9 +175,9 @@ describe('gaps are reported without waiting for a later value', () => {
     await world.of('ab');
     const topics = Array.from({ length: 20 }, (_, at) => topic<unknown>(`topic-${at}`));
     const all = topics.map((one) => subscribe(world.node('a'), one));
-    await advance();
+    await advance(100);
     for (const one of topics) world.node('b').publish(one, () => {});
-    await advance();
+    await advance(100);
     expect(all.filter(({ reports }) => reports === 0)).toEqual([]);
   });
 });
@@ -266,13 +267,13 @@ test('an interceptor that throws causes a gap, and never ends the subscriptions 
   await world.start('a', { interceptors: [{ handle }] });
   const seen = await ready('a');
   publish('a', 0);
-  await advance();
+  await advance(100);
   expect.soft(seen.reports).toBe(1);
   for (let price = 1; price <= 20; price += 1) publish('a', price);
   await advance(60_000);
   isRefusing = false;
   publish('a', 21);
-  await advance();
+  await advance(100);
   expect(seen.values).toEqual([21]);
 });
 
@@ -282,7 +283,7 @@ describe('missed values', () => {
     let reports = 0;
     const feed = a.subscribe(prices, { bufferMax: 1, onGap: () => (reports += 1) });
     for (let price = 1; price <= 10_050; price += 1) publish('a', price);
-    await advance();
+    await advance(100);
     expect([feed.missed, feed.gaps, reports]).toEqual([10_049, 0, 1]);
   });
 
@@ -290,7 +291,7 @@ describe('missed values', () => {
     await world.of('ab');
     const seen = await ready('a', topic('prices', schemaOf(Math.abs)));
     publish('b', 'free');
-    await advance();
+    await advance(100);
     expect([seen.feed.missed, seen.reports]).toEqual([1, 1]);
   });
 });
@@ -301,7 +302,7 @@ describe('onGap', () => {
     const seen = await ready('a', topic('prices', schemaOf(Math.abs)));
     for (let count = 0; count < 5; count += 1) {
       publish('a', 'free');
-      await advance();
+      await advance(100);
     }
     expect(seen.reports).toBe(1);
     await advance(5_000);
@@ -314,7 +315,7 @@ describe('onGap', () => {
     expect(() => a.subscribe(prices, { onGap: 1 as never })).toThrow('onGap must be a function');
     a.subscribe(prices, { bufferMax: 1, onGap: () => Promise.reject(new Error('failed')) });
     for (const price of [1, 2]) publish('a', price);
-    await advance();
+    await advance(100);
     expect(log.at('error')).toEqual(['the onGap callback of a subscription threw']);
   });
 });
@@ -324,6 +325,6 @@ test('each subscriber of a node gets the output of its own schema', async () => 
   const schemas = [schemaOf((value) => value * 2), schemaOf((value) => value * 3), undefined];
   const all = schemas.map((schema) => subscribe(a, topic('prices', schema)));
   publish('a', 1);
-  await advance();
+  await advance(100);
   expect(all.map(({ values }) => values)).toEqual([[2], [3], [1]]);
 });

@@ -3,6 +3,7 @@
 
 import { type DeadLetter, type Feed, type StandardSchema, topic } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -21,7 +22,7 @@ function collect<T>(feed: Feed<T> | undefined): T[] {
   return values;
 }
 
-const advance = (ms = 100): Promise<void> => world.simulation.advance(ms);
+const { advance } = simulatedTime(() => world.simulation);
 const sent = (cluster: ClusterManager | undefined): number | undefined => cluster?.system.stats().sent;
 
 describe('a published value', () => {
@@ -29,12 +30,12 @@ describe('a published value', () => {
     const clusters = await world.of('abc');
     const [a, b, c] = clusters;
     const seen = [a, b, b].map((cluster) => collect(cluster?.subscribe(prices)));
-    await advance();
+    await advance(100);
     for (let price = 0; price < 50; price += 1) {
       expect(a?.publish(prices, price)).toBe('accepted');
       expect(c?.publish(prices, price + 1_000)).toBe('accepted');
     }
-    await advance();
+    await advance(100);
     for (const values of seen) {
       expect(values).toHaveLength(100);
       expect(values.filter((value) => value < 1_000)).toEqual([...Array(50).keys()]);
@@ -49,12 +50,12 @@ describe('a published value', () => {
   test('publishing to a topic without subscribers returns no-route and creates no dead letter', async () => {
     const [a, b] = await world.of('ab');
     const feed = b?.subscribe(prices);
-    await advance();
+    await advance(100);
     expect(a?.publish(prices, 1)).toBe('accepted');
     await feed?.return?.();
-    await advance();
+    await advance(100);
     expect(a?.publish(prices, 2)).toBe('no-route');
-    await advance();
+    await advance(100);
     expect(a?.system.stats()).toEqual({ sent: 1, processed: 0, deadLettered: 0, reportedUnknown: 0 });
     expect(b?.system.stats()).toMatchObject({ processed: 1, deadLettered: 0 });
   });
@@ -63,10 +64,10 @@ describe('a published value', () => {
     const [a, b] = await world.of('ab');
     const carts = topic<{ readonly items: readonly string[] }>('carts');
     const [here, there] = [a, b].map((cluster) => collect(cluster?.subscribe(carts)));
-    await advance();
+    await advance(100);
     const value = { items: ['pen'] };
     a?.publish(carts, value);
-    await advance();
+    await advance(100);
     expect(here?.[0]).toBe(value);
     expect(there).toEqual([value]);
   });
@@ -76,9 +77,9 @@ describe('a published value', () => {
     const tasks = topic<() => number>('tasks');
     const [here, there] = [a, b].map((cluster) => collect(cluster?.subscribe(tasks)));
     const letters = collect<DeadLetter>(a?.system.deadLetters());
-    await advance();
+    await advance(100);
     expect(a?.publish(tasks, () => 1)).not.toBe('accepted');
-    await advance();
+    await advance(100);
     expect([here?.length, there?.length]).toEqual([1, 0]);
     expect(letters.map(({ reason }) => reason)).toEqual(['not-serializable']);
   });
@@ -95,12 +96,12 @@ describe('a published value', () => {
     const [a, b] = await world.of('ab');
     const seen = collect(b?.subscribe(topic('prices', schema)));
     const letters = collect<DeadLetter>(b?.system.deadLetters());
-    await advance();
+    await advance(100);
     for (const node of [a, b]) {
       node?.publish(topic<unknown>('prices'), 'free');
       node?.publish(prices, 3);
     }
-    await advance();
+    await advance(100);
     expect(seen).toEqual([3, 3]);
     const refused = { reason: 'payload-invalid', message: { payload: { value: 'free' } } };
     expect(letters).toMatchObject([refused, refused]);
@@ -112,7 +113,7 @@ describe('a subscription', () => {
     const a = await world.start('a');
     const feed = a.subscribe(prices, { bufferMax: 2 });
     for (let price = 1; price <= 5; price += 1) a.publish(prices, price);
-    await advance();
+    await advance(100);
     expect(feed.missed).toBe(3);
     expect((await feed.next()).value).toBe(4);
   });
@@ -121,7 +122,7 @@ describe('a subscription', () => {
     const a = await world.start('a');
     const feed = a.subscribe(prices, { bufferMax: 1 });
     for (let price = 1; price <= 10_050; price += 1) a.publish(prices, price);
-    await advance();
+    await advance(100);
     expect((await feed.next()).value).toBe(10_050);
     expect(a.system.stats()).toMatchObject({ processed: 10_000, deadLettered: 50 });
   });
@@ -138,11 +139,11 @@ describe('a subscription', () => {
     const ending = new AbortController();
     const first = b?.subscribe(prices, { signal: ending.signal });
     const second = b?.subscribe(prices);
-    await advance();
+    await advance(100);
     ending.abort();
     expect(await first?.next()).toMatchObject({ done: true });
     expect(a?.publish(prices, 1)).toBe('accepted');
-    await advance();
+    await advance(100);
     expect((await second?.next())?.value).toBe(1);
     await world.simulation.settle(b?.stop() ?? Promise.reject());
     expect(await second?.next()).toMatchObject({ done: true });
@@ -153,9 +154,9 @@ describe('a subscription', () => {
   test('a subscription receives remote values again after a partition heals', async () => {
     const [a, b] = await world.of('ab');
     const seen = collect(b?.subscribe(prices));
-    await advance();
+    await advance(100);
     a?.publish(prices, 1);
-    await advance();
+    await advance(100);
     const heal = world.network.partition(['a'], ['b']);
     await world.waitForEvent('a', 'dead b');
     expect(a?.publish(prices, 2)).toBe('no-route');
@@ -163,7 +164,7 @@ describe('a subscription', () => {
     await world.agree('ab');
     await advance(1_000);
     expect(a?.publish(prices, 3)).toBe('accepted');
-    await advance();
+    await advance(100);
     expect(seen).toEqual([1, 3]);
   });
 });

@@ -1,13 +1,14 @@
 // Tests applications that restart with a different shard count.
 import { actor, memoryStateStore, message, protocol, type StateStore, tell } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { LogRecorder, World } from '../world.ts';
 
 let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const Order = protocol('order', { due: tell() });
 const due = new Set<string>();
 const order = actor(Order, { on: { due: (ctx) => void due.add(`${ctx.entityId}`) } });

@@ -3,6 +3,7 @@
 import { ask, durable, protocol, reliable, tell } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import {
   advanceClockDuringWork,
   type Load,
@@ -55,7 +56,7 @@ async function start(latencyMs: () => number, connections?: number) {
     slowStore(runtime, () => 5),
   );
   await simulation.settle(cluster.start());
-  const settle = <T>(promise: Promise<T>): Promise<T> => simulation.settle(promise, { withinMs: 600_000 });
+  const { settle } = simulatedTime(() => simulation, { withinMs: 600_000 });
   const run = (phases: Phases): Promise<string[]> => settle(runPhases(simulation, phases));
   /** Keeps calls in flight until `stop`, which returns their results. A caller backs off after a failure. */
   function closedLoop(callers: number, call: () => Promise<unknown>) {

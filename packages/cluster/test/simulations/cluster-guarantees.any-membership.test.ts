@@ -12,6 +12,7 @@ import {
   type ActorRef,
   type DeadLetter,
 } from '@actor/core';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -44,7 +45,7 @@ beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
 const cartAddress = (node: string): string => `memory://${node}.test:1/cart`;
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 const outcomeOf = (promise: Promise<unknown>): Promise<string> =>
   promise.then(
     () => 'a value',

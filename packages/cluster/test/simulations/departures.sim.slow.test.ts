@@ -1,6 +1,7 @@
 // Tests of stored state and Raft voters when nodes leave permanently, and when they stop in order to restart.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { actor, ask, protocol } from '@actor/core';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -20,7 +21,7 @@ const account = actor(Account, {
   },
 });
 
-const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const { settle } = simulatedTime(() => world.simulation);
 
 /** Concurrently starts nodes that host the accounts. */
 async function startNodes(names: string): Promise<void> {

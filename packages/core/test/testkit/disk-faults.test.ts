@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { SimulatedFiles, Simulation } from '../../src/testkit/index.ts';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
@@ -8,7 +9,7 @@ function createMachine() {
   const simulation = new Simulation();
   const disk = new SimulatedFiles({ simulation, node: 'a' });
   const files = disk.of(simulation.runtime('a'));
-  const settle = <T>(promise: Promise<T>): Promise<T> => simulation.settle(promise);
+  const { settle } = simulatedTime(() => simulation);
   const content = async (path: string): Promise<string> => {
     const file = await settle(files.open(path, 'read'));
     const into = new Uint8Array(await settle(file.size()));

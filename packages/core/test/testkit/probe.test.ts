@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import {
   actor,
   ActorError,
@@ -39,7 +40,7 @@ beforeEach(() => {
 });
 afterEach(() => simulation.settle(system.stop()));
 
-const settle = <T>(promise: Promise<T>): Promise<T> => simulation.settle(promise);
+const { settle } = simulatedTime(() => simulation);
 
 describe('a probe', () => {
   test('a probe records messages and replies when the test tells it to', async () => {

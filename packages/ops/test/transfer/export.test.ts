@@ -19,6 +19,7 @@ import { memoryStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { workflow, workflows } from '@actor/workflow';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { exportText, importText } from './files.ts';
 
 const Log = collection<string>('log');
@@ -54,7 +55,7 @@ let openSnapshots: number;
 beforeEach(() => {
   [simulation, fabric, openSnapshots] = [new Simulation({ seed: 1 }), memoryFabric(), 0];
 });
-const settle = <T>(promise: PromiseLike<T>): Promise<T> => simulation.settle(promise);
+const { settle } = simulatedTime(() => simulation);
 
 /** Returns a store that all nodes share, that outlasts them, and that counts its open snapshots. */
 function createStore(): StateStoreFactory {

@@ -5,6 +5,7 @@ import { ClusterManager } from '@actor/cluster';
 import { memoryStateStore, silentLogger, type StateStore } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type RunHistory, type RunStatus, workflows } from '../../src/index.ts';
 import type * as application from './application.ts';
 
@@ -102,7 +103,7 @@ export async function finishRuns(
   const code = app.defineWorkflow({ call }, 2, tracing);
   const store = await restoreStore(checkpoint.storeCalls);
   const { simulation, runs } = await startNode(code, store, startMs + firstHalfMs + 1_000);
-  const settle = <T>(promise: Promise<T>): Promise<T> => simulation.settle(promise);
+  const { settle } = simulatedTime(() => simulation);
   for (const { id } of (await settle(runs.find({ where: { state: 'stuck' } }))).items)
     await settle(runs.get(id).retry());
   for (const id of app.inputs.filter((input) => /reminders|losingHelper|versioned/.test(input)))
