@@ -14,6 +14,7 @@ import { dirname, join } from 'node:path';
 import { argv } from 'node:process';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
+import { collectPrograms } from './collect-programs.mjs';
 import { repeatedTests } from './repeated-tests.mjs';
 
 const folder = dirname(fileURLToPath(import.meta.url));
@@ -279,7 +280,8 @@ if (argv[1] === fileURLToPath(import.meta.url)) {
   const [first, ...rest] = argv.slice(2);
   const isRelease = releases().includes(first);
   const filters = isRelease || first === undefined ? rest : [first, ...rest];
-  let newerPrograms = {};
+  // The other suites run today's tests. A release that is named runs whole.
+  let newerPrograms = isRelease ? {} : collectPrograms();
   for (const release of isRelease ? [first] : releases().toReversed()) {
     const [target, programs] = [unpack(release), programsOf(release)];
     // With a filter, dropping the repeated files could leave a release without tests, which Vitest reports as a failure.
@@ -289,7 +291,7 @@ if (argv[1] === fileURLToPath(import.meta.url)) {
     args.push('--testNamePattern', `^(?!.*(${outdatedTestsOf(release).join('|')}))`);
     for (const path of repeated) rmSync(join(target, 'src', path));
     if (repeated.length > 0) args.push('--passWithNoTests');
-    console.log(`Release ${release}, without ${repeated.length} test files that a later release repeats`);
+    console.log(`Release ${release}, without ${repeated.length} test files that a later version repeats`);
     const { status } = spawnSync('vitest', [...args, ...filters], { stdio: 'inherit' });
     if (status !== 0) process.exitCode = status ?? 1;
   }

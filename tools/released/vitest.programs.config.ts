@@ -1,5 +1,6 @@
 // Runs the tests of a release, which import the built packages by name, as users do.
 import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { type Patches, patchSource, releasedPath } from './wording/patch-source.ts';
 import patches from './wording/patches.json' with { type: 'json' };
@@ -22,6 +23,7 @@ export default defineConfig({
   plugins: [ignoreWording],
   test: {
     exclude: ['**/*.{int,nightly}.test.ts', '**/node_modules/**', testsThatReadSources],
+    reporters: ['default', join(import.meta.dirname, '../reporting/slowest.mjs')],
     // Vitest's default leaves one core idle.
     maxWorkers: availableParallelism(),
     // Simulations run a lot of code briefly, so inlining costs more time than it saves.
