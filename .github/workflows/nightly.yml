@@ -10,7 +10,7 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 240
     strategy:
       fail-fast: false
       matrix:
@@ -26,8 +26,10 @@ jobs:
       - run: node tools/run.mjs setup
       - run: echo "$PWD/node_modules/.bin" >> "$GITHUB_PATH"
       - run: pnpm test:nightly ${{ matrix.part }}
-        # A release must not pass because a missing program made its tests skip.
         env:
+          # Only a scheduled run takes one night's share of the seeds and full sizes.
+          NIGHT: ${{ github.event_name != 'schedule' && 'all' || '' }}
+          # A release must not pass because a missing program made its tests skip.
           REQUIRE_CHROMIUM: 1
           REQUIRE_CONSUL: 1
           REQUIRE_ETCD: 1

@@ -1,6 +1,6 @@
 // Test helpers that pack the packages as they would be published, and install them with npm.
 import { spawnSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../workspace.ts';
 
@@ -20,8 +20,13 @@ export const tool = (name: string): string => join(root, 'node_modules/.bin', na
 
 /** Builds and packs all packages into a new folder, and returns the paths of the tarballs. */
 export function pack(folder: string): readonly string[] {
-  run(root, tool('tsc'), '-b');
-  run(root, tool('pnpm'), '-r', '--filter', './packages/*', 'pack', '--pack-destination', folder);
+  // tools/testing/nightly.mjs packs once for all tests.
+  const { TEST_TARBALLS: packed } = process.env;
+  if (packed) cpSync(packed, folder, { recursive: true });
+  else {
+    run(root, tool('tsc'), '-b');
+    run(root, tool('pnpm'), '-r', '--filter', './packages/*', 'pack', '--pack-destination', folder);
+  }
   return readdirSync(folder).map((name) => join(folder, name));
 }
 

@@ -1,10 +1,13 @@
 // Runs every test that `.ci/run` leaves out: `pnpm test:nightly [PART [ARGUMENT…]]`. Without a part, it runs all
 // of them, even after one has failed. The arguments go to the part's command, such as a filter for Vitest.
 import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const partTimeoutMs = 2 * 60 * 60_000;
+const partTimeoutMs = 4 * 60 * 60_000;
 const reporters = ['--reporter=default', '--reporter=./tools/reporting/slowest.mjs'];
 const vitest = (mode) => ['vitest', 'run', '--mode', mode, ...reporters];
 
@@ -24,15 +27,46 @@ if (chosen !== undefined && !Object.hasOwn(parts, chosen)) {
   process.exit(1);
 }
 
+// All parts get the same night, even if the run passes midnight.
+const NIGHT = process.env.NIGHT || String(new Date().getUTCDay());
+if (!/^([0-6]|all)$/.test(NIGHT)) {
+  console.error(`NIGHT must be 0 (Sunday) to 6 or "all", but it is "${NIGHT}".`);
+  process.exit(1);
+}
+
+/** Runs a command, and returns true if it succeeds. */
+function run([command, ...args], variables = {}) {
+  const env = { ...process.env, NIGHT, SLOWEST_FILES: 'Infinity', ...variables };
+  const { status, error } = spawnSync(command, args, {
+    cwd: root,
+    env,
+    stdio: 'inherit',
+    timeout: partTimeoutMs,
+  });
+  if (error) console.error(`${command}: ${error.message}`);
+  return status === 0;
+}
+
+/** Packs the packages once for all tests that install them, and then runs the command. */
+function runWithTarballs(command) {
+  const folder = mkdtempSync(join(tmpdir(), 'actor-tarballs-'));
+  const pack = ['-r', '--filter', './packages/*', 'pack', '--pack-destination', folder];
+  const { status } = spawnSync('pnpm', pack, { cwd: root, stdio: 'ignore', timeout: 900_000 });
+  // If packing fails, each of those tests packs for itself and reports the error.
+  const hasPassed = run(command, status === 0 ? { TEST_TARBALLS: folder } : {});
+  rmSync(folder, { recursive: true });
+  return hasPassed;
+}
+
+const secondsSince = (startMs) => Math.round((performance.now() - startMs) / 1_000);
 const results = [];
 for (const name of chosen === undefined ? Object.keys(parts) : [chosen]) {
-  console.log(`\n=== ${name}`);
-  const [command, ...args] = [...parts[name], ...extra];
-  const startedMs = performance.now();
-  const { status, error } = spawnSync(command, args, { cwd: root, stdio: 'inherit', timeout: partTimeoutMs });
-  if (error) console.error(`${command}: ${error.message}`);
-  if (status !== 0) process.exitCode = 1;
-  const seconds = Math.round((performance.now() - startedMs) / 1_000);
-  results.push(`=== ${name}: ${status === 0 ? 'passed in' : 'FAILED after'} ${seconds}s`);
+  console.log(`\n=== ${name}, NIGHT=${NIGHT}`);
+  const startMs = performance.now();
+  // A filter may select no test that needs the tarballs.
+  const hasPassed =
+    name === 'files' && extra.length === 0 ? runWithTarballs(parts.files) : run([...parts[name], ...extra]);
+  if (!hasPassed) process.exitCode = 1;
+  results.push(`=== ${name}: ${hasPassed ? 'passed in' : 'FAILED after'} ${secondsSince(startMs)}s`);
 }
-console.log(`\n${results.join('\n')}`);
+console.log(`\n${results.join('\n')}\n=== total: ${secondsSince(0)}s with NIGHT=${NIGHT}`);

@@ -27,9 +27,8 @@ const withDefaults = (name: string, options: ProjectOptions) => ({
 const conditions = ['@actor/source', 'node', 'development|production'];
 
 /** Returns a project in which the packages resolve to their TypeScript source, so it needs no build. */
-export const fromSource = (name: string, options: ProjectOptions, plugins: Plugin[] = []): Project =>
+export const fromSource = (name: string, options: ProjectOptions): Project =>
   defineProject({
-    plugins,
     resolve: { conditions },
     ssr: { resolve: { conditions } },
     test: withDefaults(name, options),

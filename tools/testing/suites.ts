@@ -1,7 +1,8 @@
 // Selects test files by their names alone: `NAME[.slow|.nightly][.int].test.ts`. The first suffix names the suite,
 // and a file without one is in the quick suite. `.int` marks a file that does real I/O.
-import { packages, privateWorkspaces } from '../workspace.ts';
+import { listFiles, packages, privateWorkspaces, read } from '../workspace.ts';
 import { built, fromSource, mostlyWaiting, type Project, simulated } from './projects.ts';
+import { unseededTests } from './seeded-tests.ts';
 
 type Suite = 'quick' | 'slow' | 'nightly';
 
@@ -9,18 +10,22 @@ interface Selection {
   readonly suites: readonly Suite[];
   /** A pattern for the folders to search. The default is every test folder. */
   readonly folder?: string;
+  /** The paths of test files to leave out. */
+  readonly without?: readonly string[];
   readonly env?: Record<string, string>;
 }
 
 const testFolders = '{{packages,examples,tools}/*/test,tools/checks}';
 
-function filesOf({ suites, folder = testFolders }: Selection, io: '' | '.int', stem = '*') {
+function filesOf({ suites, folder = testFolders, without = [] }: Selection, io: '' | '.int', stem = '*') {
   const otherSuites = (['slow', 'nightly'] as const).filter((suite) => !suites.includes(suite));
   return {
     include: suites.map(
       (suite) => `${folder}/**/${stem}${suite === 'quick' ? '' : `.${suite}`}${io}.test.ts`,
     ),
-    exclude: [...otherSuites, ...(io === '' ? ['int'] : [])].map((suffix) => `**/*.${suffix}.*`),
+    exclude: [...otherSuites, ...(io === '' ? ['int'] : [])]
+      .map((suffix) => `**/*.${suffix}.*`)
+      .concat(without),
   };
 }
 
@@ -38,6 +43,12 @@ export const unitTests = (selection: Selection): Project[] => [
   built('unit', { ...filesOf(selection, ''), env: { ...selection.env }, ...simulated }),
   built('unit-gossip', { ...withGossip(selection), ...simulated }),
 ];
+
+/** Returns the projects of the quick and slow unit tests that use seeds. */
+export function seededTests(env: Record<string, string>): Project[] {
+  const files = listFiles().filter((path) => path.endsWith('.ts'));
+  return unitTests({ suites: ['quick', 'slow'], without: unseededTests(files, read), env });
+}
 
 /** Returns the project of the selected tests that do real I/O. */
 export const integrationTests = (selection: Selection, name = 'int'): Project =>

@@ -1,4 +1,4 @@
-// Moves a generated application with 100,000 carts and thousands of running workflows from LMDB to a Raft cluster of
+// Moves a generated application with up to 100,000 carts and their running workflows from LMDB to a Raft cluster of
 // three processes, and on to PostgreSQL, with the commands of the manual. It prints the time and memory of each command.
 
 import { createHash } from 'node:crypto';
@@ -7,12 +7,13 @@ import { createReadStream, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
+import { isFullSizeOn } from '../../testkit/test/rotation.ts';
 import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { buildImage, type Image, type Variables } from './containers.int.ts';
 import { GeneratedApps, kill, type RunningApp } from './generated-apps.int.ts';
 import { checkOut, get, patiently, post, postUntilAnswered, untilReady } from './shopping.int.ts';
 
-const cartCount = Number(process.env['MOVED_CARTS'] ?? 100_000);
+const cartCount = Number(process.env['MOVED_CARTS'] ?? (isFullSizeOn('Sunday') ? 100_000 : 2_000));
 const orderCount = cartCount / 20;
 /** The id of each customer's order, by the customer's number. */
 const orderIds: string[] = [];
@@ -127,7 +128,7 @@ async function ship({ url }: RunningApp, from: number, to: number): Promise<void
 }
 
 test(
-  '100,000 entities and running workflows move from LMDB to Raft to PostgreSQL, and nothing is lost',
+  `${cartCount} entities and running workflows move from LMDB to Raft to PostgreSQL, and nothing is lost`,
   { timeout: 3_600_000 },
   async ({ skip }) => {
     skip(apps.databaseUrl === undefined);

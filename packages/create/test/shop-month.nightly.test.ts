@@ -4,6 +4,7 @@
 
 import { reliable } from '@actor/core';
 import { expect, test } from 'vitest';
+import { isFullSizeOn } from '../../testkit/test/rotation.ts';
 import { seatCents } from '../../../examples/tickets/src/protocol.ts';
 import { SimulatedShop } from './simulated-shop.ts';
 
@@ -67,12 +68,14 @@ function simulateDays(days: number, options: object): Promise<number[]> {
 const growthOf = (sizes: readonly number[]): number => Math.max(...sizes) / (sizes[1] ?? NaN);
 /** Leaves room for longer counters, and for the tombstone of a refused gift whose cleanup is interrupted. */
 const growthMax = 1.02;
+/** Ten days include each kind of restart. */
+const lastDay = isFullSizeOn('Friday') ? 30 : 10;
 
 test(
-  "with the edition's defaults, the store is level from day 2 to day 30",
+  `with the edition's defaults, the store is level from day 2 to day ${lastDay}`,
   { timeout: 900_000 },
   async () => {
-    const sizes = await simulateDays(30, {});
+    const sizes = await simulateDays(lastDay, {});
     expect(growthOf(sizes), sizes.join(' ')).toBeLessThan(growthMax);
   },
 );

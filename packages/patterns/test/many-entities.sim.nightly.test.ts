@@ -1,11 +1,17 @@
 import { test } from 'vitest';
+import { isFullSizeOn } from '../../testkit/test/rotation.ts';
 import { checkBulkCall } from './bulk-model.ts';
 import { checkTotal } from './total-model.ts';
 
 const options = { timeout: 1_800_000 };
+// A child run makes several waves only above 1,000 matches.
+const callSize = isFullSizeOn('Monday') ? 10_000 : 1_400;
+const totalSize = isFullSizeOn('Tuesday') ? 10_000 : 500;
 
-test('a refusal in the last wave undoes the calls to 10,000 entities', options, () =>
-  checkBulkCall({ seed: 1, size: 10_000, ending: 'refuse' }),
+test(`a refusal in the last wave undoes the calls to ${callSize} entities`, options, () =>
+  checkBulkCall({ seed: 1, size: callSize, ending: 'refuse' }),
 );
 
-test('a total of 10,000 entities is exact', options, () => checkTotal({ seed: 1, size: 10_000, changes: 2 }));
+test(`a total of ${totalSize} entities is exact`, options, () =>
+  checkTotal({ seed: 1, size: totalSize, changes: 2 }),
+);

@@ -1,15 +1,19 @@
-// The queues, the locks and the feeds at their default limits through faults, and with a crash at every write.
+// The queues, the locks and the feeds at their limits through faults, and with a crash at every write.
 import { defineApp } from '@actor/cluster';
 import { ask, protocol, reliable } from '@actor/core';
 import { sleepOn, testCrashes } from '@actor/testkit';
 import { FinalError, workflow, workflows } from '@actor/workflow';
 import { expect, test, vi } from 'vitest';
+import { isFullSizeOn } from '../../testkit/test/rotation.ts';
 import { fairQueue, feed, mutex, oneAtATime } from '../src/index.ts';
 import { inBatches, withFaults } from './faults.ts';
 
 vi.setConfig({ testTimeout: 1_800_000 });
 
-const size = 10_000;
+const isFullSize = isFullSizeOn('Wednesday');
+const size = isFullSize ? 10_000 : 500;
+/** The full size is the default of each limit. */
+const limit = isFullSize ? undefined : size;
 const numbers = Array.from({ length: size }, (_, number) => number);
 const patient = { timeoutMs: 120_000 };
 const Job = protocol('job', { run: ask<number>() });
@@ -22,8 +26,8 @@ async function sendAll(send: (number: number) => Promise<string>): Promise<numbe
   return numbers.toSorted((a, b) => (counters[a] ?? 0) - (counters[b] ?? 0));
 }
 
-test('10,000 waiting inputs run in order', () => {
-  const Queue = oneAtATime('queue', { workflow: Job, by: () => 'key' });
+test(`${size} waiting inputs run in order`, () => {
+  const Queue = oneAtATime('queue', { workflow: Job, by: () => 'key', waitingMax: limit });
   const ran: number[] = [];
   const job = workflow(
     Job,
@@ -42,14 +46,14 @@ test('10,000 waiting inputs run in order', () => {
     const order = await sendAll((number) => call((app) => app.queue.add(number)));
     await expect(call((app) => app.queue.add(0))).rejects.toMatchObject({ refusal: { name: 'full' } });
     await call((app) => app.queue.cancel(blocker));
-    await disrupt(3, 20_000);
+    await disrupt(3, 2 * size);
     await until(() => ran.length >= size);
     expect(ran).toEqual(order);
   });
 });
 
-test('10,000 waiting runs of one tenant all get a slot, and do not delay another tenant', () => {
-  const Slots = fairQueue('slots', { workflows: [Job], atOnce: 2 });
+test(`${size} waiting runs of one tenant all get a slot, and do not delay another tenant`, () => {
+  const Slots = fairQueue('slots', { workflows: [Job], atOnce: 2, waitingMax: limit });
   const ran = new Set<number>();
   const job = workflow(
     Job,
@@ -73,16 +77,16 @@ test('10,000 waiting runs of one tenant all get a slot, and do not delay another
     const startMs = now();
     await call((app) => app.runs.get('light').run(size));
     expect(now() - startMs).toBeLessThan(1_000);
-    await disrupt(3, 20_000);
+    await disrupt(3, 2 * size);
     await until(async () => (await status()).holders.length === 0);
     expect(ran.size).toBe(size + 1);
   });
 });
 
-test('a reader gets 10,000 items in order, and then they expire', () => {
+test(`a reader gets ${size} items in order, and then they expire`, () => {
   const host = defineApp({ edition: 2027 }, (cluster) => ({
     cluster,
-    feeds: feed<number>('numbers').host(cluster),
+    feeds: feed<number>('numbers', { itemsMax: limit }).host(cluster),
   }));
   return withFaults({ ...options, host }, async ({ call, disrupt, skip, sleep }) => {
     const values: number[] = [];
@@ -97,7 +101,7 @@ test('a reader gets 10,000 items in order, and then they expire', () => {
       });
     const append = (number: number) =>
       call((app, key) => reliable(app.feeds.get('f')).ask.append(number, { key, ...patient }));
-    const [order] = await Promise.all([sendAll(append), read(), disrupt(3, 5_000)]);
+    const [order] = await Promise.all([sendAll(append), read(), disrupt(3, size / 2)]);
     expect(values).toEqual(order);
     await skip(86_400_000);
     await sleep(120_000);

@@ -9,6 +9,7 @@ import { FaultNetwork, SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { fileStorage, raft, restoreBackup } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';
+import { seeds } from '../../testkit/test/seeds.ts';
 import { workflow, workflows } from '../src/index.ts';
 import { Job } from './world.ts';
 
@@ -180,10 +181,7 @@ async function backUpAndLoseCluster(bank: Bank, pick: (names: string) => string)
   return { source, mustContain, lastPossible, token };
 }
 
-const { SEED, RUNS = '12' } = process.env;
-const seeds = SEED === undefined ? Array.from({ length: Number(RUNS) }, (_, at) => at + 1) : [Number(SEED)];
-
-test.each(seeds)(
+test.each(seeds({ first: 1, count: 12 }))(
   'a restored backup is complete, stays quiet, and finishes its work (seed %i)',
   async (seed) => {
     const bank = new Bank(seed);

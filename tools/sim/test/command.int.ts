@@ -1,6 +1,8 @@
 // Runs the built `pnpm sim` command as a child process.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { expect } from 'vitest';
+import { tonightsSeeds } from '../../../packages/testkit/test/rotation.ts';
 
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 
@@ -22,4 +24,12 @@ export function sim(...args: readonly string[]): CommandResult {
     timeout: timeoutMs,
   });
   return { status, stdout, stderr };
+}
+
+/** Runs a simulation with tonight's share of a range of seeds, each of which must pass. */
+export function expectSeedsToPass(range: { first: number; count: number }, ...args: readonly string[]): void {
+  const seeds = tonightsSeeds(range.first, range.count);
+  const { status, stdout } = sim(...args, '--first-seed', `${seeds[0]}`, '--seeds', `${seeds.length}`);
+  expect(stdout).toMatch(new RegExp(`^${seeds.length} seeds, 0 failed\\.`, 'm'));
+  expect(status).toBe(0);
 }

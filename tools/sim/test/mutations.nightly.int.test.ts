@@ -42,6 +42,9 @@ function failureOf(
   });
 }
 
+/** The runs that have passed without a bug. Several mutations share a run and a seed. */
+const passedRuns = new Set<string>();
+
 test.for(mutations.map((one) => [one.guarantee, one.bug, one] as const))(
   '%s: a run fails if %s',
   { timeout: 900_000 },
@@ -58,7 +61,10 @@ test.for(mutations.map((one) => [one.guarantee, one.bug, one] as const))(
       if (report.test(failure)) break;
     }
     expect(failure).toMatch(report);
-    expect(await failureOf(mutation, seed, '', signal), `seed ${seed} without the bug`).toBeUndefined();
+    const key = JSON.stringify([mutation.run, seed]);
+    if (!passedRuns.has(key))
+      expect(await failureOf(mutation, seed, '', signal), `seed ${seed} without the bug`).toBeUndefined();
+    passedRuns.add(key);
     if (seed !== firstSeed) console.log(`Set the seed of this mutation to ${seed}.`);
   },
 );

@@ -1,7 +1,8 @@
 // Simulation tests that need many runs or long ones.
 import { describe, expect, test } from 'vitest';
+import { isFullSizeOn } from '../../../packages/testkit/test/rotation.ts';
 import type { Outcome } from '../src/job.ts';
-import { newerLedgerFeatures, sim, timeoutMs } from './command.int.ts';
+import { expectSeedsToPass, newerLedgerFeatures, sim, timeoutMs } from './command.int.ts';
 
 const outcomes = (stdout: string): readonly Outcome[] =>
   stdout
@@ -31,32 +32,20 @@ test(
 );
 
 test(
-  'the gossip guarantees hold in small groups under faults for 29 more seeds',
-  () => {
-    const { status, stdout } = sim('gossip', '--seeds', '29', '--first-seed', '101');
-    expect(stdout).toMatch(/^29 seeds, 0 failed\./m);
-    expect(status).toBe(0);
-  },
+  'the gossip guarantees hold in small groups under faults for more seeds',
+  () => expectSeedsToPass({ first: 101, count: 29 }, 'gossip'),
   timeoutMs,
 );
 
 test(
-  'ready nodes serve during a fault of five minutes for 12 seeds',
-  () => {
-    const { status, stdout } = sim('lasting', '--seeds', '12');
-    expect(stdout).toMatch(/^12 seeds, 0 failed\./m);
-    expect(status).toBe(0);
-  },
+  'ready nodes serve during a fault of five minutes',
+  () => expectSeedsToPass({ first: 1, count: 12 }, 'lasting'),
   timeoutMs,
 );
 
 test(
-  'only the writes that a standby or backup lacks are lost, and no copy is written, for 20 seeds',
-  () => {
-    const { status, stdout } = sim('lasting', '--copies', '--seeds', '20');
-    expect(stdout).toMatch(/^20 seeds, 0 failed\./m);
-    expect(status).toBe(0);
-  },
+  'only the writes that a standby or backup lacks are lost, and no copy is written',
+  () => expectSeedsToPass({ first: 1, count: 20 }, 'lasting', '--copies'),
   timeoutMs,
 );
 
@@ -113,10 +102,12 @@ test(
   timeoutMs,
 );
 
+const gossipNodes = isFullSizeOn('Thursday') ? '1000' : '100';
+
 test(
-  'a thousand gossip nodes converge, and each then sends as little per minute as in a cluster of ten',
+  `${gossipNodes} gossip nodes converge, and each then sends as little per minute as in a cluster of ten`,
   () => {
-    const { status, stdout } = sim('gossip', '--nodes', '1000', '--row', 'load');
+    const { status, stdout } = sim('gossip', '--nodes', gossipNodes, '--row', 'load');
     expect(stdout).toMatch(/^4 of 4 figures met\.$/m);
     expect(status).toBe(0);
   },

@@ -1,12 +1,8 @@
-import { expect, test } from 'vitest';
-import { sim, timeoutMs } from './command.int.ts';
+import { test } from 'vitest';
+import { expectSeedsToPass, timeoutMs } from './command.int.ts';
 
 test(
   'the cluster guarantees hold over a basic transport that loses, duplicates and reorders packets',
-  () => {
-    const { status, stdout } = sim('cluster', '--transport', 'basic', '--seeds', '4', '--first-seed', '2');
-    expect(stdout).toMatch(/^4 seeds, 0 failed\./m);
-    expect(status).toBe(0);
-  },
+  () => expectSeedsToPass({ first: 2, count: 4 }, 'cluster', '--transport', 'basic'),
   timeoutMs,
 );

@@ -7,6 +7,7 @@ import { postgres } from '@actor/postgres';
 import { fakePostgres, rehearse, testCluster } from '@actor/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, onTestFinished, test } from 'vitest';
+import { isFullSizeOn } from '../../../testkit/test/rotation.ts';
 import { run } from '../../../ops/src/cli/run.ts';
 import { hasPostgres, PostgresServer } from '../../../postgres/test/server.int.ts';
 import { createPath, exportAfter, failureOf } from './exports.int.ts';
@@ -23,18 +24,22 @@ test('a deploy test with made-up data passes with both bugs', () =>
     expect(await app.customers.get('ada').ask.pay(1)).toBe(501);
   }));
 
+const customerCount = isFullSizeOn('Friday') ? 10_000 : 2_000;
+
 test(
-  'a rehearsal finds the one customer in 10,000, and each stranded run',
+  `a rehearsal finds the one customer in ${customerCount}, and each stranded run`,
   { timeout: 300_000 },
   async () => {
-    const file = await exportAfter(shop('old'), ({ app }) => fillShop(app, 10_000));
+    const file = await exportAfter(shop('old'), ({ app }) => fillShop(app, customerCount));
     const { tried, causes } = await failureOf(rehearse({ host: shop('faulty'), file }));
-    expect(tried).toEqual({ entities: 10_000, runs: 500, messages: 0 });
+    expect(tried).toEqual({ entities: customerCount, runs: customerCount / 20, messages: 0 });
     expect(causes).toMatchObject([
       { kind: 'unreadable', type: 'customer', version: 1, code: 'TypeError', ids: ['c77'] },
       { kind: 'stuck', type: 'order', steps: ['label'], code: 'WORKFLOW_CHANGED' },
     ]);
-    expect(new Set(causes[1]?.ids)).toEqual(new Set(Array.from({ length: 100 }, (_, at) => `o${at * 100}`)));
+    expect(new Set(causes[1]?.ids)).toEqual(
+      new Set(Array.from({ length: customerCount / 100 }, (_, at) => `o${at * 100}`)),
+    );
   },
 );
 

@@ -1,7 +1,8 @@
 import { test } from 'vitest';
+import { seeds } from '../../../testkit/test/seeds.ts';
 import { moveBank } from './bank-simulation.ts';
 
-test.each(Array.from({ length: 40 }, (_, at) => at + 3))(
+test.each(seeds({ first: 3, count: 40 }))(
   'every payment has its effects exactly once after two interrupted moves (seed %i)',
   moveBank,
 );

@@ -1,3 +1,4 @@
+import { isFullSizeOn } from '../../../testkit/test/rotation.ts';
 import { testRandomDamage } from './trials.int.ts';
 
-testRandomDamage(300);
+testRandomDamage(isFullSizeOn('Saturday') ? 300 : 40);
