@@ -32,6 +32,7 @@ export interface ViewFrame extends ViewPosition {
 /**
  * The header that makes a view read wait for the write that a `durable()` entity has in flight. The receiver of an
  * outbox message needs it to read the sender: the message can arrive before the sender learns that its write succeeded.
+ * Such a read continues work that was already accepted, so an overloaded node doesn't shed it.
  * @experimental
  */
 export const afterWritesHeader = 'view-after-writes';
