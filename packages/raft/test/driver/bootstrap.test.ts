@@ -26,6 +26,13 @@ describe('cluster bootstrap', () => {
     expect(world.members('b')).toBe('a b');
   });
 
+  test('a peer that connects but says nothing does not block the bootstrap', async () => {
+    const world = new World('abc');
+    await world.settle(world.make('c').host.start());
+    await world.start('ab');
+    await world.until(() => world.members('b') === 'a b', 'a and b have formed a cluster');
+  });
+
   test('with fewer nodes than expected, no cluster forms and calls fail with ACTOR_NO_QUORUM', async () => {
     const world = new World('abc', { timing: { leaderTimeoutMs: 2_000 } });
     await world.start('a');
@@ -76,7 +83,7 @@ describe('cluster bootstrap', () => {
     for (const name of 'abc') expect(world.node(name).warnings).toEqual([]);
   });
 
-  test('nodes that join a node without peers never bootstrap a second cluster', async () => {
+  test('nodes that join a node without peers wait for its cluster instead of forming another', async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const world = new World('abc', { seed });
       const { simulation } = world;
