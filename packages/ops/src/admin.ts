@@ -77,9 +77,10 @@ export interface AdminOptions {
   readonly accessAdvice?: string | undefined;
   /**
    * Returns the application's own reason why `/health/ready` should fail, such as a cache that is still empty, or
-   * undefined if there is none. It is called for each such request while the node itself is ready.
+   * undefined if there is none. It is called for each such request while the node itself is ready. An error counts as a
+   * reason.
    */
-  readonly notReadyReason?: (() => string | undefined) | undefined;
+  readonly notReadyReason?: (() => string | undefined | Promise<string | undefined>) | undefined;
 }
 
 /** The methods of a node that the admin endpoint uses. `ClusterManager` implements them. */
@@ -347,7 +348,7 @@ async function serveHealth(
   const isProbe = access.requiresAuthentication && !hasCredentials(request.headers);
   const maySee = !isProbe && 'subject' in (await access.check(request, `GET /health/${check}`, 'see'));
   const health = node.health();
-  const reason = health.ready ? notReadyReason?.() : undefined;
+  const reason = health.ready && (await Promise.resolve().then(notReadyReason).catch(String));
   const { live, ready, reasons, warnings } = reason ? { ...health, ready: false, reasons: [reason] } : health;
   // The `reasons` and `warnings` contain node names and errors, so they are sent only to a user with the
   // `see` permission or the metrics token.

@@ -70,6 +70,13 @@ describe('the admin endpoint', () => {
     expect(await get(`${url}/health/ready`)).toMatchObject({ status: 200 });
   });
 
+  test('an error of notReadyReason makes the node unready, and is hidden from a probe', async () => {
+    const notReadyReason = () => Promise.reject(new Error('a private detail'));
+    const { cluster, url } = await startEndpoint({ notReadyReason, token: 't'.repeat(32) });
+    await cluster.start();
+    expect(await get(`${url}/health/ready`)).toEqual({ status: 503, body: '{"live":true,"ready":false}\n' });
+  });
+
   test("serves the node's metrics at /metrics", async () => {
     const { cluster, url } = await startEndpoint({ metrics: prometheus() });
     await cluster.start();

@@ -7,13 +7,15 @@ import { exitWithError } from './exit.ts';
 import { withOverrides } from './overrides.ts';
 import { isDevelopment, isSet, readAdminPort, readHttpHost, readToken } from './settings.ts';
 
+const warmUpReason = 'The node is warming up. Wait before you stop another node.';
+
 /** The subject is the user's name in the audit log. */
 const operator: AdminUser = {
   subject: 'operator',
   may: ['change', 'read', 'call', 'backup', 'export', 'import'],
 };
 
-export function createAdminEndpoint(metrics: Metrics, overrides: AdminOptions): Admin {
+export function createAdminEndpoint(metrics: Metrics, overrides: AdminOptions, isWarm: () => boolean): Admin {
   const host = overrides.host ?? readHttpHost();
   // Without a token, the endpoint lets only this machine view the cluster. It shows no data and changes nothing.
   const isTokenOptional = isDevelopment() && host === '127.0.0.1';
@@ -30,7 +32,10 @@ export function createAdminEndpoint(metrics: Metrics, overrides: AdminOptions): 
     accessAdvice:
       'Set ADMIN_TOKEN in .env, and restart the node. The console of "npx @actor/serve dev" shows data without a token.',
   };
-  return admin(withOverrides(settings, overrides));
+  const { notReadyReason: ofApp = () => undefined } = overrides;
+  // An invalid option is passed on as it is, so that `admin()` rejects it.
+  const notReadyReason = typeof ofApp === 'function' ? () => (isWarm() ? ofApp() : warmUpReason) : ofApp;
+  return admin({ ...withOverrides(settings, overrides), notReadyReason });
 }
 
 function acceptToken(secret: string): AdminOptions['authenticate'] {

@@ -12,7 +12,7 @@ import { HttpServer } from './http-server.ts';
 import { type Listener, notFound, withErrorResponse } from './listener.ts';
 import { optionsExcept, withOverrides } from './overrides.ts';
 import { httpUrl, isDevelopment, readHttpHost, readHttpPort, readMs, readSetting } from './settings.ts';
-import { warmUp, warmUpReason } from './warm-up.ts';
+import { warmUp } from './warm-up.ts';
 
 /** The options of {@link serve}. `H` is what the application returns, and `D` is what it depends on. */
 export interface ServeOptions<H, D = void> {
@@ -111,14 +111,13 @@ export async function serve<H, D = void>(
   const shutdown = readShutdownOptions(backend.shutdown, options.shutdown);
   const warmUpMs = readMs('WARM_UP_MS', isDevelopment() ? 0 : 20_000);
   let isWarm = false;
-  const notReadyReason = () => (isWarm ? options.admin?.notReadyReason?.() : warmUpReason);
 
   let cluster: ClusterManager | undefined;
   let removeSignalHandlers: (() => void) | undefined;
   try {
     const config = readConfig(withOverrides(backend.config, options.config));
     const metrics = config.metrics ?? options.admin?.metrics ?? prometheus();
-    const adminEndpoint = createAdminEndpoint(metrics, { ...options.admin, notReadyReason });
+    const adminEndpoint = createAdminEndpoint(metrics, options.admin ?? {}, () => isWarm);
     cluster = new ClusterManager({ ...config, metrics, clusterName: options.name } as ClusterConfig);
     if (backend.stateLoss === 'accepted') cluster.acceptStateLoss(backend.store);
     const handles = await app(cluster, backend.store, options.deps as D);

@@ -5,31 +5,35 @@
 import type { ClusterManager, Inspection } from '@actor/cluster';
 import { pause } from '@actor/core/plugin';
 
-export const warmUpReason = 'The node is warming up. Wait before you stop another node.';
-
 /** The event loop utilization from which a node counts as busy. */
 const busyLoadMin = 0.25;
-const healthPollMs = 50;
+const ownPollMs = 50;
 const peerPollMs = 2_000;
 
-const isBusyAndReady = ({ health, load = 0, entities }: Inspection): boolean =>
-  health.ready && load >= busyLoadMin && entities.some(({ count }) => count > 0);
+const isBusy = ({ load = 0, entities }: Inspection): boolean =>
+  load >= busyLoadMin && entities.some(({ count }) => count > 0);
 
 /**
- * Resolves `maxMs` after the node has become healthy, or as soon as no older node with active entities is both ready and
- * busy. Only older nodes count, so that nodes that start together don't all wait for each other.
+ * Resolves `maxMs` after the node has become healthy, or as soon as no node is busy or no older node is ready. Only
+ * older nodes count, so that nodes that start together don't all wait for each other.
  */
 export async function warmUp(cluster: ClusterManager, maxMs: number): Promise<void> {
   if (maxMs === 0) return;
   const { runtime } = cluster.system;
   const hasEnded = (): boolean => ['leaving', 'stopped', 'failed'].includes(cluster.status());
-  while (!cluster.health().ready && !hasEnded()) await pause(runtime, healthPollMs);
+  // A longer pause would keep a stopped process alive.
+  const waitUntil = async (isDone: () => boolean): Promise<void> => {
+    while (!isDone() && !hasEnded()) await pause(runtime, ownPollMs);
+  };
+  await waitUntil(() => cluster.health().ready);
   const endMs = runtime.monotonicMs() + maxMs;
   while (runtime.monotonicMs() < endMs && !hasEnded()) {
     const { nodes } = await cluster.inspectAll();
-    // Read after the replies, so that a slow reply can't make its sender look older.
+    // This is read after the replies, so that a slow reply can't make its sender look older.
     const { uptimeMs } = cluster.inspect();
-    if (!nodes.some((node) => node.uptimeMs > uptimeMs && isBusyAndReady(node))) return;
-    await pause(runtime, Math.min(peerPollMs, Math.max(0, endMs - runtime.monotonicMs())));
+    const isOlderNodeReady = nodes.some((node) => node.uptimeMs > uptimeMs && node.health.ready);
+    if (!isOlderNodeReady || !nodes.some(isBusy)) return;
+    const nextMs = Math.min(endMs, runtime.monotonicMs() + peerPollMs);
+    await waitUntil(() => runtime.monotonicMs() >= nextMs);
   }
 }
