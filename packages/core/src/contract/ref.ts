@@ -205,3 +205,5 @@ export interface ActorRef<P extends Protocol = Protocol> {
 export function isActorRef(value: unknown): value is ActorRef {
   return typeof value === 'object' && value !== null && refBrand in value;
 }
+
+export { refBrand };

@@ -1,2 +1,2 @@
-/** The brand by which `isActorRef` and the encoders recognize refs from any copy of this package. */
+/** @internal The brand by which refs from any copy of this package are recognized. */
 export const refBrand: unique symbol = Symbol.for('@actor/ref');
