@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build } from 'rolldown';
-import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { balancer } from './demo/balancer.ts';
 import { Fleet } from './demo/fleet.ts';
+import { reservePorts } from './demo/ports.ts';
 
 const { port } = parseArgs({ options: { port: { type: 'string' } } }).values;
 
@@ -33,7 +33,7 @@ try {
   const input = fileURLToPath(new URL('./page/main.js', import.meta.url));
   await build({ input, platform: 'browser', output: { file: script, minify: true } });
 
-  const fleet = new Fleet(await Promise.all([1, 2, 3].map(() => freePorts(3))), dir, script);
+  const fleet = new Fleet(await Promise.all([1, 2, 3].map(reservePorts)), dir, script);
   const address = await listen(balancer(fleet));
   void Promise.all(fleet.nodes.map((node) => node.waitUntilUp())).then(() =>
     console.log(`\nThe chat is at ${address}\nPress Ctrl+C to stop.\n`),

@@ -16,10 +16,9 @@ const deploysMax = 5;
 function copyDemo(): string {
   const cache = join(example, 'node_modules/.cache');
   mkdirSync(cache, { recursive: true });
-  const root = mkdtempSync(join(cache, 'chat-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  const folder = join(root, 'examples/chat');
-  for (const name of ['dist', 'public', 'package.json', '../../tools/testing/free-port.mjs'])
+  const folder = mkdtempSync(join(cache, 'chat-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const name of ['dist', 'public', 'package.json'])
     cpSync(join(example, name), join(folder, name), { recursive: true });
   return folder;
 }
