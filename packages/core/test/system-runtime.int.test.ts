@@ -31,6 +31,15 @@ describe('the Node.js runtime', () => {
     expect(fired).toEqual([]);
   });
 
+  test('an overdue timer passes no negative delay to Node.js, which would print a warning', async () => {
+    const setTimer = vi.spyOn(globalThis, 'setTimeout');
+    const fired = new Promise<void>((resolve) => systemRuntime().after(-5, resolve));
+    const delays = setTimer.mock.calls.map(([, ms]) => ms);
+    setTimer.mockRestore();
+    await fired;
+    expect(delays).toEqual([0]);
+  });
+
   test('the Node.js runtime runs microtasks before macrotasks', async () => {
     const runtime = systemRuntime();
     const order: string[] = [];
