@@ -221,10 +221,7 @@ export class EntityTypeStore {
     index: ReminderIndex | undefined,
   ): Promise<ReminderStore> {
     const listKey = this.shardList('reminders', shard.number).key;
-    if (
-      index?.store.index.hasAnyKey &&
-      !(await this.ifOpen(() => this.#reminderMigration.mayHaveList(listKey, index)))
-    )
+    if (index && !(await this.ifOpen(() => this.#reminderMigration.mayHaveList(listKey, index))))
       return index.open(shard);
     // Load even an empty list, so that the store rejects further writes to it from a previous owner.
     const record = await this.#loadShardList('reminders', shard, onLost);

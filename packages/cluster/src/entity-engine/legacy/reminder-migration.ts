@@ -6,6 +6,7 @@
 
 import { ActorError, isActorError, type Logger } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
+import { MacrotaskBatch } from '../../primitives/macrotask-batch.ts';
 import type { ReminderIndex } from '../reminders/reminder-index.ts';
 import type { ReminderStore } from '../reminders/reminder-store.ts';
 import type { ReminderRecord } from '../reminders/reminder-record.ts';
@@ -19,8 +20,7 @@ export class ReminderMigration {
   readonly #logger: Logger;
   #hasWarned = false;
   #hasFoundList = false;
-  /** The lists of the shards that arrive in one macrotask are looked up together. */
-  #nextLookup: { readonly keys: string[]; readonly isFound: Promise<boolean> } | undefined;
+  readonly #keysToLookUp = new MacrotaskBatch<string, boolean>();
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -31,17 +31,9 @@ export class ReminderMigration {
    * loaded the list before the store's upgrade, so the lookup must follow the check of the upgrade.
    */
   async mayHaveList(key: string, index: ReminderIndex): Promise<boolean> {
-    if (this.#hasFoundList || !(await index.isUpgraded())) return true;
-    const keys = this.#nextLookup?.keys ?? [];
-    keys.push(key);
-    this.#nextLookup ??= { keys, isFound: this.#lookUp(keys, index) };
-    return this.#nextLookup.isFound;
-  }
-
-  async #lookUp(keys: readonly string[], { runtime, store }: ReminderIndex): Promise<boolean> {
-    await new Promise<void>((resolve) => runtime.macrotask(resolve));
-    this.#nextLookup = undefined;
-    if ((await store.index.hasAnyKey?.(keys)) !== false) this.#hasFoundList = true;
+    const { hasAnyKey } = index.store.index;
+    if (hasAnyKey === undefined || this.#hasFoundList || !(await index.isUpgraded())) return true;
+    if (await this.#keysToLookUp.add(index.runtime, key, hasAnyKey)) this.#hasFoundList = true;
     return this.#hasFoundList;
   }
 

@@ -4,7 +4,7 @@
 import type { Runtime, Timer } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
 import { backoffMs, type DueQuery, type ShardTally } from '@actor/core/plugin';
-import { outsideAsyncContext } from '../../primitives/async-context.ts';
+import { inNextMacrotask, MacrotaskBatch } from '../../primitives/macrotask-batch.ts';
 import { type EntityLocation, type Shard, ShardKey } from '../shards/shard.ts';
 import type { Alarm } from './alarm.ts';
 import { IndexedReminderStore, type SharedReminderIndex } from './indexed-reminder-store.ts';
@@ -61,9 +61,7 @@ export class ReminderIndex implements ReminderRecordHost, SharedReminderIndex {
   #isUpgraded = false;
   /** The upgrade check in flight. Shards that arrive at the same time share one request. */
   #upgradeCheck: Promise<boolean> | undefined;
-  #pendingCountRequest:
-    | { readonly shards: number[]; readonly tallies: Promise<readonly ShardTally[]> }
-    | undefined;
+  readonly #shardsToCount = new MacrotaskBatch<number, readonly ShardTally[]>();
   readonly #dueSoonEntitiesMax: number;
   #dueSoonCount = 0;
   /**
@@ -172,7 +170,7 @@ export class ReminderIndex implements ReminderRecordHost, SharedReminderIndex {
    */
   async isUpgraded(): Promise<boolean> {
     if (this.#isUpgraded) return true;
-    this.#upgradeCheck ??= this.#runInNextMacrotask(() => {
+    this.#upgradeCheck ??= inNextMacrotask(this.runtime, () => {
       this.#upgradeCheck = undefined;
       return this.store.index.isUpgraded();
     });
@@ -213,7 +211,7 @@ export class ReminderIndex implements ReminderRecordHost, SharedReminderIndex {
     if (this.#attachedStores.size === 0 || this.#isStopped) return;
     const isRunning = this.#fetchStatus !== 'none';
     this.#fetchStatus = 'again';
-    if (!isRunning) void this.#runInNextMacrotask(() => this.#fetchAll());
+    if (!isRunning) void inNextMacrotask(this.runtime, () => this.#fetchAll());
   }
 
   stop(): void {
@@ -227,16 +225,7 @@ export class ReminderIndex implements ReminderRecordHost, SharedReminderIndex {
 
   #countReminders(shard: number): Promise<readonly ShardTally[]> {
     const { type, index } = this.store;
-    const shards = this.#pendingCountRequest?.shards ?? [];
-    shards.push(shard);
-    this.#pendingCountRequest ??= {
-      shards,
-      tallies: this.#runInNextMacrotask(() => {
-        this.#pendingCountRequest = undefined;
-        return index.tally(type, shards);
-      }),
-    };
-    return this.#pendingCountRequest.tallies;
+    return this.#shardsToCount.add(this.runtime, shard, (shards) => index.tally(type, shards));
   }
 
   async #fetchAll(): Promise<void> {
@@ -290,11 +279,5 @@ export class ReminderIndex implements ReminderRecordHost, SharedReminderIndex {
       this.isUpgraded().catch(() => {});
       if ([...this.#attachedStores].every(({ isIdle }) => isIdle)) this.fetchDueReminders();
     });
-  }
-
-  /** Runs `body` in the next macrotask, so that calls in the current one can be batched. */
-  async #runInNextMacrotask<T>(body: () => Promise<T>): Promise<T> {
-    await new Promise<void>((resolve) => this.runtime.macrotask(resolve));
-    return outsideAsyncContext(this.runtime, body);
   }
 }
