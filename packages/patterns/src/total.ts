@@ -31,8 +31,8 @@ export interface TotalOptions<S = unknown, C extends string = string, U extends 
   /** The values that count while an entity is in the group, such as a balance. A move takes them along. */
   readonly current?: Readonly<Record<C, (state: S) => number | boolean>> | undefined;
   /**
-   * The values whose changes count for good, such as a meter's reading. A change belongs to the group that
-   * the entity has after the handler, and stays there when the entity moves or is deleted.
+   * The values whose changes are added up permanently, such as a meter's reading. A change belongs to the
+   * group that the entity has after the handler, and stays there when the entity moves or is deleted.
    */
   readonly cumulative?: Readonly<Record<U, (state: S) => number>> | undefined;
 }

@@ -164,7 +164,7 @@ export class EntityQueries implements StateIndex {
 
   readonly hasAnyKey = async (keys: readonly string[]): Promise<boolean> => {
     const ids = keys.map((key) => this.#indexNames.rowIdForKey(key));
-    // With `exists`, the planner may expect an early match and scan the table.
+    // Count the rows, because for `exists` PostgreSQL may expect an early match and scan the whole table.
     const [row] = await this.#select('count(*)', `from ${this.#schema}.entity where id = any($1)`, [ids]);
     return Number(row?.['count']) !== 0;
   };

@@ -68,8 +68,8 @@ function seedOf(hash: string): number {
 }
 
 /**
- * Mixes the seed anew for each probe, because evenly spaced probes overlap too often in a small layer. A layer's length
- * is a power of two.
+ * Returns the bit that a probe tests in a layer, whose length is a power of two. Each probe hashes the seed
+ * again, because evenly spaced probes overlap too often in a small layer.
  */
 function bitOf(layer: Uint8Array, seed: number, probe: number): number {
   const spread = Math.imul(seed ^ Math.imul(probe, 0x9e3779b9), 0x85ebca6b);

@@ -1,5 +1,5 @@
-// The copy of an entity's state that its views read. It is decoded from the bytes that the store has acknowledged, so
-// it is what a load would restore, whatever handlers have done to the state in memory.
+// Holds the copy of an entity's state that its views read. The copy is decoded from the bytes that the store
+// has acknowledged, so it never includes a handler's unsaved changes.
 
 import type { CommittedState } from '@actor/core/internal';
 import type { StateFormat } from '../persistence/state-format.ts';
