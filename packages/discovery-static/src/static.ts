@@ -2,23 +2,19 @@
 // name stays a name, which the transport resolves on each connection attempt. With the
 // `resolve` option, each `discover` call expands a name to all of its addresses.
 
-import {
-  ActorError,
-  formatAddress,
-  type NodeAddress,
-  type NodeInfo,
-  parseAddress,
-  type Timer,
-} from '@actor/core';
+import { ActorError, formatAddress, type NodeAddress, type NodeInfo, parseAddress } from '@actor/core';
 import {
   type Discovery,
   isError,
   messageOf,
+  onAbort,
   optionRules as rules,
   OptionTable,
+  pause,
   type PluginChange,
   type PluginContext,
   type SettledOptions,
+  withTimeout,
 } from '@actor/core/plugin';
 
 /**
@@ -135,7 +131,12 @@ export class StaticDiscovery implements Discovery {
     const resolve = this.#resolveHost;
     if (resolve === undefined) return this.#nodes;
     const lookups = Promise.all(this.#nodes.map((node) => this.#resolveNode(node, resolve)));
-    const results = await raceWithSignals(lookups, options.signal, this.#stopController.signal);
+    const results = await withTimeout(lookups, {
+      runtime: this.#context.runtime,
+      timeoutMs: Infinity,
+      onTimeout: () => [],
+      signals: [options.signal, this.#stopController.signal],
+    });
     const failed = results.filter((result) => result instanceof Error);
     const found = results.flatMap((result) => (result instanceof Error ? [] : result));
     if (found.length === 0 && failed.length > 0) {
@@ -170,7 +171,9 @@ export class StaticDiscovery implements Discovery {
       if (signal.aborted) return;
       if (nodes !== undefined && key !== last) yield nodes;
       last = key;
-      await this.#waitForNextPoll(signal);
+      if (this.#resolveHost !== undefined) await pause(this.#context.runtime, this.#intervalMs, signal);
+      // Without `resolve`, the list can't change.
+      else if (!signal.aborted) await new Promise<void>((resolve) => onAbort(signal, resolve));
     }
   }
 
@@ -204,24 +207,6 @@ export class StaticDiscovery implements Discovery {
     // can resolve to several nodes.
     return (this.#lastAddressesByHost.get(host) ?? []).map((ip) => ({ address: { host: ip, port } }));
   }
-
-  /**
-   * Waits until the next poll is due. Without `resolve` nothing can change, so it waits until the signal
-   * aborts.
-   */
-  #waitForNextPoll(signal: AbortSignal): Promise<void> {
-    return new Promise((done) => {
-      let timer: Timer | undefined;
-      const end = (): void => {
-        timer?.cancel();
-        signal.removeEventListener('abort', end);
-        done();
-      };
-      if (this.#resolveHost !== undefined) timer = this.#context.runtime.after(this.#intervalMs, end);
-      signal.addEventListener('abort', end, { once: true });
-      if (signal.aborted) end();
-    });
-  }
 }
 
 function toNode(entry: StaticAddress, path: string): NodeInfo {
@@ -237,24 +222,6 @@ function assertDialable(address: NodeAddress, path: string): NodeAddress {
   if (address.port === 0)
     throw configError(path, `"${formatAddress(address)}" has port 0; use a port from 1 to 65535`);
   return address;
-}
-
-/** Settles like the promise, or rejects with the reason of a signal that aborts first. */
-function raceWithSignals<T>(
-  promise: Promise<T>,
-  ...signals: readonly (AbortSignal | undefined)[]
-): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const aborted = (): void => reject(signals.find((signal) => signal?.aborted)?.reason as Error);
-    for (const signal of signals) {
-      signal?.addEventListener('abort', aborted);
-      if (signal?.aborted === true) aborted();
-    }
-    const done = (): void => {
-      for (const signal of signals) signal?.removeEventListener('abort', aborted);
-    };
-    promise.then(resolve, reject).then(done, done);
-  });
 }
 
 /**

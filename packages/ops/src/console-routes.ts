@@ -38,7 +38,7 @@ export const consolePermissions: Readonly<Record<RequestName, AdminRight>> = {
   deleteDeadLetter: 'call',
 };
 
-interface ConsoleRequest {
+export interface ConsoleRequest {
   readonly node: ConsoleNode;
   readonly request: IncomingMessage;
   readonly user: AdminUser;

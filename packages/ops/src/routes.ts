@@ -1,14 +1,17 @@
 // The routes of the admin endpoint, each with the permission that it requires. The health checks and the
 // console's HTML page are handled in `admin.ts`.
 
-import type { IncomingMessage } from 'node:http';
-import type { AdminRight, AdminUser } from './access.ts';
-import type { RequestAudit } from './audit-log.ts';
+import type { AdminRight } from './access.ts';
 import { type BackupNode, handleBackup } from './backup-route.ts';
 import { handleResume, type ResumingNode } from './resume-route.ts';
 import { type AdminResponse, textResponse } from './response.ts';
 import { changeClusterSettings, changeNodeSettings, type ReconfigurableNode } from './settings-routes.ts';
-import { handleConsoleRequest, type ConsoleNode, consolePermissions } from './console-routes.ts';
+import {
+  type ConsoleNode,
+  consolePermissions,
+  type ConsoleRequest,
+  handleConsoleRequest,
+} from './console-routes.ts';
 import { type LeavingNode, handleLeave } from './leave-route.ts';
 import type { SnapshotCache } from './snapshot-cache.ts';
 import type { PrometheusMetrics } from './prometheus.ts';
@@ -16,7 +19,7 @@ import { handleExport, handleImport, type TransferringNode } from './transfer-ro
 import { handleUpgrade, type UpgradingNode } from './upgrade-route.ts';
 
 /** An authorized request, with everything that a route needs to handle it. */
-interface RouteContext {
+interface RouteContext extends ConsoleRequest {
   readonly node: LeavingNode &
     ReconfigurableNode &
     UpgradingNode &
@@ -26,12 +29,7 @@ interface RouteContext {
     TransferringNode;
   readonly snapshots: SnapshotCache;
   readonly metrics: PrometheusMetrics | undefined;
-  readonly request: IncomingMessage;
   readonly query: URLSearchParams;
-  readonly user: AdminUser;
-  readonly audit: RequestAudit;
-  readonly isDevelopment: boolean;
-  readonly seenRequestIds: Set<string>;
 }
 
 export interface Route {

@@ -2,7 +2,7 @@
 
 import type { ClusterChangeOptions, ClusterUpgrade } from '@actor/cluster';
 import { isActorError } from '@actor/core';
-import { type AdminResponse, textResponse } from './response.ts';
+import { type AdminResponse, jsonResponse, textResponse } from './response.ts';
 
 export interface UpgradingNode {
   upgrade?(options: ClusterChangeOptions): Promise<ClusterUpgrade>;
@@ -14,7 +14,7 @@ export async function handleUpgrade(node: UpgradingNode, query: URLSearchParams)
   try {
     const upgrade = await node.upgrade?.({ timeoutMs });
     if (upgrade === undefined) return textResponse(501, 'This node does not support cluster upgrades.\n');
-    return { status: 200, type: 'application/json', body: `${JSON.stringify(upgrade)}\n` };
+    return jsonResponse(200, upgrade);
   } catch (error) {
     if (!isActorError(error)) throw error;
     return textResponse(error.code === 'ACTOR_CONFIG_INVALID' ? 400 : 503, `${error.message}\n`);

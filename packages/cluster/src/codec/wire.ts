@@ -372,10 +372,6 @@ export class BatchReader {
     return this.#offset >= this.bytes.length;
   }
 
-  get at(): number {
-    return this.#offset;
-  }
-
   byte(): number {
     const value = this.bytes[this.#offset];
     if (value === undefined) throw badFrameError('it is truncated');

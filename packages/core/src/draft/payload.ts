@@ -2,6 +2,7 @@
 // data is copied, as if it had come from another node. An object with methods or getters may have private data that a
 // copy would lack. It is borrowed instead: the handler gets the original, and the state gets its plain data.
 
+import { prototypesOf } from '../values/hidden-content.ts';
 import { hasToJson, objectKind, typeTag, usesToJson } from '../values/object-kind.ts';
 import { ActorError } from '../errors.ts';
 import { partOf } from './part.ts';
@@ -185,12 +186,6 @@ const hasMethods = (prototype: object): boolean =>
 
 const hasStaticMethods = ({ constructor }: object): boolean =>
   ownValuesOf(constructor ?? {}).some((member) => typeof member === 'function');
-
-/** Returns the prototype chain without `Object.prototype`. */
-function prototypesOf(value: object): readonly object[] {
-  const prototype = Reflect.getPrototypeOf(value);
-  return prototype && Reflect.getPrototypeOf(prototype) ? [prototype, ...prototypesOf(prototype)] : [];
-}
 
 /** Unlike `Object.values`, this calls no getter. */
 const ownValuesOf = (value: object): readonly unknown[] =>

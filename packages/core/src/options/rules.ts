@@ -1,5 +1,6 @@
 // Validation rules that many options share. A rule for a single option is defined next to its table.
 
+import { isRecord } from '../record.ts';
 import { toIssues, type OptionRule } from './option-rule.ts';
 
 /**
@@ -88,10 +89,7 @@ export function oneOf(...allowed: readonly (string | number)[]): OptionRule {
 
 export const callable: OptionRule = that((value) => typeof value === 'function', 'a function');
 
-export const object: OptionRule = that(
-  (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
-  'an object',
-);
+export const object: OptionRule = that(isRecord, 'an object');
 
 export const listOf =
   (entry: OptionRule): OptionRule =>

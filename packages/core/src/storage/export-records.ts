@@ -1,6 +1,7 @@
 // Reads an export file, checks its structure, and yields its data records in the order in which they are imported.
 // An entity comes after its events and items, because its own write is what makes them visible.
 
+import { isRecord } from '../record.ts';
 import { messageOf } from '../thrown.ts';
 import { ExportFileError, type ExportHeader, lineError, requireHeader } from './export-file.ts';
 import { readTextLines, type TextLine } from './system-text-lines.ts';
@@ -89,7 +90,7 @@ function parseLine({ number, text }: TextLine): Fields {
       `invalid JSON${where}. ${isCut ? 'The line is cut off, or its record spans several lines' : 'Each line must be one JSON object'}`,
     );
   }
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
+  if (isRecord(value)) return value;
   throw lineError(number, 'each line must be one JSON object');
 }
 

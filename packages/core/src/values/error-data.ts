@@ -2,6 +2,7 @@
 // peers can send anything, so these functions never throw.
 
 import { ActorError, isActorErrorCode, type RefusalName } from '../errors.ts';
+import { isRecord } from '../record.ts';
 import { PlainDataCopier } from './plain-data-copier.ts';
 import { isError, messageOf } from '../thrown.ts';
 
@@ -161,9 +162,6 @@ export function isRefusalName(value: unknown): value is RefusalName {
   const { protocol, name, actor } = value;
   return [protocol, name, actor ?? ''].every((text) => typeof text === 'string');
 }
-
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Defines an enumerable property. Unlike an assignment, this treats `__proto__` as an ordinary key. */
 const defineEnumerableProperty = (error: Error, key: string, value: unknown): void =>

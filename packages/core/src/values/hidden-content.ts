@@ -95,7 +95,7 @@ function isBuiltInContainer(value: object): boolean {
 }
 
 /** Returns the prototype chain up to, but excluding, `Object.prototype`. It is empty for a plain object. */
-function prototypesOf(value: object): readonly object[] {
+export function prototypesOf(value: object): readonly object[] {
   const prototypes: object[] = [];
   let prototype = protoOf(value);
   for (let above; prototype !== null && (above = protoOf(prototype)) !== null; prototype = above)

@@ -49,9 +49,7 @@ export class AdminClient {
    */
   async fetchSnapshot(): Promise<Snapshot> {
     const responseBody = await this.#request('cluster.json', 'GET', requestTimeoutMs);
-    const snapshot = parseResponse<Snapshot>(responseBody, 'nodes');
-    if (snapshot !== undefined) return snapshot;
-    throw this.#createError('is not an @actor/ops admin endpoint');
+    return this.#parseResponse<Snapshot>(responseBody, 'nodes');
   }
 
   /**
@@ -81,15 +79,9 @@ export class AdminClient {
    * @throws {@link CliError} if the request fails.
    */
   async changeClusterSettings({ changes, deadlineMs }: Command): Promise<ClusterChange> {
-    const responseBody = await this.#request(
-      `cluster/settings?timeoutMs=${deadlineMs}`,
-      'POST',
-      deadlineMs + requestTimeoutMs,
-      changes,
-    );
-    const change = parseResponse<ClusterChange>(responseBody, 'pending');
-    if (change !== undefined) return change;
-    throw this.#createError('is not an @actor/ops admin endpoint');
+    const path = `cluster/settings?timeoutMs=${deadlineMs}`;
+    const responseBody = await this.#request(path, 'POST', deadlineMs + requestTimeoutMs, changes);
+    return this.#parseResponse<ClusterChange>(responseBody, 'pending');
   }
 
   /**
@@ -97,14 +89,9 @@ export class AdminClient {
    * @throws {@link CliError} if the request fails.
    */
   async upgrade({ deadlineMs }: Command): Promise<ClusterUpgrade> {
-    const responseBody = await this.#request(
-      `cluster/upgrade?timeoutMs=${deadlineMs}`,
-      'POST',
-      deadlineMs + requestTimeoutMs,
-    );
-    const upgrade = parseResponse<ClusterUpgrade>(responseBody, 'stores');
-    if (upgrade !== undefined) return upgrade;
-    throw this.#createError('is not an @actor/ops admin endpoint');
+    const path = `cluster/upgrade?timeoutMs=${deadlineMs}`;
+    const responseBody = await this.#request(path, 'POST', deadlineMs + requestTimeoutMs);
+    return this.#parseResponse<ClusterUpgrade>(responseBody, 'stores');
   }
 
   /**
@@ -114,9 +101,7 @@ export class AdminClient {
   async resume({ deadlineMs }: Command): Promise<ClusterResume> {
     const path = `cluster/resume?timeoutMs=${deadlineMs}`;
     const responseBody = await this.#request(path, 'POST', deadlineMs + requestTimeoutMs);
-    const result = parseResponse<ClusterResume>(responseBody, 'pending');
-    if (result !== undefined) return result;
-    throw this.#createError('is not an @actor/ops admin endpoint');
+    return this.#parseResponse<ClusterResume>(responseBody, 'pending');
   }
 
   /**
@@ -167,12 +152,8 @@ export class AdminClient {
 
   /** @throws {@link CliError} if the request fails. */
   async exportPage(request: ExportRequest): Promise<ExportPage> {
-    const page = parseResponse<ExportPage>(
-      await this.#request('export', 'POST', transferTimeoutMs, request),
-      'lines',
-    );
-    if (page !== undefined) return page;
-    throw this.#createError('is not an @actor/ops admin endpoint');
+    const body = await this.#request('export', 'POST', transferTimeoutMs, request);
+    return this.#parseResponse<ExportPage>(body, 'lines');
   }
 
   /** Ends an export, even if the command has been interrupted. @throws {@link CliError} if the request fails. */
@@ -184,8 +165,17 @@ export class AdminClient {
   /** @throws {@link CliError} if the request fails. */
   async importBatch(request: ImportRequest): Promise<ImportResult> {
     const body = await this.#request('import', 'POST', transferTimeoutMs, request);
-    const result = parseResponse<ImportResult>(body, 'omitted');
-    if (result !== undefined) return result;
+    return this.#parseResponse<ImportResult>(body, 'omitted');
+  }
+
+  /** Parses a JSON response, which must have an array in `arrayField`. */
+  #parseResponse<T>(text: string, arrayField: keyof T): T {
+    try {
+      const value = JSON.parse(text) as T;
+      if (Array.isArray(value[arrayField])) return value;
+    } catch {
+      // The error below says more than a syntax error would.
+    }
     throw this.#createError('is not an @actor/ops admin endpoint');
   }
 
@@ -242,19 +232,6 @@ export class AdminClient {
 
   #createError(reason: string): CliError {
     return new CliError(`${this.displayUrl} ${reason}.`, exitCode.requestFailed);
-  }
-}
-
-/**
- * Parses a response body. Returns undefined unless it is a JSON object with the expected array.
- * @param arrayField - The name of a field that must be an array.
- */
-function parseResponse<T>(text: string, arrayField: keyof T & string): T | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return Array.isArray(Reflect.get(Object(value) as object, arrayField)) ? (value as T) : undefined;
-  } catch {
-    return undefined;
   }
 }
 

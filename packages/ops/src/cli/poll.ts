@@ -36,6 +36,6 @@ export async function* pollReports(
       yield error;
     }
     const remainingMs = command.intervalMs - (runtime.monotonicMs() - startMs);
-    await pause(runtime, Math.max(0, remainingMs), signal).catch(() => {});
+    await pause(runtime, Math.max(0, remainingMs), signal);
   }
 }

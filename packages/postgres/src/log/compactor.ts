@@ -1,19 +1,16 @@
 // Compacts a log by writing a snapshot and deleting older entries. A snapshot is taken only once the new
 // entries are at least as large as the previous snapshot, so snapshots cost no more than the log itself.
 
-import { ActorError, type Logger, type StateMachine } from '@actor/core';
+import { ActorError } from '@actor/core';
 
-import type { ClusterStore } from './cluster-tables.ts';
-import type { Replica } from './replica.ts';
+import type { Replica, ReplicaOptions } from './replica.ts';
 import { writeSnapshot } from './snapshot.ts';
 
-export interface CompactorOptions {
-  readonly log: string;
-  readonly machine: StateMachine;
-  readonly tables: ClusterStore['logs'];
+export interface CompactorOptions extends Pick<
+  ReplicaOptions,
+  'log' | 'machine' | 'tables' | 'logger' | 'newId'
+> {
   readonly replica: Replica;
-  readonly logger: Logger;
-  readonly newId: () => string;
   readonly snapshotAfterBytes: number;
 }
 

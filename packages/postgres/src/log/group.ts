@@ -11,38 +11,23 @@ import {
   type FeedOptions,
   type GroupInspection,
   isActorError,
-  type Logger,
   type NodeId,
   type ProposeOptions,
   type ReadLevel,
   type ReadOptions,
-  type Runtime,
-  type StateMachine,
 } from '@actor/core';
 import { pause, type PendingRequest, PendingRequests, proposeOptions, readOptions } from '@actor/core/plugin';
 
 import { Compactor } from './compactor.ts';
-import type { LogHead } from './head.ts';
 import type { Leadership } from './leadership.ts';
-import type { ClusterStore } from './cluster-tables.ts';
 import { type Committed, Proposals } from './proposals.ts';
-import { Replica } from './replica.ts';
+import { Replica, type ReplicaOptions } from './replica.ts';
 import { stoppedError, unconfirmedError } from './request-errors.ts';
 
-export interface GroupOptions {
-  /** The log's name, or '' for the cluster's control log. */
-  readonly log: string;
-  readonly machine: StateMachine;
-  readonly tables: ClusterStore['logs'];
+export interface GroupOptions extends Omit<ReplicaOptions, 'applied' | 'restored'> {
   readonly leadership: Leadership;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-  readonly pauseMs: () => number;
-  readonly newId: () => string;
-  readonly onHead: (head: LogHead) => void;
   /** Notifies the other nodes that the log has grown. */
   readonly onGrown: (log: string, lastIndex: number) => void;
-  readonly failed: (error: ActorError) => void;
   /** Returns whether this node has been removed from the cluster. */
   readonly isRemoved: () => boolean;
 }
@@ -123,8 +108,8 @@ export class Group implements ConsensusGroup {
    * Resolves once this node has applied every entry that was in the log at the time of the call.
    * @throws {@link ActorError} like `read`.
    */
-  async catchUp(waitOptions: WaitOptions = {}): Promise<void> {
-    await this.#linearizableRead(waitOptions, () => emptyBytes);
+  async catchUp(): Promise<void> {
+    await this.#linearizableRead({}, () => emptyBytes);
   }
 
   #linearizableRead(

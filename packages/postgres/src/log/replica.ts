@@ -11,6 +11,7 @@ import { readSnapshot, writeSnapshot } from './snapshot.ts';
 import { unconfirmedError } from './request-errors.ts';
 
 export interface ReplicaOptions {
+  /** The log's name, or '' for the cluster's control log. */
   readonly log: string;
   readonly machine: StateMachine;
   readonly tables: ClusterStore['logs'];

@@ -26,8 +26,10 @@ export interface CatchUpOptions {
   /** The maximum size of the entries in one message. */
   readonly appendMaxBytes: number;
   readonly nodeOf: (peer: PeerId) => NodeId | undefined;
+  /** Queues messages, to be sent together at the end of this event loop turn. */
   readonly post: (messages: readonly Message[]) => void;
   readonly schedule: () => void;
+  /** Called on a fatal error, after which the node must stop. */
   readonly onFailure: (error: unknown) => void;
 }
 

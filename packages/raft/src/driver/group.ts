@@ -1,8 +1,8 @@
 // Connects the Raft core of one group to the log, the network and the state machine. An incoming message,
 // proposal or tick only schedules the group for processing. The resulting work is then done in one batch per
 // event loop turn.
-import type { ActorError, Logger, MachineView, Metrics, NodeId, Runtime } from '@actor/core';
-import { type LogStorage, type LogWrite, pause } from '@actor/core/plugin';
+import type { ActorError, MachineView, Metrics, NodeId } from '@actor/core';
+import { type LogWrite, pause } from '@actor/core/plugin';
 import type { Refusal } from '../core/results.ts';
 import type { MembersProposal } from '../core/confchange.ts';
 import type { Entry } from '../core/entry.ts';
@@ -10,12 +10,11 @@ import type { PeerId } from '../core/peer.ts';
 import type { Heartbeat, InstallSnapshot, Message } from '../core/message.ts';
 import type { Raft } from '../core/raft.ts';
 import type { Batch, Persist, SoftState } from '../core/ready.ts';
-import type { SnapshotStore } from '../snapshot/store.ts';
 import { Applier } from './applier.ts';
-import { CatchUp } from './catch-up.ts';
+import { CatchUp, type CatchUpOptions } from './catch-up.ts';
 import { Checkpointer } from './checkpointer.ts';
+import type { CompactionPolicyOptions } from './compaction-policy.ts';
 import { type Compaction, Compactor } from './compactor.ts';
-import type { Journal } from './journal.ts';
 import { PendingProposals, type ProposalWaiter } from './proposals.ts';
 import { ReadBatcher, type ReadCallback } from './read-batcher.ts';
 import { encodeVote, toLogEntry, toStoredMark } from './log-codec.ts';
@@ -24,37 +23,19 @@ import type { Replica } from './replica.ts';
 import type { StoredState } from './stored-state.ts';
 
 /** The node's components and settings that a group uses. */
-export interface GroupOptions {
-  readonly number: number;
-  readonly core: Raft;
-  readonly replica: Replica;
+export interface GroupOptions extends CatchUpOptions, CompactionPolicyOptions {
   /** Present if the state machine has its own storage. */
   readonly state: StoredState | undefined;
-  readonly log: LogStorage;
-  readonly journal: Journal;
-  readonly store: SnapshotStore;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
   readonly metrics: Metrics;
-  readonly electionTicks: number;
   readonly electionTimeoutMs: number;
-  readonly snapshotAfterBytes: number;
-  readonly keepEntries: number;
   readonly pendingMaxBytes: number;
-  /** The maximum size of the entries in one message. */
-  readonly appendMaxBytes: number;
   readonly firstReadId: number;
-  readonly nodeOf: (peer: PeerId) => NodeId | undefined;
   readonly isLinked: (peer: PeerId) => boolean;
-  /** Queues messages, to be sent together at the end of this event loop turn. */
-  readonly post: (messages: readonly Message[]) => void;
   /** Schedules the group for processing: in a microtask, or in a macrotask if `shouldYield` is true. */
   readonly schedule: (shouldYield?: boolean) => void;
   /** Brings the tick count up to date. Called before a lease read, which depends on the elapsed time. */
   readonly checkClock: () => void;
   readonly onSoftStateChange: (state: SoftState) => void;
-  /** Called on a fatal error, after which the node must stop. */
-  readonly onFailure: (error: unknown) => void;
 }
 
 /**

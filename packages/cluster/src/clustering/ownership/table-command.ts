@@ -2,6 +2,7 @@
 // on which entries are valid commands, or their tables would diverge.
 
 import { isActorError } from '@actor/core';
+import { isRecord } from '@actor/core/internal';
 import type { SettingsChange } from './agreement.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
 import type { Host } from './host.ts';
@@ -194,8 +195,6 @@ function isCommand(command: Fields): boolean {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-export const isRecord = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 export const isNonNegativeInteger = (value: unknown): value is number =>
   Number.isSafeInteger(value) && (value as number) >= 0;
 export const isString = (value: unknown): value is string => typeof value === 'string';

@@ -1,5 +1,6 @@
 // The snapshot format of the shard table, which nodes of several releases read.
 
+import { isRecord } from '@actor/core/internal';
 import { storageCorrupt } from '@actor/core/plugin';
 import type { ClusterSettingsState } from './agreement.ts';
 import type { SerializedLockQueues } from './lock-queues.ts';
@@ -10,7 +11,6 @@ import {
   isHost,
   isEntityTypeSpec,
   isListOf,
-  isRecord,
   isSettings,
   isString,
   isNonNegativeInteger,

@@ -4,60 +4,32 @@
 
 import type { Buffer } from 'node:buffer';
 import { ActorError, type DeadLetterReason, isActorError, type Runtime } from '@actor/core';
-import { type BridgePort, type Deadlines, type Envelope, Exchange } from '@actor/core/internal';
-import type { Channel, Serializer } from '@actor/core/plugin';
-import type { KeyAgeOf } from './generated-key.ts';
+import { type Deadlines, type Envelope, Exchange } from '@actor/core/internal';
 import type { Progress } from '../../primitives/progress.ts';
 import type { Batch } from './batch.ts';
-import { BatchDispatcher } from './batch-dispatcher.ts';
-import { repliesMaxBytes, type FlowLimits, type RemotingLimits, withFlowLimits } from '../../codec/limits.ts';
+import { BatchDispatcher, type BatchDispatcherOptions } from './batch-dispatcher.ts';
+import { repliesMaxBytes, type FlowLimits, withFlowLimits } from '../../codec/limits.ts';
 import type { Peer, SessionEnd } from './peer.ts';
 import type { RecipientSession, RemoteRecipient } from './remote-recipient.ts';
-import { SessionDriver } from './session-driver.ts';
+import { SessionDriver, type SessionDriverOptions } from './session-driver.ts';
 import { SessionLine, type SessionLineOptions } from './session-line.ts';
 import { type ActorMessage, frameHeaderBytes } from '../../codec/wire.ts';
 
-export interface PeerSessionOptions extends SessionLineOptions {
-  readonly peerOrigin: string;
+export interface PeerSessionOptions
+  extends
+    SessionLineOptions,
+    Omit<SessionDriverOptions, 'nodeId' | 'incarnation' | 'ownIncarnation'>,
+    Pick<BatchDispatcherOptions, 'peerOrigin' | 'localSystem'> {
   readonly self: Peer;
-  readonly origin: string;
-  readonly channel: Channel;
-  readonly localSystem: BridgePort;
   readonly runtime: Runtime;
   /** The deadlines of all open requests from other nodes. */
   readonly deadlines: Deadlines;
-  readonly limits: RemotingLimits;
-  readonly serializer: Serializer;
-  /** Returns true if the peer accepts objects with more than 65,535 keys. */
-  readonly isLargeRead: () => boolean;
   /**
    * The number of this session, counted from 1. It increases when the session with the same incarnation of
    * the peer is reset.
    */
   readonly number: number;
   readonly peerNumberMin: number;
-  /** The encoded handshake that this node sends first. */
-  readonly handshake: Uint8Array;
-  /**
-   * Returns true if the peer can reassemble payloads that are sent in parts. It is called only after the
-   * handshake.
-   */
-  readonly takesParts: () => boolean;
-  /** Returns true if the peer can read the description of a generated key. */
-  readonly takesGeneratedKeys: () => boolean;
-  /** Returns true if the peer answers probes for lost batches. It is called only after the handshake. */
-  readonly takesProbes?: () => boolean;
-  readonly keyAgeOf?: KeyAgeOf;
-  /**
-   * The longest path or address that the peer accepts, in bytes.
-   *
-   * @defaultValue 1,024, the limit of the oldest supported release
-   */
-  readonly addressMaxBytes?: number;
-  /** True if the peer can read the id of a plain ask. */
-  readonly takesAskIds?: boolean;
-  /** Called when the backlog has exceeded its limit because the peer isn't acknowledging frames. */
-  readonly onStalled: () => void;
   /** Called when an invalid frame from the peer is dropped. */
   readonly onBadFrame: (reason: string) => void;
   /**

@@ -10,12 +10,11 @@ import {
   type OpenRequest,
   withParsedHeader,
 } from '@actor/core/internal';
-import { escapeSurrogates, type Serializer } from '@actor/core/plugin';
+import { escapeSurrogates } from '@actor/core/plugin';
 import { Batch, createEmptyArray } from './batch.ts';
-import type { RemotingLimits } from '../../codec/limits.ts';
 import type { KeyAgeOf } from './generated-key.ts';
 import { MessageHeaderWriter } from './message-header.ts';
-import { OutboundPayloads } from './outbound-payloads.ts';
+import { OutboundPayloads, type OutboundPayloadsOptions } from './outbound-payloads.ts';
 import { OutboundParts } from './payload-parts.ts';
 import { fastPathMaxBytes } from './plain-payload.ts';
 import type { RemoteRecipient } from './remote-recipient.ts';
@@ -29,18 +28,11 @@ import {
   stringMaxBytes,
 } from '../../codec/wire.ts';
 
-export interface SendQueueOptions {
-  readonly limits: RemotingLimits;
-  readonly serializer: Serializer;
+export interface SendQueueOptions extends Omit<OutboundPayloadsOptions, 'headBytes'> {
   /** This node's origin, which is omitted from local addresses on the wire. */
   readonly origin: string;
   /** The space that the channel needs in front of each frame, in bytes. */
   readonly channelHeadBytes: number;
-  /**
-   * Returns true if the peer accepts objects with more than 65,535 keys. @defaultValue a function that
-   * returns false
-   */
-  readonly isLargeRead?: (() => boolean) | undefined;
   /**
    * Returns true if the peer can reassemble payloads that are sent in parts. @defaultValue a function that
    * returns false

@@ -6,7 +6,6 @@ import { Buffer } from 'node:buffer';
 import type { NodeId, Runtime, Timer } from '@actor/core';
 import { afterReactions, type OutboundFrame, Session } from '@actor/core/internal';
 import type { Channel } from '@actor/core/plugin';
-import type { KeyAgeOf } from './generated-key.ts';
 import type { Progress } from '../../primitives/progress.ts';
 import type { Batch } from './batch.ts';
 import { backlogMaxBytes, type RemotingLimits } from '../../codec/limits.ts';
@@ -32,7 +31,6 @@ export interface SessionDriverOptions extends Omit<SendQueueOptions, 'channelHea
   readonly takesGeneratedKeys: () => boolean;
   /** Returns true if the peer answers probes for lost batches. It is called only after the handshake. */
   readonly takesProbes?: () => boolean;
-  readonly keyAgeOf?: KeyAgeOf;
   /** Called when the backlog has exceeded its limit because the peer isn't acknowledging frames. */
   readonly onStalled: () => void;
 }

@@ -1,7 +1,7 @@
 // Converts errors to the fields of a `reject` envelope, and rebuilds them on the caller's node.
 
 import { ActorError, isActorErrorCode, type Outcome } from '@actor/core';
-import { errorData, errorFrom, isRefusalName } from '@actor/core/internal';
+import { errorData, errorFrom, isRecord, isRefusalName } from '@actor/core/internal';
 import { errorHead } from '@actor/core/plugin';
 
 export interface WireError {
@@ -94,6 +94,3 @@ function refusalFromWire(
     outcome: isRecord(refusal) && refusal['outcome'] === 'unknown' ? 'unknown' : 'none',
   });
 }
-
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);

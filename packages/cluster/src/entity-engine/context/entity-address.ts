@@ -3,6 +3,7 @@
 // ownership epoch as the sender knows it.
 
 import { ActorError } from '@actor/core';
+import { parseEntityKey } from '../persistence/entity-key.ts';
 
 export interface EntityName {
   readonly type: string;
@@ -30,7 +31,7 @@ export function entityAddress({ type, id }: EntityName): string {
 /** Parses an entity address. Returns undefined for any other address. */
 export function readEntityAddress(address: string): EntityName | undefined {
   return address.startsWith(entityAddressScheme)
-    ? splitTypeAndId(address.slice(entityAddressScheme.length))
+    ? parseEntityKey(address.slice(entityAddressScheme.length))
     : undefined;
 }
 
@@ -44,14 +45,9 @@ export function readEntityPath(
 ): (EntityName & { readonly epoch: number | undefined }) | undefined {
   // An ordinary actor's name may also start with "entity:".
   if (!path.startsWith('entity:') || !/^entity:[^:/]*:\d*\//.test(path)) return undefined;
-  const { type: typeAndEpoch, id } = splitTypeAndId(path.slice('entity:'.length));
+  const { type: typeAndEpoch, id } = parseEntityKey(path.slice('entity:'.length));
   const [type = '', epoch = ''] = typeAndEpoch.split(':');
   return { type, id, epoch: epoch === '' ? undefined : Number(epoch) };
-}
-
-function splitTypeAndId(text: string): EntityName {
-  const slash = text.indexOf('/');
-  return slash < 0 ? { type: text, id: '' } : { type: text.slice(0, slash), id: text.slice(slash + 1) };
 }
 
 /**

@@ -49,5 +49,5 @@ function fieldsOf(initial: () => unknown): readonly string[] {
   }
 }
 
-const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+export const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;

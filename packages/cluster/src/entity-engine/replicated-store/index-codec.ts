@@ -17,7 +17,7 @@ import type {
   ListingChange,
   QueueHeadsOptions,
 } from '@actor/core/plugin';
-import { commandAllocator, noContent } from './state-codec.ts';
+import { commandAllocator, lengthPrefixedSize, noContent } from './state-codec.ts';
 
 export type IndexCommand =
   | { readonly kind: 'upgrade'; readonly ifAllNamed: boolean }
@@ -94,9 +94,6 @@ export function encodeIndexedCommand(
   bytes.set(content, at + command.length);
   return bytes;
 }
-
-const lengthPrefixedSize = (part: Uint8Array | undefined): number =>
-  part === undefined ? 0 : 4 + part.length;
 
 /**
  * Decodes an index command, or returns undefined for any other entry. The decoded parts are views of the

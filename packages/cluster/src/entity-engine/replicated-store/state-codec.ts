@@ -298,7 +298,7 @@ function allocateWithKey(length: number, kind: number, key: string): Buffer {
   return bytes;
 }
 
-const lengthPrefixedSize = (part: Uint8Array | string | undefined): number =>
+export const lengthPrefixedSize = (part: Uint8Array | string | undefined): number =>
   part === undefined ? 0 : 4 + part.length;
 
 const encodedListingBytes = ({ name, row, times }: Listing): number =>

@@ -2,13 +2,13 @@
 // entity types they store: before each request, and again afterwards if the result depends on that mode. A request about
 // one entity goes to that entity's owner, and a later page of an export to the node that has read the first.
 
-import { ActorError, isActorError, type Member, type NodeId, type Runtime } from '@actor/core';
+import { ActorError, isActorError, type Member, type NodeId } from '@actor/core';
 import { shardOf } from '@actor/core/internal';
 import type { Entities } from '../../entity-engine/entities/entities.ts';
 import { entityAddress } from '../../entity-engine/context/entity-address.ts';
 import { createDequeuer } from './dequeuer.ts';
 import { checkEntity, type EntityCheck, type EntityCheckRequest } from './entity-check.ts';
-import { ExportService, parseCursor } from './export-service.ts';
+import { ExportService, type ExportServiceOptions, parseCursor } from './export-service.ts';
 import { importBatch } from './import-batch.ts';
 import { LineCodec } from './line-codec.ts';
 import type { MaintenanceWatch } from './maintenance-watch.ts';
@@ -33,16 +33,8 @@ interface TransferIncarnation {
   locate(address: string): NodeId | undefined;
 }
 
-export interface DataTransferOptions {
-  readonly config: {
-    readonly clusterName: string;
-    readonly nodeId: NodeId;
-    readonly runtime: Runtime;
-    readonly maintenance: boolean;
-  };
+export interface DataTransferOptions extends Pick<ExportServiceOptions, 'config' | 'stopSignal'> {
   readonly types: ReadonlyMap<string, EntityTypeConfig>;
-  /** Aborts when the stores begin to stop. */
-  readonly stopSignal: AbortSignal;
   /** Returns the current incarnation, and throws unless the node is joining or running. */
   readonly incarnation: () => TransferIncarnation;
 }

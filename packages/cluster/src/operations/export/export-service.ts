@@ -17,6 +17,7 @@ export interface ExportServiceOptions {
     readonly runtime: Runtime;
     readonly maintenance: boolean;
   };
+  /** Aborts when the stores begin to stop. */
   readonly stopSignal: AbortSignal;
   readonly collectReports: () => Promise<MemberReports>;
   readonly createScope: (reports: MemberReports, ownedType: string | undefined) => TransferScope;

@@ -1,6 +1,7 @@
 // The data records of an export file, and their validation. This is a stored format, which
 // docs/internals/storage-formats.md describes. The records that frame a file are in `@actor/core`.
 
+import { isRecord } from '@actor/core/internal';
 import { isEntityId } from '../../entity-engine/context/entity-address.ts';
 
 /** An application value: as tagged JSON, or as the bytes of a serializer if JSON can't hold it. */
@@ -113,8 +114,6 @@ const that =
   (isValid: (value: unknown) => boolean, expected: string): Rule =>
   (value, path) =>
     isValid(value) ? undefined : `"${path}" ${value === undefined ? 'is missing' : `must be ${expected}`}`;
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 const matching = (pattern: RegExp, expected: string): Rule =>
   that((value) => typeof value === 'string' && pattern.test(value), expected);
 const optional =
@@ -131,7 +130,7 @@ const listOf =
 const objectOf =
   (fields: Fields): Rule =>
   (value, path) => {
-    if (!isObject(value)) return that(isObject, 'an object')(value, path);
+    if (!isRecord(value)) return that(isRecord, 'an object')(value, path);
     const pathOf = (name: string): string => (path === '' ? name : `${path}.${name}`);
     const unknown = Object.keys(value).find((name) => !Object.hasOwn(fields, name));
     if (unknown !== undefined) return `"${pathOf(unknown)}" is not a known field`;
@@ -161,7 +160,7 @@ const entityFields = {
   id: that((id) => isEntityId(id as string), 'a well-formed string of at most 1,024 bytes'),
 };
 const counters = that(
-  (value) => isObject(value) && Object.values(value).every(Number.isSafeInteger),
+  (value) => isRecord(value) && Object.values(value).every(Number.isSafeInteger),
   'an object of integers',
 );
 
@@ -223,7 +222,7 @@ const recordRules: Readonly<Record<DataRecord['record'], Rule>> = {
 
 /** @throws TypeError that names the first invalid field. */
 export function requireRecord(value: unknown): DataRecord {
-  const name = String(isObject(value) ? value['record'] : undefined);
+  const name = String(isRecord(value) ? value['record'] : undefined);
   const problem = Object.hasOwn(recordRules, name)
     ? recordRules[name as DataRecord['record']](value, '')
     : `"record" must be one of ${Object.keys(recordRules).join(', ')}`;
@@ -232,10 +231,10 @@ export function requireRecord(value: unknown): DataRecord {
 }
 
 const isReminder = (value: unknown): boolean =>
-  isObject(value) &&
+  isRecord(value) &&
   ['name', 'token', 'message'].every((field) => typeof value[field] === 'string') &&
   typeof value['bytes'] === 'number' &&
-  isObject(value['course']) &&
+  isRecord(value['course']) &&
   Number.isFinite(value['course']['dueMs']);
 
 /** @throws TypeError unless the value is an array of stored reminders. */

@@ -2,14 +2,10 @@
 // reply carries the id of its request.
 
 import type { NodeId } from '@actor/core';
+import { isRecord } from '@actor/core/internal';
 import { messageOf } from '@actor/core/plugin';
 import type { StoreAdapter } from '../../entity-engine/persistence/store-adapter.ts';
-import {
-  isListOf,
-  isRecord,
-  isString,
-  isNonNegativeInteger,
-} from '../../clustering/ownership/table-command.ts';
+import { isListOf, isString, isNonNegativeInteger } from '../../clustering/ownership/table-command.ts';
 import {
   diskUpgradeLevel,
   indexUpgradeLevel,

@@ -112,10 +112,10 @@ class ConsensusHarness {
     return decodeUtf8(await this.settle(node.read({ level })));
   }
 
-  async assertRejects(promise: Promise<unknown>, code: ActorErrorCode, outcome = 'none'): Promise<void> {
+  async assertRejects(promise: Promise<unknown>, code: ActorErrorCode): Promise<void> {
     const error = await this.settle(rejection(promise, 'the call'));
     assert.ok(isActorError(error, code), String(error));
-    assert.equal(error.outcome, outcome);
+    assert.equal(error.outcome, 'none');
   }
 
   settle<T>(promise: PromiseLike<T>): Promise<T> {
