@@ -206,4 +206,5 @@ export function isActorRef(value: unknown): value is ActorRef {
   return typeof value === 'object' && value !== null && refBrand in value;
 }
 
+/** @internal */
 export { refBrand };

@@ -1,2 +1,2 @@
-/** @internal The brand by which refs from any copy of this package are recognized. */
+/** The brand by which refs from any copy of this package are recognized. */
 export const refBrand: unique symbol = Symbol.for('@actor/ref');
