@@ -197,6 +197,7 @@ test.each<[object, string]>([
   [{ port: 4_000 }, 'port is not an option'],
   [{ config: { clusterName: 'other' } }, "config can't contain clusterName"],
   [{ shutdown: { servers: [] } }, "shutdown can't contain servers"],
+  [{ admin: { notReadyReason: 'cold' } }, 'notReadyReason'],
   [{ routes: () => {} }, 'routes must return a request listener'],
   [{ routes: () => ({ fetch }) }, 'routes must return a request listener'],
 ])('serve rejects an option that it would ignore (%#)', async (options, message) => {
