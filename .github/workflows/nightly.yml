@@ -27,7 +27,7 @@ jobs:
       - run: echo "$PWD/node_modules/.bin" >> "$GITHUB_PATH"
       - run: pnpm test:nightly ${{ matrix.part }}
         env:
-          # Only a scheduled run takes one night's share of the seeds and full sizes.
+          # Only a scheduled run takes one night's share of the full sizes.
           NIGHT: ${{ github.event_name != 'schedule' && 'all' || '' }}
           # A release must not pass because a missing program made its tests skip.
           REQUIRE_CHROMIUM: 1

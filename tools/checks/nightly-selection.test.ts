@@ -1,6 +1,6 @@
 // Checks that the nightly suite leaves out only what another run covers.
 import { afterEach, expect, test, vi } from 'vitest';
-import { isFullSizeOn, tonightsSeeds } from '../../packages/testkit/test/rotation.ts';
+import { isFullSizeOn } from '../../packages/testkit/test/rotation.ts';
 import { unseededTests } from '../testing/seeded-tests.ts';
 import { read } from '../workspace.ts';
 
@@ -13,25 +13,16 @@ function onNight<T>(night: string, body: () => T): T {
   return body();
 }
 
-test.each([1, 3, 6, 7, 8, 100])('each night runs some of %i seeds, and a week runs them all', (count) => {
-  const all = Array.from({ length: count }, (_, index) => 5 + index);
-  const nights = week.map((night) => onNight(night, () => tonightsSeeds(5, count)));
-  expect(nights).not.toContainEqual([]);
-  expect(nights.flat()).toHaveLength(Math.max(week.length, count));
-  expect([...new Set(nights.flat())]).toEqual(all);
-  expect(onNight('all', () => tonightsSeeds(5, count))).toEqual(all);
-});
-
 test('a full size runs on its weekday, and with NIGHT=all', () => {
   const nights = [...week, 'all'].filter((night) => onNight(night, () => isFullSizeOn('Monday')));
   expect(nights).toEqual(['1', 'all']);
 });
 
 test('an invalid NIGHT is named', () => {
-  expect(() => onNight('7', () => tonightsSeeds(1, 7))).toThrow('but it is "7"');
+  expect(() => onNight('7', () => isFullSizeOn('Monday'))).toThrow('but it is "7"');
 });
 
-test('only the scheduled workflow rotates, so a release waits for every seed and size', () => {
+test('only the scheduled workflow rotates, so a release waits for every size', () => {
   expect(read('.github/workflows/nightly.yml')).toMatch(/NIGHT: .* github.event_name != 'schedule' && 'all'/);
 });
 

@@ -1,4 +1,4 @@
-// Spreads long seed ranges and full sizes over the nights of a week. NIGHT is 0 for Sunday to 6 for Saturday.
+// Spreads the full sizes of tests over the nights of a week. NIGHT is 0 for Sunday to 6 for Saturday.
 // With NIGHT=all or without the variable, nothing is left out.
 
 const weekdays = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'] as const;
@@ -12,12 +12,3 @@ function tonight(): number | 'all' {
 /** Returns true if a test whose turn is on this weekday runs at its full size. */
 export const isFullSizeOn = (weekday: (typeof weekdays)[number]): boolean =>
   ['all', weekdays.indexOf(weekday)].includes(tonight());
-
-/** Returns tonight's seventh of a range of seeds. They are consecutive, and there is at least one. */
-export function tonightsSeeds(first: number, count: number): number[] {
-  const all = Array.from({ length: count }, (_, index) => first + index);
-  const night = tonight();
-  if (night === 'all') return all;
-  const startOf = (day: number): number => Math.floor((count * day) / weekdays.length);
-  return all.slice(startOf(night), Math.max(startOf(night) + 1, startOf(night + 1)));
-}

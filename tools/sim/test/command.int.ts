@@ -2,7 +2,6 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import { tonightsSeeds } from '../../../packages/testkit/test/rotation.ts';
 
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 
@@ -26,10 +25,9 @@ export function sim(...args: readonly string[]): CommandResult {
   return { status, stdout, stderr };
 }
 
-/** Runs a simulation with tonight's share of a range of seeds, each of which must pass. */
+/** Runs a simulation with a range of seeds, each of which must pass. */
 export function expectSeedsToPass(range: { first: number; count: number }, ...args: readonly string[]): void {
-  const seeds = tonightsSeeds(range.first, range.count);
-  const { status, stdout } = sim(...args, '--first-seed', `${seeds[0]}`, '--seeds', `${seeds.length}`);
-  expect(stdout).toMatch(new RegExp(`^${seeds.length} seeds, 0 failed\\.`, 'm'));
+  const { status, stdout } = sim(...args, '--first-seed', `${range.first}`, '--seeds', `${range.count}`);
+  expect(stdout).toMatch(new RegExp(`^${range.count} seeds, 0 failed\\.`, 'm'));
   expect(status).toBe(0);
 }

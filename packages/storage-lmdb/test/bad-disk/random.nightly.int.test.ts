@@ -1,4 +1,3 @@
-import { isFullSizeOn } from '../../../testkit/test/rotation.ts';
 import { testRandomDamage } from './trials.int.ts';
 
-testRandomDamage(isFullSizeOn('Saturday') ? 300 : 40);
+testRandomDamage(300);
