@@ -69,9 +69,12 @@ test('a node of a release that knows no steady state hears from all nodes every 
   expect([...heard].sort()).toEqual(['n0', 'n1', 'n2', 'n4']);
 });
 
-test.each([0, 250, 500, 750])('the leader stays when a follower is killed %i ms later', async (delayMs) => {
-  const { simulation, leader, follower, crash, measure } = await startCluster();
-  await simulation.advance(delayMs);
-  crash(follower.name);
-  expect(await measure(() => leader.cluster.role() !== 'leader')).toBeGreaterThanOrEqual(30_000);
-});
+test.each([10_000, 3_000].flatMap((leaseMs) => [0, 250, 500, 750].map((delayMs) => ({ leaseMs, delayMs }))))(
+  'with a lease of $leaseMs ms, the leader stays when a follower is killed $delayMs ms later',
+  async ({ leaseMs, delayMs }) => {
+    const { simulation, leader, follower, crash, measure } = await startCluster({ leaseMs });
+    await simulation.advance(delayMs);
+    crash(follower.name);
+    expect(await measure(() => leader.cluster.role() !== 'leader')).toBeGreaterThanOrEqual(30_000);
+  },
+);
