@@ -20,7 +20,7 @@ export interface ApplierOptions {
   readonly onFailure: (error: unknown) => void;
 }
 
-const emptyResult: ApplyResult = { result: new Uint8Array(0) };
+const emptyResult: ApplyResult = new Uint8Array(0);
 /**
  * The time spent applying after which the applier yields to the event loop. A node that replays its log after a
  * restart must keep renewing its lease.

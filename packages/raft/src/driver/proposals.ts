@@ -33,7 +33,7 @@ export class PendingProposals {
   }
 
   /** Settles the proposal at the index of an entry that was just applied. */
-  onApplied({ index, term }: Entry, outcome: ApplyResult): void {
+  onApplied({ index, term }: Entry, result: ApplyResult): void {
     // Terms never decrease along the log, so pending proposals from earlier terms can no longer be committed.
     if (term !== this.#lastAppliedTerm)
       this.#rejectWhere((_, pending) => (pending.term < term ? overwrittenError() : undefined));
@@ -45,8 +45,8 @@ export class PendingProposals {
     // If the applied entry has a different term than the proposal at its index, another leader's entry has
     // replaced the proposal. The applied entry's term may be higher or lower, so only equality is checked.
     if (pending.term !== term) waiter.reject(overwrittenError());
-    else if (outcome.result === undefined) waiter.reject(sessionExpiredError());
-    else waiter.resolve({ kind: 'committed', index, term, result: outcome.result });
+    else if (result === undefined) waiter.reject(sessionExpiredError());
+    else waiter.resolve({ kind: 'committed', index, term, result });
   }
 
   /**

@@ -14,12 +14,10 @@ export interface NamedGroup {
 }
 
 /**
- * The result of applying a command. `result` is undefined if the command may be a duplicate whose result is
+ * The result of applying a command. It is undefined if the command may be a duplicate whose result is
  * no longer cached.
  */
-export interface ApplyResult {
-  readonly result: Uint8Array | undefined;
-}
+export type ApplyResult = Uint8Array | undefined;
 
 const emptyBytes = new Uint8Array(0);
 const lengthBytes = 4;
@@ -76,26 +74,26 @@ export class Replica {
     const command = decodeCommand(data);
     switch (command.kind) {
       case 'value':
-        return { result: this.#machine.apply(command.value, at) };
+        return this.#machine.apply(command.value, at);
       case 'once': {
         const { session, value } = command;
         const apply = (): Uint8Array => this.#machine.apply(value, at);
-        return { result: this.#sessions.applyOnce(session.id, session.serial, apply) };
+        return this.#sessions.applyOnce(session.id, session.serial, apply);
       }
       case 'open-session':
         this.#sessions.open(at.index);
-        return { result: emptyBytes };
+        return emptyBytes;
       case 'make-group': {
         const { name, configuration } = command;
         if (!this.#namedGroups.has(name)) this.#addGroup(name, configuration);
-        return { result: emptyBytes };
+        return emptyBytes;
       }
       case 'bar':
         this.#bannedNodes.add(command.nodeId);
-        return { result: emptyBytes };
+        return emptyBytes;
       case 'unbar':
         this.#bannedNodes.delete(command.nodeId);
-        return { result: emptyBytes };
+        return emptyBytes;
     }
   }
 

@@ -116,10 +116,7 @@ test('a proposal rejects if a different entry, from an earlier term, is committe
   const proposals = new PendingProposals();
   const answer = new Promise<Committed>((resolve, reject) => proposals.add(7, 3, { resolve, reject }));
   const data = bytes("another client's command");
-  proposals.onApplied(
-    { kind: 'command', index: 7, term: 2, data },
-    { result: bytes("another client's result") },
-  );
+  proposals.onApplied({ kind: 'command', index: 7, term: 2, data }, bytes("another client's result"));
   expect(await failureOf(answer)).toBe('ACTOR_LEADERSHIP_LOST none');
 });
 

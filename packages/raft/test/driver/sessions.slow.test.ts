@@ -44,7 +44,7 @@ describe('deterministic session eviction', () => {
     }
     once(id: number, serial: number, line = 'x'): Uint8Array | undefined {
       const command = encodeCommand({ kind: 'once', session: { id, serial }, value: bytes(line) });
-      return this.replica.apply(command, { index: (this.#index += 1), term: 1 }).result;
+      return this.replica.apply(command, { index: (this.#index += 1), term: 1 });
     }
   }
 
