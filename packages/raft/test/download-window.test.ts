@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { DownloadWindow } from '../src/snapshot/download-window.ts';
 
-const options = { requestsMax: 4, timeoutMs: 5_000 };
+const timeoutMs = 5_000;
 
 test('the download window grows while responses are fast and shrinks when they are slow', () => {
-  const window = new DownloadWindow(options);
+  const window = new DownloadWindow(timeoutMs);
   const after = (tookMs: number): number => {
     window.onResponse(tookMs);
     return window.allowedRequests;
@@ -15,7 +15,7 @@ test('the download window grows while responses are fast and shrinks when they a
 });
 
 test('a timeout doubles the request timeout up to a minute, and concurrent timeouts count once', () => {
-  const window = new DownloadWindow(options);
+  const window = new DownloadWindow(timeoutMs);
   window.onResponse(10);
   for (let n = 0; n < 3; n += 1) window.onTimeout(5_000);
   expect([window.allowedRequests, window.timeoutMs]).toEqual([1, 10_000]);

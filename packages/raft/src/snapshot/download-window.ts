@@ -2,23 +2,19 @@
 // while responses are fast. On a slow link, parallel requests would queue until they time out, and would
 // delay the leader's heartbeats too.
 
-export interface DownloadWindowOptions {
-  readonly requestsMax: number;
-  /** The initial timeout of each request. */
-  readonly timeoutMs: number;
-}
-
+/** The maximum number of requests in flight for one download. */
+const requestsMax = 4;
 /** The maximum factor by which the timeout grows on a slow link. */
 const timeoutGrowthFactorMax = 12;
 
 export class DownloadWindow {
-  readonly #options: DownloadWindowOptions;
+  readonly #initialTimeoutMs: number;
   #allowedRequests = 1;
   #timeoutMs: number;
 
-  constructor(options: DownloadWindowOptions) {
-    this.#options = options;
-    this.#timeoutMs = options.timeoutMs;
+  constructor(initialTimeoutMs: number) {
+    this.#initialTimeoutMs = initialTimeoutMs;
+    this.#timeoutMs = initialTimeoutMs;
   }
 
   /** The number of requests that may currently be in flight. */
@@ -32,7 +28,7 @@ export class DownloadWindow {
 
   /** Adjusts the window after a response that took `tookMs`. */
   onResponse(tookMs: number): void {
-    const { requestsMax, timeoutMs } = this.#options;
+    const timeoutMs = this.#initialTimeoutMs;
     if (tookMs < timeoutMs / 20) this.#allowedRequests = Math.min(this.#allowedRequests + 1, requestsMax);
     else if (tookMs > timeoutMs / 10) this.#allowedRequests = Math.max(this.#allowedRequests - 1, 1);
   }
@@ -43,7 +39,7 @@ export class DownloadWindow {
    */
   onTimeout(timeoutMs: number): void {
     if (timeoutMs < this.#timeoutMs) return;
-    this.#timeoutMs = Math.min(2 * timeoutMs, timeoutGrowthFactorMax * this.#options.timeoutMs);
+    this.#timeoutMs = Math.min(2 * timeoutMs, timeoutGrowthFactorMax * this.#initialTimeoutMs);
     this.#allowedRequests = 1;
   }
 }

@@ -18,6 +18,8 @@ export interface SnapshotDirectory extends Pick<PluginContext, 'runtime' | 'logg
  */
 type SnapshotFileKind = 'snapshot' | 'part' | 'draft';
 
+/** How long a superseded snapshot is retained after it was last read, in milliseconds. */
+const idleMs = 60_000;
 const fileNamePattern =
   /^(?<group>[0-9a-f]{8})-(?<index>[0-9a-f]{14})-(?<term>[0-9a-f]{14})\.(?<kind>snapshot|part|draft)$/;
 
@@ -42,16 +44,14 @@ function parseFileName(name: string): ParsedFileName | undefined {
 
 export class SnapshotRetention {
   readonly #directory: SnapshotDirectory;
-  readonly #keepAfterLastUseMs: number;
   readonly #protectedUntilMs = new Map<string, number>();
   /** The index of the oldest snapshot that each group still needs. */
   readonly #oldestNeededIndexByGroup = new Map<number, number>();
   #sweepTimer: Timer | undefined;
   #isStopped = false;
 
-  constructor(directory: SnapshotDirectory, idleMs: number) {
+  constructor(directory: SnapshotDirectory) {
     this.#directory = directory;
-    this.#keepAfterLastUseMs = idleMs;
   }
 
   stop(): void {
@@ -61,7 +61,7 @@ export class SnapshotRetention {
 
   /** Protects a file from deletion for `idleMs`, because its reader may request more of it. */
   touch(name: string): void {
-    this.#protectedUntilMs.set(name, this.#directory.runtime.monotonicMs() + this.#keepAfterLastUseMs);
+    this.#protectedUntilMs.set(name, this.#directory.runtime.monotonicMs() + idleMs);
   }
 
   /** Protects a file from deletion while `body` writes it. */
@@ -86,10 +86,7 @@ export class SnapshotRetention {
     );
     this.#sweepTimer?.cancel();
     if (held > 0 && !this.#isStopped)
-      this.#sweepTimer = this.#directory.runtime.after(
-        this.#keepAfterLastUseMs,
-        () => void this.#deleteObsoleteFiles(),
-      );
+      this.#sweepTimer = this.#directory.runtime.after(idleMs, () => void this.#deleteObsoleteFiles());
   }
 
   /**

@@ -36,11 +36,6 @@ export interface SnapshotStoreOptions {
    * @defaultValue 262_144
    */
   readonly chunkBytes?: number;
-  /**
-   * How long a superseded snapshot is retained after it was last read, in milliseconds.
-   * @defaultValue 60_000
-   */
-  readonly idleMs?: number;
 }
 
 export class SnapshotStore {
@@ -53,12 +48,11 @@ export class SnapshotStore {
    * time. `start` creates it if necessary.
    */
   constructor(directory: SnapshotDirectory, options: SnapshotStoreOptions = {}) {
-    const { chunkBytes = 262_144, idleMs = 60_000 } = options;
+    const { chunkBytes = 262_144 } = options;
     requireWhole('chunkBytes', chunkBytes, 1, chunkMaxBytes);
-    requireWhole('idleMs', idleMs, 1_000);
     this.#directory = directory;
     this.chunkBytes = chunkBytes;
-    this.#retention = new SnapshotRetention(directory, idleMs);
+    this.#retention = new SnapshotRetention(directory);
   }
 
   /**

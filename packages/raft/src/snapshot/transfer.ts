@@ -34,11 +34,6 @@ export interface SnapshotTransferOptions {
    */
   readonly bytesPerSecond?: number;
   /**
-   * The maximum number of requests in flight for one download.
-   * @defaultValue 4
-   */
-  readonly requestsMax?: number;
-  /**
    * The timeout of a request. On a slow link it grows to 12 times this value.
    * @defaultValue 5_000
    */
@@ -75,11 +70,10 @@ export class SnapshotTransfer {
   #nextRequestMs = 0;
 
   constructor(runtime: Runtime, store: SnapshotStore, options: SnapshotTransferOptions = {}) {
-    const { bytesPerSecond = 67_108_864, requestsMax = 4 } = options;
-    const { timeoutMs = 5_000, attemptsMax = 8, backoffMaxMs = 5_000 } = options;
+    const { bytesPerSecond = 67_108_864, timeoutMs = 5_000, attemptsMax = 8, backoffMaxMs = 5_000 } = options;
     this.#runtime = runtime;
     this.#store = store;
-    this.#options = { bytesPerSecond, requestsMax, timeoutMs, attemptsMax, backoffMaxMs };
+    this.#options = { bytesPerSecond, timeoutMs, attemptsMax, backoffMaxMs };
     for (const [name, value] of Object.entries(this.#options)) requireWhole(name, value, 1);
   }
 
@@ -103,7 +97,7 @@ export class SnapshotTransfer {
     if (options.signal?.aborted === true) cancel();
     const before = this.#downloads.get(key.group);
     before?.controller.abort();
-    const source = { fetch, signal, window: new DownloadWindow(this.#options) };
+    const source = { fetch, signal, window: new DownloadWindow(this.#options.timeoutMs) };
     const result = this.#download(key, source, before?.ended);
     const end = (): void => controller.abort();
     this.#downloads.set(key.group, { controller, ended: result.then(end, end) });
