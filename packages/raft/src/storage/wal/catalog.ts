@@ -10,7 +10,6 @@ import { LogIndex } from './log-index.ts';
 import type { Segment } from './segment.ts';
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
-const encoder = new TextEncoder();
 
 export class Catalog {
   readonly #groups = new Map<number, LogIndex>();
@@ -47,11 +46,7 @@ export class Catalog {
     for (const [group, log] of this.#groups) {
       const { hardState, snapshot, base, last } = log.state;
       batch.add({ type: frameType.extent, group }, last, encodeBasePosition(base));
-      if (snapshot !== undefined) {
-        batch.add({ type: frameType.snapshot, group }, snapshot, snapshot.data);
-      }
-      const { commit, term, vote } = hardState;
-      batch.add({ type: frameType.hardState, group }, { index: commit, term }, encoder.encode(vote));
+      batch.addWrite({ group, hardState, ...(snapshot && { snapshot }) });
     }
   }
 

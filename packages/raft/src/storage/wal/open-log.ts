@@ -123,7 +123,7 @@ async function readSegments(
     // Segments normally have the same size, so one buffer is reused for all of them.
     if (bytes.length !== sizeBytes) bytes = Buffer.alloc(sizeBytes);
     await file.read(bytes, 0);
-    if (recovery.add({ segment, bytes })) continue;
+    if (recovery.add(segment, bytes)) continue;
     segments.pop();
     await file.close();
     orphanedFiles.push(name);

@@ -18,12 +18,6 @@ import { findCommitFrames, classifyTail } from './tail.ts';
 
 const damageReportsMax = 1_000;
 
-/** A segment and the current content of its file. */
-export interface SegmentContent {
-  readonly segment: Segment;
-  readonly bytes: Buffer;
-}
-
 /** The end of the log, where writing resumes. */
 export interface LogEnd {
   readonly segment: Segment;
@@ -70,7 +64,7 @@ export class WalScanner {
    * Scans the next segment, in name order. Returns false if the segment is empty and unreferenced, so that it
    * can be deleted.
    */
-  add({ segment, bytes }: SegmentContent): boolean {
+  add(segment: Segment, bytes: Buffer): boolean {
     if (this.#logEnd !== undefined && this.#expectedNextSegmentId === undefined) {
       // The previous segment has no seal frame. If this segment is empty, the process crashed while switching
       // to it, and it can be deleted.
@@ -89,7 +83,7 @@ export class WalScanner {
     } else if (header.sizeBytes !== bytes.length) {
       this.#recordDamage({ why: `segment ${segment.id} has ${bytes.length} bytes, not ${header.sizeBytes}` });
     }
-    this.#scanSegment({ segment, bytes });
+    this.#scanSegment(segment, bytes);
     return true;
   }
 
@@ -116,7 +110,7 @@ export class WalScanner {
     }
   }
 
-  #scanSegment({ segment, bytes }: SegmentContent): void {
+  #scanSegment(segment: Segment, bytes: Buffer): void {
     const view = viewOf(bytes);
     let position = firstFrameOffset;
     let sequence = segment.firstSequence;

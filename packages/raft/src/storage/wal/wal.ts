@@ -192,22 +192,12 @@ export class WriteAheadLog implements LogStorage {
     } catch (error) {
       throw storageError(error, `opening ${this.#options.dir}`);
     }
-    const { recovery, location, salt, segments } = log;
-    const { catalog, damage, end } = recovery;
+    const { catalog, damage, end } = log.recovery;
     this.#catalog = catalog;
     this.#damage = [...damage];
     if (end === undefined) return { log, committer: undefined };
     const { segmentBytes } = this.#options;
-    const committer = new Committer({
-      location,
-      runtime,
-      logger,
-      catalog,
-      salt,
-      segmentBytes,
-      segments,
-      end,
-    });
+    const committer = new Committer({ ...log, runtime, logger, catalog, segmentBytes, end });
     return { log, committer };
   }
 
