@@ -1,7 +1,7 @@
 // The public entry point of @actor/raft. Anything not exported here is private. The protocol without a driver
 // is in @actor/raft/core.
-export type { BackupGroup } from './backup/backup-format.ts';
-export { type BackupDescription, restoreBackup, type RestoreOptions } from './backup/restore.ts';
+export type { BackupDescription, BackupGroup } from './backup/backup-format.ts';
+export { restoreBackup, type RestoreOptions } from './backup/restore.ts';
 export type { RaftOptions } from './options.ts';
 export * from './raft.ts';
 export * from './recover.ts';

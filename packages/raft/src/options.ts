@@ -96,17 +96,9 @@ export interface RaftOptions {
   readonly keepEntries?: number | undefined;
 }
 
-type OptionsWithDefaults = Omit<
-  RaftOptions,
-  'peers' | 'bootstrapExpect' | 'electionTimeoutMs' | 'heartbeatIntervalMs'
->;
-type Complete<T> = { readonly [Name in keyof T]-?: Exclude<T[Name], undefined> };
-
-export interface ResolvedRaftOptions extends Complete<OptionsWithDefaults> {
+export interface ResolvedRaftOptions extends ReturnType<typeof raftOptions.read> {
+  readonly storage: (context: PluginContext) => LogStorage;
   readonly peers: readonly NodeAddress[];
-  readonly bootstrapExpect: number | undefined;
-  readonly electionTimeoutMs: number | undefined;
-  readonly heartbeatIntervalMs: number | undefined;
 }
 
 const mebibyte = 1_048_576;

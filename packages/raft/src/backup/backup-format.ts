@@ -15,17 +15,21 @@ export interface BackupGroup {
   readonly term: number;
 }
 
-export interface BackupHeader {
+/** The origin and the contents of a backup. */
+export interface BackupDescription {
   readonly clusterName: string;
   /** The node that made the backup. */
   readonly nodeId: NodeId;
-  /** That node's member address. */
-  readonly place: string;
   /** The time of the backup, in milliseconds since 1970. */
   readonly createdMs: number;
+  readonly groups: readonly BackupGroup[];
+}
+
+export interface BackupHeader extends BackupDescription {
+  /** The member address of the node that made the backup. */
+  readonly place: string;
   /** The cluster's bootstrap time, in the unit in which the cluster stores it. See bootstrap-time.ts. */
   readonly bootstrapTime: number;
-  readonly groups: readonly BackupGroup[];
 }
 
 const magic = 'actorbak';

@@ -2,7 +2,7 @@
 // id, so nodes of the original cluster can't mix with it. Its log stays empty until the last write, so a
 // restore that fails can simply be repeated.
 
-import { ActorError, type NodeId, type Runtime, silentLogger, systemRuntime } from '@actor/core';
+import { ActorError, type Runtime, silentLogger, systemRuntime } from '@actor/core';
 import {
   type FileSystem,
   type LogStorage,
@@ -20,7 +20,12 @@ import { toStoredMark } from '../driver/log-codec.ts';
 import { bootstrapTimeAfterRecovery } from '../members/bootstrap-time.ts';
 import { storage } from '../options.ts';
 import type { FileStorageContext } from '../storage/wal/wal.ts';
-import { type BackupGroup, type BackupHeader, BackupReader, requireBackupMagic } from './backup-format.ts';
+import {
+  type BackupDescription,
+  type BackupHeader,
+  BackupReader,
+  requireBackupMagic,
+} from './backup-format.ts';
 import { withRestoreMarker } from './restore-marker.ts';
 
 export interface RestoreOptions {
@@ -47,16 +52,6 @@ const restoreOptions: OptionTable<RestoreOptions, 'storage' | 'clusterName' | 'r
     runtime: { rule: rules.runtime },
     files: { rule: rules.files },
   });
-
-/** The origin and the contents of a backup. */
-export interface BackupDescription {
-  readonly clusterName: string;
-  /** The node that made the backup. */
-  readonly nodeId: NodeId;
-  /** The time of the backup, in milliseconds since 1970. */
-  readonly createdMs: number;
-  readonly groups: readonly BackupGroup[];
-}
 
 /**
  * Verifies a backup, and restores it into an empty storage. A node that starts on that storage is the only

@@ -4,22 +4,15 @@ import { assert } from '@actor/core/plugin';
 import { isVoter, membersOf, type Configuration } from './configuration.ts';
 import { sizeOf, type Entry } from './entry.ts';
 import { nobody, type PeerId } from './peer.ts';
-import type { Log } from './log.ts';
 import type { AppendReply, HeartbeatReply, ReadRequest } from './message.ts';
-import type { SendQueue } from './send-queue.ts';
 import { Progress } from './progress.ts';
 import { committedIndex, voteResult } from './quorum.ts';
 import { ReadQueue, HeartbeatRounds, type LocalReads } from './reads.ts';
-import type { Settings } from './settings.ts';
-import type { WriteTracker } from './write-tracker.ts';
+import type { CoreParts } from './ready-tracker.ts';
 
 /** The components of the node that the leader uses. */
-export interface LeaderContext {
+export interface LeaderContext extends CoreParts {
   readonly term: number;
-  readonly settings: Settings;
-  readonly log: Log;
-  readonly writes: WriteTracker;
-  readonly sendQueue: SendQueue;
   readonly reads: LocalReads;
 }
 
@@ -190,10 +183,6 @@ export class Leadership {
       if (isBehind && !peer.isPaused) this.#sendAppend(reply.from, peer, true);
     }
     this.#confirmReads();
-  }
-
-  onSnapshotReport(id: PeerId, isInstalled: boolean): void {
-    this.#followerProgress.get(id)?.snapshotReported(isInstalled);
   }
 
   enqueueOwnRead(id: number): boolean {

@@ -18,7 +18,7 @@ import {
   restoreFromSnapshot,
   type AppendResult,
 } from './follower.ts';
-import { ReadyTracker } from './ready-tracker.ts';
+import { type CoreParts, ReadyTracker } from './ready-tracker.ts';
 import { Leadership } from './leadership.ts';
 import { Log } from './log.ts';
 import {
@@ -86,13 +86,7 @@ export class Raft {
       applied >= snapshot.index && applied <= this.#log.commit,
       'the applied index must be between the snapshot index and the commit index',
     );
-    const parts = {
-      settings: this.#settings,
-      log: this.#log,
-      writes: this.#writeTracker,
-      sendQueue: this.#sendQueue,
-    };
-    this.#readyTracker = new ReadyTracker(parts, { term, vote }, applied);
+    this.#readyTracker = new ReadyTracker(this.#parts, { term, vote }, applied);
     this.#electionTimer = new ElectionTimer(this.#settings);
     this.#localReads = new LocalReads(this.#settings.readsMax);
   }
@@ -322,7 +316,7 @@ export class Raft {
    * `install-snapshot` message that it sends.
    */
   snapshotReported(id: PeerId, isInstalled: boolean): void {
-    this.#leadership?.onSnapshotReport(id, isInstalled);
+    this.#leadership?.getFollowerProgress(id)?.snapshotReported(isInstalled);
   }
 
   /** Returns the metadata to store with a snapshot of the state at `index`. */
@@ -389,6 +383,15 @@ export class Raft {
    */
   stateLost(): void {
     this.#readyTracker.reportStateLost();
+  }
+
+  get #parts(): CoreParts {
+    return {
+      settings: this.#settings,
+      log: this.#log,
+      writes: this.#writeTracker,
+      sendQueue: this.#sendQueue,
+    };
   }
 
   #tickOnce(): void {
@@ -496,14 +499,7 @@ export class Raft {
 
   #becomeLeader(): void {
     this.#currentCampaign = undefined;
-    this.#leadership = new Leadership({
-      term: this.#term,
-      settings: this.#settings,
-      log: this.#log,
-      writes: this.#writeTracker,
-      sendQueue: this.#sendQueue,
-      reads: this.#localReads,
-    });
+    this.#leadership = new Leadership({ ...this.#parts, term: this.#term, reads: this.#localReads });
     this.#setLeader(this.id);
     this.#leadership.append({ kind: 'no-op', index: this.#log.last + 1, term: this.#term });
   }

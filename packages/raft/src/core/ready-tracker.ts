@@ -15,6 +15,13 @@ export interface TermAndVote {
   readonly vote: PeerId;
 }
 
+export interface CoreParts {
+  readonly settings: Settings;
+  readonly log: Log;
+  readonly writes: WriteTracker;
+  readonly sendQueue: SendQueue;
+}
+
 export class ReadyTracker {
   readonly #settings: Settings;
   readonly #log: Log;
@@ -30,16 +37,7 @@ export class ReadyTracker {
   /** Whether the state machine has its state, has lost it, or is about to get it back from a snapshot. */
   #state: 'present' | 'lost' | 'returning' = 'present';
 
-  constructor(
-    parts: {
-      readonly settings: Settings;
-      readonly log: Log;
-      readonly writes: WriteTracker;
-      readonly sendQueue: SendQueue;
-    },
-    durable: TermAndVote,
-    applied: number,
-  ) {
+  constructor(parts: CoreParts, durable: TermAndVote, applied: number) {
     this.#settings = parts.settings;
     this.#log = parts.log;
     this.#writeTracker = parts.writes;

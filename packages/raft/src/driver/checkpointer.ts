@@ -3,18 +3,14 @@
 import { ActorError, type MachineView, type Runtime } from '@actor/core';
 import type { Entry, SnapshotMark } from '../core/entry.ts';
 import { withEventLoopYields } from '../snapshot/event-loop-yields.ts';
-import type { SnapshotStore } from '../snapshot/store.ts';
-import { CompactionPolicy, type CompactionPolicyOptions } from './compaction-policy.ts';
-import type { Compaction } from './compactor.ts';
+import { CompactionPolicy } from './compaction-policy.ts';
+import type { Compaction, CompactorOptions } from './compactor.ts';
 import { stoppedError } from './leader-tracker.ts';
 import type { LogRetention } from './log-retention.ts';
 import type { StoredState } from './stored-state.ts';
 
-export interface CheckpointerOptions extends CompactionPolicyOptions {
-  readonly number: number;
-  readonly store: SnapshotStore;
+export interface CheckpointerOptions extends CompactorOptions {
   readonly runtime: Runtime;
-  readonly onFailure: (error: unknown) => void;
 }
 
 export interface CheckpointerParts {

@@ -2,22 +2,14 @@
 // a group may take minutes to send, so entries stay on disk after they have left memory: always a fixed amount,
 // and up to a limit what a member needs to catch up. Sizes count the writes of all groups, which share the files.
 // They also count the data that the machine rebuilt from its entries, which bounds the time of a catch-up.
-import type { Logger, NodeId } from '@actor/core';
+import type { NodeId } from '@actor/core';
 import type { LogPosition, LogStorage } from '@actor/core/plugin';
 import type { SnapshotMark } from '../core/entry.ts';
-import type { Raft } from '../core/raft.ts';
-import type { Journal } from './journal.ts';
+import type { CompactorOptions } from './compactor.ts';
 import { toStoredMark } from './log-codec.ts';
-import type { Replica } from './replica.ts';
 
-export interface LogRetentionOptions {
-  readonly number: number;
-  readonly core: Raft;
+export interface LogRetentionOptions extends CompactorOptions {
   readonly log: LogStorage;
-  readonly journal: Journal;
-  readonly replica: Replica;
-  readonly logger: Logger;
-  readonly snapshotAfterBytes: number;
 }
 
 /** A member that is catching up, and needs the entries after `index`. */

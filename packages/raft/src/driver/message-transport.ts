@@ -1,6 +1,6 @@
 // Sends and receives the Raft messages of all groups. Messages for one peer from the same event loop turn
 // share a frame. Entries use their own channel, so that heartbeats and votes never queue behind them.
-import { isActorError, type Logger, type NodeId } from '@actor/core';
+import { isActorError, type NodeId } from '@actor/core';
 import type { Channel, PeerIdentity, PluginContext } from '@actor/core/plugin';
 import { nobody, type PeerId } from '../core/peer.ts';
 import type { Message } from '../core/message.ts';
@@ -39,7 +39,6 @@ const cachedMembersMax = 16_384;
 
 export class MessageTransport {
   readonly #options: MessageTransportOptions;
-  readonly #logger: Logger;
   readonly #controlChannel: Channel;
   readonly #entriesChannel: Channel;
   readonly #unsubscribes: readonly (() => void)[];
@@ -52,7 +51,6 @@ export class MessageTransport {
   constructor(options: MessageTransportOptions) {
     const { context } = options;
     this.#options = options;
-    this.#logger = context.logger;
     this.#controlChannel = openChannel(context, 'raft');
     this.#entriesChannel = openChannel(context, 'raft-entries');
     this.#frameMaxBytes = this.#entriesChannel.frameMaxBytes;
@@ -176,6 +174,6 @@ export class MessageTransport {
     const key = `${nodeId} ${why}`;
     if (this.#loggedWarnings.has(key) || this.#loggedWarnings.size >= 100) return;
     this.#loggedWarnings.add(key);
-    this.#logger.warn({ peer: nodeId, why }, 'rejected a Raft frame from a peer');
+    this.#options.context.logger.warn({ peer: nodeId, why }, 'rejected a Raft frame from a peer');
   }
 }

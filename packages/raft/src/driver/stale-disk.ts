@@ -4,7 +4,8 @@
 // If the log is merely behind, the node keeps it and continues under a new member id, which then takes over
 // the old member's vote. If the log has diverged, because a group's only voter wrote new entries on the
 // restored disk, the node stops.
-import type { Logger, NodeId, Runtime } from '@actor/core';
+import type { NodeId } from '@actor/core';
+import type { PluginContext } from '@actor/core/plugin';
 import { isSoleVoter } from '../core/configuration.ts';
 import { isLeaders, type Message } from '../core/message.ts';
 import { nobody, type PeerId } from '../core/peer.ts';
@@ -20,9 +21,7 @@ import { controlGroup } from './replica.ts';
 export interface StaleDiskDetectorOptions {
   readonly disk: Disk;
   readonly transport: MessageTransport;
-  readonly nodeId: NodeId;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
+  readonly context: Pick<PluginContext, 'nodeId' | 'runtime' | 'logger'>;
   readonly groups: ReadonlyMap<number, { readonly group: Group; readonly members: Members }>;
   readonly schedule: (group: Group) => void;
   /**
@@ -54,14 +53,15 @@ export class StaleDiskDetector {
 
   constructor(options: StaleDiskDetectorOptions) {
     this.#options = options;
-    this.#startedMs = this.#watermarksSharedAtMs = options.runtime.monotonicMs();
+    this.#startedMs = this.#watermarksSharedAtMs = options.context.runtime.monotonicMs();
     this.#useMemberId(options.disk.identity.id);
   }
 
   tick(): void {
-    const { disk, runtime } = this.#options;
+    const { disk, context } = this.#options;
     if (disk.identity.former !== undefined && this.#hasJoinedAllGroups()) disk.identity.dropFormerIdentity();
-    if (runtime.monotonicMs() - this.#watermarksSharedAtMs >= watermarkIntervalMs) this.shareWatermarks();
+    if (context.runtime.monotonicMs() - this.#watermarksSharedAtMs >= watermarkIntervalMs)
+      this.shareWatermarks();
   }
 
   /** Called when a group has been opened, before it campaigns. */
@@ -93,8 +93,8 @@ export class StaleDiskDetector {
    * otherwise.
    */
   shareWatermarks(): void {
-    const { runtime, disk, groups, onWatermarks } = this.#options;
-    this.#watermarksSharedAtMs = runtime.monotonicMs();
+    const { context, disk, groups, onWatermarks } = this.#options;
+    this.#watermarksSharedAtMs = context.runtime.monotonicMs();
     // An in-memory log can't be restored from a disk image.
     if (!disk.log.durable) return;
     const ledGroups = [...groups.values()].filter(({ group }) => group.core.role === 'leader');
@@ -131,7 +131,7 @@ export class StaleDiskDetector {
    * outdated.
    */
   checkPeerReport(peer: NodeId, report: PeerReport): void {
-    const { disk, groups, nodeId } = this.#options;
+    const { disk, groups, context } = this.#options;
     for (const { group } of groups.values()) {
       const { core, number } = group;
       const theirs = report.groups.find((one) => one.group === number);
@@ -142,7 +142,7 @@ export class StaleDiskDetector {
       // is the peer or the peer's leader, runs from a copy of the same disk. Neither node can tell which disk
       // is the original, so both keep running and report the conflict as a health problem.
       const hasRivalLeader =
-        theirs?.voters.length === 1 && theirs.voters[0] === core.id && theirs.leader !== nodeId;
+        theirs?.voters.length === 1 && theirs.voters[0] === core.id && theirs.leader !== context.nodeId;
       if (report.id === core.id || (hasRivalLeader && theirs.leader !== undefined)) continue;
       if (compareLogs(disk.identity.summarizeLog(number, core), report) !== undefined)
         this.#onStaleLog(group, peer);
@@ -162,7 +162,7 @@ export class StaleDiskDetector {
   }
 
   #onStaleLog({ core, number }: Group, peer: NodeId | undefined): void {
-    const { logger, onFailure } = this.#options;
+    const { context, onFailure } = this.#options;
     if (this.#isReplacingMemberId) return;
     // A node with an outdated disk normally rejoins as a new member. That is impossible if its log lists it
     // as the group's only voter. It has then already elected itself and appended entries to the outdated log.
@@ -170,14 +170,14 @@ export class StaleDiskDetector {
     if (isSoleVoter(core.configuration, core.id)) return onFailure(divergedError(number, peer));
     const message =
       'the disk lacks entries that this node has acknowledged, so the node rejoins as a new member';
-    logger.warn({ group: number, peer, has: { term: core.term, index: core.lastIndex } }, message);
+    context.logger.warn({ group: number, peer, has: { term: core.term, index: core.lastIndex } }, message);
     void this.#replaceMemberId();
   }
 
   /** Returns whether this node has finished joining every group on its disk under its new member id. */
   #hasJoinedAllGroups(): boolean {
-    const { disk, groups, runtime } = this.#options;
-    const isWaiting = runtime.monotonicMs() - this.#startedMs < unopenedGroupsWaitMs;
+    const { disk, groups, context } = this.#options;
+    const isWaiting = context.runtime.monotonicMs() - this.#startedMs < unopenedGroupsWaitMs;
     if (isWaiting && disk.groups.some(({ number }) => !groups.has(number))) return false;
     return groups.has(controlGroup) && [...groups.values()].every(({ members }) => members.isSettled);
   }
@@ -198,8 +198,8 @@ export class StaleDiskDetector {
   }
 
   #useMemberId(id: PeerId): void {
-    const { transport, nodeId } = this.#options;
+    const { transport, context } = this.#options;
     transport.setOwnId(id);
-    transport.registerMember(id, nodeId);
+    transport.registerMember(id, context.nodeId);
   }
 }
