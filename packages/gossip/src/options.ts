@@ -67,16 +67,13 @@ export interface GossipOptions {
   readonly leaveTimeoutMs?: number | undefined;
 }
 
-export interface ResolvedOptions {
+type Limits = Omit<ValidatedGossipOptions, 'preset' | 'udp' | 'probeIntervalMs' | 'membersMax'>;
+
+export interface ResolvedOptions extends Limits {
   /** The validated options from which the other fields are derived. */
   readonly options: ValidatedGossipOptions;
   readonly settings: SwimSettings;
   readonly keyring: Secrets | undefined;
-  readonly metadataMaxBytes: number;
-  readonly valueMaxBytes: number;
-  readonly entriesMax: number;
-  readonly graceMs: number;
-  readonly leaveTimeoutMs: number;
 }
 
 const positiveIntegerRule = rules.whole(1);

@@ -68,27 +68,15 @@ export class SharedStates implements SharedState {
   }
 
   map<V extends JsonValue>(name: string): SharedMap<V> {
-    return this.#getOrCreateView(
-      name,
-      (view) => view instanceof SharedMap,
-      () => new SharedMap<V>(name, this),
-    );
+    return this.#getOrCreateView(name, SharedMap<V>);
   }
 
   counter(name: string): PNCounter {
-    return this.#getOrCreateView(
-      name,
-      (view) => view instanceof PNCounter,
-      () => new PNCounter(name, this),
-    );
+    return this.#getOrCreateView(name, PNCounter);
   }
 
   set<T extends string | number | boolean>(name: string): ORSet<T> {
-    return this.#getOrCreateView(
-      name,
-      (view) => view instanceof ORSet,
-      () => new ORSet<T>(name, this),
-    );
+    return this.#getOrCreateView(name, ORSet<T>);
   }
 
   now(replaced?: Entry): number {
@@ -152,11 +140,7 @@ export class SharedStates implements SharedState {
     return new Entries({ entriesMax, graceMs, wallMs: () => runtime.wallMs() });
   }
 
-  #getOrCreateView<T extends Shared>(
-    name: string,
-    isExpectedType: (view: Shared) => boolean,
-    make: () => T,
-  ): T {
+  #getOrCreateView<T extends Shared>(name: string, View: new (name: string, state: SharedState) => T): T {
     const nameBytes = encoder.encode(escapeSurrogates(name)).length;
     const { nameMaxBytes } = this.#options;
     if (nameBytes === 0 || nameBytes > nameMaxBytes) {
@@ -164,11 +148,11 @@ export class SharedStates implements SharedState {
       throw new ActorError('ACTOR_CONFIG_INVALID', reason, { details: { path: 'name' } });
     }
     const known = this.#views.get(name);
-    if (known !== undefined && !isExpectedType(known)) {
+    if (known !== undefined && !(known instanceof View)) {
       const reason = `The name "${name}" is already used by a shared value of another type. Choose a different name.`;
       throw new ActorError('ACTOR_NAME_TAKEN', reason, { details: { name } });
     }
-    const view = (known as T | undefined) ?? make();
+    const view = known ?? new View(name, this);
     this.#views.set(name, view);
     return view;
   }

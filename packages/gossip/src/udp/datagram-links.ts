@@ -14,10 +14,11 @@ const trackedPeersMax = 20_000;
 const loggedErrorKindsMax = 16;
 
 export class DatagramLinks implements Links {
+  /** The size of the largest message that is sent as a datagram. */
+  readonly messageMaxBytes: number;
   readonly #context: MembershipContext;
   readonly #self: PeerIdentity;
   readonly #envelopes: Envelopes;
-  readonly #messageMaxBytes: number;
   /** The fallback for messages that don't fit in a datagram. */
   readonly #oversizedMessageLinks: ChannelLinks;
   /** The state of each peer incarnation, oldest first. */
@@ -33,13 +34,8 @@ export class DatagramLinks implements Links {
     this.#context = context;
     this.#self = { nodeId, incarnation, address };
     this.#envelopes = new Envelopes(keyring, clusterName, (length) => runtime.randomBytes(length));
-    this.#messageMaxBytes = packetMaxBytes - this.#envelopes.overheadBytes(this.#self);
+    this.messageMaxBytes = packetMaxBytes - this.#envelopes.overheadBytes(this.#self);
     this.#oversizedMessageLinks = new ChannelLinks(context, largestBytes);
-  }
-
-  /** The size of the largest message that is sent as a datagram. */
-  get messageMaxBytes(): number {
-    return this.#messageMaxBytes;
   }
 
   /**
@@ -57,7 +53,7 @@ export class DatagramLinks implements Links {
   }
 
   send(to: Recipient, message: Uint8Array, opens = 1): void {
-    if (message.length > this.#messageMaxBytes) return this.#oversizedMessageLinks.send(to, message);
+    if (message.length > this.messageMaxBytes) return this.#oversizedMessageLinks.send(to, message);
     // Derive the sequence number from the wall clock. Receivers reject numbers that they have seen, and a
     // plain counter would repeat old ones after a VM is restored from an image.
     this.#lastSequence = Math.max(this.#lastSequence + 1, Math.floor(this.#context.runtime.wallMs()));

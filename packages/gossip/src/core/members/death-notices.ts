@@ -7,6 +7,7 @@ import type { About, Alive, Verdict } from '../rumour.ts';
 import type { SwimSettings } from '../settings.ts';
 import { Dispute } from './dispute.ts';
 import type { MemberTable } from './member-table.ts';
+import { isSame } from './names.ts';
 import type { Suspicions } from './suspicions.ts';
 
 export interface DeathNoticesOptions extends Pick<About, 'address'> {
@@ -142,9 +143,7 @@ export class DeathNotices {
   }
 
   declareSelfDead(by: NodeId, incarnation: number, successor?: NodeAddress): void {
-    const own = this.#options.address;
-    const isElsewhere =
-      successor !== undefined && (successor.host !== own.host || successor.port !== own.port);
+    const isElsewhere = successor !== undefined && !isSame(successor, this.#options.address);
     const event = { kind: 'declared-dead', by, incarnation } as const;
     this.#options.emit(isElsewhere ? { ...event, successor } : event);
   }
