@@ -6,7 +6,7 @@ import type { Runtime } from '@actor/core';
 
 export interface CircuitBreakerOptions {
   readonly runtime: Runtime;
-  readonly pauseMinMs: number;
+  readonly pauseMinMs: () => number;
   /**
    * Returns the longest period that a circuit stays open. It is a function because the cluster's timing can
    * change at runtime.
@@ -51,7 +51,7 @@ export class CircuitBreaker {
     const { runtime, pauseMinMs, pauseMaxMs } = this.#options;
     const nowMs = runtime.monotonicMs();
     const circuit = this.#circuits.get(key) ?? { sinceMs, openUntilMs: 0, tripCount: 0 };
-    const pauseMs = Math.max(pauseMinMs, (nowMs - circuit.sinceMs) * openTimeToDowntimeRatio);
+    const pauseMs = Math.max(pauseMinMs(), (nowMs - circuit.sinceMs) * openTimeToDowntimeRatio);
     circuit.openUntilMs = nowMs + Math.min(pauseMs, pauseMaxMs());
     circuit.tripCount += 1;
     this.#circuits.set(key, circuit);

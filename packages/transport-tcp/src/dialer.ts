@@ -2,16 +2,17 @@
 // attempts.
 
 import type { Socket } from 'node:net';
-import { type ActorError, formatAddress, type NodeAddress, type Runtime } from '@actor/core';
-import { type Backoff, type Lane } from '@actor/core/plugin';
+import { type ActorError, formatAddress, type Logger, type NodeAddress, type Runtime } from '@actor/core';
+import { aboutPeer, type Backoff, type Lane, lanes } from '@actor/core/plugin';
 import { checkPeer, confirmOutgoing } from './admission.ts';
 import type { CircuitBreaker } from './circuit-breaker.ts';
 import { DialQueue } from './dial-queue.ts';
 import type { Frame } from './frame.ts';
 import { attemptConnection, refusalError } from './handshake.ts';
 import { type Hello, createHello, type LocalNode } from './hello.ts';
-import { lanes, type Link } from './link.ts';
+import type { Link } from './link.ts';
 import type { LinkTable } from './link-table.ts';
+import { logOutage, logRecovery } from './outage-log.ts';
 import { retryDelayMs } from './reconnect.ts';
 import { Route } from './route.ts';
 import type { Security } from './security.ts';
@@ -29,17 +30,9 @@ export interface DialerOptions extends DialSettings {
   readonly self: LocalNode;
   readonly links: LinkTable;
   readonly runtime: Runtime;
+  readonly logger: Logger;
   readonly breaker: CircuitBreaker;
   onDialFailed(to: NodeAddress, error: ActorError): void;
-  /**
-   * Called when the dialer gives up on an address and drops its queued frames. `times` is how often in a row
-   * that has happened for the address.
-   */
-  onDialAbandoned(to: NodeAddress, error: ActorError, times: number): void;
-  /** Called when a link comes up to an address that the dialer had given up on. */
-  onReachableAgain(to: string, downtimeMs: number): void;
-  /** Called when queued frames are dropped because they exceed the peer's frame size limit. */
-  onOversizedFrames(link: Link, frames: number): void;
 }
 
 /**
@@ -283,7 +276,7 @@ export class Dialer {
     }
     route.end();
     this.#routes.delete(key);
-    this.#options.onDialAbandoned(route.to, error, breaker.trip(key, route.createdAtMs));
+    logOutage(this.#options.logger, route.to, error, breaker.trip(key, route.createdAtMs));
   }
 
   #retryLater(route: Route, failures: number): void {
@@ -294,7 +287,7 @@ export class Dialer {
 
   #closeCircuit(key: string): void {
     const downtimeMs = this.#options.breaker.close(key);
-    if (downtimeMs !== undefined) this.#options.onReachableAgain(key, downtimeMs);
+    if (downtimeMs !== undefined) logRecovery(this.#options.logger, key, downtimeMs);
   }
 
   #flushToLink(key: string, route: Route, link: Link): void {
@@ -309,6 +302,10 @@ export class Dialer {
       link.sendAll(fitting, lane);
     }
     route.end();
-    if (tooLarge > 0) this.#options.onOversizedFrames(link, tooLarge);
+    if (tooLarge > 0)
+      this.#options.logger.warn(
+        { ...aboutPeer(link.peer), frames: tooLarge, frameMaxBytes: link.frameMaxBytes },
+        "dropped queued frames that exceed the peer's frameMaxBytes",
+      );
   }
 }

@@ -2,12 +2,14 @@
 // reason.
 
 import type { Socket } from 'node:net';
-import type { NodeAddress } from '@actor/core';
+import { aboutPeer } from '@actor/core/plugin';
 import { admitIncoming, checkPeer } from './admission.ts';
+import type { Dialer } from './dialer.ts';
 import { sendRefusal } from './handshake.ts';
 import { encodeHello, type Hello, createHello, type RefusalReason, type LocalNode } from './hello.ts';
 import type { LinkTable } from './link-table.ts';
 import type { IncomingHello } from './listener.ts';
+import type { RefusalLog } from './refusal-log.ts';
 import type { Security } from './security.ts';
 
 export interface HandshakeResponderOptions {
@@ -15,14 +17,8 @@ export interface HandshakeResponderOptions {
   readonly security: Security;
   readonly links: LinkTable;
   readonly linksMax: number;
-  /** Returns whether this node is dialing the address and has no link to it yet. */
-  isDialing(address: NodeAddress): boolean;
-  /**
-   * Called when a link from the node at the address is accepted, which makes this node's own dial
-   * unnecessary.
-   */
-  onAdmitted(address: NodeAddress): void;
-  onRefused(reason: RefusalReason, from: string, hello: Hello | undefined): void;
+  readonly dialer: Dialer;
+  readonly refusalLog: RefusalLog;
 }
 
 const placeholderLinkId = '0'.repeat(16);
@@ -71,7 +67,7 @@ export class HandshakeResponder {
     const link = links.forNode(nodeId);
     if (hello.lane === 'control') {
       if (link === undefined && links.size >= linksMax) return 'too-many-links';
-      return admitIncoming(self, hello, link, this.#options.isDialing(address));
+      return admitIncoming(self, hello, link, this.#options.dialer.isDialing(address));
     }
     const isExpectedLane =
       link?.id === hello.linkId && !link.isDialedHere && link.state === 'opening' && !link.has(hello.lane);
@@ -84,13 +80,18 @@ export class HandshakeResponder {
     adopt();
     socket.write(encodeHello(createHello(self, { kind: 'welcome', lane, linkId })));
     if (lane === 'control') {
-      this.#options.onAdmitted(identity.address);
+      // The accepted link makes this node's own dial unnecessary.
+      this.#options.dialer.abandonDial(identity.address);
       links.create(hello, linkId, false).add(lane, socket, rest);
     } else links.forNode(identity.nodeId)?.add(lane, socket, rest);
   }
 
   #refuseConnection({ socket }: IncomingHello, reason: RefusalReason, hello?: Hello): void {
-    this.#options.onRefused(reason, socket.remoteAddress ?? 'a closed socket', hello);
+    this.#options.refusalLog.add(reason, {
+      from: socket.remoteAddress ?? 'a closed socket',
+      ...(hello && aboutPeer(hello.identity)),
+      clusterName: hello?.clusterName,
+    });
     const { lane = 'control', linkId = placeholderLinkId } = hello ?? {};
     sendRefusal(socket, createHello(this.#options.self, { kind: 'refusal', reason, lane, linkId }));
   }

@@ -4,7 +4,7 @@
 import type { Socket } from 'node:net';
 import { ActorError, formatAddress, type NodeAddress, type NodeId, type Runtime } from '@actor/core';
 import { decodeHello, encodeHello, type Hello, type HelloResult, type RefusalReason } from './hello.ts';
-import { dialError, type Security } from './security.ts';
+import { dialError, type Security, unreachableError } from './security.ts';
 
 export type HelloOutcome = Exclude<HelloResult, { readonly kind: 'partial' }>;
 
@@ -179,10 +179,4 @@ function refusalErrorCode(
     case 'other-parts':
       return 'ACTOR_PROTOCOL_MISMATCH';
   }
-}
-
-function unreachableError(to: NodeAddress, why: string): ActorError {
-  return new ActorError('ACTOR_NO_ROUTE', `${formatAddress(to)} can't be reached: ${why}.`, {
-    details: { host: to.host, port: to.port },
-  });
 }

@@ -33,7 +33,7 @@ export const refusalReasons = [
 ] as const;
 export type RefusalReason = (typeof refusalReasons)[number];
 
-export interface Hello {
+export interface Hello extends LocalNode {
   /** The dialer sends `hello`, and the listener replies with `welcome` or `refusal`. */
   readonly kind: 'hello' | 'welcome' | 'refusal';
   readonly versionMin: number;
@@ -49,6 +49,10 @@ export interface Hello {
   readonly isFresh: boolean;
   /** An id of 16 hex digits, chosen by the dialer, that groups the connections of one link. */
   readonly linkId: string;
+}
+
+/** The description of the local node that is sent in every hello. */
+export interface LocalNode {
   /** The largest frame that the sender accepts, in bytes. */
   readonly frameMaxBytes: number;
   readonly clusterName: string;
@@ -60,15 +64,6 @@ export interface Hello {
    */
   readonly parts: string;
   readonly identity: PeerIdentity;
-}
-
-/** The description of the local node that is sent in every hello. */
-export interface LocalNode {
-  readonly clusterName: string;
-  readonly clusterId: string;
-  readonly parts: string;
-  readonly identity: PeerIdentity;
-  readonly frameMaxBytes: number;
 }
 
 /** The fields that differ between the hellos of one node. */

@@ -3,16 +3,11 @@
 
 import type { Socket } from 'node:net';
 import { type Runtime, type Timer, ActorError } from '@actor/core';
-import type { Lane, PeerIdentity } from '@actor/core/plugin';
+import { type Lane, lanes, type PeerIdentity } from '@actor/core/plugin';
 import { Connection, type ConnectionOptions } from './connection.ts';
 import type { Frame } from './frame.ts';
 import type { Hello } from './hello.ts';
 import { KeepAlive, type KeepAliveOptions } from './keep-alive.ts';
-
-/**
- * The lanes from highest to lowest priority, which is also the order in which their connections are opened.
- */
-export const lanes: readonly Lane[] = ['control', 'user', 'bulk'];
 
 /**
  * How long the remaining lanes of a closing link may stay silent after the peer has closed the first one, in

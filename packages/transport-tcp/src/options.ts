@@ -2,6 +2,7 @@
 
 import type { ActorError } from '@actor/core';
 import {
+  type Complete,
   type OptionRule,
   optionRules as rules,
   optionsError,
@@ -109,7 +110,7 @@ export interface TcpOptions {
  * The validated options, with defaults applied. The backoff options may still be undefined, because their
  * defaults depend on the cluster's timing.
  */
-export type TcpSettings = Defined<Omit<TcpOptions, 'secret' | 'tls' | 'backoffMinMs' | 'backoffMaxMs'>> & {
+export type TcpSettings = Complete<Omit<TcpOptions, 'secret' | 'tls' | 'backoffMinMs' | 'backoffMaxMs'>> & {
   readonly secrets: readonly (string | Uint8Array)[];
   readonly tls: TlsIdentity | undefined;
   readonly backoffMinMs: number | undefined;
@@ -117,8 +118,6 @@ export type TcpSettings = Defined<Omit<TcpOptions, 'secret' | 'tls' | 'backoffMi
   /** Whether `secret` was passed as undefined, typically from an environment variable that is not set. */
   readonly isSecretMissing: boolean;
 };
-
-type Defined<Options> = { readonly [Name in keyof Options]-?: Exclude<Options[Name], undefined> };
 
 const secretMinBytes = 16;
 

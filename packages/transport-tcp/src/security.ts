@@ -27,11 +27,6 @@ export interface TlsIdentity {
   readonly ca: string | Uint8Array | readonly (string | Uint8Array)[];
 }
 
-export interface SecretOptions {
-  /** The shared secrets. The first is used for dialing, and all of them are accepted. */
-  readonly secrets: readonly (string | Uint8Array)[];
-}
-
 /** Authenticates the sockets that a listener accepts. */
 export interface Acceptor {
   accept(raw: Socket): void;
@@ -80,8 +75,11 @@ const tls13 = {
   ecdhCurve: 'X25519:P-256',
 } as const;
 
-/** Returns a security mode based on shared secrets. Anyone with a secret can claim any node id. */
-export function secretSecurity({ secrets }: SecretOptions, clusterName: string): Security {
+/**
+ * Returns a security mode based on shared secrets. Anyone with a secret can claim any node id.
+ * @param secrets - The first is used for dialing, and all of them are accepted.
+ */
+export function secretSecurity(secrets: readonly (string | Uint8Array)[], clusterName: string): Security {
   const keys = secrets.map((secret) => deriveKey(secret, clusterName));
   const [current] = keys;
   if (current === undefined)
@@ -125,7 +123,7 @@ export function certificateSecurity(identity: TlsIdentity, clusterName: string):
     ...tls13,
     cert: asPem(identity.cert),
     key: asPem(identity.key),
-    ca: (isList(identity.ca) ? identity.ca : [identity.ca]).map(asPem),
+    ca: [identity.ca].flat().map(asPem),
     rejectUnauthorized: true,
   };
   // Create the TLS context once instead of on every dial. This also reports an invalid certificate as a
@@ -193,23 +191,22 @@ export function uriNames(subjectAltName: string): readonly string[] {
 
 /** Converts the error of a connecting socket to an ActorError. */
 export function dialError(error: Error & { code?: string; syscall?: string }, to: NodeAddress): ActorError {
-  const details = { host: to.host, port: to.port };
   if (isTlsError(error)) {
     return new ActorError(
       'ACTOR_UNAUTHENTICATED',
       `TLS authentication with the node at ${formatAddress(to)} failed. Check that both nodes have ` +
         'the same secret, cluster name and certificate authorities.',
-      { details, cause: error },
+      { details: { host: to.host, port: to.port }, cause: error },
     );
   }
-  return new ActorError(
-    'ACTOR_NO_ROUTE',
-    `${formatAddress(to)} can't be reached: ${describeNetworkError(error)}.`,
-    {
-      details,
-      cause: error,
-    },
-  );
+  return unreachableError(to, describeNetworkError(error), { cause: error });
+}
+
+export function unreachableError(to: NodeAddress, why: string, options?: ErrorOptions): ActorError {
+  return new ActorError('ACTOR_NO_ROUTE', `${formatAddress(to)} can't be reached: ${why}.`, {
+    ...options,
+    details: { host: to.host, port: to.port },
+  });
 }
 
 // The error for a host name with several addresses, such as `localhost`, has an empty message.
@@ -286,10 +283,6 @@ function requireEphemeralKey(socket: TLSSocket, onSecure: (socket: Socket) => vo
 
 function tlsError(code: string, message: string): Error {
   return Object.assign(new Error(message), { code });
-}
-
-function isList<T>(value: T | readonly T[]): value is readonly T[] {
-  return Array.isArray(value);
 }
 
 function asPem(value: string | Uint8Array): string | Buffer {

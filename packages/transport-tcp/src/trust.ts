@@ -25,10 +25,7 @@ export function makeSecurity(
 ): Security {
   if (secrets.length > 0) {
     assertPreSharedKeySupport();
-    return secretSecurity(
-      { secrets: [...secrets, ...secrets.flatMap(secretLineEndingVariants)] },
-      clusterName,
-    );
+    return secretSecurity([...secrets, ...secrets.flatMap(secretLineEndingVariants)], clusterName);
   }
   if (tls === undefined) return plainSecurity();
   let security: Security;

@@ -5,7 +5,7 @@ import { CircuitBreaker } from '../src/circuit-breaker.ts';
 test('the circuit breaker stays open longer the longer an address has been unreachable, up to a maximum', async () => {
   const simulation = new Simulation();
   const runtime = simulation.runtime('a');
-  const breaker = new CircuitBreaker({ runtime, pauseMinMs: 200, pauseMaxMs: () => 3_500 });
+  const breaker = new CircuitBreaker({ runtime, pauseMinMs: () => 200, pauseMaxMs: () => 3_500 });
   const pauses: number[] = [];
   const sinceMs = runtime.monotonicMs();
   for (let times = 1; times < 100; times += 1) {

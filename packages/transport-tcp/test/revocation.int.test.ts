@@ -7,7 +7,7 @@ import { secretSecurity } from '../src/security.ts';
 import { rawHello, secret, start, type TestNode, until } from './nodes.ts';
 import { rawServer } from './raw-server.int.ts';
 
-const withOldSecret = secretSecurity({ secrets: [secret] }, 'conformance');
+const withOldSecret = secretSecurity([secret], 'conformance');
 
 /** The handshake timeout is longer than any wait of these tests, so it is never what closes a connection. */
 const startNode = (): Promise<TestNode> => start({ secret, handshakeTimeoutMs: 60_000 }, { nodeId: 'a' });
