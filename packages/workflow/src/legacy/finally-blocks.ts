@@ -5,8 +5,10 @@
 // reusing the result would give it to the wrong iteration. The history is the same in both cases, so this
 // file reads the source code. If the source is missing or unclear, the step counts as outside the block.
 
+import { getWorkflowSourceCode } from '../contract/args.ts';
+import type { Workflow } from '../contract/workflow.ts';
 import { isOutsideNodeInternals, isSameFunction } from './call-sites.ts';
-import { readSourceBeforeCallSite, type ScriptSourceCache } from './script-source.ts';
+import { readSourceBeforeCallSite } from './script-source.ts';
 
 type Stack = readonly NodeJS.CallSite[];
 
@@ -48,42 +50,35 @@ interface TryStatement {
  *
  * The block must call `run.step` directly. An indirect call such as `finally { await cleanup()
  * }` doesn't count, because `cleanup` may be a different function after the retry.
- * @param workflowFunction - The source code of the workflow function.
  */
-export function isStepInFinallyBlock(
-  calls: StepCallStacks,
-  workflowFunction: string,
-  sources: ScriptSourceCache,
-): boolean {
+export function isStepInFinallyBlock(calls: StepCallStacks, workflow: Workflow): boolean {
   const [, frame, ...callers] = calls.step.filter(isOutsideNodeInternals);
   if (frame === undefined || frame.isAsync() || isCalledThroughBuiltin(frame, calls.step)) return false;
-  const statement = enclosingFinallyStatements(frame, sources).find((one) => isInTryBlock(calls.failed, one));
+  const statement = enclosingFinallyStatements(frame, workflow).find((one) =>
+    isInTryBlock(calls.failed, one),
+  );
   if (statement === undefined) return false;
   // When an async function resumes after an `await`, all its callers appear as async frames in the stack
   // trace. A synchronous caller means that something else drives the function, such as a generator runner.
   // The real callers are then unknown, so the answer is no.
   if (callers[0]?.isAsync() === false) return false;
-  if (!callers.every((caller) => isAtSameAwait(caller, calls.failed, sources))) return false;
+  if (!callers.every((caller) => isAtSameAwait(caller, calls.failed, workflow))) return false;
   const block = statement.code.slice(statement.finallyAt);
   if (loopPattern.test(block)) return false;
   // Consider `finally { if (ok) await run.step(…) }` inside a loop. The failed iteration may have skipped the
   // step, in which case the recorded step belongs to a later iteration. So accept a
   // `finally` block with a condition only if its `try` statement can't run twice.
-  return !branchPattern.test(block) || isTryExecutedOnlyOnce(statement, workflowFunction, sources);
+  return !branchPattern.test(block) || isTryExecutedOnlyOnce(statement, workflow);
 }
 
 /**
  * Returns true if the `try` statement can run only once: it is directly in the workflow function, and no loop
  * starts before it.
  */
-function isTryExecutedOnlyOnce(
-  { frame, code }: TryStatement,
-  workflowFunction: string,
-  sources: ScriptSourceCache,
-): boolean {
-  const source = readSourceBeforeCallSite(frame, sources);
-  if (source === undefined || !workflowFunction.startsWith(source)) return false;
-  return !loopPattern.test(readCodeBeforeFrame(frame, sources)?.slice(0, -code.length) ?? '');
+function isTryExecutedOnlyOnce({ frame, code }: TryStatement, workflow: Workflow): boolean {
+  const source = readSourceBeforeCallSite(frame, workflow);
+  if (source === undefined || !getWorkflowSourceCode(workflow).startsWith(source)) return false;
+  return !loopPattern.test(readCodeBeforeFrame(frame, workflow)?.slice(0, -code.length) ?? '');
 }
 
 /**
@@ -94,11 +89,11 @@ const isCalledThroughBuiltin = (frame: NodeJS.CallSite, stack: Stack): boolean =
   !stack.slice(0, stack.indexOf(frame)).every(isOutsideNodeInternals);
 
 /** Returns true if a suspended caller is still at the same `await` as when the failed step was requested. */
-function isAtSameAwait(caller: NodeJS.CallSite, failed: Stack, sources: ScriptSourceCache): boolean {
+function isAtSameAwait(caller: NodeJS.CallSite, failed: Stack, workflow: Workflow): boolean {
   const before = failed.findLast((one) => isSameFunction(one, caller));
   if (before === undefined || before.getPosition() === caller.getPosition()) return true;
   const awaitsBefore = (frame: NodeJS.CallSite): number =>
-    readCodeBeforeFrame(frame, sources)?.split(/\bawait\b/).length ?? NaN;
+    readCodeBeforeFrame(frame, workflow)?.split(/\bawait\b/).length ?? NaN;
   // Check that both stack frames are at the same `await`, by counting the `await` keywords before each
   // position. In `await f()`, a synchronous frame points at `f`, and an async frame points at `await`. So the
   // synchronous frame has exactly one more `await` before it.
@@ -113,11 +108,8 @@ const isInTryBlock = (stack: Stack, { frame, code, finallyAt }: TryStatement): b
   });
 
 /** Returns the `try` statements whose `finally` blocks contain the frame's position. */
-function enclosingFinallyStatements(
-  frame: NodeJS.CallSite,
-  sources: ScriptSourceCache,
-): readonly TryStatement[] {
-  const code = readCodeBeforeFrame(frame, sources) ?? '';
+function enclosingFinallyStatements(frame: NodeJS.CallSite, workflow: Workflow): readonly TryStatement[] {
+  const code = readCodeBeforeFrame(frame, workflow) ?? '';
   const open: { readonly at: number; readonly tryAt: number | undefined }[] = [];
   /** The position of the last `try` at each depth of braces. */
   const tries: number[] = [];
@@ -132,8 +124,8 @@ function enclosingFinallyStatements(
 }
 
 /** Returns the source of the frame's function up to the frame's position, with comments and literals replaced by spaces. */
-function readCodeBeforeFrame(frame: NodeJS.CallSite, sources: ScriptSourceCache): string | undefined {
-  const source = readSourceBeforeCallSite(frame, sources);
+function readCodeBeforeFrame(frame: NodeJS.CallSite, workflow: Workflow): string | undefined {
+  const source = readSourceBeforeCallSite(frame, workflow);
   if (source === undefined) return undefined;
   const isSubstitution: boolean[] = [];
   let code = '';

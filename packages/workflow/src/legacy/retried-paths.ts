@@ -8,7 +8,6 @@
 // To detect that, and to find the `undo` of steps that the new path skips, each old path is replayed
 // alongside the current one. These replays run no steps.
 
-import { getWorkflowSourceCode } from '../contract/args.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
 import { CallObserver, originOf } from './call-observer.ts';
 import { areDifferentCalls, isEarlierInSource } from './call-sites.ts';
@@ -18,7 +17,6 @@ import { Replay, type Step } from '../replay/replay.ts';
 import { allEntriesInOrder, entriesOfPath, type RetriedPath } from '../history/retry.ts';
 import { RunApi, type RunApiOptions } from '../replay/run-api.ts';
 import type { SchedulerOptions, StuckReason } from '../replay/scheduler-types.ts';
-import { getScriptSourceCache } from './script-source.ts';
 import {
   describeStep,
   hasSideEffects,
@@ -51,21 +49,20 @@ export class RetriedPaths {
    */
   readonly readVersion: VersionReader | undefined;
   readonly #history: History;
-  readonly #workflow: RunApiOptions['workflow'];
+  readonly #options: SchedulerOptions;
   readonly #currentReplay: Replay;
   readonly #paths: readonly ReplayedPath[];
-  readonly #onReuse: SchedulerOptions['onReuse'];
   readonly #checkedStepIds = new Set<string>();
 
   /**
    * Starts a replay of each earlier execution of the workflow function that failed and was retried.
-   * @param options - The options of the current execution, from which those of the replays are derived.
+   * @param apiOptions - The options of the current execution, from which those of the replays are derived.
    */
-  constructor({ history, changed, onReuse }: SchedulerOptions, options: RunApiOptions) {
-    this.#onReuse = onReuse;
+  constructor(options: SchedulerOptions, apiOptions: RunApiOptions) {
+    const { history, workflow, bounds, changed } = options;
+    this.#options = options;
     this.#history = history;
-    this.#workflow = options.workflow;
-    this.#currentReplay = options.replay;
+    this.#currentReplay = apiOptions.replay;
     const log = history.paths === undefined ? [] : allEntriesInOrder(history);
     const reads = history.paths && new VersionReads();
     this.readVersion = reads?.createVersionReader(() => false);
@@ -73,15 +70,10 @@ export class RetriedPaths {
       const entries = entriesOfPath(path, log);
       const started = Object.entries(path.started);
       const waits = Object.fromEntries(started.map(([id, one]) => [id, { tries: 0, start: one }]));
-      const replay = new Replay(
-        { entries, waits, spares: [] },
-        options.workflow.version,
-        options.bounds,
-        changed,
-      );
+      const replay = new Replay({ entries, waits, spares: [] }, workflow.version, bounds, changed);
       const readVersion = reads?.createVersionReader(() => replay.isVersionRecorded);
       const runApi = RunApi.start(
-        { ...options, ...noOpRunCallbacks, replay },
+        { ...apiOptions, ...noOpRunCallbacks, replay },
         new CallObserver(replay, readVersion),
       );
       const recorded = new Set([...entries.map(stepIdOf), ...Object.keys(waits)]);
@@ -167,7 +159,7 @@ export class RetriedPaths {
     const path = this.#findPathContainingStep(step.id);
     const recorded = path?.replay.steps.get(step.id);
     if (path !== undefined && recorded !== undefined && this.#followsFailure(recorded, path))
-      this.#onReuse(step.name);
+      this.#options.onReuse(step.name);
   }
 
   /**
@@ -234,11 +226,7 @@ export class RetriedPaths {
     if (failed === undefined) return true;
     if (this.#belongsToLaterLoopItem(recorded, failed)) return false;
     const calls = { step: stackOf(recorded), failed: stackOf(failed) };
-    return !isStepInFinallyBlock(
-      calls,
-      getWorkflowSourceCode(this.#workflow),
-      getScriptSourceCache(this.#workflow),
-    );
+    return !isStepInFinallyBlock(calls, this.#options.workflow);
   }
 
   /**

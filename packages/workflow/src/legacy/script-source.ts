@@ -1,26 +1,16 @@
 // Reads the source code that V8 is running at a stack frame. The code is not read from the file on disk,
 // because a loader may have transformed it.
 
-/** A cache of sources by script hash. A source that could not be read is stored as undefined. */
-export type ScriptSourceCache = Map<string, string | undefined>;
-
-const sourceCachesByWorkflow = new WeakMap<object, ScriptSourceCache>();
-
 /**
- * Returns the cache of script sources for a workflow. All runs of the workflow share one cache, because
- * reading a source is slow.
+ * The sources of each workflow by script hash. All runs of the workflow share one cache, because reading a
+ * source is slow. A source that could not be read is stored as undefined.
  */
-export function getScriptSourceCache(workflow: object): ScriptSourceCache {
-  const sources = sourceCachesByWorkflow.get(workflow) ?? new Map<string, string | undefined>();
-  sourceCachesByWorkflow.set(workflow, sources);
-  return sources;
-}
+const sourceCachesByWorkflow = new WeakMap<object, Map<string, string | undefined>>();
 
 /** Returns the source of the frame's function from its start up to the frame's position, or undefined if it is not available. */
-export function readSourceBeforeCallSite(
-  site: NodeJS.CallSite,
-  sources: ScriptSourceCache,
-): string | undefined {
+export function readSourceBeforeCallSite(site: NodeJS.CallSite, workflow: object): string | undefined {
+  const sources = sourceCachesByWorkflow.get(workflow) ?? new Map<string, string | undefined>();
+  sourceCachesByWorkflow.set(workflow, sources);
   const hash = site.getScriptHash();
   if (!sources.has(hash)) sources.set(hash, loadSource(hash));
   const source = sources.get(hash);
