@@ -10,8 +10,7 @@ import type { ValueCodec } from '../history/values.ts';
 
 export interface DryRunOptions extends Omit<RoundOptions, 'services'> {
   readonly history: ReplayInput;
-  readonly values: ValueCodec;
-  readonly runtime: Runtime;
+  readonly node: { readonly values: ValueCodec; readonly runtime: Runtime };
   /**
    * How long to wait for the workflow function to request its next step while it awaits an ordinary promise.
    */
@@ -27,7 +26,8 @@ const never = (): Promise<never> => new Promise(() => {});
  * the replay's `isCatchingUp` is true.
  */
 export async function dryRun(options: DryRunOptions): Promise<Replay> {
-  const { workflow, id, round, history, values, runtime, lateMs, bounds, onReply = () => {} } = options;
+  const { workflow, history, lateMs, bounds, onReply = () => {} } = options;
+  const { values, runtime } = options.node;
   const services: RunServices = {
     values,
     isInStep: () => false,
@@ -38,12 +38,9 @@ export async function dryRun(options: DryRunOptions): Promise<Replay> {
   let changed = new AbortController();
   const replay = new Replay(history, workflow.version, bounds, () => changed.abort());
   RunApi.start({
-    workflow,
-    id,
-    round,
+    ...options,
     replay,
     services,
-    bounds,
     answer: onReply,
     onReplayedAnswer: onReply,
     onProgress() {},

@@ -75,9 +75,8 @@ export async function fits<M extends WorkflowMessages>(
     const replay = await dryRun({
       workflow: withArgs(workflow, args),
       id,
-      runtime,
       lateMs,
-      values: new ValueCodec(system),
+      node: { values: new ValueCodec(system), runtime },
       round: { number: history.round, token: '', input, beganMs, startedBy, scheduledMs },
       history: toReplayInput(history),
       bounds,

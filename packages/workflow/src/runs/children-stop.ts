@@ -5,14 +5,12 @@ import type { Scheduler } from '../replay/scheduler.ts';
 import { Attempt } from '../steps/attempt.ts';
 import { mayHaveChildren, type ParentRun, stopChildren, stopChildrenMaxMs } from './children.ts';
 
-type CancelledRun = ParentRun & { flush(): Promise<void> };
-
 export class ChildrenStop {
-  readonly #run: CancelledRun;
+  readonly #run: ParentRun;
   readonly #onStopped: () => void;
   #attempt: Attempt | undefined;
 
-  constructor(run: CancelledRun, onStopped: () => void) {
+  constructor(run: ParentRun, onStopped: () => void) {
     this.#run = run;
     this.#onStopped = onStopped;
   }

@@ -1,7 +1,6 @@
 // Finds a run's unfinished children and sends messages to them. Each message is idempotent, so a later
 // activation can send it again.
 
-import type { Logger } from '@actor/core';
 import { backoffMs, pause } from '@actor/core/plugin';
 import { type DetachedChild, isDetachedChild } from '../history/detached-children.ts';
 import { dryRun } from '../replay/dry-run.ts';
@@ -18,15 +17,10 @@ import type { Scheduler } from '../replay/scheduler.ts';
 import { stepIdOf, parseStepId } from '../history/step-id.ts';
 import type { CancelReply, CancelRequest } from '../handle/messages.ts';
 import type { ChildAddress } from '../contract/status.ts';
-import type { Journal } from './journal.ts';
-import type { WorkflowHost } from '../worker/workflow-node.ts';
+import type { LoadedRun } from './journal.ts';
 
-export interface ParentRun {
-  readonly host: WorkflowHost;
-  readonly id: string;
-  readonly log: Logger;
+export interface ParentRun extends LoadedRun {
   readonly pages: { load(): Promise<void> };
-  readonly journal: Pick<Journal, 'history' | 'applyChange'>;
 }
 
 /**
@@ -112,23 +106,13 @@ async function unfinishedChildrenOfRound({
   pages,
   journal: { history },
 }: ParentRun): Promise<readonly Child[]> {
-  const { workflow, node } = host;
+  const { workflow, node, bounds } = host;
   const { round } = history;
   if (round === undefined) return [];
   const children = recordedChildren(history);
   if (hasUnrecordedStarts(history) || [...children.values()].includes(undefined)) {
-    const { values, runtime } = node;
     await pages.load();
-    const { steps } = await dryRun({
-      workflow,
-      id,
-      round,
-      history,
-      values,
-      runtime,
-      lateMs: dryRunTimeoutMs,
-      bounds: host.bounds,
-    });
+    const { steps } = await dryRun({ workflow, node, bounds, id, round, history, lateMs: dryRunTimeoutMs });
     for (const step of steps.values())
       if (step.kind === 'child' && (children.has(step.id) || mayHaveStarted(history, step)))
         children.set(step.id, children.get(step.id) ?? step.request.child);

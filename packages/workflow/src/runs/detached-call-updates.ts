@@ -1,20 +1,12 @@
 // Stores, sends and reports what replay/detached-calls.ts decides.
 
-import type { Logger } from '@actor/core';
 import {
   advanceDetachedCalls,
   type DetachedCallsUpdate,
   nextDetachedCallMs,
 } from '../replay/detached-calls.ts';
 import { restoreError } from '../history/values.ts';
-import type { Journal } from './journal.ts';
-import type { WorkflowHost } from '../worker/workflow-node.ts';
-
-export interface CallingRun {
-  readonly host: WorkflowHost;
-  readonly journal: Journal;
-  readonly log: Logger;
-}
+import type { LoadedRun } from './journal.ts';
 
 const failedCallsMax = 20;
 
@@ -25,7 +17,7 @@ const droppedCallError = {
     'A branch made this call after the function had ended, so it was not sent. Await every branch, for example with Promise.allSettled.',
 };
 
-export function updateDetachedCalls(run: CallingRun, update: DetachedCallsUpdate): void {
+export function updateDetachedCalls(run: LoadedRun, update: DetachedCallsUpdate): void {
   const { journal } = run;
   const { round, detachedCalls, failedCalls = [] } = journal.history;
   const { calls, failures, dropped = [], unsent = [], expired = [] } = update;
@@ -55,7 +47,7 @@ export function updateDetachedCalls(run: CallingRun, update: DetachedCallsUpdate
     );
 }
 
-export function continueDetachedCalls(run: CallingRun, nowMs: number): void {
+export function continueDetachedCalls(run: LoadedRun, nowMs: number): void {
   const { history } = run.journal;
   if (history.detachedCalls === undefined || nextDetachedCallMs(history, nowMs) > nowMs) return;
   const { values, runtime } = run.host.node;

@@ -5,11 +5,9 @@ import type { ChildOutcome } from '../replay/run-api.ts';
 import type { RunStatus } from '../contract/status.ts';
 import { Attempt } from '../steps/attempt.ts';
 import { abandonChildren, type ParentRun } from './children.ts';
-import type { Journal } from './journal.ts';
 import { sendTimeoutMs } from '../worker/workflow-node.ts';
 
 interface EndedRun extends ParentRun {
-  readonly journal: Journal;
   status(): RunStatus;
 }
 

@@ -11,11 +11,11 @@ import { copyHistory, withFirstRoundFields, type WorkflowRunRound } from '../his
 import { buildIdempotencyKey } from '../history/keys.ts';
 import type { DetachedCall } from '../history/records.ts';
 import type { Scheduler } from '../replay/scheduler.ts';
-import { type CallingRun, continueDetachedCalls, updateDetachedCalls } from './detached-call-updates.ts';
+import { continueDetachedCalls, updateDetachedCalls } from './detached-call-updates.ts';
+import type { LoadedRun } from './journal.ts';
 import type { Pages } from './pages.ts';
 
-interface BranchingRun extends CallingRun {
-  readonly id: string;
+interface BranchingRun extends LoadedRun {
   readonly pages: Pages;
 }
 
@@ -99,14 +99,13 @@ export class LateBranches {
   async #replay(round: WorkflowRunRound): Promise<void> {
     const { id, journal, pages, host } = this.#run;
     const { workflow, bounds, node } = host;
-    const { values, runtime } = node;
     await pages.load();
     const history = copyHistory(journal.history);
     if (!pages.isLoaded || pages.error !== undefined || history.round?.token !== round.token) return;
-    const options = { workflow, id, history, values, runtime, bounds, lateMs: replayWaitMaxMs };
+    const options = { workflow, id, history, node, bounds, lateMs: replayWaitMaxMs };
     const replay = await dryRun({ ...options, round: withFirstRoundFields(round, history) });
     if (replay.isCatchingUp || replay.end?.is !== 'returned') return;
-    const ended = new EndedFunction(replay, values, (step) =>
+    const ended = new EndedFunction(replay, node.values, (step) =>
       buildIdempotencyKey(round.token, step, history.entries),
     );
     this.#functions = [...this.#functions, ended];

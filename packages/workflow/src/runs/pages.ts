@@ -6,14 +6,12 @@ import { pause } from '@actor/core/plugin';
 import { isPagingMarker, createPagingMarker } from '../history/keys.ts';
 import { buildNextPage, type Page, restoreValues } from '../history/paged.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
-import type { ParentRun } from './children.ts';
-
-type PagedRun = Omit<ParentRun, 'pages'>;
+import type { LoadedRun } from './journal.ts';
 
 const retryDelayMs = 5_000;
 
 export class Pages {
-  readonly #run: PagedRun;
+  readonly #run: LoadedRun;
   readonly #onChange: () => void;
   /**
    * Aborts pending reads and writes. It is created on first use, because most runs have no pages and aborting
@@ -28,7 +26,7 @@ export class Pages {
   error: WorkflowError | undefined;
 
   /** @param changed - Called when the pages have been read or a page has been written. */
-  constructor(run: PagedRun, changed: () => void) {
+  constructor(run: LoadedRun, changed: () => void) {
     this.#run = run;
     this.#onChange = changed;
   }

@@ -4,17 +4,15 @@
 import type { Timer } from '@actor/core';
 import type { Scheduler } from '../replay/scheduler.ts';
 import { inMemoryWaitMaxMs } from '../replay/waits.ts';
-import type { WorkflowHost } from '../worker/workflow-node.ts';
-
-type TimerNode = Pick<WorkflowHost['node'], 'runtime' | 'gate'>;
+import type { WorkflowNode } from '../worker/workflow-node.ts';
 
 export class RunTimer {
-  readonly #node: TimerNode;
+  readonly #node: WorkflowNode;
   readonly #onFired: () => void;
   /** `key` is the replay's progress counter or the due time. The timer restarts only when it changes. */
   #pending: { readonly timer: Timer; readonly key: number } | undefined;
 
-  constructor(node: TimerNode, onFired: () => void) {
+  constructor(node: WorkflowNode, onFired: () => void) {
     this.#node = node;
     this.#onFired = onFired;
   }

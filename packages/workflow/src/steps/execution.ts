@@ -2,7 +2,7 @@
 // node is below its maximum number of concurrent steps (`stepsMax`), and the step's concurrency or rate
 // limit, if any, has granted it a slot. Until then it can be withdrawn without any effect.
 
-import { isActorError, type Logger, type Timer } from '@actor/core';
+import { isActorError, type Timer } from '@actor/core';
 import { catchUnhandledErrors } from '@actor/core/internal';
 import { pause } from '@actor/core/plugin';
 import { FinalError } from '../contract/final-error.ts';
@@ -15,36 +15,15 @@ import type { UndoAttempt } from '../replay/undo-attempt.ts';
 import type { SlotTicket } from '../limits/node-slots.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
 import type { Permit } from '../worker/priority-semaphore.ts';
-import type { WorkflowHost, WorkflowNode } from '../worker/workflow-node.ts';
+import type { WorkflowNode } from '../worker/workflow-node.ts';
 import { Attempt } from './attempt.ts';
-import type { OpenCalls } from './open-calls.ts';
 import { LazyStepContext } from './step-context.ts';
+import type { StepOwner } from './step-owner.ts';
 import { StepPermit } from './step-permit.ts';
 import { UnawaitedCalls } from './unawaited-calls.ts';
 import { reportEndOfUndo } from './undo-reports.ts';
 import { UndoTimer } from './undo-timer.ts';
 import { UnhandledErrors } from './unhandled-errors.ts';
-
-/** The parts of a run that the execution of a step needs. */
-export interface StepOwner {
-  readonly id: string;
-  readonly host: WorkflowHost;
-  readonly journal: { readonly history: History };
-  readonly log: Logger;
-  readonly openCalls: OpenCalls;
-  /**
-   * False while the node has no lease, in which case another node may own the run, and just before a reload.
-   */
-  readonly isOwner: boolean;
-  /** True if the run is executed inside a batch. A batch records the starts of its steps itself. */
-  readonly isInBatch?: boolean;
-  /** Resolves when all changes made so far are stored. */
-  flush(): Promise<void>;
-  /** Resolves when the node has time for a step, so that timers and I/O run between slow ones. */
-  waitForTurn?(): Promise<void>;
-  /** Called when the step has started. */
-  began?(priority: number): void;
-}
 
 /** After this many crashes in a row, a step is suspected of crashing its process. */
 const crashesBeforeStepIsolation = 3;

@@ -9,7 +9,7 @@ import type { SchedulerOptions } from '../replay/scheduler-types.ts';
 import { StrictRules } from '../replay/strict-rules.ts';
 // oxlint-disable-next-line no-restricted-imports -- chooses the rules of a run
 import { LegacyRules } from '../legacy/legacy-rules.ts';
-import type { StepOwner } from './execution.ts';
+import type { StepOwner } from './step-owner.ts';
 
 const createRules: RunRulesFactory = (options, apiOptions) =>
   new (isStrict(options.history) ? StrictRules : LegacyRules)(options, apiOptions);

@@ -1,22 +1,14 @@
 // The context that the body of a step receives. Its calls to entities are reliable asks that belong to one execution:
 // each send checks the run's lease, and the end of the execution withdraws the calls that are still unsent.
 
-import { type ActorRef, type Protocol, reliable, type ReliableOptions, type Runtime } from '@actor/core';
+import { type Protocol, reliable, type ReliableOptions } from '@actor/core';
 import { leaseOption } from '@actor/core/internal';
 import { OptionTable, optionRules as rules, unlessAborted, withTimeout } from '@actor/core/plugin';
 import { createEntityCalls } from '../replay/entity-calls.ts';
 import type { RunStepContext, StepCallOptions } from '../contract/run.ts';
 import type { AttemptSignals } from './attempt.ts';
-import type { OpenCalls } from './open-calls.ts';
+import type { StepOwner } from './step-owner.ts';
 import type { UnawaitedCalls } from './unawaited-calls.ts';
-
-interface CallOwner {
-  readonly isOwner: boolean;
-  readonly openCalls: OpenCalls;
-  readonly host: {
-    readonly node: { readonly runtime: Runtime; getEntityRef(protocol: Protocol, id: string): ActorRef };
-  };
-}
 
 type ReliableAsk = (payload: unknown, options: ReliableOptions) => Promise<unknown>;
 
@@ -46,7 +38,7 @@ export class LazyStepContext implements RunStepContext {
     key: string,
     attempt: number,
     signals: AttemptSignals,
-    owner: CallOwner,
+    owner: StepOwner,
     calls?: UnawaitedCalls,
   ) {
     this.key = key;
@@ -71,7 +63,7 @@ function unlessWithdrawn(call: Promise<unknown>, own: AbortSignal, attempt: Abor
 function bindEntities(
   protocol: Protocol,
   attempt: AttemptSignals,
-  owner: CallOwner,
+  owner: StepOwner,
   calls?: UnawaitedCalls,
 ): object {
   const signal = attempt.callSignal;

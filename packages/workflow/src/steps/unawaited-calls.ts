@@ -2,22 +2,15 @@
 // when each call has an outcome, and the code has left no error unhandled. Both are known one macrotask after the code
 // has ended: by then it has reacted to the latest outcome, and Node.js has reported the unhandled rejections.
 
-import type { Logger } from '@actor/core';
 import { createErrorClaim } from '@actor/core/internal';
 import { isError } from '@actor/core/plugin';
 import type { UndoAttempt } from '../replay/undo-attempt.ts';
 import type { AttemptSignals } from './attempt.ts';
-import type { OpenCalls } from './open-calls.ts';
+import type { StepOwner } from './step-owner.ts';
 import type { UnhandledErrors } from './unhandled-errors.ts';
 
-interface CallOwner {
-  readonly log: Logger;
-  readonly openCalls: OpenCalls;
-  readonly host: { readonly node: { nextMacrotask(): Promise<void> } };
-}
-
 export class UnawaitedCalls {
-  readonly #owner: CallOwner;
+  readonly #owner: StepOwner;
   readonly #attempt: AttemptSignals;
   readonly #step: string;
   readonly #errors: UnhandledErrors;
@@ -26,7 +19,7 @@ export class UnawaitedCalls {
   #hasReturned = false;
 
   /** Create it in the async context whose errors go to `errors`. */
-  constructor(owner: CallOwner, attempt: AttemptSignals, step: string, errors: UnhandledErrors) {
+  constructor(owner: StepOwner, attempt: AttemptSignals, step: string, errors: UnhandledErrors) {
     this.#owner = owner;
     this.#attempt = attempt;
     this.#step = step;

@@ -1,0 +1,27 @@
+// The interface through which a step reaches its run, which has its own entity or is in a batch.
+
+import type { Logger } from '@actor/core';
+import type { History } from '../history/history.ts';
+import type { WorkflowHost } from '../worker/workflow-node.ts';
+import type { OpenCalls } from './open-calls.ts';
+
+/** The parts of a run that the execution of a step needs. */
+export interface StepOwner {
+  readonly id: string;
+  readonly host: WorkflowHost;
+  readonly journal: { readonly history: History };
+  readonly log: Logger;
+  readonly openCalls: OpenCalls;
+  /**
+   * False while the node has no lease, in which case another node may own the run, and just before a reload.
+   */
+  readonly isOwner: boolean;
+  /** True if the run is executed inside a batch. A batch records the starts of its steps itself. */
+  readonly isInBatch?: boolean;
+  /** Resolves when all changes made so far are stored. */
+  flush(): Promise<void>;
+  /** Resolves when the node has time for a step, so that timers and I/O run between slow ones. */
+  waitForTurn?(): Promise<void>;
+  /** Called when the step has started. */
+  began?(priority: number): void;
+}
