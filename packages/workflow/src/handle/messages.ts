@@ -341,6 +341,7 @@ const inputsRule = rules.that(
 const subjectRule = runTagOptions.rows.subject.rule;
 const durationRule = optional(rules.duration(0));
 const identityRules = { key: optional(rules.text(256)), retryMs: durationRule, ageMs: optional(timeRule) };
+const startTimeRules = { afterMs: optional(timeRule), atMs: optional(timeRule) };
 const pollRule = optional(
   rules.that((value) => {
     const { id, waitMs } = Object(value) as Partial<Poll>;
@@ -350,8 +351,7 @@ const pollRule = optional(
 
 const startMessageSpec = ask<StartRequest, StartReply>(
   objectSchema({
-    afterMs: optional(timeRule),
-    atMs: optional(timeRule),
+    ...startTimeRules,
     parent: optional(parentRule),
     waits: optional(rules.flag),
     ...identityRules,
@@ -422,12 +422,7 @@ export const runMessages: RunMessages = {
     objectSchema({ limit: rules.string, turn: rules.string }),
   ),
   'workflow-batch': ask<BatchRequest, void>(
-    objectSchema({
-      inputs: inputsRule,
-      afterMs: optional(timeRule),
-      atMs: optional(timeRule),
-      retryMs: durationRule,
-    }),
+    objectSchema({ inputs: inputsRule, ...startTimeRules, retryMs: durationRule }),
   ),
   'workflow-erase': ask<{ readonly at: number }, void>(objectSchema({ at: rules.whole(0) })),
   'workflow-needs': ask<IsStillNeededRequest, boolean>(

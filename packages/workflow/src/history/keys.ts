@@ -6,7 +6,7 @@
 // key. A marker is a history entry that matches no step, so the older release can't replay past it and leaves
 // the run stuck. A run without a marker can move freely between releases.
 
-import { createHash } from 'node:crypto';
+import { shortHash } from '@actor/core/internal';
 import type { HistoryEntry, StepKind } from '../contract/status.ts';
 import type { StepIdentity } from './step-id.ts';
 
@@ -93,5 +93,5 @@ export function buildIdempotencyKey(
   if (!isHashed) return `${prefix}-${name}`;
   // The separator is `_` instead of `-`, so that a hashed key never equals an unhashed one. The run's token
   // salts the hash, so that the step's name can't be looked up in a table of known hashes.
-  return `${prefix}_${createHash('sha256').update(`${token} ${name}`).digest('base64url').slice(0, 22)}`;
+  return `${prefix}_${shortHash(`${token} ${name}`)}`;
 }

@@ -1,7 +1,7 @@
 // Builds the objects that `entities(Protocol).get(id)` returns in a workflow function, a step and an `undo`.
 
-import { createHash } from 'node:crypto';
 import { ActorError, type Protocol } from '@actor/core';
+import { shortHash } from '@actor/core/internal';
 import { conform, optionsError, shown } from '@actor/core/plugin';
 import type { Call } from '../history/calls.ts';
 import { isEntityId } from '../history/step-options.ts';
@@ -62,6 +62,5 @@ function bindViews({ methods }: Protocol, to: Call['to'], read: Read): object {
 function nameOf({ type, id }: Call['to'], method: string): string {
   const name = `${type}.${method} ${id}`;
   if (id.length <= shownIdMaxChars && name.length <= 200 && !id.includes('\0')) return name;
-  const hash = createHash('sha256').update(name).digest('base64url').slice(0, 22);
-  return `${truncate(`${type}.${method}`, 170)} #${hash}`;
+  return `${truncate(`${type}.${method}`, 170)} #${shortHash(name)}`;
 }

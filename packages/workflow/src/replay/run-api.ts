@@ -73,7 +73,7 @@ export interface RunServices {
   cancelChild(child: Child, signal: AbortSignal): Promise<RunStatus>;
 }
 
-/** What every call of a round's workflow function needs. */
+/** These options identify a round of a run, and supply the code, services and limits with which it runs. */
 export interface RoundOptions {
   readonly workflow: Workflow;
   readonly id: string;
@@ -109,24 +109,13 @@ export interface RunApiOptions extends RoundOptions {
 /** The outcome of a child, as its parent stores it. */
 export type ChildOutcome = Pick<RunStatus, 'result' | 'cancelled' | 'error'>;
 
+const internalStepOptions = { limit: undefined, priority: 0, isInternal: true };
+
 /** The step options for starting or cancelling a child, which is retried for about 15 minutes. */
-const childStepOptions = {
-  retry: { max: 20 },
-  timeoutMs: 600_000,
-  limit: undefined,
-  priority: 0,
-  isInternal: true,
-};
+const childStepOptions = { retry: { max: 20 }, timeoutMs: 600_000, ...internalStepOptions };
 
 /** The step options of a read, whose request has a timeout of its own. */
-const readStepOptions = {
-  retry: undefined,
-  timeoutMs: Infinity,
-  limit: undefined,
-  priority: 0,
-  isInternal: true,
-  isRead: true,
-};
+const readStepOptions = { retry: undefined, timeoutMs: Infinity, ...internalStepOptions, isRead: true };
 
 const ignore = (): void => {};
 

@@ -238,11 +238,6 @@ async function replyTo(runner: Runner, request: SendRequest): Promise<unknown> {
   return runner.host.node.values.read(answer.value);
 }
 
-export function handleRetryRequest(runner: Runner): Promise<RunStatus> {
-  if (runner.journal.history.summary.state === 'stuck') runner.retry();
-  return handleStatusRequest(runner);
-}
-
 export async function handleCancelRequest(runner: Runner, request: CancelRequest = {}): Promise<CancelReply> {
   const { undo = true, parentKey } = request;
   const { journal } = runner;
