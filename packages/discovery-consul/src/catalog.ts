@@ -1,19 +1,16 @@
 // Reads the nodes from Consul's catalog, and compares each result with this process's own registrations. Consul returns an empty list
 // without an error if it has lost its data or if the token lacks `node:read`. A node can detect both, because it must see itself.
 
-import { ActorError, type Logger, type NodeId, type Runtime } from '@actor/core';
-import type { AgentClient, BlockingQuery, Signals } from './agent-client.ts';
-import type { KnownNodes } from './known-nodes.ts';
+import { ActorError, type NodeId } from '@actor/core';
+import { LogThrottle } from '@actor/core/plugin';
+import type { BlockingQuery, Signals } from './agent-client.ts';
+import type { Components } from './components.ts';
 import type { Registration } from './registration.ts';
 import type { ServiceInstance, NamedNode } from './service-entry.ts';
 
-export interface CatalogOptions {
+export interface CatalogOptions extends Components {
   readonly clusterName: string;
-  readonly client: AgentClient;
-  readonly known: KnownNodes;
   readonly registrations: ReadonlyMap<NodeId, Registration>;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
 }
 
 export interface CatalogResult {
@@ -33,11 +30,12 @@ export class Catalog {
    * - `warned`: the node has registered again but is still missing, and a warning was logged.
    */
   readonly #listingStatusByRegistration = new WeakMap<Registration, 'listed' | 'lost' | 'warned'>();
+  readonly #warningThrottle: LogThrottle;
   #lastConsulIndex = 0;
-  #nextWarningAtMs = -Infinity;
 
   constructor(options: CatalogOptions) {
     this.#options = options;
+    this.#warningThrottle = new LogThrottle(options.runtime, invalidWarningIntervalMs);
   }
 
   /**
@@ -111,12 +109,12 @@ export class Catalog {
   }
 
   #warnAboutInvalidInstance(serviceId: string, reason: string): void {
-    const { runtime, logger } = this.#options;
-    if (runtime.monotonicMs() < this.#nextWarningAtMs) return;
-    this.#nextWarningAtMs = runtime.monotonicMs() + invalidWarningIntervalMs;
-    logger.warn(
-      { serviceId: serviceId.slice(0, loggedIdMaxChars), reason },
-      'ignoring an instance of the Consul service that is not a valid node',
+    const fields = { serviceId: serviceId.slice(0, loggedIdMaxChars), reason };
+    this.#warningThrottle.run('invalid-instance', () =>
+      this.#options.logger.warn(
+        fields,
+        'ignoring an instance of the Consul service that is not a valid node',
+      ),
     );
   }
 }

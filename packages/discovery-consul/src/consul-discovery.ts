@@ -4,6 +4,7 @@ import { ActorError, isActorError, type NodeId, type NodeInfo } from '@actor/cor
 import type { Discovery, PluginChange, PluginContext } from '@actor/core/plugin';
 import { AgentClient } from './agent-client.ts';
 import { Catalog } from './catalog.ts';
+import type { Components } from './components.ts';
 import type { Connection } from './connection.ts';
 import { KnownNodes } from './known-nodes.ts';
 import { watchNodes } from './node-watch.ts';
@@ -26,10 +27,8 @@ export class ConsulDiscovery implements Discovery {
    * nodes.
    */
   readonly complete = false;
-  readonly #settings: ConsulSettings;
   readonly #context: ConsulContext;
-  readonly #client: AgentClient;
-  readonly #knownNodes: KnownNodes;
+  readonly #components: Components;
   readonly #catalog: Catalog;
   readonly #registrations = new Map<NodeId, Registration>();
   readonly #deregistrations = new Set<Promise<void>>();
@@ -44,27 +43,20 @@ export class ConsulDiscovery implements Discovery {
     // The default name has the `actor-` prefix so that it can't collide with the application's HTTP service
     // in Consul. A load balancer would otherwise send HTTP requests to the cluster port.
     const serviceName = settings.serviceName ?? `actor-${clusterName}`;
-    this.#settings = settings;
     this.#context = context;
-    this.#client = new AgentClient(serviceName, connection, settings, runtime);
+    const client = new AgentClient(serviceName, connection, settings, runtime);
     // After a Consul outage, the catalog may lack running nodes until they have registered again. Keep
     // reporting the known nodes for one TTL. That is long enough, because each running node contacts its
     // agent three times per TTL.
-    this.#knownNodes = new KnownNodes(settings.ttlMs);
-    this.#catalog = new Catalog({
-      clusterName,
-      client: this.#client,
-      known: this.#knownNodes,
-      registrations: this.#registrations,
-      runtime,
-      logger,
-    });
+    const known = new KnownNodes(settings.ttlMs);
+    this.#components = { client, known, settings, runtime, logger };
+    this.#catalog = new Catalog({ ...this.#components, clusterName, registrations: this.#registrations });
   }
 
   /** Sends one request, so that an invalid token fails the start. An unavailable agent only causes a warning. */
   async start({ signal }: Abortable = {}): Promise<void> {
     try {
-      await this.#client.list([signal, this.#stopController.signal]);
+      await this.#components.client.list([signal, this.#stopController.signal]);
     } catch (error) {
       if (signal?.aborted || !isActorError(error, 'ACTOR_DISCOVERY_UNAVAILABLE')) throw error;
       this.#context.logger.warn({ err: error }, 'Consul is unavailable; starting without it and retrying');
@@ -81,12 +73,13 @@ export class ConsulDiscovery implements Discovery {
   }
 
   prepareChange({ options }: PluginChange): () => void {
-    const next = consulOptions.changed(this.#settings, options);
-    const hasNewCredentials = next.token !== this.#settings.token || next.tls !== this.#settings.tls;
+    const { settings, client } = this.#components;
+    const next = consulOptions.changed(settings, options);
+    const hasNewCredentials = next.token !== settings.token || next.tls !== settings.tls;
     return () => {
-      Object.assign(this.#settings, next);
+      Object.assign(settings, next);
       if (!hasNewCredentials) return;
-      this.#client.reconnect();
+      client.reconnect();
       // Register again with the new token. The agent keeps using the token that registered a service to
       // update the catalog, and the old token may be revoked soon.
       for (const registration of this.#registrations.values()) registration.refresh();
@@ -99,35 +92,19 @@ export class ConsulDiscovery implements Discovery {
   }
 
   watch({ signal }: Abortable = {}): AsyncIterable<readonly NodeInfo[]> {
-    const { runtime, logger } = this.#context;
-    const options = {
-      catalog: this.#catalog,
-      known: this.#knownNodes,
-      settings: this.#settings,
-      runtime,
-      logger,
-    };
-    return watchNodes(options, [signal, this.#stopController.signal]);
+    return watchNodes(this.#catalog, this.#components, [signal, this.#stopController.signal]);
   }
 
   /** Keeps the node registered until `deregister` or `stop`. If the first attempt fails, it rejects and retries in the background. */
   async register(node: NodeInfo): Promise<void> {
     this.#stopController.signal.throwIfAborted();
-    const { clusterName, runtime, logger } = this.#context;
     const { nodeId = this.#context.nodeId } = node;
-    const service = encodeService(clusterName, { ...node, nodeId });
+    const service = encodeService(this.#context.clusterName, { ...node, nodeId });
     let registration = this.#registrations.get(nodeId);
     if (registration === undefined) {
       registration = new Registration(
         { ID: this.#newServiceId(nodeId), ...service },
-        {
-          client: this.#client,
-          settings: this.#settings,
-          runtime,
-          logger,
-          onFailure: () => this.#knownNodes.recordDisruption(),
-          deadline: this.#stopDeadlineController.signal,
-        },
+        { ...this.#components, deadline: this.#stopDeadlineController.signal },
       );
       this.#registrations.set(nodeId, registration);
     } else {
@@ -141,7 +118,7 @@ export class ConsulDiscovery implements Discovery {
     const ending = this.#registrations.get(nodeId)?.end();
     if (ending === undefined) return;
     this.#registrations.delete(nodeId);
-    this.#knownNodes.forget(nodeId);
+    this.#components.known.forget(nodeId);
     this.#deregistrations.add(ending);
     try {
       await ending;
@@ -169,7 +146,7 @@ export class ConsulDiscovery implements Discovery {
     );
     await Promise.allSettled([...ending, ...this.#deregistrations]);
     timer.cancel();
-    this.#client.close();
+    this.#components.client.close();
   }
 
   /**
@@ -181,6 +158,6 @@ export class ConsulDiscovery implements Discovery {
     const suffix = Buffer.from(this.#context.runtime.randomBytes(4)).toString('hex');
     // Replace slashes and other special characters, because the id is used in URL paths. Consul redirects a
     // path that contains "/../" or "//", even if the slashes are percent-encoded.
-    return `${this.#client.serviceName}-${nodeId}-${suffix}`.replace(/[^\w.-]/g, '_');
+    return `${this.#components.client.serviceName}-${nodeId}-${suffix}`.replace(/[^\w.-]/g, '_');
   }
 }

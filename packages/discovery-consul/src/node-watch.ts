@@ -1,25 +1,17 @@
 // Follows the nodes with blocking queries, by the rules in https://developer.hashicorp.com/consul/api-docs/features/blocking.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Logger, NodeInfo, Runtime } from '@actor/core';
+import type { NodeInfo } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { Signals } from './agent-client.ts';
 import type { Catalog } from './catalog.ts';
-import type { KnownNodes } from './known-nodes.ts';
-import type { ConsulSettings } from './options.ts';
+import type { Components } from './components.ts';
 import { retryDelayMs, RateLimiter } from './request-delays.ts';
-
-export interface WatchOptions {
-  readonly catalog: Catalog;
-  readonly known: KnownNodes;
-  readonly settings: ConsulSettings;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-}
 
 /** Yields the nodes, and again after each change, until a signal aborts. It yields nothing while Consul is unavailable. */
 export async function* watchNodes(
-  { catalog, known, settings, runtime, logger }: WatchOptions,
+  catalog: Catalog,
+  { known, settings, runtime, logger }: Components,
   signals: Signals,
 ): AsyncGenerator<readonly NodeInfo[]> {
   const isAborted = (): boolean => signals.some((signal) => signal?.aborted);

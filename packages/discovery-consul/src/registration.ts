@@ -1,20 +1,13 @@
 // Keeps one node registered with the agent and its TTL check passing. One loop sends all requests, so they cannot overtake each other.
 // After any failure the loop registers again: that is idempotent, and the agent may have lost its state.
 
-import { ActorError, type Logger, type Runtime } from '@actor/core';
+import { ActorError } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import type { AgentClient } from './agent-client.ts';
-import type { ConsulSettings } from './options.ts';
+import type { Components } from './components.ts';
 import { retryDelayMs } from './request-delays.ts';
 import type { ServiceDefinition } from './service-entry.ts';
 
-export interface RegistrationOptions {
-  readonly client: AgentClient;
-  readonly settings: ConsulSettings;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-  /** Called after each failed request. */
-  readonly onFailure: () => void;
+export interface RegistrationOptions extends Components {
   /** Cancels all requests, including the final deregistration. */
   readonly deadline: AbortSignal;
 }
@@ -79,7 +72,7 @@ export class Registration {
   }
 
   async #runLoop(): Promise<void> {
-    const { settings, runtime, logger, onFailure } = this.#options;
+    const { settings, runtime, logger, known } = this.#options;
     const { serviceId } = this;
     let failures = 0;
     while (!this.#isEnded) {
@@ -93,7 +86,7 @@ export class Registration {
         if (this.#isEnded) break;
         failures += 1;
         this.#registrationVersion += 1;
-        onFailure();
+        known.recordDisruption();
         const level = failures === 1 ? 'warn' : 'debug';
         logger[level]({ err: error, serviceId }, 'failed to update the registration in Consul; retrying');
         for (const { reject } of this.#waiters.splice(0)) reject(error);
