@@ -2,6 +2,7 @@
 // dropped and counted, the list is truncated to a limit, and equal sets of records produce equal lists.
 
 import { formatAddress, parseAddress, type NodeAddress, type NodeInfo } from '@actor/core';
+import { compareCodePoints } from '@actor/core/plugin';
 import { isHost, isNodeAddress } from './host-name.ts';
 import type { AddressRecord, SrvRecord } from './resolver.ts';
 
@@ -62,7 +63,7 @@ export function replaceHostsWithAddresses(
     const records = (addresses.get(host) ?? []).map(({ address }) => address);
     ignored.push(...records.filter((address) => !isNodeAddress(address)));
     const usable = records.filter((address) => isNodeAddress(address));
-    for (const each of usable.length > 0 ? usable.toSorted(compareStrings) : [host]) {
+    for (const each of usable.length > 0 ? usable.toSorted(compareCodePoints) : [host]) {
       const address = parseAddress(formatAddress({ host: each, port }));
       nodes.set(formatAddress(address), { address });
     }
@@ -82,7 +83,7 @@ function toLookupResult(
     .map((candidate) => ({ ...candidate, ...parseAddress(formatAddress(candidate)) }))
     .map((candidate) => ({ ...candidate, key: formatAddress(candidate) }))
     // Name servers rotate their records on each query. Sorting makes a truncated list keep the same nodes.
-    .toSorted((a, b) => a.priority - b.priority || b.weight - a.weight || compareStrings(a.key, b.key));
+    .toSorted((a, b) => a.priority - b.priority || b.weight - a.weight || compareCodePoints(a.key, b.key));
   const unique = new Map(sorted.map(({ key, host, port }) => [key, { address: { host, port } }]));
   return {
     nodes: [...unique.values()].slice(0, recordsMax),
@@ -96,11 +97,6 @@ function toLookupResult(
 function shortestTtlMs(records: readonly { readonly ttlMs?: number }[]): number {
   const known = records.map(({ ttlMs = 0 }) => (ttlMs > 0 ? ttlMs : 0));
   return known.reduce((least, ttlMs) => Math.min(least, ttlMs), known[0] ?? 0);
-}
-
-function compareStrings(a: string, b: string): number {
-  if (a === b) return 0;
-  return a < b ? -1 : 1;
 }
 
 function isPort(port: number): boolean {

@@ -129,34 +129,22 @@ const servers: OptionRule = (value, show) =>
     ? "is empty; omit it to use the system's name servers"
     : rules.listOf(nameServerRule)(value, show);
 
+const lookupChange = { restart: 'it determines where the nodes are looked up' };
+const resolverChange = { restart: 'the resolver is created with this value' };
+
 export const dnsOptions: OptionTable<DnsOptions, 'port' | 'family' | 'intervalMs' | 'servers' | 'resolver'> =
   new OptionTable(
     {
-      type: {
-        rule: rules.oneOf('srv', 'address'),
-        required: true,
-        change: { restart: 'it determines where the nodes are looked up' },
-      },
-      name: {
-        rule: name,
-        required: true,
-        change: { restart: 'it determines where the nodes are looked up' },
-      },
-      port: {
-        rule: rules.whole(1, 65_535),
-        change: { restart: 'it determines where the nodes are looked up' },
-      },
-      family: { rule: rules.oneOf(4, 6), change: { restart: 'it determines where the nodes are looked up' } },
+      type: { rule: rules.oneOf('srv', 'address'), required: true, change: lookupChange },
+      name: { rule: name, required: true, change: lookupChange },
+      port: { rule: rules.whole(1, 65_535), change: lookupChange },
+      family: { rule: rules.oneOf(4, 6), change: lookupChange },
       intervalMs: { rule: rules.whole(1, durationMaxMs), change: 'node' },
       backoffMaxMs: { rule: rules.whole(1, durationMaxMs), default: 60_000, change: 'node' },
       ttlMaxMs: { rule: rules.whole(0, durationMaxMs), default: 60_000, change: 'node' },
-      timeoutMs: {
-        rule: rules.whole(1, durationMaxMs),
-        default: 2_000,
-        change: { restart: 'the resolver is created with this value' },
-      },
+      timeoutMs: { rule: rules.whole(1, durationMaxMs), default: 2_000, change: resolverChange },
       recordsMax: { rule: rules.whole(1, 1_000_000), default: 1_000, change: 'node' },
-      servers: { rule: servers, change: { restart: 'the resolver is created with this value' } },
+      servers: { rule: servers, change: resolverChange },
       resolver: { rule: rules.object, change: { restart: 'the resolver is application code' } },
     },
     {
