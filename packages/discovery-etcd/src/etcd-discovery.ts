@@ -3,10 +3,15 @@
 // its cluster no longer needs etcd.
 
 import { ActorError, isActorError, type NodeId, type NodeInfo } from '@actor/core';
-import { pause, type Discovery, type PluginChange, type PluginContext } from '@actor/core/plugin';
+import {
+  LogThrottle,
+  pause,
+  type Discovery,
+  type PluginChange,
+  type PluginContext,
+} from '@actor/core/plugin';
 import type { EtcdEndpoint } from './endpoint.ts';
 import { EndpointPool } from './endpoint-pool.ts';
-import { InvalidEntryLog } from './invalid-entry-log.ts';
 import { nodeKey, nodePrefix } from './node-key.ts';
 import { NodeTable } from './node-table.ts';
 import { encodeNode } from './node-value.ts';
@@ -18,6 +23,8 @@ import { Registration } from './registration.ts';
 export type EtcdContext = Pick<PluginContext, 'clusterName' | 'nodeId' | 'runtime' | 'logger'>;
 
 const stopDeadlineMs = 5_000;
+const warningIntervalMs = 60_000;
+const loggedKeyMaxChars = 200;
 
 /**
  * The discovery that `etcd()` creates. It registers one node in etcd and reads the other nodes.
@@ -35,7 +42,7 @@ export class EtcdDiscovery implements Discovery {
   readonly #context: EtcdContext;
   readonly #endpoints: EndpointPool;
   readonly #prefix: string;
-  readonly #invalidEntryLog: InvalidEntryLog;
+  readonly #warningThrottle: LogThrottle;
   readonly #registrations = new Map<NodeId, Registration>();
   readonly #stopController = new AbortController();
   #stopPromise: Promise<void> | undefined;
@@ -49,7 +56,7 @@ export class EtcdDiscovery implements Discovery {
     this.#context = context;
     this.#endpoints = new EndpointPool(endpoints, settings, context.runtime);
     this.#prefix = nodePrefix(settings.namespace, context.clusterName);
-    this.#invalidEntryLog = new InvalidEntryLog(context.runtime, context.logger);
+    this.#warningThrottle = new LogThrottle(context.runtime, warningIntervalMs);
   }
 
   /**
@@ -203,8 +210,16 @@ export class EtcdDiscovery implements Discovery {
 
   #createTable(): NodeTable {
     const { nodesMax, valueMaxBytes } = this.#settings;
-    const ignored = (key: string, why: string): void => this.#invalidEntryLog.warn(key, why);
+    const ignored = (key: string, why: string): void => this.#warnAboutInvalidEntry(key, why);
     return new NodeTable({ prefix: this.#prefix, nodesMax, valueMaxBytes, ignored });
+  }
+
+  /** Any client with write access can create keys that are not valid nodes, so the warning is throttled. */
+  #warnAboutInvalidEntry(key: string, why: string): void {
+    this.#warningThrottle.run('foreign-entry', (suppressed) => {
+      const fields = { key: key.slice(0, loggedKeyMaxChars), why, suppressed };
+      this.#context.logger.warn(fields, 'ignoring an etcd entry that is not a valid node');
+    });
   }
 
   #withStopSignal(signal: AbortSignal | undefined): AbortSignal {

@@ -38,10 +38,6 @@ export class NodeTable {
     return [...this.#nodes.values()].map(({ node }) => node);
   }
 
-  has(key: string): boolean {
-    return this.#nodes.has(key);
-  }
-
   /** Replaces the contents with a listing. Returns true if the nodes changed or this is the first listing. */
   reset({ revision, count, entries }: EtcdListing): boolean {
     const before = this.#nodes;

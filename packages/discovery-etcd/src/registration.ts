@@ -3,7 +3,7 @@
 
 import { ActorError, type Logger, type Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import type { EtcdEntry } from './endpoint.ts';
+import type { EtcdEndpoint, EtcdEntry } from './endpoint.ts';
 import type { EndpointPool } from './endpoint-pool.ts';
 import { LeaseState } from './lease-state.ts';
 import type { EtcdSettings } from './options.ts';
@@ -26,9 +26,8 @@ export class Registration {
   readonly #leaseState = new LeaseState();
   readonly #endController = new AbortController();
   #entry: EtcdEntry;
-  #waiters: WriteWaiter[] = [];
+  readonly #waiters: WriteWaiter[] = [];
   #wakeController = new AbortController();
-  #consecutiveFailures = 0;
   #loggedLeaseLossCount = 0;
   readonly #leaseLoopPromise: Promise<void>;
 
@@ -75,65 +74,54 @@ export class Registration {
   async #runLoop(): Promise<void> {
     const { runtime, logger, settings } = this.#options;
     const { signal } = this.#endController;
+    let consecutiveFailures = 0;
     while (!signal.aborted) {
       try {
         await this.#runNextStep();
-        if (this.#consecutiveFailures > 0) logger.info({ key: this.key }, 'etcd is available again');
-        this.#consecutiveFailures = 0;
+        if (consecutiveFailures > 0) logger.info({ key: this.key }, 'etcd is available again');
+        consecutiveFailures = 0;
       } catch (error) {
         if (signal.aborted) break;
-        this.#consecutiveFailures += 1;
-        const level = this.#consecutiveFailures === 1 ? 'warn' : 'debug';
+        consecutiveFailures += 1;
+        const level = consecutiveFailures === 1 ? 'warn' : 'debug';
         logger[level]({ err: error, key: this.key }, 'failed to update the registration in etcd; retrying');
-        this.#settleWaiters((waiter) => waiter.reject(error));
-        const ms = retryDelayMs(settings, this.#consecutiveFailures, runtime.random());
+        for (const { reject } of this.#waiters.splice(0)) reject(error);
+        const ms = retryDelayMs(settings, consecutiveFailures, runtime.random());
         await pause(runtime, ms, signal, this.#nextWakeSignal());
       }
     }
-    this.#settleWaiters((waiter) => waiter.reject(signal.reason));
+    for (const { reject } of this.#waiters.splice(0)) reject(signal.reason);
   }
 
   async #runNextStep(): Promise<void> {
     const { endpoints, settings, runtime } = this.#options;
-    const requestOptions = { signal: this.#endController.signal };
     const step = this.#leaseState.nextStep(runtime.monotonicMs());
     this.#logLeaseLoss();
     // The lease is timed from just before the request is sent, because etcd can't have started its timer
     // earlier.
     let sentMs = 0;
+    const request = <T>(operation: string, send: (endpoint: EtcdEndpoint) => Promise<T>): Promise<T> => {
+      const sendTimed = (endpoint: EtcdEndpoint): Promise<T> => {
+        sentMs = runtime.monotonicMs();
+        return send(endpoint);
+      };
+      return endpoints.request(operation, sendTimed, { signal: this.#endController.signal });
+    };
     switch (step.kind) {
       case 'grant': {
-        const { lease, ttlMs } = await endpoints.request(
-          'grant',
-          (endpoint) => {
-            sentMs = runtime.monotonicMs();
-            return endpoint.grant(settings.leaseTtlMs);
-          },
-          requestOptions,
-        );
+        const { lease, ttlMs } = await request('grant', (endpoint) => endpoint.grant(settings.leaseTtlMs));
         this.#leaseState.recordGrant(lease, ttlMs, sentMs);
         break;
       }
       case 'put': {
         const entry = this.#entry;
-        const revision = await endpoints.request(
-          'put',
-          (endpoint) => endpoint.put(entry, step.lease),
-          requestOptions,
-        );
+        const revision = await request('put', (endpoint) => endpoint.put(entry, step.lease));
         if (revision === undefined) this.#leaseState.recordLeaseLoss();
         else if (entry === this.#entry) this.#onWritten(revision);
         break;
       }
       case 'renew': {
-        const ttlMs = await endpoints.request(
-          'keep-alive',
-          (endpoint) => {
-            sentMs = runtime.monotonicMs();
-            return endpoint.keepAlive(step.lease);
-          },
-          requestOptions,
-        );
+        const ttlMs = await request('keep-alive', (endpoint) => endpoint.keepAlive(step.lease));
         this.#leaseState.recordRenewal(ttlMs, sentMs);
         break;
       }
@@ -144,7 +132,7 @@ export class Registration {
 
   #onWritten(revision: number): void {
     this.#leaseState.recordWrite(revision);
-    this.#settleWaiters((waiter) => waiter.resolve());
+    for (const { resolve } of this.#waiters.splice(0)) resolve();
   }
 
   #logLeaseLoss(): void {
@@ -161,11 +149,5 @@ export class Registration {
   #nextWakeSignal(): AbortSignal {
     if (this.#wakeController.signal.aborted) this.#wakeController = new AbortController();
     return this.#wakeController.signal;
-  }
-
-  #settleWaiters(settle: (waiter: WriteWaiter) => void): void {
-    const waiters = this.#waiters;
-    this.#waiters = [];
-    for (const waiter of waiters) settle(waiter);
   }
 }
