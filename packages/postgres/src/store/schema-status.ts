@@ -10,9 +10,8 @@ import { pause } from '@actor/core/plugin';
 
 import type { Database, RunStatement } from '../connection/database.ts';
 import {
-  hasDeletionsMigration,
-  hasQueueMigration,
-  hasQueueReadsMigration,
+  hasMigration,
+  optionalSteps,
   quoteIdentifier,
   type IndexWriteMode,
   readSchemaFeatures,
@@ -37,12 +36,10 @@ export class SchemaStatus {
   readonly #schema: string;
   readonly #stopController = new AbortController();
   readonly #runStatement: RunStatement;
+  readonly #knownSteps = new Set<number>();
   #indexWriteMode: IndexWriteMode = 'none';
   #isBackfilled = false;
   #isUpgraded = false;
-  #canRetainDeletedEvents = false;
-  #hasQueueTables = false;
-  #canLimitQueueCounts = false;
   #hasSingleMessageFunctions = false;
   #hasBackgroundFunctions = false;
   #isQueueEnabled = false;
@@ -127,13 +124,8 @@ export class SchemaStatus {
   }
 
   /** Returns whether the schema can retain the events of deleted entities. */
-  async canRetainDeletedEvents(): Promise<boolean> {
-    if (
-      !this.#canRetainDeletedEvents &&
-      (await hasDeletionsMigration(this.#runStatement, this.#options.schema))
-    )
-      this.#canRetainDeletedEvents = true;
-    return this.#canRetainDeletedEvents;
+  canRetainDeletedEvents(): Promise<boolean> {
+    return this.#hasStep(optionalSteps.deletions);
   }
 
   async upgrade(): Promise<void> {
@@ -146,20 +138,13 @@ export class SchemaStatus {
   }
 
   /** Returns whether the schema has the tables for messages and items. */
-  async hasQueueTables(run: RunStatement = this.#runStatement): Promise<boolean> {
-    if (!this.#hasQueueTables && (await hasQueueMigration(run, this.#options.schema)))
-      this.#hasQueueTables = true;
-    return this.#hasQueueTables;
+  hasQueueTables(run?: RunStatement): Promise<boolean> {
+    return this.#hasStep(optionalSteps.queue, run);
   }
 
   /** Returns whether a scan of the queue can stop counting early. */
-  async canLimitQueueCounts(): Promise<boolean> {
-    if (
-      !this.#canLimitQueueCounts &&
-      (await hasQueueReadsMigration(this.#runStatement, this.#options.schema))
-    )
-      this.#canLimitQueueCounts = true;
-    return this.#canLimitQueueCounts;
+  canLimitQueueCounts(): Promise<boolean> {
+    return this.#hasStep(optionalSteps.queueReads);
   }
 
   /**
@@ -190,6 +175,12 @@ export class SchemaStatus {
       values: [this.#options.clusterName],
     });
     this.#isQueueEnabled = true;
+  }
+
+  async #hasStep(step: number, run: RunStatement = this.#runStatement): Promise<boolean> {
+    if (!this.#knownSteps.has(step) && (await hasMigration(run, this.#options.schema, step)))
+      this.#knownSteps.add(step);
+    return this.#knownSteps.has(step);
   }
 
   async #checkIndexTables(run: RunStatement): Promise<boolean> {
