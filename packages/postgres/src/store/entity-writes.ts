@@ -116,20 +116,7 @@ export class EntityWrites {
     if (entityTypeOf(key) === undefined || !isPositiveInteger(epoch) || !isPositiveInteger(version))
       return undefined;
     const extras = this.#buildOptionalColumns(key, row, undefined);
-    const [id, sentBytes] = [this.#indexNames.rowIdForKey(key), optionalColumnsSizeBytes(extras)];
-    return withEntityKey(
-      {
-        kind: 'row',
-        id,
-        epoch,
-        version,
-        ...emptyWriteFields,
-        listing: keyListingLevels.row,
-        extras,
-        sentBytes,
-      },
-      key,
-    );
+    return withEntityKey(this.#buildWriteWithoutState('row', key, { epoch, version }, extras), key);
   }
 
   /**
@@ -139,17 +126,7 @@ export class EntityWrites {
   buildRemindersWrite(key: string, times: StateTimes, epoch: number): Write {
     if (!isPositiveInteger(epoch)) throw this.refusalError('outdated');
     const extras = this.#buildOptionalColumns(key, undefined, times);
-    const [id, sentBytes] = [this.#indexNames.rowIdForKey(key), optionalColumnsSizeBytes(extras)];
-    return {
-      kind: 'times',
-      id,
-      epoch,
-      version: 0,
-      ...emptyWriteFields,
-      listing: keyListingLevels.nothing,
-      extras,
-      sentBytes,
-    };
+    return this.#buildWriteWithoutState('times', key, { epoch, version: 0 }, extras);
   }
 
   /** Returns whether the stored reminders equal those of the write. */
@@ -171,6 +148,12 @@ export class EntityWrites {
   recordDeletion(key: string): void {
     if (this.#deletedKeys.size === deletedKeysMax) this.#deletedKeys.clear();
     if (entityTypeOf(key) !== undefined) this.#deletedKeys.add(key);
+  }
+
+  #buildWriteWithoutState(kind: 'row' | 'times', key: string, fence: Fence, extras: Write['extras']): Write {
+    const [id, sentBytes] = [this.#indexNames.rowIdForKey(key), optionalColumnsSizeBytes(extras)];
+    const listing = kind === 'row' ? keyListingLevels.row : keyListingLevels.nothing;
+    return { kind, id, ...fence, ...emptyWriteFields, listing, extras, sentBytes };
   }
 
   #buildOptionalColumns(
