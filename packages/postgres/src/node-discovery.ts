@@ -6,28 +6,19 @@ import {
   ActorError,
   formatAddress,
   isActorError,
-  type Logger,
   type Metadata,
   type NodeId,
   type NodeInfo,
-  type Runtime,
   type StartOptions,
 } from '@actor/core';
-import { type Discovery, messageOf, pause } from '@actor/core/plugin';
+import { type Discovery, messageOf, pause, type PluginContext } from '@actor/core/plugin';
 
-import type { Database, Statement } from './connection/database.ts';
+import type { Database, DatabaseAccess, Statement } from './connection/database.ts';
 import type { Row } from './connection/pool.ts';
 import { quoteIdentifier } from './schema/schema.ts';
 
-export interface NodeDiscoveryOptions {
-  /** Opens the database. If it rejects, no connection stays open. */
-  readonly open: () => Promise<Database>;
-  readonly close: () => Promise<void>;
-  readonly schema: string;
-  readonly clusterName: string;
-  readonly nodeId: NodeId;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
+export interface NodeDiscoveryOptions
+  extends DatabaseAccess, Pick<PluginContext, 'nodeId' | 'runtime' | 'logger'> {
   /** Returns the polling interval of `watch`. */
   readonly intervalMs: () => number;
 }
@@ -113,9 +104,8 @@ export class NodeDiscovery implements Discovery {
 
   async *watch({ signal }: { readonly signal?: AbortSignal } = {}): AsyncIterable<readonly NodeInfo[]> {
     const { runtime, intervalMs } = this.#options;
-    const signals =
-      signal === undefined ? [this.#stopController.signal] : [signal, this.#stopController.signal];
-    const isAborted = (): boolean => signals.some(({ aborted }) => aborted);
+    const signals = [signal, this.#stopController.signal];
+    const isAborted = (): boolean => signals.some((each) => each?.aborted);
     for (let known: string | undefined; !isAborted();) {
       const nodes = await this.discover().catch(() => undefined);
       if (isAborted()) return;

@@ -91,6 +91,8 @@ function asksForTls(name: string, value: unknown): boolean {
 const matches = (pattern: RegExp, value: unknown): boolean =>
   typeof value === 'string' && pattern.test(value);
 
+const storeChange = { restart: 'the value is fixed when the stores are created' };
+
 export const postgresOptions: OptionTable<PostgresOptions, 'connectionString' | 'pool'> = new OptionTable(
   {
     connectionString: {
@@ -116,20 +118,12 @@ export const postgresOptions: OptionTable<PostgresOptions, 'connectionString' | 
       default: 'actor',
       change: { never: "the cluster's data is stored in this schema" },
     },
-    valueMaxBytes: {
-      rule: rules.whole(1, 268_435_456),
-      default: 16_777_216,
-      change: { restart: 'the value is fixed when the stores are created' },
-    },
-    keepEvents: {
-      rule: rules.flag,
-      default: false,
-      change: { restart: 'the value is fixed when the stores are created' },
-    },
+    valueMaxBytes: { rule: rules.whole(1, 268_435_456), default: 16_777_216, change: storeChange },
+    keepEvents: { rule: rules.flag, default: false, change: storeChange },
     keepDeletedEventsMs: {
       rule: rules.whole(0, 3_155_760_000_000),
       default: 604_800_000,
-      change: { restart: 'the value is fixed when the stores are created' },
+      change: storeChange,
     },
     fastFailover: {
       rule: rules.flag,

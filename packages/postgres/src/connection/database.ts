@@ -39,6 +39,16 @@ export interface DatabaseOptions {
   readonly timeoutMs: number;
 }
 
+/** How a plugin reaches the tables of its cluster. */
+export interface DatabaseAccess {
+  /** Opens the database. If it rejects, no connection stays open. */
+  readonly open: () => Promise<Database>;
+  readonly close: () => Promise<void>;
+  readonly schema: string;
+  /** The cluster's name. Several clusters can share one database. */
+  readonly clusterName: string;
+}
+
 export interface Statement {
   readonly text: string;
   readonly values?: readonly unknown[];

@@ -32,11 +32,6 @@ export interface GroupOptions extends Omit<ReplicaOptions, 'applied' | 'restored
   readonly isRemoved: () => boolean;
 }
 
-interface WaitOptions {
-  readonly timeoutMs?: number | undefined;
-  readonly signal?: AbortSignal | undefined;
-}
-
 export const readLevels: readonly ['linearizable', 'stale'] = ['linearizable', 'stale'];
 const defaultTimeoutMs = 5_000;
 const pendingReadsMax = 65_536;
@@ -113,7 +108,7 @@ export class Group implements ConsensusGroup {
   }
 
   #linearizableRead(
-    { timeoutMs = defaultTimeoutMs, signal }: WaitOptions,
+    { timeoutMs = defaultTimeoutMs, signal }: Pick<ReadOptions, 'timeoutMs' | 'signal'>,
     answer: () => Uint8Array,
   ): Promise<Uint8Array> {
     this.#assertAvailable();

@@ -8,7 +8,7 @@ import type { Buffer } from 'node:buffer';
 import { isActorError } from '@actor/core';
 
 import type { Row } from '../connection/pool.ts';
-import { type SnapshotInfo, type LogPage, parseLogPage } from './head.ts';
+import { type Batch, type SnapshotInfo, type LogPage, parseLogPage } from './head.ts';
 import { logStatements, snapshotStatements } from './log-statements.ts';
 
 /** Runs one statement, passing the cluster name as its first parameter. */
@@ -37,12 +37,7 @@ export interface NewBatch {
 }
 
 /** The position at which a batch was appended. */
-export interface AppendPosition {
-  readonly lastIndex: number;
-  readonly term: number;
-  readonly floor: number;
-  readonly after: string;
-}
+export type AppendPosition = Omit<Batch, 'id' | 'entries'>;
 
 /**
  * The minimum time for which a batch stays in the log table, even if a snapshot covers it. This protects

@@ -2,7 +2,7 @@
 // unknown outcome is resent with the same id, and the database deduplicates it. A proposal resolves once it is
 // applied and a commit of this node has covered it, because a failover can lose an entry that is only visible.
 
-import { ActorError, type CapacityUsage, isActorError, type Runtime } from '@actor/core';
+import { ActorError, type CapacityUsage, isActorError, type Receipt, type Runtime } from '@actor/core';
 import { pause, type PendingRequest, type PendingRequests, type RequestTimeout } from '@actor/core/plugin';
 
 import { encodeEntries, entryHeaderBytes } from './entries.ts';
@@ -11,12 +11,7 @@ import type { ClusterStore } from './cluster-tables.ts';
 import type { Replica } from './replica.ts';
 import { stoppedError, unconfirmedError } from './request-errors.ts';
 
-export interface Committed {
-  readonly kind: 'committed';
-  readonly index: number;
-  readonly term: number;
-  readonly result: Uint8Array;
-}
+export type Committed = Extract<Receipt, { kind: 'committed' }>;
 
 export interface ProposalsOptions {
   readonly log: string;

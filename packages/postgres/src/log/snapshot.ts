@@ -45,14 +45,11 @@ export async function writeSnapshot(
 export interface SnapshotReader {
   readonly chunks: AsyncIterable<Uint8Array>;
   /** The error that ended the read early, if any. */
-  readonly error: ActorError | undefined;
+  error: ActorError | undefined;
 }
 
 export function readSnapshot(tables: ClusterStore['logs'], log: string, id: string): SnapshotReader {
-  const reading: { chunks: AsyncIterable<Uint8Array>; error: ActorError | undefined } = {
-    chunks: chunks(),
-    error: undefined,
-  };
+  const reading: SnapshotReader = { chunks: chunks(), error: undefined };
   async function* chunks(): AsyncGenerator<Uint8Array> {
     try {
       for (let chunk = 0; ; chunk += 1) {
