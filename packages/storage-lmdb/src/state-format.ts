@@ -33,14 +33,11 @@ export class StateFormat {
     return this.#identity.format >= stateFormats.queue || this.#identity.isQueueEnabled === true;
   }
 
-  /**
-   * Adds a change of format to the batch, unless the file already has that format or a newer one. Returns a
-   * callback to run once the batch is durable.
-   */
-  addFormatUpgrade(batch: WriteBatch, format: number): (() => void) | undefined {
-    if (format <= this.#identity.format) return undefined;
+  /** Adds a change of format to the batch, unless the file already has that format or a newer one. */
+  addFormatUpgrade(batch: WriteBatch, format: number): void {
+    if (format <= this.#identity.format) return;
     const identity = { format, clusterName: this.#identity.clusterName };
     batch.put(...identityRecord(identity));
-    return () => void (this.#identity = identity);
+    batch.afterCommit(() => void (this.#identity = identity));
   }
 }

@@ -70,15 +70,11 @@ export function prepareCommit(
     }
     if (request.refusal === undefined) neededFormat = Math.max(neededFormat, formatNeededBy(request));
   }
-  const confirmFormat = format.addFormatUpgrade(batch, neededFormat);
-  const onDurable = (): void => {
-    batch.confirmCommit();
-    confirmFormat?.();
-    records.isUpgraded = format.hasIndex;
-  };
+  format.addFormatUpgrade(batch, neededFormat);
+  batch.afterCommit(() => void (records.isUpgraded = format.hasIndex));
   const store = (): (() => void) => {
     batch.flush(file);
-    return onDurable;
+    return () => batch.confirmCommit();
   };
   return { scatteredRecords: batch.size, store };
 }
