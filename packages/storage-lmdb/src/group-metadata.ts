@@ -1,13 +1,10 @@
 // The metadata of a log group, stored in one record that is rewritten with each append.
 
-import type { HardState, LogBounds, LogPosition, SnapshotMark } from '@actor/core/plugin';
+import type { LogBounds, LogPosition, LogState } from '@actor/core/plugin';
 
 import { hasIntegerFields, entryKey, readJson, encodeJsonRecord } from './record.ts';
 
-export interface GroupMetadata {
-  readonly hardState: HardState;
-  readonly snapshot: SnapshotMark | undefined;
-  readonly base: LogPosition;
+export interface GroupMetadata extends Omit<LogState, 'last'> {
   /**
    * The index of the group's last entry. If the group has no entries, it is the index just before the
    * position of the next entry.

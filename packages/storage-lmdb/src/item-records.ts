@@ -11,7 +11,7 @@ import {
 } from '@actor/core/plugin';
 
 import type { KeyRange, RecordReader } from './record-file.ts';
-import { dataBytesOf, encodeDataRecord, readData, readHeader } from './record.ts';
+import { dataBytesOf, encodeDataRecord, tryReadData } from './record.ts';
 import { tableKey, tablePrefixes } from './state-keys.ts';
 import type { WriteBatch } from './write-batch.ts';
 
@@ -67,7 +67,7 @@ export function clearItems(file: RecordReader, batch: WriteBatch, range: KeyRang
 }
 
 function decodeValue(key: Buffer, record: Buffer): Uint8Array {
-  const value = readHeader(key, record) && readData(record);
+  const value = tryReadData(key, record);
   if (value !== undefined) return value;
   const nameHex = key.toString('hex', 1);
   throw storageCorrupt(`the item with the hexadecimal name ${nameHex} does not match its checksum`, {

@@ -27,9 +27,8 @@ import {
   encodeDataRecord,
   encodeJsonRecord,
   hasIntegerFields,
-  readData,
-  readHeader,
   readJson,
+  tryReadData,
   undefinedIfCorrupt,
 } from './record.ts';
 import { prefixRange, tableKey, tablePrefixes } from './state-keys.ts';
@@ -211,8 +210,7 @@ export class QueueRecords {
   /** Returns the body that belongs to an entry's key, or undefined if it is missing or corrupt. */
   #readBody(key: Buffer): Uint8Array | undefined {
     const bodyKey = bodyKeyOf(key);
-    const record = this.#file.get(bodyKey);
-    return record && readHeader(bodyKey, record) && readData(record);
+    return tryReadData(bodyKey, this.#file.get(bodyKey));
   }
 
   #readBodyHeader(key: Buffer): BodyHeader | undefined {

@@ -17,7 +17,11 @@ export function assertRecordCount(foundCount: number, storedCount: number): void
 }
 
 /** Implements `StateIndex.verify` for one commit. The cursor has the count so far and the next key. */
-export function verifyPart(file: RecordReader, storedCount: number, cursor = '0:00'): string | undefined {
+export function verifyPart(
+  file: Pick<RecordReader, 'range'>,
+  storedCount: number,
+  cursor = '0:00',
+): string | undefined {
   const [countText, keyHex = ''] = cursor.split(':');
   const rest = file.range({ from: Buffer.from(keyHex, 'hex'), before: afterAllKeys });
   let [count, bytes] = [Number(countText), 0];

@@ -57,6 +57,10 @@ export function readData(record: Buffer): Uint8Array | undefined {
   return record.readUInt32LE(4) === crc32(data) ? data : undefined;
 }
 
+/** Returns a view of a record's data, or undefined if the record is missing or corrupt. */
+export const tryReadData = (key: Buffer, record: Buffer | undefined): Uint8Array | undefined =>
+  record && readHeader(key, record) && readData(record);
+
 /** Returns the length of a record's data, without verifying the record. */
 export const dataBytesOf = (record: Buffer): number => record.length - recordHeaderBytes;
 
@@ -69,7 +73,7 @@ export const encodeDataRecord = (key: Buffer, data: Uint8Array): Buffer =>
  * @throws {@link ActorError} ACTOR_STORAGE_CORRUPT, with `what` in the message.
  */
 export function readRequiredRecordData(key: Buffer, record: Buffer | undefined, what: string): Buffer {
-  const data = record && readHeader(key, record) && readData(record);
+  const data = tryReadData(key, record);
   if (data === undefined) throw storageCorrupt(`${what} is missing or does not match its checksum`);
   return Buffer.from(data.buffer, data.byteOffset, data.length);
 }
@@ -80,7 +84,7 @@ export const encodeJsonRecord = (key: Buffer, value: unknown): Buffer =>
 
 /** Parses a JSON record. Returns undefined if it is corrupt. */
 export function readJson(key: Buffer, record: Buffer): unknown {
-  const data = readHeader(key, record) && readData(record);
+  const data = tryReadData(key, record);
   try {
     return data && JSON.parse(Buffer.from(data).toString());
   } catch {

@@ -7,7 +7,7 @@ import { decodeTimes, type ShardTally } from '@actor/core/plugin';
 
 import type { WriteBatch } from './write-batch.ts';
 import type { RecordReader } from './record-file.ts';
-import { readData, readHeader, readJson } from './record.ts';
+import { readJson, tryReadData } from './record.ts';
 import {
   tableKey,
   reservedVersionNumbers,
@@ -43,8 +43,10 @@ export function removeFromIndexes(file: RecordReader, batch: WriteBatch, { kind,
     const tag = groupKey.subarray(groups.length);
     if (batch.get(tableKey(tablePrefixes.ids, tag, name)) === undefined) continue;
     batch.remove(tableKey(tablePrefixes.ids, tag, name));
-    for (const { key, value } of file.range(prefixRange(tableKey(tablePrefixes.places, tag))))
-      if (tryReadData(key, value)?.equals(name) === true) batch.remove(Buffer.from(key));
+    for (const { key, value } of file.range(prefixRange(tableKey(tablePrefixes.places, tag)))) {
+      const indexedName = tryReadData(key, value);
+      if (indexedName !== undefined && name.equals(indexedName)) batch.remove(Buffer.from(key));
+    }
     const group = batch.text(groupKey, 'a key group record') as { readonly size: number };
     if (group.size === 1) batch.remove(groupKey);
     else batch.putJson(groupKey, { ...group, size: group.size - 1 });
@@ -89,10 +91,4 @@ function findReminderIndexKey(file: RecordReader, kind: string, digest: Buffer):
   for (const { key } of file.range(prefixRange(tableKey(tablePrefixes.wakes, shortHashOf(kind)))))
     if (digest.equals(key.subarray(reminderKeyDigestOffset))) return Buffer.from(key);
   return undefined;
-}
-
-/** Returns a record's data, or undefined if the record is missing or corrupt. */
-function tryReadData(key: Buffer, record: Buffer | undefined): Buffer | undefined {
-  const data = record && readHeader(key, record) && readData(record);
-  return data && Buffer.from(data.buffer, data.byteOffset, data.length);
 }

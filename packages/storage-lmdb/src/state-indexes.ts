@@ -18,6 +18,7 @@ import {
   type RowShape,
   shapeOfRow,
   type TombstonePage,
+  type WithBehind,
 } from '@actor/core/plugin';
 
 import { requireJson, type WriteBatch } from './write-batch.ts';
@@ -164,7 +165,7 @@ export class EntityTypeIndexes {
     return { keys, next: keys[tombstonesPerPage - 1] };
   }
 
-  find(range: IndexRange, { limit, descending = false }: IndexPage): IndexHit[] {
+  find(range: IndexRange, { limit, descending = false }: IndexPage): WithBehind<{ hits: IndexHit[] }> {
     const sources = this.#toKeyRanges(range).map((keys) =>
       withIntactKeys(this.#file.range(keys, descending)),
     );
@@ -174,7 +175,7 @@ export class EntityTypeIndexes {
       (a, b) => order * a.key.compare(b.key, sortKeyOffset, undefined, sortKeyOffset),
       limit,
     );
-    return first.map((entry) => {
+    const hits = first.map((entry) => {
       const key = `${this.#kind}/${readRequiredRecordData(entry.key, entry.value, 'an index entry').toString()}`;
       const rowKey = stateKey(digestOf(key), reservedVersionNumbers.row);
       const { fields } = decodeRow(
@@ -182,13 +183,15 @@ export class EntityTypeIndexes {
       );
       return { key, place: new Uint8Array(entry.key.subarray(sortKeyOffset)), fields };
     });
+    return { hits, behind: this.#outdatedKeys(range) };
   }
 
-  count(range: IndexRange): number {
-    return this.#toKeyRanges(range).reduce((sum, keys) => sum + this.#file.countKeysInRange(keys), 0);
+  count(range: IndexRange): WithBehind<{ count: number }> {
+    const count = this.#toKeyRanges(range).reduce((sum, keys) => sum + this.#file.countKeysInRange(keys), 0);
+    return { count, behind: this.#outdatedKeys(range) };
   }
 
-  outdatedKeys(range: IndexRange): string[] {
+  #outdatedKeys(range: IndexRange): string[] {
     const groups = this.#rowShapeGroups.filter((group) => isShapeBehind(group, range));
     return firstOf(
       groups.map((group) => this.#keysOf(group)),

@@ -1,10 +1,6 @@
 // The durable part of a replica. LMDB implements it, and so does the stand-in for simulations.
 
-import type { PluginContext } from '@actor/core/plugin';
-
 import type { RecordReader } from '../record-file.ts';
-
-export type ReplicaContext = Pick<PluginContext, 'clusterName' | 'runtime' | 'files'>;
 
 export interface RecordChange {
   readonly key: Buffer;
@@ -14,7 +10,7 @@ export interface RecordChange {
 
 /** The records of one commit. */
 export interface CommitView {
-  readonly file: RecordReader & { lengthOf(key: Buffer): number | undefined };
+  readonly file: Omit<RecordReader, 'keys' | 'firstKeyFrom'> & { lengthOf(key: Buffer): number | undefined };
   /** The number of records, which is stored with the commit. */
   readonly recordCount: number;
   release(): void;

@@ -14,11 +14,11 @@ import {
   storageError,
 } from '@actor/core/plugin';
 
-import { identityKey } from '../data-directory.ts';
+import { identityKey, type LmdbStorageContext } from '../data-directory.ts';
 import type { KeyRange } from '../record-file.ts';
 import { encodeDataRecord, readRequiredRecordData } from '../record.ts';
 import { tableKey, tablePrefixes } from '../state-keys.ts';
-import type { CommittedRecords, RecordChange, ReplicaContext } from './committed-records.ts';
+import type { CommittedRecords, RecordChange } from './committed-records.ts';
 import { Overlay } from './overlay.ts';
 import { decodeRecords, encodeRecords } from './record-stream.ts';
 import { createReplicaReads } from './replica-reads.ts';
@@ -26,10 +26,10 @@ import { createReplicaWrites } from './replica-writes.ts';
 import { VerifiedView } from './verified-view.ts';
 
 export interface DiskReplicaOptions {
-  readonly context: ReplicaContext;
+  readonly context: LmdbStorageContext;
   readonly dir: string;
   readonly pendingMaxBytes: number;
-  readonly openRecords: (context: ReplicaContext, dir: string) => Promise<CommittedRecords>;
+  readonly openRecords: (context: LmdbStorageContext, dir: string) => Promise<CommittedRecords>;
 }
 
 const checkpointKey = tableKey(tablePrefixes.checkpoint);

@@ -7,16 +7,17 @@ import {
   claimDataDirectory,
   type DataDirectory,
   identityRecord,
+  type LmdbStorageContext,
   openDataDirectory,
 } from '../data-directory.ts';
 import { LmdbFile } from '../lmdb-file.ts';
-import type { CommittedRecords, CommitView, RecordChange, ReplicaContext } from './committed-records.ts';
+import type { CommittedRecords, CommitView, RecordChange } from './committed-records.ts';
 
 const fileName = 'replica.mdb';
 const incomingName = `${fileName}.tmp-snapshot`;
 const format = 1;
 
-export async function openLmdbRecords(context: ReplicaContext, dir: string): Promise<CommittedRecords> {
+export async function openLmdbRecords(context: LmdbStorageContext, dir: string): Promise<CommittedRecords> {
   const { clusterName, runtime, files } = context;
   const directory = { clusterName, runtime, files, dir, fileName, format };
   const { lock, file } = await openDataDirectory(directory, async (opened) => {

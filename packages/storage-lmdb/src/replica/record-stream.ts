@@ -20,7 +20,7 @@ const recordOverheadBytes = 128;
  * @param checkCount - gets the number of records before the stream is marked as complete, and may throw
  */
 export function* encodeRecords(
-  open: () => RecordReader,
+  open: () => Pick<RecordReader, 'range'>,
   { from, before }: KeyRange,
   checkCount?: (count: number) => void,
 ): Iterable<Uint8Array> {

@@ -66,9 +66,9 @@ function answer(file: RecordReader, { call, args }: CatalogQuestion): ReturnType
     case 'countKeys':
       return indexes.size;
     case 'find':
-      return { hits: indexes.find(...args), behind: indexes.outdatedKeys(args[0]) };
+      return indexes.find(...args);
     case 'count':
-      return { count: indexes.count(...args), behind: indexes.outdatedKeys(...args) };
+      return indexes.count(...args);
     case 'tombstones':
       return indexes.tombstones(args[1]);
   }

@@ -3,8 +3,9 @@
 
 import { type DirectoryLock, SnapshotMap, syncAncestors } from '@actor/core/plugin';
 
-import type { KeyRange } from '../record-file.ts';
-import type { CommittedRecords, CommitView, RecordChange, ReplicaContext } from './committed-records.ts';
+import type { LmdbStorageContext } from '../data-directory.ts';
+import type { KeyedRecord, KeyRange } from '../record-file.ts';
+import type { CommittedRecords, CommitView, RecordChange } from './committed-records.ts';
 import { decodeRecords, encodeRecords } from './record-stream.ts';
 
 type RecordMap = SnapshotMap<{ readonly key: string; readonly record: Buffer }>;
@@ -14,7 +15,7 @@ const allKeys: KeyRange = { from: Buffer.of(0), before: Buffer.of(255, 255) };
 const nameOf = (key: Buffer): string => key.toString('latin1');
 
 export async function openSimulatedRecords(
-  { files }: ReplicaContext,
+  { files }: LmdbStorageContext,
   dir: string,
 ): Promise<CommittedRecords> {
   const path = `${dir}/${fileName}`;
@@ -81,28 +82,17 @@ function applyTo(records: RecordMap, changes: readonly RecordChange[]): RecordMa
 }
 
 function readerOf(records: RecordMap): CommitView['file'] {
-  function* range(
-    { from, before }: KeyRange,
-    isDescending = false,
-  ): Iterable<{ key: Buffer; value: Buffer }> {
+  function* range({ from, before }: KeyRange, isDescending = false): Iterable<KeyedRecord> {
     for (const { key, record } of records.range(nameOf(from), nameOf(before), isDescending))
       yield { key: Buffer.from(key, 'latin1'), value: record };
-  }
-  function* keys(keyRange: KeyRange): Iterable<Buffer> {
-    for (const { key } of range(keyRange)) yield key;
   }
   const countKeysInRange = ({ from, before }: KeyRange): number =>
     from.compare(before) < 0 ? records.count(nameOf(from), nameOf(before)) : 0;
   return {
     range,
-    keys,
     countKeysInRange,
     get: (key) => records.get(nameOf(key))?.record,
     lengthOf: (key) => records.get(nameOf(key))?.record.length,
     countUpTo: (keyRange, max) => Math.min(max, countKeysInRange(keyRange)),
-    firstKeyFrom(from) {
-      const [first] = keys({ ...allKeys, from });
-      return first;
-    },
   };
 }

@@ -53,20 +53,12 @@ export class VerifiedView implements CommitReader {
     return this.#read((file) => file.lengthOf(key));
   }
 
-  firstKeyFrom(start: Buffer): Buffer | undefined {
-    return this.#read((file) => file.firstKeyFrom(start));
-  }
-
   countUpTo(range: KeyRange, max: number): number {
     return this.#read((file) => file.countUpTo(range, max));
   }
 
   countKeysInRange(range: KeyRange): number {
     return this.#read((file) => file.countKeysInRange(range));
-  }
-
-  *keys(range: KeyRange): Iterable<Buffer> {
-    for (const { key } of this.range(range)) yield key;
   }
 
   *range(range: KeyRange, isDescending = false): Iterable<{ key: Buffer; value: Buffer }> {
