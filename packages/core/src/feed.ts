@@ -4,6 +4,7 @@
 import { onAbort } from './abort.ts';
 import * as rules from './options/rules.ts';
 import { OptionTable } from './options/table.ts';
+import { RingBuffer } from './ring-buffer.ts';
 
 /** The options for opening a feed. */
 export interface FeedOptions {
@@ -84,8 +85,7 @@ class FeedReader<T> implements Feed<T> {
   readonly #onEnd: (reader: FeedReader<T>) => void;
   readonly #removeAbortListener: (() => void) | undefined;
   readonly #pendingReads: ((result: IteratorResult<T>) => void)[] = [];
-  #buffer: T[] = [];
-  #head = 0;
+  #buffer = new RingBuffer<T>();
   #hasEnded = false;
   #missedCount = 0;
 
@@ -106,10 +106,9 @@ class FeedReader<T> implements Feed<T> {
       return;
     }
     this.#buffer.push(value);
-    if (this.#buffer.length - this.#head > this.#bufferMax) {
-      this.#head += 1;
+    if (this.#buffer.length > this.#bufferMax) {
+      this.#buffer.shift();
       this.#missedCount += 1;
-      this.#compact();
     }
   }
 
@@ -122,12 +121,7 @@ class FeedReader<T> implements Feed<T> {
   }
 
   next(): Promise<IteratorResult<T>> {
-    if (this.#head < this.#buffer.length) {
-      const value = this.#buffer[this.#head] as T;
-      this.#head += 1;
-      this.#compact();
-      return Promise.resolve({ value, done: false });
-    }
+    if (this.#buffer.length > 0) return Promise.resolve({ value: this.#buffer.shift() as T, done: false });
     if (this.#hasEnded) return Promise.resolve({ value: undefined, done: true });
     return new Promise((resolve) => this.#pendingReads.push(resolve));
   }
@@ -147,16 +141,7 @@ class FeedReader<T> implements Feed<T> {
   }
 
   #discardAndEnd(): void {
-    this.#buffer = [];
-    this.#head = 0;
+    this.#buffer = new RingBuffer();
     this.end();
-  }
-
-  // Shifting an array takes linear time, so consumed values are removed in batches.
-  #compact(): void {
-    if (this.#head > 64 && this.#head * 2 > this.#buffer.length) {
-      this.#buffer = this.#buffer.slice(this.#head);
-      this.#head = 0;
-    }
   }
 }

@@ -3,7 +3,7 @@
 
 /**
  * The array length up to which an empty ring buffer doesn't shrink. An array of this length takes half a
- * megabyte, which is acceptable because only one queue per system gets this large.
+ * megabyte, which is acceptable because few queues ever get this large.
  */
 const idleCapacityMax = 65_536;
 

@@ -1,5 +1,7 @@
 // A counting semaphore, which limits how many operations run concurrently.
 
+import { RingBuffer } from '../ring-buffer.ts';
+
 /**
  * The bound on the queue of a {@link Semaphore}.
  * @experimental
@@ -18,9 +20,7 @@ export interface SemaphoreQueueLimit {
 export class Semaphore {
   readonly #queueLimit: SemaphoreQueueLimit | undefined;
   #freePermits: number;
-  #queue: (() => void)[] = [];
-  /** The index in `#queue` of the first caller that is still waiting. */
-  #queueHeadIndex = 0;
+  readonly #queue = new RingBuffer<() => void>();
 
   /** @param queueLimit - may be omitted if the number of callers is bounded in another way */
   constructor(permits: number, queueLimit?: SemaphoreQueueLimit) {
@@ -30,7 +30,7 @@ export class Semaphore {
 
   /** The number of callers that are waiting for a permit. */
   get waiting(): number {
-    return this.#queue.length - this.#queueHeadIndex;
+    return this.#queue.length;
   }
 
   /**
@@ -49,17 +49,8 @@ export class Semaphore {
 
   /** Passes the permit directly to the first waiting caller, so that a new caller can't overtake the queue. */
   readonly #releasePermit = (): void => {
-    const next = this.#queue[this.#queueHeadIndex];
-    if (next === undefined) {
-      this.#freePermits += 1;
-      return;
-    }
-    this.#queueHeadIndex += 1;
-    // Compacting only when half of the array is used up keeps the amortized cost of a release constant.
-    if (this.#queueHeadIndex * 2 >= this.#queue.length) {
-      this.#queue = this.#queue.slice(this.#queueHeadIndex);
-      this.#queueHeadIndex = 0;
-    }
-    next();
+    const next = this.#queue.shift();
+    if (next === undefined) this.#freePermits += 1;
+    else next();
   };
 }
