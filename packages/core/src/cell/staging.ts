@@ -3,7 +3,7 @@
 
 import { shown } from '../argument-checks.ts';
 import { collectionRangeOptions, outboxOptions, outboxStartOptions } from '../contract/call-options.ts';
-import { invalidPayloadError } from '../contract/caller-errors.ts';
+import { interceptedError, invalidPayloadError } from '../contract/caller-errors.ts';
 import {
   collection,
   type Collection,
@@ -146,6 +146,5 @@ function interceptedHeaders(
   // An interceptor has rejected the message, which was counted as a dead letter. Count it as sent too,
   // because `system.stats()` expects every dead letter to have been sent.
   kernel.sentMessageCount += 1;
-  const why = `An interceptor rejected the message "${method.name}" to ${address}.`;
-  throw new ActorError('ACTOR_INTERCEPTED', why, { details: { actor: address, method: method.name } });
+  throw interceptedError(address, method);
 }

@@ -93,12 +93,10 @@ export const outboxStartOptions: OptionTable<
   onEnd: { rule: rules.string },
 });
 
-const itemKeyOptionRow = { rule: rules.that((value) => typeof value === 'string', 'a string') };
-
 export const collectionRangeOptions: OptionTable<CollectionRange, 'after' | 'before'> = new OptionTable(
   {
-    after: itemKeyOptionRow,
-    before: itemKeyOptionRow,
+    after: { rule: rules.string },
+    before: { rule: rules.string },
     limit: { rule: rules.whole(1, 1_000), default: 100 },
     reverse: { rule: rules.flag, default: false },
   },

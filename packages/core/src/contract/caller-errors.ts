@@ -259,6 +259,11 @@ export function callCycleError(path: readonly string[], { name }: Method): Actor
   );
 }
 
+export function interceptedError(actor: string, { name }: Method, options?: { cause: unknown }): ActorError {
+  const why = `An interceptor rejected the message "${name}" to ${actor}.`;
+  return new ActorError('ACTOR_INTERCEPTED', why, { ...options, details: { actor, method: name } });
+}
+
 export function nameTakenError(path: string): ActorError {
   return new ActorError('ACTOR_NAME_TAKEN', `An actor named "${path}" already exists. Choose another name.`, {
     details: { path },

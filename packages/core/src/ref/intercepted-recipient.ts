@@ -5,7 +5,7 @@ import type { SendResult } from '../contract/ref.ts';
 import { intercepted, type Interceptor, type WhenAnswered } from '../contract/interceptor.ts';
 import type { Answer } from '../contract/reply.ts';
 import type { Recipient, Watcher } from '../contract/recipient.ts';
-import { ActorError } from '../errors.ts';
+import { interceptedError } from '../contract/caller-errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 
 type FailureReporter = Pick<Kernel, 'discard'> & Partial<Pick<Kernel, 'log'>>;
@@ -116,16 +116,7 @@ export class InterceptedRecipient implements Recipient {
   #reject(envelope: Envelope, cause: unknown): SendResult {
     const { address } = this;
     this.#kernel.discard(envelope, address, 'intercepted');
-    envelope.reply?.reject(
-      new ActorError(
-        'ACTOR_INTERCEPTED',
-        `An interceptor rejected the message "${envelope.method.name}" to ${address}.`,
-        {
-          details: { actor: address, method: envelope.method.name },
-          cause,
-        },
-      ),
-    );
+    envelope.reply?.reject(interceptedError(address, envelope.method, { cause }));
     return 'dropped';
   }
 }
