@@ -232,14 +232,6 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
     envelope.reply?.reject(invalidPayloadError(this.address, envelope.method, reason));
   }
 
-  /**
-   * Returns true if the handler invocation with this id is still in progress, so that the actor can't handle
-   * another message.
-   */
-  isExecuting(run: number): boolean {
-    return this.runId === run;
-  }
-
   terminated(of: Recipient): void {
     if (this.isStopped) return;
     this.mailbox ??= new Mailbox();
@@ -314,10 +306,6 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
     this.scheduleIfReady();
   }
 
-  protected override recipient(): Recipient {
-    return this;
-  }
-
   protected override createRun(runId: number): Run {
     if (this.phase !== 'starting') return new Run(this, runId, this.mailbox?.reply?.cause);
     const asks: StartupAsks = new StartupAsks(this.kernel.runtime, () => {
@@ -361,5 +349,5 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
 function isRunActive(recipient: Recipient, run: number): boolean {
   const inner = RefHandle.unwrap(recipient);
   const receiver = inner instanceof LocalPath ? inner.currentActor() : inner;
-  return !(receiver instanceof Receiver) || receiver.isExecuting(run);
+  return !(receiver instanceof Receiver) || receiver.runId === run;
 }

@@ -2,13 +2,14 @@
 
 import { Activity } from './activity.ts';
 import { ChildList, type Child } from './child-list.ts';
+import type { Envelope } from '../contract/envelope.ts';
 import type { Recipient, Watcher } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
-import type { ActorRef } from '../contract/ref.ts';
+import type { ActorRef, SendResult } from '../contract/ref.ts';
 import { aboutEntity } from '../runtime/logger.ts';
 import { Watches } from './watches.ts';
 
-export abstract class TreeNode extends Activity<TreeNode> implements Watcher, Child<TreeNode> {
+export abstract class TreeNode extends Activity<TreeNode> implements Recipient, Watcher, Child<TreeNode> {
   declare readonly parent: TreeNode | undefined;
   /** The actor's name, or its sequence number if it is anonymous. */
   declare readonly key: string | number;
@@ -28,8 +29,7 @@ export abstract class TreeNode extends Activity<TreeNode> implements Watcher, Ch
   }
 
   abstract get isStopped(): boolean;
-  /** Returns this actor as a recipient. */
-  protected abstract recipient(): Recipient;
+  abstract send(envelope: Envelope): SendResult;
   /** Called when a child has stopped permanently. */
   protected abstract onChildStopped(): void;
   /** Called when an actor that this actor watches has terminated. */
@@ -93,7 +93,7 @@ export abstract class TreeNode extends Activity<TreeNode> implements Watcher, Ch
   }
 
   watch(watcher: Watcher): void {
-    if (this.isStopped) watcher.terminated(this.recipient());
+    if (this.isStopped) watcher.terminated(this);
     else (this.ensureLazyFields().watchers ??= new Set()).add(watcher);
   }
 
@@ -129,7 +129,7 @@ export abstract class TreeNode extends Activity<TreeNode> implements Watcher, Ch
     if (lazyFields === undefined) return;
     const { watchers = [] } = lazyFields;
     lazyFields.children = lazyFields.watchers = lazyFields.watches = undefined;
-    for (const watcher of [...watchers]) watcher.terminated(this.recipient());
+    for (const watcher of [...watchers]) watcher.terminated(this);
   }
 }
 

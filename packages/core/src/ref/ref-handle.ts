@@ -99,11 +99,6 @@ export class RefHandle<P extends Protocol> implements ActorRef<P> {
     return new RefHandle(handle.#kernel, target, handle.#protocol as P | string | undefined);
   }
 
-  static send(ref: ActorRef, envelope: Envelope): SendResult {
-    const handle = RefHandle.#requireHandle(ref);
-    return handle.#kernel.send(envelope, handle.#recipient, undefined);
-  }
-
   /** Returns the method table for the ref's reliable tells or asks. */
   static createReliableMethodTable(ref: ActorRef, table: 'reliable' | 'reliableAsk'): MethodTable {
     const handle = RefHandle.#requireHandle(ref);
@@ -187,7 +182,7 @@ Object.defineProperty(RefHandle.prototype, refBrand, { value: true });
  * @experimental
  */
 export function sendEnvelope(to: ActorRef, envelope: Envelope): SendResult {
-  return RefHandle.send(to, envelope);
+  return RefHandle.kernelOf(to).send(envelope, RefHandle.targetOf(to), undefined);
 }
 
 /**
