@@ -198,22 +198,12 @@ class DefaultPluginHost implements PluginHost {
     const transport = options.transport({ ...environment, cluster: options.cluster });
     checkPlugin('transport', transport, environment.logger);
     const channels: Channels = new Channels({
+      ...options,
       transport,
       addressOf: (nodeId) => this.#addresses.addressOf(nodeId),
-      logger: environment.logger,
-      metrics: environment.metrics,
-      warningsMax: options.warningsMax,
     });
     this.transport = transport;
-    this.#addresses = new NodeAddressBook({
-      nodeId: options.nodeId,
-      transport,
-      channels,
-      runtime,
-      timing: environment.timing,
-      answerMs: options.answerMs,
-      nodesMax: options.nodesMax,
-    });
+    this.#addresses = new NodeAddressBook({ ...options, ...environment, transport, channels });
     this.context = {
       ...environment,
       addresses: this.#addresses,

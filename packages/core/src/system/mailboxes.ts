@@ -17,19 +17,6 @@ export interface MailboxInspection {
   readonly oldestMs?: number | undefined;
 }
 
-/** The queued messages of all actors of one protocol. */
-interface QueuedMessages {
-  readonly messages: number;
-  readonly oldestMs: number;
-}
-
-interface MailboxSample {
-  /** The fullest mailboxes, in descending order. */
-  readonly deepest: readonly MailboxInspection[];
-  /** The queued messages by protocol name. */
-  readonly waiting: ReadonlyMap<string, QueuedMessages>;
-}
-
 const reportedMailboxesMax = 20;
 /**
  * The maximum number of actors to visit in each of the lists of scheduled, awaiting and restarting actors.
@@ -49,7 +36,7 @@ export class MailboxSampler {
 
   sample(): MailboxSample {
     const { currentCaller, dispatcher, awaitingActors, actorsInRestartBackoff, runtime } = this.#kernel;
-    const tally = new MailboxSampleBuilder(runtime.monotonicMs());
+    const tally = new MailboxSample(runtime.monotonicMs());
     // The loop below covers the actors that are scheduled, awaiting or restarting. An actor that calls this
     // method from its handler is in none of those lists, so it is added separately.
     tally.add(currentCaller, 1);
@@ -87,8 +74,9 @@ export class MailboxSampler {
   }
 }
 
-class MailboxSampleBuilder implements MailboxSample {
-  readonly waiting = new Map<string, { messages: number; oldestMs: number }>();
+class MailboxSample {
+  /** The queued messages of all actors of each protocol, by protocol name. */
+  readonly waiting: Map<string, { messages: number; oldestMs: number }> = new Map();
   readonly #nowMs: number;
   readonly #fullestMailboxes: {
     readonly cell: Cell;
@@ -102,6 +90,7 @@ class MailboxSampleBuilder implements MailboxSample {
     this.#nowMs = nowMs;
   }
 
+  /** The fullest mailboxes, in descending order. */
   get deepest(): readonly MailboxInspection[] {
     return this.#fullestMailboxes.map(({ cell, waiting, oldestMs }) => ({
       actor: cell.address,

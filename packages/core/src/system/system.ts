@@ -148,17 +148,13 @@ export class ActorSystem implements AsyncDisposable {
    */
   constructor(options: ActorSystemOptions = {}) {
     const resolved = systemOptions.read(options);
-    const { name, askTimeoutMs, turnMs, interceptors } = resolved;
-    this.name = name;
+    this.name = resolved.name;
     this.#metrics = resolved.metrics;
     const metrics = resolved.metrics === noMetrics ? undefined : resolved.metrics;
     this.#kernel = new Kernel({
-      name,
-      askTimeoutMs,
-      turnMs,
+      ...resolved,
       runtime: resolved.runtime ?? systemRuntime(),
       logger: steadyLogger(resolved.logger),
-      interceptors,
       metrics,
       onHandlerTimed: (nowMs): void => reporter?.reportIfDue(nowMs),
       onClosed: (): void => reporter?.close(),

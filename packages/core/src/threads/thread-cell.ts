@@ -18,11 +18,10 @@ import { Cell } from '../cell/cell.ts';
 import type { CellInit } from '../cell/lifecycle.ts';
 import { Mailbox } from '../cell/mailbox.ts';
 import { RefHandle } from '../ref/ref-handle.ts';
-import type { Threads } from '../runtime/threads.ts';
 import { sendThroughInterceptors } from './thread-interceptors.ts';
 import { PayloadPacker, type RefData, serializeRef } from './payload.ts';
 import { withSnapshot } from '../contract/envelope-copy.ts';
-import { isPermanentStartError, type ThreadOwner, ThreadLink } from './thread-link.ts';
+import { isPermanentStartError, type LinkOptions, type ThreadOwner, ThreadLink } from './thread-link.ts';
 
 /**
  * The maximum number of messages that are sent to a worker thread ahead of time. A thread handles about this
@@ -30,10 +29,7 @@ import { isPermanentStartError, type ThreadOwner, ThreadLink } from './thread-li
  */
 const prefetchMax = 511;
 
-export interface ThreadCellOptions {
-  readonly threads: Threads;
-  readonly heapMaxMb: number | undefined;
-}
+type ThreadCellOptions = Pick<LinkOptions, 'threads' | 'heapMaxMb'>;
 
 export class ThreadCell extends Cell implements ThreadOwner {
   readonly #actor: Actor;
@@ -59,6 +55,8 @@ export class ThreadCell extends Cell implements ThreadOwner {
       definition: {
         on: actor.definition.on,
         supervise,
+        stashMax: actor.definition.stashMax,
+        streamsMax: actor.definition.streamsMax,
         // Messages that are queued in the thread count towards the mailbox's capacity too.
         mailbox: {
           overflow: mailbox.overflow,
@@ -153,14 +151,8 @@ export class ThreadCell extends Cell implements ThreadOwner {
 
   #send(link: ThreadLink, envelope: Envelope): void {
     const { interceptors } = this.blueprint;
-    const send = (one: Envelope): void => link.send(one);
     if (interceptors === undefined) link.send(envelope);
-    else
-      sendThroughInterceptors(interceptors, envelope, {
-        address: this.address,
-        protocol: this.protocol.name,
-        send,
-      });
+    else sendThroughInterceptors(interceptors, envelope, this, link);
   }
 
   #hasHandler({ name, kind }: Method): boolean {
@@ -171,12 +163,8 @@ export class ThreadCell extends Cell implements ThreadOwner {
   startThread(): Promise<void> {
     const { kernel } = this;
     const { protocol, definition } = this.#actor;
-    const { rows } = actorOptions;
-    const {
-      stashMax = rows.stashMax.default,
-      streamsMax = rows.streamsMax.default,
-      mailbox = defaultMailbox,
-    } = definition;
+    const { stashMax, streamsMax } = this.blueprint;
+    const { mailbox = defaultMailbox } = definition;
     const { value: args, changes } = new PayloadPacker().pack(this.args);
     // Messages are normally sent to the thread ahead of time. With the `drop-oldest` policy they are not,
     // because the oldest queued message must stay in the main thread's mailbox, where it can be dropped.

@@ -7,6 +7,7 @@ import { toCallerError } from '../contract/caller-errors.ts';
 import { intercepted } from '../contract/interceptor.ts';
 import type { Cause, ReplySink, Stage, Withdrawal } from '../contract/reply.ts';
 import { type ActorError, isActorError } from '../errors.ts';
+import type { ThreadLink, ThreadOwner } from './thread-link.ts';
 
 /** A reply sink between the thread and the caller, which exposes the thread's reply as a promise. */
 class ThreadReplySink implements ReplySink {
@@ -63,21 +64,22 @@ class ThreadReplySink implements ReplySink {
   }
 }
 
-/** Passes a message through the interceptors, and then to the thread with `send`. */
+/** Passes a message through the interceptors, and then to the thread. */
 export function sendThroughInterceptors(
   interceptors: HandlerInterceptors,
   envelope: Envelope,
-  { address, protocol, send }: { address: string; protocol: string; send: (envelope: Envelope) => void },
+  { address, protocol }: ThreadOwner,
+  link: ThreadLink,
 ): void {
   const { method, payload, sender, reply, headers } = envelope;
   if (reply?.kind === 'stream') {
-    send(envelope);
+    link.send(envelope);
     return;
   }
   const sink = new ThreadReplySink(reply);
-  const view = intercepted(envelope, address, protocol);
+  const view = intercepted(envelope, address, protocol.name);
   const run = (): unknown => {
-    send(new Envelope(method, payload, sender, sink, headers));
+    link.send(new Envelope(method, payload, sender, sink, headers));
     return sink.result;
   };
   const intercept = withInterceptors(interceptors, view, run);
