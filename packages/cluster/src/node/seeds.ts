@@ -3,6 +3,7 @@
 // harmless, because it only causes a failed connection attempt.
 
 import { formatAddress, type NodeAddress } from '@actor/core';
+import { setNewest } from '../primitives/bounded-map.ts';
 
 /** The maximum number of remembered addresses, not counting those in the config. The least recently used one is evicted first. */
 const rememberedMax = 64;
@@ -26,15 +27,8 @@ export class Seeds {
   }
 
   remember(addresses: readonly NodeAddress[]): void {
-    for (const address of addresses) {
-      const key = formatAddress(address);
-      this.#rememberedAddresses.delete(key);
-      this.#rememberedAddresses.set(key, address);
-    }
-    for (const oldest of this.#rememberedAddresses.keys()) {
-      if (this.#rememberedAddresses.size <= rememberedMax) break;
-      this.#rememberedAddresses.delete(oldest);
-    }
+    for (const address of addresses)
+      setNewest(this.#rememberedAddresses, formatAddress(address), address, rememberedMax);
   }
 
   forget(address: NodeAddress): void {

@@ -4,6 +4,7 @@
 
 import type { NodeId } from '@actor/core';
 import { PhiAccrual } from './phi-accrual.ts';
+import { setNewest } from '../../primitives/bounded-map.ts';
 
 export interface LivenessOptions {
   readonly intervalMs: number;
@@ -90,11 +91,7 @@ export class LivenessTracker {
   recordArrival(nodeId: NodeId, isHealthy: boolean, nowMs: number): void {
     const peer = this.#peers.get(nodeId);
     if (peer === undefined) {
-      this.#nonMemberArrivalsMs.delete(nodeId);
-      this.#nonMemberArrivalsMs.set(nodeId, nowMs);
-      const oldest = this.#nonMemberArrivalsMs.keys().next();
-      if (this.#nonMemberArrivalsMs.size > trackedNonMembersMax && oldest.done !== true)
-        this.#nonMemberArrivalsMs.delete(oldest.value);
+      setNewest(this.#nonMemberArrivalsMs, nodeId, nowMs, trackedNonMembersMax);
       return;
     }
     peer.lastMs = nowMs;

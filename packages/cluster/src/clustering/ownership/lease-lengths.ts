@@ -11,6 +11,7 @@ import type { NodeId } from '@actor/core';
 import { longestLeaseMs } from './agreement.ts';
 import type { Host } from './host.ts';
 import type { ShardTable } from './shard-table.ts';
+import { setNewest } from '../../primitives/bounded-map.ts';
 
 /**
  * The feature flag by which a node tells its peers that it records its lease length in the shard table, and
@@ -78,10 +79,7 @@ export class LeaseLengths {
 
   /** Records the lease length of a node of an earlier release. */
   recordLegacyLease(nodeId: NodeId, leaseMs: number): void {
-    this.#legacyLeases.delete(nodeId);
-    this.#legacyLeases.set(nodeId, { leaseMs, isUpgraded: false });
-    for (const oldest of this.#legacyLeases.keys())
-      if (this.#legacyLeases.size > legacyNodesMax) this.#legacyLeases.delete(oldest);
+    setNewest(this.#legacyLeases, nodeId, { leaseMs, isUpgraded: false }, legacyNodesMax);
     if (leaseMs < this.#options.configuredMs) this.#options.onLeaseShortened();
   }
 

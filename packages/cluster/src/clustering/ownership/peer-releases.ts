@@ -4,6 +4,7 @@
 
 import type { NodeId } from '@actor/core';
 import type { PeerFeatures } from '@actor/core/plugin';
+import { setNewest } from '../../primitives/bounded-map.ts';
 
 /** The maximum number of remembered peers. Beyond it, the peer that connected longest ago is evicted. */
 const rememberedPeersMax = 4_096;
@@ -19,14 +20,9 @@ export class PeerReleases {
    */
   attach(features: PeerFeatures): void {
     this.#features = features;
-    features.onIntroduced((nodeId, names) => {
-      this.#featuresByPeer.delete(nodeId);
-      this.#featuresByPeer.set(nodeId, names);
-      for (const oldest of this.#featuresByPeer.keys()) {
-        if (this.#featuresByPeer.size <= rememberedPeersMax) break;
-        this.#featuresByPeer.delete(oldest);
-      }
-    });
+    features.onIntroduced((nodeId, names) =>
+      setNewest(this.#featuresByPeer, nodeId, names, rememberedPeersMax),
+    );
   }
 
   setLinked(nodeId: NodeId, isUp: boolean): void {

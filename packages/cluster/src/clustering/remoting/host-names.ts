@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import type { Logger, Runtime } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import { completesWithin } from '../../primitives/shutdown.ts';
+import { setNewest } from '../../primitives/bounded-map.ts';
 
 export interface HostNamesOptions {
   readonly runtime: Runtime;
@@ -133,10 +134,8 @@ export class HostNames {
     const lookup = this.#lookUp(host).then(({ ips, failure }) => {
       const result = ips === undefined ? this.#entries.get(host)?.result : { ips, generation };
       this.#pendingLookups.delete(host);
-      this.#entries.delete(host);
-      this.#entries.set(host, { result, failure, generation, endedMs: this.#options.runtime.monotonicMs() });
-      for (const oldest of this.#entries.keys())
-        if (this.#entries.size > cachedHostsMax) this.#entries.delete(oldest);
+      const endedMs = this.#options.runtime.monotonicMs();
+      setNewest(this.#entries, host, { result, failure, generation, endedMs }, cachedHostsMax);
     });
     this.#pendingLookups.set(host, lookup);
     return lookup;

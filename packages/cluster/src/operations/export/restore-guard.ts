@@ -2,6 +2,7 @@
 // all other items of the entity. Those would include the items that another restore has written so far.
 
 import { transferRefused } from './stored-type.ts';
+import { setNewest } from '../../primitives/bounded-map.ts';
 
 interface Restores {
   /** The attempts that have written, from the oldest to the newest. Only the newest may continue. */
@@ -36,10 +37,7 @@ export class RestoreGuard {
   /** Returns the entity's record, and forgets the least recently used one if there are too many. */
   #restoresOf(key: string): Restores {
     const restores = this.#restoresByKey.get(key) ?? { attemptIds: [], isWriting: false };
-    this.#restoresByKey.delete(key);
-    this.#restoresByKey.set(key, restores);
-    const [oldest = key] = this.#restoresByKey.keys();
-    if (this.#restoresByKey.size > entitiesMax) this.#restoresByKey.delete(oldest);
+    setNewest(this.#restoresByKey, key, restores, entitiesMax);
     return restores;
   }
 }

@@ -3,6 +3,7 @@
 
 import { formatAddress, type Member, type MembershipEvent, type NodeId, type Runtime } from '@actor/core';
 import type { MissingNode } from './inspection.ts';
+import { setNewest } from '../../primitives/bounded-map.ts';
 
 interface DeadMember {
   readonly member: Member;
@@ -34,10 +35,7 @@ export class DeadMembers {
     }
     if (event.kind !== 'member-dead' || event.reason !== 'unreachable') return;
     const { member } = event;
-    this.#members.delete(member.nodeId);
-    this.#members.set(member.nodeId, { member, sinceMs: this.#runtime.monotonicMs() });
-    for (const oldest of this.#members.keys())
-      if (this.#members.size > deadMembersMax) this.#members.delete(oldest);
+    setNewest(this.#members, member.nodeId, { member, sinceMs: this.#runtime.monotonicMs() }, deadMembersMax);
   }
 
   list(): readonly MissingNode[] {

@@ -2,6 +2,7 @@
 
 import type { NodeId } from '@actor/core';
 import type { PeerIdentity } from '@actor/core/plugin';
+import { setNewest } from '../../primitives/bounded-map.ts';
 
 interface LinkState {
   readonly incarnation: number;
@@ -21,10 +22,8 @@ export class LinkTracker {
     // Ignore events of a peer's previous incarnation. Its link may close after the link to the new
     // incarnation has opened.
     if (known !== undefined && known.incarnation > incarnation) return;
-    this.#links.delete(nodeId);
-    this.#links.set(nodeId, { incarnation, isUp, connectCount: (known?.connectCount ?? 0) + (isUp ? 1 : 0) });
-    for (const oldest of this.#links.keys())
-      if (this.#links.size > trackedPeersMax) this.#links.delete(oldest);
+    const connectCount = (known?.connectCount ?? 0) + (isUp ? 1 : 0);
+    setNewest(this.#links, nodeId, { incarnation, isUp, connectCount }, trackedPeersMax);
   }
 
   isUp(nodeId: NodeId): boolean {
