@@ -21,17 +21,29 @@ import { losesContentWhenEncoded } from './not-serializable.ts';
 import { indexOfShape, type SharedShapes } from './shared-shapes.ts';
 
 export interface WriterOptions {
+  /** The receiver's limits, which are assumed to equal this node's. */
   readonly limits: PayloadLimits;
   /**
    * The object shapes (key lists) that the session sends once and then refers to by id, or undefined if every
    * payload has to define its own.
    */
   readonly shapes: SharedShapes | undefined;
-  /** Returns true if every reader of the payload accepts objects with more than 65,535 keys. */
-  readonly isLargeRead: () => boolean;
-  readonly canonicalRefs: boolean;
-  /** Omits the cause of an error if it can't be encoded, instead of failing. */
-  readonly omitsBadCauses: boolean;
+  /**
+   * Returns true if every node that may decode the payload accepts objects with more than 65,535 keys.
+   * @defaultValue a function that returns false
+   */
+  readonly isLargeRead?: (() => boolean) | undefined;
+  /**
+   * Replaces the host name in a ref with the address that the ref's node advertises. Leave it off for stored
+   * data, because a DNS name stays valid longer than that address.
+   * @defaultValue false
+   */
+  readonly canonicalRefs?: boolean | undefined;
+  /**
+   * Omits the cause of an error if the cause can't be encoded, instead of failing. State stores use this.
+   * @defaultValue false
+   */
+  readonly omitsBadCauses?: boolean | undefined;
 }
 
 /**
@@ -156,7 +168,7 @@ export class MsgpackWriter {
     if (own !== -1) return out.writeByte(firstOwnToken + own);
     const shared = shapes?.idOf(keys) ?? -1;
     if (shared !== -1) return out.writeByte(firstShapeToken + shared);
-    if (keys.length > smallObjectMaxKeys && !isLargeRead()) {
+    if (keys.length > smallObjectMaxKeys && isLargeRead?.() !== true) {
       throw new RangeError(
         `an object has more than ${smallObjectMaxKeys} keys, which not every node can read; use a Map`,
       );

@@ -8,7 +8,7 @@ import { messageOf, type Serializer } from '@actor/core/plugin';
 import { isLargeByteArray, byteArrayHeader } from './byte-payload.ts';
 import type { PartReuse } from './encoded-parts.ts';
 import { defaultRemotingLimits } from './limits.ts';
-import { type ObjectKeys, type PayloadLimits, sharedShapesMax } from './msgpack-format.ts';
+import { type ObjectKeys, sharedShapesMax } from './msgpack-format.ts';
 import { MsgpackOutput } from './msgpack-output.ts';
 import { type DecoderOptions, MsgpackReader } from './msgpack-reader.ts';
 import { MsgpackWriter, type WriterOptions } from './msgpack-writer.ts';
@@ -23,26 +23,8 @@ const reusedBufferMaxBytes = 256 * 1024;
 
 const emptyBytes = new Uint8Array(0);
 
-export interface EncoderOptions {
-  /** The receiver's limits, which are assumed to equal this node's. */
-  readonly limits: PayloadLimits;
+export interface EncoderOptions extends Omit<WriterOptions, 'shapes'> {
   readonly sharesShapes: boolean;
-  /**
-   * Returns true if every node that may decode the payload accepts objects with more than 65,535 keys.
-   * @defaultValue a function that returns false
-   */
-  readonly isLargeRead?: (() => boolean) | undefined;
-  /**
-   * Replaces the host name in a ref with the address that the ref's node advertises. Leave it off for stored
-   * data, because a DNS name stays valid longer than that address.
-   * @defaultValue false
-   */
-  readonly canonicalRefs?: boolean | undefined;
-  /**
-   * Omits the cause of an error if the cause can't be encoded, instead of failing. State stores use this.
-   * @defaultValue false
-   */
-  readonly omitsBadCauses?: boolean | undefined;
 }
 
 /**
@@ -63,14 +45,7 @@ export class PayloadEncoder {
    */
   #workingBuffer: Buffer | undefined;
 
-  constructor(options: EncoderOptions) {
-    const {
-      limits,
-      sharesShapes,
-      isLargeRead = () => false,
-      canonicalRefs = false,
-      omitsBadCauses = false,
-    } = options;
+  constructor({ limits, sharesShapes, isLargeRead, canonicalRefs, omitsBadCauses }: EncoderOptions) {
     const shapes = sharesShapes ? new SharedShapes() : undefined;
     this.#options = { limits, shapes, isLargeRead, canonicalRefs, omitsBadCauses };
   }

@@ -228,12 +228,12 @@ export class BatchWriter {
   startEnvelope(kindNumber: number): void {
     this.#envelopeCount += 1;
     this.#modificationCount += 1;
-    this.#ensureCapacity(1);
+    this.reserve(1);
     this.#slab[this.#offset++] = kindNumber;
   }
 
   byte(value: number): void {
-    this.#ensureCapacity(1);
+    this.reserve(1);
     this.#slab[this.#offset++] = value;
   }
 
@@ -258,7 +258,7 @@ export class BatchWriter {
   /** Writes a range of `bytes`, without a length prefix. */
   writeRawBytes(bytes: Uint8Array, start: number, end: number): void {
     const length = end - start;
-    this.#ensureCapacity(length);
+    this.reserve(length);
     const target = this.#slab;
     let at = this.#offset;
     // For a small message, a byte-by-byte copy is faster than a native call.
@@ -269,7 +269,7 @@ export class BatchWriter {
 
   /** Ensures capacity for an envelope of that size, to avoid growing the slab in the middle of it. */
   reserve(bytes: number): void {
-    this.#ensureCapacity(bytes);
+    if (this.#offset + bytes > this.#writeLimit) this.#grow(bytes);
   }
 
   /**
@@ -278,7 +278,7 @@ export class BatchWriter {
    * general encoder, or if a getter wrote to the batch in the meantime.
    */
   prepareFastPathPayload(writer: FastPathWriter, value: unknown): boolean {
-    this.#ensureCapacity(writer.headBytes + this.#fastPathMaxBytes);
+    this.reserve(writer.headBytes + this.#fastPathMaxBytes);
     const start = this.#offset + writer.headBytes;
     const changes = (this.#modificationCount += 1);
     this.#writeLimit = blockedWriteLimit;
@@ -332,10 +332,6 @@ export class BatchWriter {
       this.#batchStart = this.#offset = this.#writeLimit = 0;
     }
     return frame;
-  }
-
-  #ensureCapacity(bytes: number): void {
-    if (this.#offset + bytes > this.#writeLimit) this.#grow(bytes);
   }
 
   #grow(bytes: number): void {

@@ -112,7 +112,7 @@ export class BatchDispatcher {
         return asking.started(reader.integer());
       case envelopeKind.watch: {
         const id = reader.integer();
-        const path = this.#readString();
+        const path = this.#stringTable.read(reader);
         return watched.watch(id, this.#options.localSystem.local(path, reader.integer() || undefined));
       }
       case envelopeKind.unwatch:
@@ -301,11 +301,7 @@ export class BatchDispatcher {
   #reportDeadLetter(
     deliveryKind: MessageKind,
     reason: 'undecodable' | 'queue-full',
-    { method, path, sender }: Pick<Inbound, 'method' | 'path' | 'sender'> = {
-      method: this.#headerReader.method,
-      path: this.#headerReader.path,
-      sender: this.#headerReader.sender,
-    },
+    { method, path, sender }: Pick<Inbound, 'method' | 'path' | 'sender'> = this.#headerReader,
   ): void {
     this.#options.localSystem.deadLetter({
       message: { name: method, payload: undefined, kind: deliveryKind },
@@ -313,10 +309,6 @@ export class BatchDispatcher {
       sender: sender?.address,
       reason,
     });
-  }
-
-  #readString(): string {
-    return this.#stringTable.read(this.#reader);
   }
 
   #readObjectShape(): void {
@@ -350,7 +342,7 @@ export class BatchDispatcher {
 
   #readRejection(): void {
     const id = this.#reader.integer();
-    const code = this.#readString();
+    const code = this.#stringTable.read(this.#reader);
     const isUnknown = this.#reader.byte() !== 0;
     const message = this.#reader.text(stringMaxBytes);
     let details: unknown;

@@ -26,6 +26,16 @@ import {
 } from '../../codec/wire.ts';
 import { type KeyAgeOf, writeGeneratedKey } from './generated-key.ts';
 
+export interface MessageHeaderOptions {
+  /** This node's origin, which is omitted from local addresses on the wire. */
+  readonly origin: string;
+  /** Returns true if the peer can read the description of a generated key. */
+  readonly takesGeneratedKeys?: () => boolean;
+  readonly keyAgeOf?: KeyAgeOf;
+  /** True if the peer can read the id of a plain ask. */
+  readonly takesAskIds?: boolean;
+}
+
 export class MessageHeaderWriter {
   readonly #writer: BatchWriter;
   readonly #strings: OutboundStringTable;
@@ -36,21 +46,13 @@ export class MessageHeaderWriter {
   #lastSender: ActorRef | undefined;
   #lastSenderName = '';
 
-  /** @param origin - This node's origin, which is omitted from local addresses on the wire. */
-  constructor(
-    writer: BatchWriter,
-    strings: OutboundStringTable,
-    origin: string,
-    takesGeneratedKeys: () => boolean,
-    keyAgeOf: KeyAgeOf | undefined,
-    takesAskIds: boolean,
-  ) {
-    this.#takesAskIds = takesAskIds;
-    this.#keyAgeOf = keyAgeOf;
-    this.#takesGeneratedKeys = takesGeneratedKeys;
+  constructor(writer: BatchWriter, strings: OutboundStringTable, options: MessageHeaderOptions) {
+    this.#takesAskIds = options.takesAskIds ?? false;
+    this.#keyAgeOf = options.keyAgeOf;
+    this.#takesGeneratedKeys = options.takesGeneratedKeys ?? (() => false);
     this.#writer = writer;
     this.#strings = strings;
-    this.#origin = `${origin}/`;
+    this.#origin = `${options.origin}/`;
   }
 
   /**

@@ -5,6 +5,7 @@ import { ActorError, isActorError } from '@actor/core';
 import type { Method } from '@actor/core/internal';
 import type { Serializer } from '@actor/core/plugin';
 import type { RemotingLimits } from '../../codec/limits.ts';
+import type { EncoderOptions } from '../../codec/msgpack.ts';
 import { notSerializable } from '../../codec/not-serializable.ts';
 import { largePayloadMinBytes } from './payload-parts.ts';
 import { type PayloadWriter, createPayloadWriter } from './payload-codec.ts';
@@ -25,16 +26,11 @@ const trailingPayloadMinBytes = 8_192;
  */
 const sharedShapesFrameMinBytes = 1024 * 1024;
 
-export interface OutboundPayloadsOptions {
+export interface OutboundPayloadsOptions extends Pick<EncoderOptions, 'isLargeRead'> {
   readonly limits: RemotingLimits;
   readonly serializer: Serializer;
   /** The space to reserve in each frame for headers. */
   readonly headBytes: number;
-  /**
-   * Returns true if the peer accepts objects with more than 65,535 keys. @defaultValue a function that
-   * returns false
-   */
-  readonly isLargeRead?: (() => boolean) | undefined;
 }
 
 /**

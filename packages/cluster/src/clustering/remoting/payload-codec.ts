@@ -10,48 +10,16 @@ import { type EncoderOptions, Msgpack, PayloadDecoder, PayloadEncoder } from '..
 import { notSerializable } from '../../codec/not-serializable.ts';
 import { badFrameError } from '../../codec/wire.ts';
 
-/**
- * Encodes payloads. After `encode`, the result is `prefixBytes` followed by `bytes` from `start` to `end`, `length`
- * bytes in total. It is valid until the next call.
- */
-export interface PayloadWriter {
-  readonly prefixBytes: Uint8Array;
-  readonly bytes: Uint8Array;
-  readonly start: number;
-  readonly end: number;
-  readonly length: number;
-  /**
-   * Encodes a payload, and stores the result in this writer's fields.
-   * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE with `details.path` naming the value that can't be
-   * encoded.
-   */
-  encode(value: unknown): void;
-  /** Drops `bytes`, once the caller has copied them. */
-  release(): void;
+/** Encodes payloads, with the same contract as a {@link PayloadEncoder}. */
+export interface PayloadWriter extends Readonly<Omit<PayloadEncoder, 'shapes'>> {
   /**
    * The object shapes (key lists) that have been sent to the peer, in order. It is undefined for a custom
    * serializer.
    */
   readonly shapes: readonly (readonly string[])[] | undefined;
-  /**
-   * Returns the next object shape (key list) that the peer needs in order to decode the last payload, or
-   * undefined if it has them all.
-   */
-  nextUnsentShape(): readonly string[] | undefined;
 }
 
-export interface PayloadReader {
-  /**
-   * Registers an object shape (key list) from the peer under the next id.
-   * @throws {@link ActorError} ACTOR_BAD_FRAME if no further shape is allowed.
-   */
-  defineShape(keys: readonly string[]): void;
-  /**
-   * Decodes a payload. The result shares no memory with `bytes`. @throws {@link ActorError} ACTOR_BAD_FRAME
-   * if it is invalid.
-   */
-  decode(bytes: Buffer, start: number, end: number): unknown;
-}
+export type PayloadReader = Pick<PayloadDecoder, 'defineShape' | 'decode'>;
 
 export function createPayloadWriter(serializer: Serializer, options: EncoderOptions): PayloadWriter {
   return serializer instanceof Msgpack

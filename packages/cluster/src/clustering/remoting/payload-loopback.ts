@@ -2,21 +2,12 @@
 
 import { Buffer } from 'node:buffer';
 import type { BridgePort } from '@actor/core/internal';
-import type { Serializer } from '@actor/core/plugin';
-import type { RemotingLimits } from '../../codec/limits.ts';
-import { payloadMaxBytes, requireFitsFrame } from './outbound-payloads.ts';
+import { type OutboundPayloadsOptions, payloadMaxBytes, requireFitsFrame } from './outbound-payloads.ts';
 import { createPayloadReader, createPayloadWriter } from './payload-codec.ts';
-
-interface PayloadLoopbackOptions {
-  readonly serializer: Serializer;
-  readonly limits: RemotingLimits;
-  /** Returns true if every member accepts objects with more than 65,535 keys. */
-  readonly isLargeRead: () => boolean;
-}
 
 /** Returns a function that returns the payload of a message as another node would receive it, or throws as a link would. */
 export function createPayloadLoopback(
-  { serializer, limits, isLargeRead }: PayloadLoopbackOptions,
+  { serializer, limits, isLargeRead }: Omit<OutboundPayloadsOptions, 'headBytes'>,
   localSystem: Pick<BridgePort, 'ref'>,
 ): (payload: unknown, message: string) => unknown {
   const writer = createPayloadWriter(serializer, { limits, isLargeRead, sharesShapes: false });

@@ -18,9 +18,8 @@ import { type ActorMessage, frameHeaderBytes } from '../../codec/wire.ts';
 export interface PeerSessionOptions
   extends
     SessionLineOptions,
-    Omit<SessionDriverOptions, 'nodeId' | 'incarnation' | 'ownIncarnation'>,
+    SessionDriverOptions,
     Pick<BatchDispatcherOptions, 'peerOrigin' | 'localSystem'> {
-  readonly self: Peer;
   readonly runtime: Runtime;
   /** The deadlines of all open requests from other nodes. */
   readonly deadlines: Deadlines;
@@ -55,16 +54,11 @@ export class PeerSession implements RecipientSession {
   #isOpen = true;
 
   constructor(options: PeerSessionOptions) {
-    const { peer, self, channel, localSystem, limits } = options;
+    const { peer, channel, localSystem, limits } = options;
     this.peer = peer;
     this.#options = options;
     this.#peerSessionNumber = options.peerNumberMin;
-    const driver = new SessionDriver({
-      ...options,
-      nodeId: peer.nodeId,
-      incarnation: peer.incarnation,
-      ownIncarnation: self.incarnation,
-    });
+    const driver = new SessionDriver(options);
     this.#driver = driver;
     const exchange = new Exchange<RemoteRecipient>(new SessionLine(driver, options), {
       ...limits,

@@ -12,8 +12,7 @@ import {
 } from '@actor/core/internal';
 import { escapeSurrogates } from '@actor/core/plugin';
 import { Batch, createEmptyArray } from './batch.ts';
-import type { KeyAgeOf } from './generated-key.ts';
-import { MessageHeaderWriter } from './message-header.ts';
+import { type MessageHeaderOptions, MessageHeaderWriter } from './message-header.ts';
 import { OutboundPayloads, type OutboundPayloadsOptions } from './outbound-payloads.ts';
 import { OutboundParts } from './payload-parts.ts';
 import { fastPathMaxBytes } from './plain-payload.ts';
@@ -28,9 +27,7 @@ import {
   stringMaxBytes,
 } from '../../codec/wire.ts';
 
-export interface SendQueueOptions extends Omit<OutboundPayloadsOptions, 'headBytes'> {
-  /** This node's origin, which is omitted from local addresses on the wire. */
-  readonly origin: string;
+export interface SendQueueOptions extends Omit<OutboundPayloadsOptions, 'headBytes'>, MessageHeaderOptions {
   /** The space that the channel needs in front of each frame, in bytes. */
   readonly channelHeadBytes: number;
   /**
@@ -38,17 +35,12 @@ export interface SendQueueOptions extends Omit<OutboundPayloadsOptions, 'headByt
    * returns false
    */
   readonly takesParts?: () => boolean;
-  /** Returns true if the peer can read the description of a generated key. */
-  readonly takesGeneratedKeys?: () => boolean;
-  readonly keyAgeOf?: KeyAgeOf;
   /**
    * The longest path or address that the peer accepts, in bytes.
    *
    * @defaultValue 1,024, the limit of the oldest supported release
    */
   readonly addressMaxBytes?: number | undefined;
-  /** True if the peer can read the id of a plain ask. */
-  readonly takesAskIds?: boolean;
   /** Called after an envelope other than a message has been queued. */
   readonly onWritten?: () => void;
 }
@@ -72,40 +64,22 @@ export class SendQueue {
    */
   #startedRequests: AnsweredRequest[] = [];
 
-  constructor({
-    limits,
-    serializer,
-    origin,
-    channelHeadBytes,
-    isLargeRead,
-    takesParts = () => false,
-    takesGeneratedKeys = () => false,
-    keyAgeOf,
-    addressMaxBytes = stringMaxBytes,
-    takesAskIds = false,
-    onWritten = () => {},
-  }: SendQueueOptions) {
+  constructor(options: SendQueueOptions) {
+    const { limits, channelHeadBytes, addressMaxBytes = stringMaxBytes } = options;
     const { batchMaxBytes, windowMaxBytes } = limits;
-    this.#acceptsParts = takesParts;
-    this.#onWritten = onWritten;
+    this.#acceptsParts = options.takesParts ?? (() => false);
+    this.#onWritten = options.onWritten ?? (() => {});
     this.windowMaxBytes = windowMaxBytes;
     this.#batchMaxBytes = batchMaxBytes;
     const headBytes = channelHeadBytes + frameHeaderBytes;
     this.#reservedHeaderBytes = headBytes;
     this.#writer = new BatchWriter({ batchMaxBytes, headBytes, plainMaxBytes: fastPathMaxBytes });
-    this.#payloads = new OutboundPayloads(this.#writer, { limits, serializer, headBytes, isLargeRead });
+    this.#payloads = new OutboundPayloads(this.#writer, { ...options, headBytes });
     this.#stringTable = new OutboundStringTable(
       this.#writer,
       Math.min(addressMaxBytes, this.#payloads.maxBytes / 2),
     );
-    this.#headerWriter = new MessageHeaderWriter(
-      this.#writer,
-      this.#stringTable,
-      origin,
-      takesGeneratedKeys,
-      keyAgeOf,
-      takesAskIds,
-    );
+    this.#headerWriter = new MessageHeaderWriter(this.#writer, this.#stringTable, options);
   }
 
   /** The size of the open batch, in bytes. */

@@ -3,7 +3,7 @@
 // only while something is due.
 
 import { Buffer } from 'node:buffer';
-import type { NodeId, Runtime, Timer } from '@actor/core';
+import type { Runtime, Timer } from '@actor/core';
 import { afterReactions, type OutboundFrame, Session } from '@actor/core/internal';
 import type { Channel } from '@actor/core/plugin';
 import type { Progress } from '../../primitives/progress.ts';
@@ -12,13 +12,13 @@ import { backlogMaxBytes, type RemotingLimits } from '../../codec/limits.ts';
 import { SendQueue, type SendQueueOptions } from './send-queue.ts';
 import { partsInFlightMax } from './payload-parts.ts';
 import { type ActorMessage, frameHeaderBytes, writeHeader } from '../../codec/wire.ts';
+import type { Peer } from './peer.ts';
 
 export interface SessionDriverOptions extends Omit<SendQueueOptions, 'channelHeadBytes' | 'onWritten'> {
   readonly channel: Channel;
   readonly runtime: Runtime;
-  readonly nodeId: NodeId;
-  readonly incarnation: number;
-  readonly ownIncarnation: number;
+  readonly peer: Peer;
+  readonly self: Peer;
   readonly number: number;
   /** The encoded handshake, which follows the header in every frame without a batch. */
   readonly handshake: Uint8Array;
@@ -212,7 +212,7 @@ export class SessionDriver {
   }
 
   #send({ sequence, ack, greeting, probeBits, batch }: OutboundFrame<Batch>): boolean {
-    const { channel, nodeId, incarnation, ownIncarnation, number } = this.#options;
+    const { channel, peer, self, number } = this.#options;
     // The channel owns a buffer once it has accepted it, so a retransmission needs a copy.
     const frame =
       batch === undefined
@@ -223,14 +223,14 @@ export class SessionDriver {
     writeHeader(frame, channel.headBytes, {
       type: 'actor',
       session: number,
-      from: ownIncarnation,
-      to: incarnation,
+      from: self.incarnation,
+      to: peer.incarnation,
       sequence,
       ack,
       greeting,
       probeBits,
     });
-    if (!channel.sendInPlace(nodeId, frame, batch?.trailingPayload)) return false;
+    if (!channel.sendInPlace(peer.nodeId, frame, batch?.trailingPayload)) return false;
     if (batch?.sent === false) {
       batch.sent = true;
       advanceRequestStages(batch, 'queued', 'sent');
