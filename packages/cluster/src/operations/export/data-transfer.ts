@@ -188,10 +188,10 @@ export class DataTransfer {
 
   /** @param ownedType - the type of the one entity that the request is about, which this node owns */
   #createScope(
-    { all: reports, isInMaintenance, fingerprint }: MemberReports,
+    { all: reports, isInMaintenance }: MemberReports,
     ownedType: string | undefined,
   ): TransferScope {
-    const { clusterName, runtime } = this.#options.config;
+    const { runtime } = this.#options.config;
     const allTypes = new Set(reports.flatMap((report) => report.types));
     const { entities } = this.#options.incarnation();
     const dequeueHandled = isInMaintenance ? createDequeuer(entities, allTypes, runtime) : undefined;
@@ -212,7 +212,7 @@ export class DataTransfer {
         );
       return type;
     };
-    return { clusterName, runtime, types, typesElsewhere, isInMaintenance, requireType, fingerprint };
+    return { runtime, types, typesElsewhere, isInMaintenance, requireType };
   }
 
   #describeType(name: string): Omit<StoredType, 'dequeueHandled'> {

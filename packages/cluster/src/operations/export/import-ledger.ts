@@ -32,10 +32,7 @@ export class ImportLedger {
 
   /** @param type - any entity type that uses the store */
   static async open(type: StoredType, key: string): Promise<ImportLedger> {
-    return new ImportLedger(
-      type,
-      await KeyWriter.open({ store: type.typeStore.store, runtime: type.runtime, key }),
-    );
+    return new ImportLedger(type, await KeyWriter.open(type, key));
   }
 
   private constructor(type: StoredType, writer: KeyWriter) {

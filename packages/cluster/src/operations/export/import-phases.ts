@@ -85,5 +85,5 @@ async function readMarker({ typeStore, runtime }: StoredType): Promise<Marker | 
   return value && (typeStore.payloadFormat.decodeEvent(value) as Marker);
 }
 
-const openMarker = ({ typeStore, runtime }: StoredType): Promise<KeyWriter> =>
-  KeyWriter.open({ store: typeStore.store, runtime, key: typeStore.importMarker.key });
+const openMarker = (type: StoredType): Promise<KeyWriter> =>
+  KeyWriter.open(type, type.typeStore.importMarker.key);

@@ -4,17 +4,14 @@ import { isActorError, type Runtime } from '@actor/core';
 import type { AppendOptions, Fence, SaveWriteOptions, StateTimes, StoredState } from '@actor/core/plugin';
 import type { StoreAdapter } from '../../entity-engine/persistence/store-adapter.ts';
 import { retryStoreCall } from '../../primitives/store-calls.ts';
-
-export interface WriteTarget {
-  readonly store: StoreAdapter;
-  readonly runtime: Runtime;
-  readonly key: string;
-}
+import type { StoredType } from './stored-type.ts';
 
 export class KeyWriter {
   /** What the key held when it was loaded. */
   readonly stored: StoredState;
-  readonly #target: WriteTarget;
+  readonly #store: StoreAdapter;
+  readonly #runtime: Runtime;
+  readonly #key: string;
   readonly #epoch: number;
   #version: number;
   #eventCount: number;
@@ -25,18 +22,16 @@ export class KeyWriter {
    * store accepts, so that the next owner needn't raise its own.
    */
   static async open(
-    target: WriteTarget,
+    type: StoredType,
+    key: string,
     options: { readonly epoch?: number | undefined; readonly discardsDamaged?: boolean } = {},
   ): Promise<KeyWriter> {
-    const { store, runtime, key } = target;
-    const load = async (epoch: number): Promise<KeyWriter> =>
-      new KeyWriter(
-        target,
-        epoch,
-        await retryStoreCall(runtime, () =>
-          store.load(key, epoch, { discardsDamaged: options.discardsDamaged }),
-        ),
-      );
+    const { discardsDamaged } = options;
+    const { store } = type.typeStore;
+    const load = async (epoch: number): Promise<KeyWriter> => {
+      const stored = await retryStoreCall(type.runtime, () => store.load(key, epoch, { discardsDamaged }));
+      return new KeyWriter(type, key, epoch, stored);
+    };
     if (options.epoch !== undefined) return load(options.epoch);
     return load(1).catch((error: unknown) => {
       const { epoch } = isActorError(error, 'ACTOR_LEASE_LOST') ? error.details : {};
@@ -45,35 +40,36 @@ export class KeyWriter {
     });
   }
 
-  private constructor(target: WriteTarget, epoch: number, stored: StoredState) {
+  private constructor(type: StoredType, key: string, epoch: number, stored: StoredState) {
     this.stored = stored;
-    this.#target = target;
+    this.#store = type.typeStore.store;
+    this.#runtime = type.runtime;
+    this.#key = key;
     this.#epoch = epoch;
     this.#version = stored.fence.version;
     this.#eventCount = stored.events.length;
   }
 
   async save(value: Uint8Array, options: SaveWriteOptions = {}): Promise<void> {
-    const { store, key } = this.#target;
-    await this.#write((fence) => store.save(key, value, fence, { ...options, events: this.#eventCount }));
+    await this.#write((fence) =>
+      this.#store.save(this.#key, value, fence, { ...options, events: this.#eventCount }),
+    );
     this.#eventCount = 0;
   }
 
   async append(event: Uint8Array, options: AppendOptions = {}): Promise<void> {
-    const { store, key } = this.#target;
-    await this.#write((fence) => store.append(key, event, fence, options));
+    await this.#write((fence) => this.#store.append(this.#key, event, fence, options));
     this.#eventCount += 1;
   }
 
   /** Deletes the state, and stores the reminders with the same write. */
   delete(times: StateTimes | undefined): Promise<void> {
-    const { store, key } = this.#target;
-    return this.#write((fence) => store.delete(key, fence, { times }));
+    return this.#write((fence) => this.#store.delete(this.#key, fence, { times }));
   }
 
   async #write(write: (fence: Fence) => Promise<void>): Promise<void> {
     const fence = { epoch: this.#epoch, version: this.#version + 1 };
-    await retryStoreCall(this.#target.runtime, () => write(fence));
+    await retryStoreCall(this.#runtime, () => write(fence));
     this.#version = fence.version;
   }
 }

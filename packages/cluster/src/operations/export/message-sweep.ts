@@ -182,7 +182,7 @@ async function readUnlessDamaged(type: StoredType, key: string): Promise<StoredS
   const { store } = type.typeStore;
   try {
     if (store.read !== undefined) return await readKey(type, key);
-    return (await KeyWriter.open({ store, runtime: type.runtime, key })).stored;
+    return (await KeyWriter.open(type, key)).stored;
   } catch (error) {
     if (isActorError(error, 'ACTOR_STORAGE_CORRUPT')) return undefined;
     throw error;

@@ -116,7 +116,6 @@ export interface ImportResult {
 
 /** The state of the cluster at the start of a request. */
 export interface TransferScope {
-  readonly clusterName: string;
   readonly runtime: Runtime;
   /** The entity types of this node that have a store, in the order of their names. */
   readonly types: ReadonlyMap<string, StoredType>;
@@ -124,8 +123,6 @@ export interface TransferScope {
   readonly typesElsewhere: readonly string[];
   /** True if every member is in maintenance mode. */
   readonly isInMaintenance: boolean;
-  /** Changes with the stored types, and whenever a cluster in maintenance mode may have run in between. */
-  readonly fingerprint: string;
   /** Returns a type whose data this node can reach. @throws {@link ActorError} ACTOR_CONFIG_INVALID with the reason otherwise. */
   readonly requireType: (name: string) => StoredType;
 }

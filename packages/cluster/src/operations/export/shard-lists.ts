@@ -44,10 +44,9 @@ export class ShardListChanges {
 
   /** Returns one function for each list, which writes it. */
   get writes(): readonly (() => Promise<void>)[] {
-    const { typeStore, runtime } = this.#type;
     return Array.from(this.#changes.values(), ({ name, shard, apply }) => async () => {
-      const { key, format } = typeStore.shardList(name, shard);
-      const writer = await KeyWriter.open({ store: typeStore.store, runtime, key });
+      const { key, format } = this.#type.typeStore.shardList(name, shard);
+      const writer = await KeyWriter.open(this.#type, key);
       const { value, events } = writer.stored;
       const { state } = format.replay(value, events, () => createEmptyLists()[name]);
       for (const change of apply) change(state as never);

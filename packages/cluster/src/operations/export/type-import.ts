@@ -9,7 +9,7 @@ import { EntityEncoder } from './entity-encoder.ts';
 import { createRestoreToken, findObsoleteParts, isRestoredBy, restoreEntity } from './entity-restore.ts';
 import { ImportLedger } from './import-ledger.ts';
 import { atLine, type ImportTally, type ParsedLine, runConcurrently } from './import-lines.ts';
-import { KeyWriter, type WriteTarget } from './key-writer.ts';
+import { KeyWriter } from './key-writer.ts';
 import type { DataRecord, EntityRecord, EventRecord, MessageRecord } from './records.ts';
 import { clearReplies, ReplyImport } from './reply-import.ts';
 import type { ImportRequest } from './requests.ts';
@@ -86,7 +86,7 @@ export class TypeImport {
     if (request.entity === undefined || type.replaceRunning === undefined) return this.#replies.write(ledger);
     const { id } = request.entity;
     const write = async (epoch: number): Promise<StateTimes | undefined> => {
-      const { stored } = await KeyWriter.open(this.#targetOf(this.#encoderOf(id)), { epoch });
+      const { stored } = await KeyWriter.open(type, this.#encoderOf(id).key, { epoch });
       await this.#replies.write(ledger);
       return stored.times;
     };
@@ -148,7 +148,7 @@ export class TypeImport {
     const { type, request } = this.#options;
     if (request.isCheck && type.typeStore.store.read !== undefined)
       return new EntityCopy(type, encoder, request.exportId, { stored: await readKey(type, encoder.key) });
-    const writer = await KeyWriter.open(this.#targetOf(encoder));
+    const writer = await KeyWriter.open(type, encoder.key);
     return new EntityCopy(type, encoder, request.exportId, {
       stored: writer.stored,
       writer: request.isCheck ? undefined : writer,
@@ -191,10 +191,7 @@ export class TypeImport {
       return;
     }
     const write = async (epoch?: number): Promise<StateTimes | undefined> => {
-      const writer = await KeyWriter.open(this.#targetOf(encoder), {
-        epoch,
-        discardsDamaged: request.replace,
-      });
+      const writer = await KeyWriter.open(type, encoder.key, { epoch, discardsDamaged: request.replace });
       requireFree(writer.stored);
       const { stored } = writer;
       const isRepeat = isRestoredBy(request.attemptId, type, stored);
@@ -215,11 +212,6 @@ export class TypeImport {
   #encoderOf(id: string): EntityEncoder {
     const { type, request } = this.#options;
     return new EntityEncoder(type, id, this.#isRestore ? request.attemptId : request.exportId);
-  }
-
-  #targetOf({ key }: EntityEncoder): WriteTarget {
-    const { typeStore, runtime } = this.#options.type;
-    return { store: typeStore.store, runtime, key };
   }
 }
 

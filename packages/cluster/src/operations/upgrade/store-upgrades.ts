@@ -51,10 +51,6 @@ export interface UpgradedStore {
 
 export type NodeUpgradeResult = { readonly stores: readonly UpgradedStore[] } | { readonly error: string };
 
-interface UpgradeRequest {
-  readonly level: UpgradeLevel;
-}
-
 export interface StoreUpgradesOptions extends RpcContext {
   readonly nodeId: NodeId;
   readonly types: () => Iterable<EntityTypeConfig>;
@@ -62,17 +58,17 @@ export interface StoreUpgradesOptions extends RpcContext {
   readonly registerActiveKeys: (type: string) => Promise<void> | undefined;
 }
 
-const protocol: RpcProtocol<UpgradeRequest, NodeUpgradeResult> = {
+const protocol: RpcProtocol<UpgradeLevel, NodeUpgradeResult> = {
   // Every release that supports the state index also answers upgrade requests, so one feature flag covers
   // both.
   feature: featuresByUpgradeLevel[indexUpgradeLevel],
-  encodeRequest: (ask, { level }) => encodeJson({ ask, level }),
+  encodeRequest: (ask, level) => encodeJson({ ask, level }),
   decode(bytes) {
     const { ask, level, answers, stores, error } = decodeJson(bytes);
     // Older releases send no `level` in their requests, because they can only enable the state index. Use
     // that as the default.
     if (isNonNegativeInteger(ask))
-      return { id: ask, request: { level: level === queueUpgradeLevel ? level : indexUpgradeLevel } };
+      return { id: ask, request: level === queueUpgradeLevel ? level : indexUpgradeLevel };
     if (!isNonNegativeInteger(answers)) return undefined;
     if (isString(error)) return { id: answers, reply: { error } };
     return isListOf(stores, isUpgradedStore)
@@ -83,7 +79,7 @@ const protocol: RpcProtocol<UpgradeRequest, NodeUpgradeResult> = {
 
 export class StoreUpgrades {
   readonly #options: StoreUpgradesOptions;
-  readonly #rpc: NodeRpc<UpgradeRequest, NodeUpgradeResult>;
+  readonly #rpc: NodeRpc<UpgradeLevel, NodeUpgradeResult>;
   /** The most recent reply of each node. */
   readonly #latestReplies = new Map<NodeId, { readonly id: number; readonly reply: NodeUpgradeResult }>();
   /**
@@ -100,7 +96,7 @@ export class StoreUpgrades {
   constructor(options: StoreUpgradesOptions) {
     this.#options = options;
     this.#rpc = new NodeRpc(options, protocol, {
-      onRequest: (from, id, request) => void this.#handleRequest(from, id, request),
+      onRequest: (from, id, level) => void this.#handleRequest(from, id, level),
       onReply: (from, id, reply) => {
         if (id <= this.#rpc.lastId) this.#latestReplies.set(from, { id, reply });
       },
@@ -124,13 +120,13 @@ export class StoreUpgrades {
     return (nodeId) => {
       const latest = this.#latestReplies.get(nodeId);
       if (latest !== undefined && latest.id >= id) return latest.reply;
-      if (nodeId === this.#options.nodeId) void this.#handleRequest(nodeId, id, { level });
-      else this.#rpc.send(nodeId, id, { level });
+      if (nodeId === this.#options.nodeId) void this.#handleRequest(nodeId, id, level);
+      else this.#rpc.send(nodeId, id, level);
       return undefined;
     };
   }
 
-  async #handleRequest(from: NodeId, id: number, { level }: UpgradeRequest): Promise<void> {
+  async #handleRequest(from: NodeId, id: number, level: UpgradeLevel): Promise<void> {
     if (level > this.#highestRequestedLevel) this.#highestRequestedLevel = level;
     const isInProgress = this.#requestIdsByWaitingNode.size > 0;
     this.#requestIdsByWaitingNode.set(from, Math.max(id, this.#requestIdsByWaitingNode.get(from) ?? 0));
