@@ -121,7 +121,7 @@ export const sharedOutageWarning = (cause: ActorError | undefined): string =>
 function listPeers({ context, ownership, releases, linkProgress }: ImpairmentOptions): readonly PeerHost[] {
   const ownId = ownership.hostId ?? Infinity;
   // An earlier incarnation of a node stays in the table until its lease has expired.
-  const newest = new Map([...ownership.stateMachine.hosts.values()].map((host) => [host.nodeId, host]));
+  const newest = new Map([...ownership.table.hosts.values()].map((host) => [host.nodeId, host]));
   return [...newest.values()]
     .filter(({ nodeId, kinds }) => nodeId !== context.nodeId && kinds.length > 0)
     .filter(({ nodeId }) => releases.supports(nodeId, witnessFeature) !== false)

@@ -70,7 +70,7 @@ class HostHarness {
   /** Grants the most recent renewal request. */
   grant(): void {
     const { number = 0 } = this.requests.at(-1) ?? {};
-    this.leaseHolder.handleReply({ kind: 'granted', host: 7, number });
+    this.leaseHolder.renewer.handleReply({ kind: 'granted', host: 7, number });
   }
 }
 
@@ -84,7 +84,7 @@ describe('the lease holder', () => {
   test('renew() requests the lease immediately and restarts the renewal timer', async () => {
     const before = harness.requests.length;
     await harness.simulation.advance(leaseMs / 10);
-    harness.leaseHolder.renew();
+    harness.leaseHolder.renewer.renew();
     expect(harness.requests).toHaveLength(before + 1);
     await harness.simulation.advance(leaseMs / 5 - 1);
     expect(harness.requests).toHaveLength(before + 1);
@@ -203,10 +203,10 @@ describe('a host whose cluster changes the lease length', () => {
   test('a node adopts a new lease length only after the leader has granted a lease of that length', () => {
     agree(5_000);
     harness.grant();
-    expect([harness.leaseHolder.leaseRemainingMs, harness.commands.length]).toEqual([leaseMs, 1]);
-    harness.leaseHolder.renew();
+    expect([harness.leaseHolder.renewer.remainingMs, harness.commands.length]).toEqual([leaseMs, 1]);
+    harness.leaseHolder.renewer.renew();
     harness.grant();
-    expect(harness.leaseHolder.leaseRemainingMs).toBe(5_000);
+    expect(harness.leaseHolder.renewer.remainingMs).toBe(5_000);
     expect(harness.commands.at(-1)).toEqual({ do: 'adopt', since: 3, host: 7, version: 9 });
   });
 
@@ -218,9 +218,9 @@ describe('a host whose cluster changes the lease length', () => {
     harness.grant();
     expect(harness.leaseHolder.isHeld).toBe(false);
     agree(300);
-    harness.leaseHolder.renew();
+    harness.leaseHolder.renewer.renew();
     harness.grant();
-    expect(harness.leaseHolder.leaseRemainingMs).toBe(300);
+    expect(harness.leaseHolder.renewer.remainingMs).toBe(300);
   });
 });
 
@@ -245,7 +245,7 @@ describe('a lease holder with a lease table', () => {
   test('needs no reply from the leader, and counts the lease from the time of the request', async () => {
     await harness.simulation.advance(99);
     await finish('renewed');
-    expect(harness.leaseHolder.leaseRemainingMs).toBe(leaseMs - 100);
+    expect(harness.leaseHolder.renewer.remainingMs).toBe(leaseMs - 100);
   });
 
   test('waits for a grant if the leader may not use the table', async () => {
@@ -278,7 +278,7 @@ describe('a lease holder with a lease table', () => {
     await finish('renewed');
     harness.agreement = { ...harness.agreement, settings: { leaseMs: 100 } };
     for (let count = 0; count < 2; count += 1) {
-      harness.leaseHolder.renew();
+      harness.leaseHolder.renewer.renew();
       await finish('renewed');
     }
     expect(renewals.map((renewal) => renewal.leaseMs)).toEqual([leaseMs, leaseMs - 1, 100]);

@@ -33,9 +33,7 @@ export class HostSpeeds {
 
   /** Returns how many times longer the same work takes on the host `to` than on the host `from`. */
   slowdownFactor(from: number, to: number): number {
-    const factor = Math.exp(
-      (this.#logarithmicSlowdownByHost.get(to) ?? 0) - (this.#logarithmicSlowdownByHost.get(from) ?? 0),
-    );
+    const factor = Math.exp(this.#logarithmicSlowdownOf(to) - this.#logarithmicSlowdownOf(from));
     if (factor < equalSpeedRatioMax && factor > 1 / equalSpeedRatioMax) return 1;
     return Math.min(slowdownFactorMax, Math.max(1 / slowdownFactorMax, factor));
   }

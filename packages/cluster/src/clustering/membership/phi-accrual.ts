@@ -13,7 +13,7 @@ export interface PhiAccrualOptions {
 }
 
 export class PhiAccrual {
-  readonly #expectedIntervalMs: number;
+  readonly expectedMs: number;
   readonly #intervalSamplesMax: number;
   readonly #intervals: number[] = [];
   #nextIndex = 0;
@@ -25,15 +25,11 @@ export class PhiAccrual {
 
   /** Starts the detector as if a heartbeat had arrived at `nowMs`. */
   constructor(options: PhiAccrualOptions, nowMs: number) {
-    this.#expectedIntervalMs = options.expectedMs;
+    this.expectedMs = options.expectedMs;
     this.#intervalSamplesMax = options.windowMax;
     this.#meanIntervalMs = options.expectedMs;
     this.#deviationMs = this.#deviationMinMs;
     this.#lastArrivalMs = nowMs;
-  }
-
-  get expectedMs(): number {
-    return this.#expectedIntervalMs;
   }
 
   recordArrival(nowMs: number): void {
@@ -41,13 +37,13 @@ export class PhiAccrual {
     const intervalMs = nowMs - (this.#lastSampledArrivalMs ?? -Infinity);
     // An extra message between two heartbeats shows that the peer is alive, but is not a sample of its
     // interval.
-    if (intervalMs < this.#expectedIntervalMs / 2) return;
+    if (intervalMs < this.expectedMs / 2) return;
     this.#lastSampledArrivalMs = nowMs;
     if (intervalMs === Infinity) return;
     // A single long gap is treated as an outage and not sampled, because it would raise the mean and slow
     // down the detection of the next failure. Repeated long gaps are sampled, since the peer has then really
     // slowed down.
-    const capMs = this.#expectedIntervalMs * 4;
+    const capMs = this.expectedMs * 4;
     const isOutage = intervalMs > capMs && !this.#wasLastGapLong;
     this.#wasLastGapLong = intervalMs > capMs;
     if (isOutage) return;
@@ -60,7 +56,7 @@ export class PhiAccrual {
     this.#deviationMs = Math.max(Math.sqrt(variance), this.#deviationMinMs);
     // Heartbeats bunch up after a stall. A mean below the announced interval would make punctual heartbeats
     // look late.
-    this.#meanIntervalMs = Math.max(this.#meanIntervalMs, this.#expectedIntervalMs);
+    this.#meanIntervalMs = Math.max(this.#meanIntervalMs, this.expectedMs);
   }
 
   /**
@@ -89,6 +85,6 @@ export class PhiAccrual {
   // Perfectly regular heartbeats have zero deviation, so without a minimum the first small delay would cause
   // a suspicion.
   get #deviationMinMs(): number {
-    return this.#expectedIntervalMs / 4;
+    return this.expectedMs / 4;
   }
 }

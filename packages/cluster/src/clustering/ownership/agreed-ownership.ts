@@ -96,11 +96,11 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   readonly locks: Locks;
   readonly leaseLengths: LeaseLengths;
   readonly storeBindings: StoreBindings = {
-    of: (type) => bindingOf(this.#table.types.get(type)),
+    of: (type) => bindingOf(this.table.types.get(type)),
     catchUp: () => this.catchUp(),
     offer: async (type, binding) => this.#leaseHolder?.offerBinding(type, binding),
     servingHosts: (type) =>
-      [...this.#table.hosts.values()].filter(
+      [...this.table.hosts.values()].filter(
         (host) =>
           host.nodeId !== this.#nodeId &&
           hostsEntityType(host, type) &&
@@ -119,7 +119,8 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   readonly #configuredLeaseMs: number;
   /** The version of the cluster-wide settings that was last reported through `onSettingsChanged`. */
   #settingsVersion = 0;
-  readonly #table = new ShardTable((types) => this.#onTableChanged(types), {
+  /** The state machine that the consensus replicates. */
+  readonly table: ShardTable = new ShardTable((types) => this.#onTableChanged(types), {
     onHolderChanged: (name) => this.locks.onHolderChanged(name),
     onClaimQueued: (name, claim) => this.locks.onClaimQueued(name, claim),
   });
@@ -146,7 +147,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
    */
   #previousHostId: number | undefined;
   #coordinator: Coordinator | undefined;
-  #unsubscribe: Unsubscribe = () => {};
+  #subscriptions: readonly Unsubscribe[] = [];
   #outage: ActorError | undefined;
 
   constructor(options: AgreedOwnershipOptions) {
@@ -162,7 +163,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#features?.offer(hostLeasesFeature);
     this.#reportChannel = context.channel('load-reports', 'control');
     this.#balancer = new Balancer({
-      table: this.#table,
+      table: this.table,
       rules,
       runtime: context.runtime,
       logger: context.logger,
@@ -178,14 +179,14 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#lostLeases.add(0); // An alert on an increase needs the series before the first loss.
     this.#configuredLeaseMs = leaseMs();
     this.leaseLengths = new LeaseLengths({
-      table: this.#table,
+      table: this.table,
       configuredMs: this.#configuredLeaseMs,
       mayLead: (nodeId) => this.#consensus?.nodes().some((node) => node.nodeId === nodeId) === true,
-      onLeaseShortened: () => this.#leaseHolder?.renew(),
+      onLeaseShortened: () => this.#leaseHolder?.renewer.renew(),
     });
     this.locks = new Locks(this, context.runtime);
     this.#staleEpochs = new StaleEpochs({
-      table: this.#table,
+      table: this.table,
       peers: options.peers,
       runtime: context.runtime,
       logger: context.logger,
@@ -194,7 +195,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       onRaiseAbandoned: () => this.#onTableChanged(),
     });
     this.#shardMoves = new ShardMoves({
-      table: this.#table,
+      table: this.table,
       staleEpochs: this.#staleEpochs,
       runtime: context.runtime,
       nodeId: () => this.#nodeId,
@@ -202,11 +203,6 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       propose: (command) => this.#consensus?.propose(encode(command), { timeoutMs: this.#leaseMs }),
       onChanged: (type) => this.#onTableChanged(new Set([type])),
     });
-  }
-
-  /** The state machine that the consensus replicates. */
-  get stateMachine(): ShardTable {
-    return this.#table;
   }
 
   /**
@@ -219,7 +215,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
 
   /** The nodes that may still hold a lease granted under earlier settings. */
   get nodesWithOldLeases(): readonly NodeId[] {
-    return this.#table.agreement.behind.flatMap((id) => this.#table.hosts.get(id)?.nodeId ?? []);
+    return this.table.agreement.behind.flatMap((id) => this.table.hosts.get(id)?.nodeId ?? []);
   }
 
   /** Changes the cluster-wide settings. @throws {@link ActorError} if the proposal fails. */
@@ -231,7 +227,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   }
 
   compatibilityWith(level: UpgradeLevel): CompatibilityState {
-    return this.#table.compatibilityWith(level);
+    return this.table.compatibilityWith(level);
   }
 
   /** Waits until this node's table has every committed command. @throws {@link ActorError} if there is no quorum. */
@@ -244,7 +240,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
    * step of `cluster.upgrade()`.
    */
   isRegisteredWithSupport(nodeId: NodeId, level: UpgradeLevel): boolean {
-    return [...this.#table.hosts.values()].some((host) => host.nodeId === nodeId && host.knows >= level);
+    return [...this.table.hosts.values()].some((host) => host.nodeId === nodeId && host.knows >= level);
   }
 
   /**
@@ -268,18 +264,18 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   }
 
   inspect(): OwnershipInspection {
-    const hosts = [...this.#table.hosts.values()];
+    const hosts = [...this.table.hosts.values()];
     return {
       hosts: hosts.map(({ nodeId, incarnation }) => ({ nodeId, incarnation })),
-      leaseLeftMs: this.#leaseHolder?.leaseRemainingMs ?? 0,
-      lockClaims: this.#table.locks.size,
+      leaseLeftMs: this.#leaseHolder?.renewer.remainingMs ?? 0,
+      lockClaims: this.table.locks.size,
       ...(this.withdrawal !== undefined && { isWithdrawn: true }),
       moves: { ...this.#balancer.moveCounts },
     };
   }
 
   capacity(): readonly CapacityUsage[] {
-    return [{ limit: 'locks.claims', used: this.#table.locks.size, max: lockRequestsMax }];
+    return [{ limit: 'locks.claims', used: this.table.locks.size, max: lockRequestsMax }];
   }
 
   /**
@@ -294,7 +290,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       nodeId,
       runtime: this.#runtime,
       logger: this.#logger,
-      hosts: () => this.#table.hosts.values(),
+      hosts: () => this.table.hosts.values(),
       leaseHolder: () => this.#leaseHolder,
     });
     const longestMs = (): number => this.leaseLengths.longestMs;
@@ -302,7 +298,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       consensus,
       leaseTable: this.#leaseTable,
       nodeId,
-      table: this.#table,
+      table: this.table,
       channel: this.#channel,
       runtime: this.#runtime,
       logger: this.#logger,
@@ -311,21 +307,19 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       },
       balancer: this.#balancer,
       epochs: this.#staleEpochs,
-      replyToSelf: (message) => this.#leaseHolder?.handleReply(message),
+      replyToSelf: (message) => this.#leaseHolder?.renewer.handleReply(message),
       onLeaderElected: () => {
-        this.#leaseHolder?.renew();
+        // No lease is granted during an election, so half of the lease may have passed.
+        this.#leaseHolder?.renewer.renew();
         this.#loadReporter?.send(true);
       },
     });
     this.#coordinator = coordinator;
-    const subscriptions = [
+    this.#subscriptions = [
       this.#channel.onLink(({ nodeId: other }, isUp) => this.#options.peers.setLinked(other, isUp)),
       this.#channel.receive((from, bytes) => this.#receive(from, bytes)),
       this.#reportChannel.receive((from, bytes) => this.#onLoadReport(from, decodeReport(bytes))),
     ];
-    this.#unsubscribe = () => {
-      for (const unsubscribe of subscriptions) unsubscribe();
-    };
     coordinator.start();
   }
 
@@ -357,7 +351,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
         reportToSelf: (report) => this.#onLoadReport(host, report),
       });
     this.#restartRecovery = new RestartRecovery({
-      table: this.#table,
+      table: this.table,
       host,
       ...recoveryOptions,
       removeHost: (id) => {
@@ -380,9 +374,9 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       get leaseMs() {
         return leaseMs();
       },
-      agreement: () => this.#table.agreement,
-      getAgreedSpec: (type) => this.#table.types.get(type),
-      hosts: () => this.#table.hosts.values(),
+      agreement: () => this.table.agreement,
+      getAgreedSpec: (type) => this.table.types.get(type),
+      hosts: () => this.table.hosts.values(),
       longestLeaseMs: () => this.leaseLengths.longestMs,
       onReplaced,
       onIncarnationTaken,
@@ -443,11 +437,11 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   }
 
   requireFullLease(): boolean {
-    return this.#leaseHolder?.requireFullLease() === true;
+    return this.#leaseHolder?.renewer.requireFullLease() === true;
   }
 
   holderOf(lock: string): LockHolder | undefined {
-    const holder = this.#table.locks.holderOf(lock);
+    const holder = this.table.locks.holderOf(lock);
     // A fencing token is a log index, and indexes start again from the beginning if the consensus log is
     // recreated. Adding the log's creation time keeps the tokens increasing in that case.
     const offset = this.#consensus?.foundedUs ?? this.#consensus?.foundedMs ?? 0;
@@ -460,11 +454,11 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   }
 
   entityTypes(): readonly string[] {
-    return [...this.#table.types.keys()];
+    return [...this.table.types.keys()];
   }
 
   shardsOf(type: string): number | undefined {
-    return this.#table.types.get(type)?.shards;
+    return this.table.types.get(type)?.shards;
   }
 
   ownerOf(type: string, shard: number): Owner | undefined {
@@ -519,7 +513,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   }
 
   hasHostOtherThan(nodeId: NodeId): boolean {
-    return [...this.#table.hosts.values()].some((host) => host.nodeId !== nodeId);
+    return [...this.table.hosts.values()].some((host) => host.nodeId !== nodeId);
   }
 
   onChange(listener: (types: ChangedTypes) => void): Unsubscribe {
@@ -544,7 +538,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
 
   /** The lease renewals of the current incarnation. */
   get renewals(): Progress | undefined {
-    return this.#leaseHolder?.renewals;
+    return this.#leaseHolder?.renewer.progress;
   }
 
   /** Leaves this node's shards to other nodes if they can take them. Returns true if it has done so just now. */
@@ -572,26 +566,26 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   stop(): void {
     this.locks.stop();
     this.#staleEpochs.stop();
-    this.#unsubscribe();
+    for (const unsubscribe of this.#subscriptions) unsubscribe();
     this.#coordinator?.stop();
     this.#leaseHolder?.stop();
   }
 
   #onTableChanged(touched?: ChangedTypes): void {
     const types = this.#staleEpochs.updateEpochMin() ? undefined : touched;
-    const { agreement } = this.#table;
+    const { agreement } = this.table;
     if (agreement.version !== this.#settingsVersion) {
       this.#settingsVersion = agreement.version;
       this.#options.onSettingsChanged(agreement);
-      this.#leaseHolder?.renew();
+      this.#leaseHolder?.renewer.renew();
     }
     this.#leaseHolder?.checkForDuplicates();
     this.#withdrawal?.review();
     this.#restartRecovery?.probeOtherIncarnations();
     this.reportLoad();
     this.#coordinator?.reconcile(types);
-    for (const name of types ?? this.#table.types.keys()) {
-      const group = this.#table.types.get(name)?.group;
+    for (const name of types ?? this.table.types.keys()) {
+      const group = this.table.types.get(name)?.group;
       if (group !== undefined) this.#options.joinGroup(group);
     }
     for (const listener of this.#listeners) listener(types);
@@ -601,7 +595,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     const message = this.#decodeLeaseMessage(bytes);
     if (message?.kind === 'renew') void this.#coordinator?.handleRenewal(from, message);
     else if (message !== undefined && from.nodeId === this.#consensus?.leader())
-      this.#leaseHolder?.handleReply(message);
+      this.#leaseHolder?.renewer.handleReply(message);
   }
 
   #onLoadReport(from: Pick<PeerIdentity, 'nodeId' | 'incarnation'>, report: LoadReport | undefined): void {

@@ -3,9 +3,7 @@
 
 import { ActorError, isActorError, type Metadata } from '@actor/core';
 import { clockDriftMax, pause } from '@actor/core/plugin';
-import type { Progress } from '../../primitives/progress.ts';
 import { DuplicateDetector, type DuplicateDetectorOptions } from './duplicate-process.ts';
-import type { LeaseMessage } from './lease-message.ts';
 import { LeaseRenewer, type LeaseRenewerOptions } from './lease-renewer.ts';
 import { shardCountError } from './observed-ownership.ts';
 import type { RegistrationResult } from './shard-table.ts';
@@ -45,8 +43,8 @@ interface Registration {
 }
 
 export class LeaseHolder {
+  readonly renewer: LeaseRenewer;
   readonly #options: LeaseHolderOptions;
-  readonly #renewer: LeaseRenewer;
   readonly #duplicates: DuplicateDetector;
   readonly #stopController = new AbortController();
   readonly #entityTypes = new Map<string, EntityTypeSpec>();
@@ -68,26 +66,18 @@ export class LeaseHolder {
   constructor(options: LeaseHolderOptions) {
     this.#options = options;
     this.#metadata = options.host.metadata;
-    this.#renewer = new LeaseRenewer(options, () => this.#onEvicted());
+    this.renewer = new LeaseRenewer(options, () => this.#onEvicted());
     this.#duplicates = new DuplicateDetector(options);
   }
 
   /** This node's host id in the shard table, or undefined while it isn't registered. */
   get id(): number | undefined {
-    return this.#renewer.hostId;
+    return this.renewer.hostId;
   }
 
   /** True if this node may act as an owner. */
   get isHeld(): boolean {
-    return this.#renewer.remainingMs > 0;
-  }
-
-  get leaseRemainingMs(): number {
-    return this.#renewer.remainingMs;
-  }
-
-  get renewals(): Progress {
-    return this.#renewer.progress;
+    return this.renewer.remainingMs > 0;
   }
 
   /** True once the node has stopped accepting shards. */
@@ -124,8 +114,7 @@ export class LeaseHolder {
     const others = this.#declinedTypes.filter((name) => name !== type);
     this.#declinedTypes = isAccepting ? others : [...others, type];
     // Without an id, the next registration is still to come or in flight, and will include the change.
-    if (this.id !== undefined && this.#entityTypes.has(type))
-      this.#register().catch((error: unknown) => this.#logFailure(error));
+    if (this.id !== undefined && this.#entityTypes.has(type)) this.#registerInBackground();
   }
 
   /** See {@link StoreBindings.offer}. */
@@ -145,34 +134,18 @@ export class LeaseHolder {
   /** Updates this node's metadata in the shard table. */
   updateMetadata(metadata: Metadata): void {
     this.#metadata = metadata;
-    if (this.#entityTypes.size > 0) this.#register().catch((error: unknown) => this.#logFailure(error));
+    if (this.#entityTypes.size > 0) this.#registerInBackground();
   }
 
   /** Checks whether another process has registered under this node's id. Call it whenever the table changes. */
   checkForDuplicates(): void {
     if (this.#stopController.signal.aborted) return;
     const action = this.#duplicates.check(this.#lastHostId);
-    if (action === 'register') this.#register().catch((error: unknown) => this.#logFailure(error));
+    if (action === 'register') this.#registerInBackground();
     if (action !== 'rejoin') return;
     // Forget the shared host id now. The next incarnation must not remove a host whose lease the other process holds.
     this.stop();
     this.#options.onIncarnationTaken();
-  }
-
-  /**
-   * Requests a lease renewal now. It is called when a leader has been elected, because no lease is granted
-   * during an election and half of the lease may have passed.
-   */
-  renew(): void {
-    this.#renewer.renew();
-  }
-
-  requireFullLease(): boolean {
-    return this.#renewer.requireFullLease();
-  }
-
-  handleReply(message: LeaseMessage): void {
-    this.#renewer.handleReply(message);
   }
 
   /**
@@ -181,7 +154,7 @@ export class LeaseHolder {
    */
   handOver(): void {
     this.#isLeaving = true;
-    if (this.id !== undefined) this.#register().catch((error: unknown) => this.#logFailure(error));
+    if (this.id !== undefined) this.#registerInBackground();
     this.#options.onLeaseChanged();
   }
 
@@ -210,7 +183,7 @@ export class LeaseHolder {
 
   /** Registers this node again after a withdrawal. */
   resume(): void {
-    this.#register().catch((error: unknown) => this.#logFailure(error));
+    this.#registerInBackground();
   }
 
   async #withdraw(): Promise<void> {
@@ -220,7 +193,7 @@ export class LeaseHolder {
     if (host === undefined) return;
     this.#abandonedHostId = host;
     if (this.isHeld) this.#options.lostLeases?.add(1);
-    this.#renewer.stop();
+    this.renewer.stop();
     // Entities and lock holders get as much time to stop as after an expired lease.
     await pause(runtime, leaseMs * clockDriftMax, signal);
     if (signal.aborted) return;
@@ -238,7 +211,7 @@ export class LeaseHolder {
 
   stop(): void {
     this.#stopController.abort(new ActorError('ACTOR_NODE_STOPPED', 'The node has been stopped.'));
-    this.#renewer.stop();
+    this.renewer.stop();
   }
 
   #onEvicted(): void {
@@ -247,7 +220,7 @@ export class LeaseHolder {
       'this node was evicted and its entities moved to other nodes; registering again',
     );
     this.#options.onEvicted?.();
-    this.#register().catch((error: unknown) => this.#logFailure(error));
+    this.#registerInBackground();
   }
 
   #register(): Promise<void> {
@@ -374,16 +347,16 @@ export class LeaseHolder {
     this.#duplicates.recordRegistration();
     if (entry.host === this.id) return true;
     this.#lastHostId = entry.host;
-    this.#renewer.start(entry.host, entry.version ?? 0);
+    this.renewer.start(entry.host, entry.version ?? 0);
     this.#options.onLeaseChanged();
     return true;
   }
 
-  #logFailure(error: unknown): void {
-    if (!this.#stopController.signal.aborted)
-      this.#options.logger.error(
-        { err: error },
-        'failed to register in the shard table; this node cannot run entities',
-      );
+  #registerInBackground(): void {
+    const { logger } = this.#options;
+    this.#register().catch((error: unknown) => {
+      if (!this.#stopController.signal.aborted)
+        logger.error({ err: error }, 'failed to register in the shard table; this node cannot run entities');
+    });
   }
 }

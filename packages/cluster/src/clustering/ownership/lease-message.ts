@@ -1,6 +1,7 @@
 // The wire format of lease requests and replies between an owner and the leader. Each message has 18 bytes.
 
 import { ActorError } from '@actor/core';
+import { isNonNegativeInteger } from './table-command.ts';
 
 export type LeaseMessage =
   | { readonly kind: 'renew'; readonly host: number; readonly number: number }
@@ -32,5 +33,3 @@ export function decodeLease(bytes: Uint8Array): LeaseMessage {
   }
   throw new ActorError('ACTOR_BAD_FRAME', 'The frame is not a valid lease message.');
 }
-
-const isNonNegativeInteger = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
