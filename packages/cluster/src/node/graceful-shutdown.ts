@@ -1,9 +1,7 @@
 // The graceful shutdown of a node: `leave()`, `stop()` and the cleanup after a failure. `leave()` and `stop()` each run once, and later
 // calls wait for the first. `shutdown-steps.ts` defines the order of the steps.
 
-import type { ActorSystem, Logger, Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import type { StateStores } from '../entity-engine/persistence/state-stores.ts';
 import { drainingReason } from '../operations/monitoring/health.ts';
 import type { Parts } from './parts.ts';
 import {
@@ -15,18 +13,11 @@ import {
   type ShutdownStep,
 } from '../primitives/shutdown.ts';
 import { type StoppingNode, stepsAfterFailure, stepsToLeave, stepsToStop } from './shutdown-steps.ts';
-import type { IncarnationManager } from './incarnation-manager.ts';
-import type { NodeStatus } from './node-status.ts';
+import type { Settings } from './settings.ts';
 
-export interface GracefulShutdownOptions {
-  readonly system: ActorSystem;
-  readonly incarnations: IncarnationManager;
-  readonly stores: StateStores;
+export interface GracefulShutdownOptions extends StoppingNode {
+  readonly settings: Settings;
   readonly parts: Pick<Parts<unknown>, 'drain' | 'close'>;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-  readonly flushLog: ((timeoutMs: number) => Promise<void>) | undefined;
-  readonly status: NodeStatus;
   /** Called after the last step of `stop()`. */
   readonly onStopped: () => void;
 }
@@ -88,7 +79,7 @@ export class GracefulShutdown {
 
   /** Releases the resources of a failed node. Its local actors keep running. Never rejects. */
   cleanUpAfterFailure(): Promise<void> {
-    return this.#runSteps(defaultDeadlineMs, stepsAfterFailure);
+    return this.#runSteps(defaultDeadlineMs, stepsAfterFailure(this.#options));
   }
 
   /**
@@ -97,7 +88,8 @@ export class GracefulShutdown {
    */
   #drain({ drainMs = 0 }: EndOptions): Promise<void> | undefined {
     if (this.#drainPromise === undefined && drainMs > 0 && this.#options.status.isActive) {
-      const { logger, runtime, parts, incarnations } = this.#options;
+      const { settings, parts, incarnations } = this.#options;
+      const { logger, runtime } = settings.config;
       logger.info({ drainMs }, drainingReason);
       this.#drainPromise = pause(runtime, drainMs);
       parts.drain(drainMs);
@@ -115,7 +107,7 @@ export class GracefulShutdown {
 
   async #stop(options: NodeStopOptions): Promise<void> {
     const { leave = false, deadlineMs } = options;
-    const { runtime, flushLog } = this.#options;
+    const { runtime, flushLog } = this.#options.settings.config;
     const drained = this.#drain(options);
     if (drained !== undefined) await drained;
     const startMs = runtime.monotonicMs();
@@ -145,31 +137,26 @@ export class GracefulShutdown {
     buildSteps: (node: StoppingNode) => readonly ShutdownStep[],
     first?: ShutdownStep,
   ): Promise<void> {
-    const { incarnations, runtime } = this.#options;
+    const { runtime } = this.#options.settings.config;
     const { deadlineMs = defaultDeadlineMs } = options;
     const isExtensible = options.deadlineMs === undefined;
     const reserveMs = Math.min(finalStepsReserveMaxMs, deadlineMs / 2);
     const endMs = runtime.monotonicMs() + deadlineMs;
     const remainingMs = (): number => endMs - runtime.monotonicMs();
-    if (first !== undefined) await this.#runSteps(deadlineMs, () => [first]);
+    if (first !== undefined) await this.#runSteps(deadlineMs, [first]);
     const workMs = Math.max(0, remainingMs() - reserveMs);
     const budget = { workMs, isExtensible, cleanupMs: reserveMs * entityCleanupDeadlineFraction };
     const work: ShutdownStep = {
       name: 'work',
       share: 1,
-      run: async () => incarnations.current?.finishWork(budget),
+      run: async () => this.#options.incarnations.current?.finishWork(budget),
     };
-    await this.#runSteps(Infinity, () => [work]);
-    await this.#runSteps(Math.max(remainingMs(), isExtensible ? reserveMs : 0), buildSteps);
+    await this.#runSteps(Infinity, [work]);
+    await this.#runSteps(Math.max(remainingMs(), isExtensible ? reserveMs : 0), buildSteps(this.#options));
   }
 
-  #runSteps(deadlineMs: number, buildSteps: (node: StoppingNode) => readonly ShutdownStep[]): Promise<void> {
-    const { system, incarnations, stores, runtime, logger, status } = this.#options;
-    const isPresent = status.isActive || status.current === 'leaving';
-    return runShutdownSteps(buildSteps({ system, incarnations, stores, isMember: isPresent }), {
-      deadlineMs,
-      runtime,
-      logger,
-    });
+  #runSteps(deadlineMs: number, steps: readonly ShutdownStep[]): Promise<void> {
+    const { runtime, logger } = this.#options.settings.config;
+    return runShutdownSteps(steps, { deadlineMs, runtime, logger });
   }
 }

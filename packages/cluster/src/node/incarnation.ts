@@ -205,9 +205,8 @@ export class Incarnation {
 
   /** Leaves the cluster gracefully: delivers the outgoing messages, and then notifies the peers, which see `member-left`. */
   async leave(deadlineMs: number): Promise<void> {
-    const { runtime, logger, nodeId } = this.options.config;
-    const { discovery, remoting, directorySync, membership } = this.components;
-    const steps = leavingSteps({ nodeId, runtime, discovery, remoting, directorySync, membership });
+    const { runtime, logger } = this.options.config;
+    const steps = leavingSteps(this.components, this.options.config);
     await runShutdownSteps(steps, { deadlineMs, runtime, logger });
   }
 

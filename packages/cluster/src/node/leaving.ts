@@ -1,21 +1,9 @@
 // The steps with which an incarnation leaves the cluster gracefully: deregister from discovery, flush the outgoing messages, and notify the
 // members.
 
-import type { NodeId, Runtime } from '@actor/core';
-import type { Membership } from '@actor/core/plugin';
-import type { Remoting } from '../clustering/remoting/remoting.ts';
-import type { DirectorySync } from '../clustering/services/directory-sync.ts';
+import type { CompleteConfig } from '../config/config.ts';
 import { type ShutdownStep, completesWithin } from '../primitives/shutdown.ts';
-
-/** The components that take part in leaving. A component is undefined if it isn't configured or has not started. */
-interface LeavingNode {
-  readonly nodeId: NodeId;
-  readonly runtime: Runtime;
-  readonly discovery: { deregister(nodeId: NodeId): Promise<void> } | undefined;
-  readonly remoting: Remoting | undefined;
-  readonly directorySync: DirectorySync | undefined;
-  readonly membership: Membership | undefined;
-}
+import type { Components } from './components.ts';
 
 /**
  * How long a leaving node waits for members to acknowledge its last pub/sub notice, which says that all
@@ -24,8 +12,9 @@ interface LeavingNode {
  */
 const topicFlushAckTimeoutMs = 250;
 
-export function leavingSteps(node: LeavingNode): readonly ShutdownStep[] {
-  const { nodeId, runtime, discovery, remoting, directorySync, membership } = node;
+export function leavingSteps(components: Components, config: CompleteConfig): readonly ShutdownStep[] {
+  const { discovery, remoting, directorySync, membership } = components;
+  const { nodeId, runtime } = config;
   let isFlushed = false;
   const flush = async (ms: number): Promise<void> => {
     directorySync?.beginFlush();

@@ -1,33 +1,9 @@
 // Decides whether a running node is ready for traffic, and whether a rolling deploy may stop the next node.
 
-import type { ActorError } from '@actor/core';
-
-/** The parts of a node's incarnation on which its readiness depends. */
-export interface ReadinessSources {
-  readonly hostingErrors: Iterable<string>;
-  readonly components: {
-    readonly entities:
-      | { readonly outages: readonly ActorError[]; readonly startingTypes: readonly string[] }
-      | undefined;
-    readonly coordination: CoordinationStatus | undefined;
-  };
-}
-
-interface CoordinationStatus {
-  readonly outage: ActorError | undefined;
-  /** True if `outage` and `ownership.outage` affect all nodes alike. */
-  readonly isOutageShared?: boolean;
-  readonly impairmentReason?: string | undefined;
-  readonly isSettled: boolean;
-  readonly ownership: {
-    readonly outage: ActorError | undefined;
-    readonly startupDelayReason: string | undefined;
-  };
-  readonly leaderWatch: { readonly notReadyReasons: readonly string[] };
-}
+import type { Incarnation } from './incarnation.ts';
 
 /** Returns the reasons why the node is not ready although it is running. */
-export function readinessProblems({ components, hostingErrors }: ReadinessSources): readonly string[] {
+export function readinessProblems({ components, hostingErrors }: Incarnation): readonly string[] {
   const { coordination, entities } = components;
   const ofConsensus = [coordination?.outage, coordination?.ownership.outage];
   const outages = [...ofConsensus, ...(entities?.outages ?? [])].filter(
