@@ -47,33 +47,16 @@ export function ask(
   return request(session, header, payload, { signal: options?.signal, timeoutMs });
 }
 
-export function reliableTell(
-  session: Session,
-  target: CallTarget,
-  payload: unknown,
-  options?: ReliableOptions,
-): Promise<unknown> {
-  return sendReliably(session, 'tell', target, payload, options);
-}
-
-export function reliableAsk(
-  session: Session,
-  target: CallTarget,
-  payload: unknown,
-  options?: ReliableOptions,
-): Promise<unknown> {
-  return sendReliably(session, 'ask', { ...target, m: reliablePrefix + target.m }, payload, options);
-}
-
 /** Repeats a call with one deduplication key until it succeeds, fails permanently or reaches its deadline. */
-async function sendReliably(
-  session: Session,
+export async function sendReliably(
   kind: 'tell' | 'ask',
+  session: Session,
   target: CallTarget,
   payload: unknown,
   options: ReliableOptions = {},
 ): Promise<unknown> {
   const { runtime } = session.settings;
+  const m = kind === 'ask' ? reliablePrefix + target.m : target.m;
   const { key = generateKey(runtime), timeoutMs = 60_000, signal } = options;
   const deadlineMs = runtime.monotonicMs() + timeoutMs;
   const retry = createRetryBackoff(session, deadlineMs, signal);
@@ -94,7 +77,7 @@ async function sendReliably(
     const leftMs = Math.max(1, deadlineMs - runtime.monotonicMs());
     const header: CallHeader = [
       kind,
-      { ...target, ...generated, once: key, ms: Math.min(leftMs, frameTimeoutMaxMs) },
+      { ...target, m, ...generated, once: key, ms: Math.min(leftMs, frameTimeoutMaxMs) },
     ];
     try {
       return await request(session, header, payload, {

@@ -15,7 +15,7 @@ import type {
   Topic,
   Unsubscribe,
 } from '@actor/core';
-import { ask, type CallTarget, reliableAsk, reliableTell, tell } from './calls.ts';
+import { ask, type CallTarget, sendReliably, tell } from './calls.ts';
 import { isRefusalNamed } from './failure.ts';
 import { createMethodProxy } from './method-proxy.ts';
 import { type ClientOptions, resolveSettings } from './options.ts';
@@ -131,6 +131,9 @@ export interface Client {
    */
   close(): Promise<void>;
 }
+
+const reliableTell = sendReliably.bind(undefined, 'tell');
+const reliableAsk = sendReliably.bind(undefined, 'ask');
 
 /**
  * Creates a client. The connection opens on the first call, so it is safe to use `connect` at the top level
