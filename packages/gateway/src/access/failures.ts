@@ -35,9 +35,6 @@ export const originNotAllowedError = (): ActorError =>
 export const invalidPayloadError = (message: string): ActorError =>
   publicError('ACTOR_PAYLOAD_INVALID', message);
 
-export const unauthenticatedError = (message: string): ActorError =>
-  publicError('ACTOR_UNAUTHENTICATED', message);
-
 export const badFrameError = (message: string): ActorError => publicError('ACTOR_BAD_FRAME', message);
 
 /** Creates a retryable error: the call may succeed later or on another node. */

@@ -84,7 +84,8 @@ export function buildOpenApiDocument(
   messages: readonly ExposedMessage[],
   settings: Pick<Settings, 'path' | 'openApi'>,
 ): Json {
-  const schemas = new SchemaRegistry({ Failure: failureSchema });
+  const schemas = new SchemaRegistry();
+  schemas.define('Failure', failureSchema);
   const paths = messages.flatMap((message) => {
     const { protocol, method } = message;
     const path = `/${method.kind === 'stream' ? 'stream' : 'call'}/${protocol.name}/${method.name}`;

@@ -17,11 +17,7 @@ const plainJsonSchemas: Readonly<Record<string, Json | undefined>> = {
 };
 
 export class SchemaRegistry {
-  readonly #jsonByName: Map<string, string>;
-
-  constructor(given: Readonly<Record<string, Json>>) {
-    this.#jsonByName = new Map(Object.entries(given).map(([name, schema]) => [name, JSON.stringify(schema)]));
-  }
+  readonly #jsonByName = new Map<string, string>();
 
   get schemasByName(): Json {
     return Object.fromEntries([...this.#jsonByName].map(([name, text]) => [name, JSON.parse(text)]));

@@ -106,8 +106,8 @@ export class Relay {
       mailbox: bounded(mailboxMax),
       streamsMax: mailboxMax,
       on: {
-        open: (_, { tunnel, from, session, headers, name = this.name, exposed }) => {
-          if (name !== this.name || !host.has(session, headers)) return false;
+        open: (_, { tunnel, from, session, headers, name = this.#peers.name, exposed }) => {
+          if (name !== this.#peers.name || !host.has(session, headers)) return false;
           if (exposed !== undefined && !this.#peerExposesAllLocalNames(exposed, from)) return false;
           const created = this.#createTunnel(tunnel, system.ref(relayProtocol, from));
           if (created !== undefined) host.accept(created, headers);
@@ -124,10 +124,6 @@ export class Relay {
     this.#peers = new Peers(context, relayProtocol, this.#self);
     this.#deadLetters = system.deadLetters();
     void this.#reportMailboxOverflows();
-  }
-
-  get name(): string {
-    return this.#peers.name;
   }
 
   get relayedClientCount(): number {
@@ -150,7 +146,7 @@ export class Relay {
       from: this.#self.address,
       session,
       headers: { ...headers },
-      name: this.name,
+      name: this.#peers.name,
       ...(this.#context.settings.name === undefined && { exposed: this.#host.exposed() }),
     };
     const hasSession = await owner.ask.open(request, { timeoutMs: openTimeoutMs }).catch((error: unknown) => {

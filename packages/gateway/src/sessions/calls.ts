@@ -37,7 +37,7 @@ import { readView, toViewSource, type ViewRequest } from '../views/view-request.
 import { ClientStream, readCredit } from './client-stream.ts';
 import { readGeneratedKey } from './frame.ts';
 import type { Reply } from './held-replies.ts';
-import type { Waiting } from './inbox.ts';
+import type { QueuedCall } from './queued-call.ts';
 import type { SendQueue } from './send-queue.ts';
 
 export interface CallsContext extends AccessContext {
@@ -55,7 +55,7 @@ export interface CallerSession {
   tryFitInBudget(bytes: number, isStreamItem: boolean): boolean;
   /** Sends the final frame of an ask or reliable tell, after the changes that it made to the client's views. */
   sendReply(reply: Reply): void;
-  /** Called when a call has ended, so that queued calls can start. */
+  /** Called when a call has ended or subscriptions no longer delay calls, so that queued calls can start. */
   startQueuedCalls(): void;
 }
 
@@ -123,7 +123,7 @@ export class SessionCalls implements ServingLine {
     return streamCount >= this.#context.settings.openCallsMax;
   }
 
-  async start(call: Waiting): Promise<void> {
+  async start(call: QueuedCall): Promise<void> {
     const { kind, head: id, fields } = call.frame;
     const { exposures, authorizer, settings, clientLog } = this.#context;
     const { user } = this.#caller;
@@ -261,7 +261,7 @@ export class SessionCalls implements ServingLine {
    * Returns the deadline of a call. The timeout counts from the call's arrival, so it includes the time that
    * the call was queued.
    */
-  #deadlineMs({ frame: { kind, head, fields }, arrivedMs }: Waiting): number {
+  #deadlineMs({ frame: { kind, head, fields }, arrivedMs }: QueuedCall): number {
     if (kind === 'stream' || head === null) return Infinity;
     const { ms } = fields;
     return (
@@ -269,20 +269,20 @@ export class SessionCalls implements ServingLine {
     );
   }
 
-  #throwIfExpired(call: Waiting): void {
+  #throwIfExpired(call: QueuedCall): void {
     if (this.#deadlineMs(call) > this.#context.runtime.monotonicMs()) return;
     if (this.#isTimeoutCapped(call)) this.#reportLimit('askMaxMs');
     throw timeoutError('none');
   }
 
-  #isTimeoutCapped({ frame: { fields } }: Waiting): boolean {
+  #isTimeoutCapped({ frame: { fields } }: QueuedCall): boolean {
     const { ms } = fields;
     return (typeof ms === 'number' ? ms : defaultAskTimeoutMs) > this.#context.settings.askMaxMs;
   }
 
   #registerCall(
     id: number,
-    call: Waiting,
+    call: QueuedCall,
     details: Omit<OpenCall, 'sink'>,
     once: string | undefined,
   ): OpenCall['sink'] {
@@ -324,12 +324,12 @@ export class SessionCalls implements ServingLine {
     return sink;
   }
 
-  #generatedKeyOf({ frame, arrivedMs }: Waiting): ServedAsk['generatedKey'] {
+  #generatedKeyOf({ frame, arrivedMs }: QueuedCall): ServedAsk['generatedKey'] {
     const { runtime } = this.#context;
     return readGeneratedKey(frame, runtime.wallMs() - (runtime.monotonicMs() - arrivedMs));
   }
 
-  #readView(call: Waiting, request: ViewRequest): void {
+  #readView(call: QueuedCall, request: ViewRequest): void {
     const { authorizer, runtime } = this.#context;
     const source = toViewSource(request, authorizer);
     const { exposed, key, ref } = request;

@@ -17,13 +17,11 @@ export const hashSubjectToUserId = (subject: string): string =>
   // subjects could get the same hash.
   createHash('sha256').update(`actor.v1 ${subject}`, 'utf16le').digest().toString('base64url', 0, 16);
 
-const createAuthenticationError = (reason: RefusalReason, message: string): ActorError =>
-  publicError('ACTOR_UNAUTHENTICATED', message, { details: { reason } });
-
 export const userChangedError = (): ActorError =>
-  createAuthenticationError(
-    'user-changed',
+  publicError(
+    'ACTOR_UNAUTHENTICATED',
     'The signed-in user has changed, and this client belongs to the previous one. Reload the page, or create a new client.',
+    { details: { reason: 'user-changed' satisfies RefusalReason } },
   );
 
 /**

@@ -12,8 +12,6 @@ import type { CatchUp } from './catch-up.ts';
 import type { CallFrame } from './frame.ts';
 import { QueuedCall } from './queued-call.ts';
 
-export type { QueuedCall as Waiting };
-
 export interface InboxReader {
   /**
    * Returns the reason why a queued call can't start yet, or undefined if it can start. The reason is the

@@ -2,7 +2,7 @@
 
 import type { ActorError, Timer, User } from '@actor/core';
 import { Deadlines } from '@actor/core/internal';
-import { publicError, shuttingDownError, unauthenticatedError, unavailable } from '../access/failures.ts';
+import { publicError, shuttingDownError, unavailable } from '../access/failures.ts';
 import type { RequestHeaders } from '../access/authenticator.ts';
 import type { Connection } from '../connection.ts';
 import { randomId } from '../context.ts';
@@ -87,7 +87,7 @@ export class Sessions {
       session.connect(connection, login, this.#allowances.begin(user.subject, backlog));
     if (existing?.isOpen !== true) return connect(this.#createSession(login));
     if (existing.user.subject !== user.subject)
-      throw unauthenticatedError('The session belongs to a different user.');
+      throw publicError('ACTOR_UNAUTHENTICATED', 'The session belongs to a different user.');
     // The hello frame says how many frames the client has received. If the client has already acknowledged
     // more than that, this hello is stale: while it was being authenticated, the client gave up and resumed
     // the session on a newer connection. Refuse the stale connection.

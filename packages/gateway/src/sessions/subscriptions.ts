@@ -1,24 +1,17 @@
 // The topic subscriptions of one session. Published values are not queued for a slow client. When that client
 // catches up, it gets the latest value of each topic, and a single notice for all the values that it missed.
 
-import type { Timer, User } from '@actor/core';
+import type { Timer } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
 import type { ExposedTopic } from '../access/exposures.ts';
 import { toFailure, publicError } from '../access/failures.ts';
 import { requireShortString } from '../access/authorizer.ts';
 import type { Broadcast, Broadcasts, BroadcastListener } from './broadcasts.ts';
-import type { Waiting } from './inbox.ts';
-import type { SendQueue } from './send-queue.ts';
+import type { CallerSession } from './calls.ts';
+import type { QueuedCall } from './queued-call.ts';
 
 export interface SubscriptionsContext extends AccessContext {
   readonly broadcasts: Broadcasts;
-}
-
-interface Subscriber {
-  readonly user: User;
-  readonly sendQueue: SendQueue;
-  /** Starts the calls that were delayed while {@link Subscriptions.isDelayingCalls} was true. */
-  startQueuedCalls(): void;
 }
 
 interface Subscription {
@@ -51,7 +44,7 @@ const callDelayMaxMs = 500;
 
 export class Subscriptions implements BroadcastListener {
   readonly #context: SubscriptionsContext;
-  readonly #subscriber: Subscriber;
+  readonly #subscriber: CallerSession;
   // The open subscriptions. This is an array instead of a map, because most sessions have only one or two,
   // and a map would double the memory of an idle client.
   #openSubscriptions: readonly Subscription[] = [];
@@ -64,7 +57,7 @@ export class Subscriptions implements BroadcastListener {
    */
   #lastSubscriptionWait: { readonly atMs: number; readonly leftMs: number } | undefined;
 
-  constructor(context: SubscriptionsContext, subscriber: Subscriber) {
+  constructor(context: SubscriptionsContext, subscriber: CallerSession) {
     this.#context = context;
     this.#subscriber = subscriber;
   }
@@ -81,7 +74,7 @@ export class Subscriptions implements BroadcastListener {
     return this.#openSubscriptions.some((one) => one.id === id);
   }
 
-  async start(call: Waiting): Promise<void> {
+  async start(call: QueuedCall): Promise<void> {
     const { exposures, authorizer, broadcasts, settings } = this.#context;
     const id = call.frame.head as number;
     try {
@@ -204,7 +197,7 @@ export class Subscriptions implements BroadcastListener {
     this.#subscriber.sendQueue.write(JSON.stringify({ item: id, p }));
   }
 
-  #delayCalls({ arrivedMs }: Waiting): void {
+  #delayCalls({ arrivedMs }: QueuedCall): void {
     const { runtime } = this.#context;
     const last = this.#lastSubscriptionWait;
     // A new subscription delays the client's later calls until it is ready, for at most `callDelayMaxMs`. If
