@@ -2,7 +2,12 @@
 
 import type { ShownOutboxMessage } from '@actor/cluster';
 import { applyToEach, type BulkOptions } from '../page/bulk.ts';
-import type { DeadLetterFilter, RetryResult } from '../page/dead-letters.ts';
+import {
+  type DeadLetterFilter,
+  matchesLetter,
+  type RetryResult,
+  withoutPayload,
+} from '../page/dead-letters.ts';
 import { formatCount } from '../page/format.ts';
 import { scanList, scannedItemsMax } from '../page/list-scan.ts';
 import { type AdminClient, RejectedRequest } from './admin-client.ts';
@@ -33,10 +38,7 @@ export async function listPostponedMessages(
       after,
       limit: messagesPerRequest,
     });
-    return {
-      items: messages.map((one) => ({ ...one, message: one.message && { name: one.message.name } })),
-      next,
-    };
+    return { items: messages.map(withoutPayload), next };
   };
   try {
     const { items, next } = await scanList<ShownOutboxMessage, string>(
@@ -44,9 +46,7 @@ export async function listPostponedMessages(
         read: withReadProgress(shell, 'waiting message', read, (page) => page.items.length),
         pageSizeMax: messagesPerRequest,
         idOf: ({ messageId }) => messageId,
-        matches: ({ receiver, message }) =>
-          (receiverType === undefined || receiver.split('/')[0] === receiverType) &&
-          (name === undefined || message?.name === name),
+        matches: (one) => matchesLetter({ store, receiverType, message: name }, one),
       },
       { limit: Infinity },
     );

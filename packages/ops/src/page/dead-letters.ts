@@ -9,6 +9,7 @@ import type {
 import { applyToEach, type BulkOptions, type FailedResult } from './bulk.ts';
 import { describeFailureFilter, type FailureFilter, matchesError, matchesTime } from './failure-filter.ts';
 import { formatCount } from './format.ts';
+import { groupBy } from './group-by.ts';
 import { type PageRequest, scanList, scannedItemsMax } from './list-scan.ts';
 
 /** Selects dead letters. Its times apply to the final failure, and its error to the failure's name and details. */
@@ -74,18 +75,17 @@ export function listAllDeadLetters(
 ): Promise<OutboxMessagePage> {
   const readWithoutPayloads: ReadDeadLetters = async (question) => {
     const { messages, next } = await read(question);
-    return {
-      messages: messages.map((letter) => ({
-        ...letter,
-        message: letter.message && { name: letter.message.name },
-      })),
-      next,
-    };
+    return { messages: messages.map(withoutPayload), next };
   };
   return listDeadLetters(readWithoutPayloads, filter, { limit: scannedItemsMax });
 }
 
-const matchesLetter = (filter: DeadLetterFilter, letter: ShownOutboxMessage): boolean =>
+export const withoutPayload = (letter: ShownOutboxMessage): ShownOutboxMessage => ({
+  ...letter,
+  message: letter.message && { name: letter.message.name },
+});
+
+export const matchesLetter = (filter: DeadLetterFilter, letter: ShownOutboxMessage): boolean =>
   (filter.receiverType === undefined || letter.receiver.split('/')[0] === filter.receiverType) &&
   (filter.message === undefined || letter.message?.name === filter.message) &&
   matchesTime(filter, letter.sentMs) &&
@@ -107,16 +107,11 @@ export function retryDeadLetters(
   letters: readonly ShownOutboxMessage[],
   options: BulkOptions,
 ): Promise<readonly RetryResult[]> {
-  const idsByRoute = new Map<string, string[]>();
-  for (const { sender, receiver, messageId } of letters) {
-    const route = JSON.stringify([sender, receiver]);
-    const ids = idsByRoute.get(route) ?? [];
-    ids.push(messageId);
-    idsByRoute.set(route, ids);
-  }
+  const byRoute = groupBy(letters, ({ sender, receiver }) => JSON.stringify([sender, receiver]));
+  const idGroups = Array.from(byRoute.values(), (group) => group.map(({ messageId }) => messageId));
   const retryOne = async (messageId: string) =>
     ({ is: (await retry({ store, messageId, confirm: messageId })) ? 'applied' : 'skipped' }) as const;
-  return applyToEach([...idsByRoute.values()], retryOne, options);
+  return applyToEach(idGroups, retryOne, options);
 }
 
 /** Describes why a dead letter was not retried. */

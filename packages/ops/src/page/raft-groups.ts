@@ -1,5 +1,6 @@
 // Combines what the responding nodes report about each Raft group into one summary per group.
 
+import { groupBy } from './group-by.ts';
 import { isUninspectable, type Snapshot } from './snapshot.ts';
 
 export interface RaftGroup {
@@ -24,8 +25,7 @@ export interface RaftGroup {
 export function raftGroups({ nodes = [], missing = [] }: Snapshot): readonly RaftGroup[] {
   const views = nodes.flatMap(({ nodeId, groups = [] }) => groups.map((group) => ({ nodeId, ...group })));
   const responding = new Set([...nodes, ...missing.filter(isUninspectable)].map(({ nodeId }) => nodeId));
-  return [...new Set(views.map(({ name }) => name))].map((name) => {
-    const groupViews = views.filter((view) => view.name === name);
+  return [...groupBy(views, ({ name }) => name)].map(([name, groupViews]) => {
     const term = Math.max(...groupViews.map((view) => view.term));
     const committed = Math.max(...groupViews.map((view) => view.committed));
     const latest = groupViews.filter((view) => view.term === term);

@@ -1,6 +1,8 @@
 // Groups runs by cause: the step and the error, apart from the ids and numbers in them. The groups are an overview for
 // the operator, and never change what a run does. This module is pure.
 
+import { groupBy } from './group-by.ts';
+
 interface IndexedRun {
   readonly id: string;
   readonly fields: Readonly<Record<string, unknown>>;
@@ -38,14 +40,7 @@ export const causeOf = ({ id, fields }: IndexedRun): string =>
 
 /** Counts the runs of each cause. The most frequent cause comes first. */
 export function countByCause(runs: readonly IndexedRun[]): readonly CauseCount[] {
-  const groups = new Map<string, IndexedRun[]>();
-  for (const run of runs) {
-    const cause = causeOf(run);
-    const group = groups.get(cause) ?? [];
-    group.push(run);
-    groups.set(cause, group);
-  }
-  return Array.from(groups, ([cause, group]) => ({
+  return Array.from(groupBy(runs, causeOf), ([cause, group]) => ({
     cause,
     step: commonText(group, 'step'),
     error: commonText(group, 'error'),

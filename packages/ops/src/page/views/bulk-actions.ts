@@ -78,10 +78,7 @@ export class BulkActions {
   }
 
   async #fetchMatchingIds(): Promise<{ readonly ids: readonly string[]; readonly isComplete: boolean }> {
-    const { runs, next, why } = await listRuns(
-      (question) => this.#session.request('find', question),
-      this.#filter,
-    );
+    const { runs, next, why } = await listRuns(this.#session.findRuns, this.#filter);
     if (why !== undefined) throw new RequestError(why);
     return { ids: runs.map(({ id }) => id), isComplete: next === undefined };
   }
@@ -126,7 +123,7 @@ export class BulkActions {
    */
   async #applyToRuns(ids: readonly string[], action: RunAction, earlier: BulkResults = []): Promise<void> {
     const results = await applyBulkAction(
-      (question) => this.#session.request('call', question),
+      this.#session.sendRunMessage,
       { kind: this.#filter.kind, ids },
       action,
       this.#panel.showProgress(ids.length),

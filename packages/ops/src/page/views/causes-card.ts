@@ -22,9 +22,7 @@ export function causesCard(
   linkToCause: (cause: string) => string,
 ): Card<CauseCounts> {
   const load = async (): Promise<CauseCounts> => {
-    const { runs, next } = await listRuns((question) => session.request('find', question), filter, {
-      limit: countedRunsMax,
-    });
+    const { runs, next } = await listRuns(session.findRuns, filter, { limit: countedRunsMax });
     return {
       causes: countByCause(runs.filter(({ fields }) => 'error' in fields)),
       isComplete: next === undefined,

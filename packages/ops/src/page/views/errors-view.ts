@@ -2,6 +2,7 @@
 
 import type { ConsoleQuestions, ShownError } from '@actor/cluster';
 import { formatList } from '../format.ts';
+import { groupBy } from '../group-by.ts';
 import {
   actorLink,
   createBox,
@@ -63,8 +64,8 @@ export function errorList(
   ];
 }
 
-function renderErrorGroup(similar: readonly ShownError[]): HTMLElement {
-  const [{ name, text, stack } = { name: '' } as ShownError] = similar;
+function renderErrorGroup(similar: readonly [ShownError, ...ShownError[]]): HTMLElement {
+  const [{ name, text, stack }] = similar;
   const occurrences = similar.map(({ actor, nodeId, atMs }) =>
     createBox('li', '', `${formatTime(atMs)} `, actorLink(actor), ` on ${nodeId}`),
   );
@@ -88,11 +89,4 @@ function renderErrorGroup(similar: readonly ShownError[]): HTMLElement {
     createBox('ul', '', occurrences[0]),
     (stack !== undefined || occurrences.length > 1) && createBox('details', '', ...details),
   );
-}
-
-/** Groups items by key. The groups are ordered by their first item. */
-function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) groups.set(keyOf(item), [...(groups.get(keyOf(item)) ?? []), item]);
-  return groups;
 }

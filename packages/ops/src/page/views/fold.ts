@@ -1,6 +1,7 @@
 // A button that shows or hides a large part of a value. The style sheet hides the element after a closed fold.
 
 import { createElement } from '../elements.ts';
+import { groupBy } from '../group-by.ts';
 
 export function createFold(summary: string, content: Node | string): readonly HTMLElement[] {
   const toggle = createElement(
@@ -24,11 +25,5 @@ export function replaceKeepingFolds(parent: Element, children: readonly (Node | 
 const isOpen = (toggle: Element | undefined): boolean => toggle?.getAttribute('aria-expanded') === 'true';
 
 /** Groups the folds by the text before their value, which is the name of its field. */
-function foldsByField(parent: Element): ReadonlyMap<string, readonly Element[]> {
-  const folds = new Map<string, readonly Element[]>();
-  for (const toggle of parent.querySelectorAll('.fold')) {
-    const field = toggle.parentElement?.previousSibling?.textContent ?? '';
-    folds.set(field, [...(folds.get(field) ?? []), toggle]);
-  }
-  return folds;
-}
+const foldsByField = (parent: Element): ReadonlyMap<string, readonly Element[]> =>
+  groupBy(parent.querySelectorAll('.fold'), (fold) => fold.parentElement?.previousSibling?.textContent ?? '');

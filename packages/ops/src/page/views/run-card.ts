@@ -129,11 +129,7 @@ export function createRunControls(operator: EntityActions): {
   const reasonInput = input({ required: '' });
   const send = (source: Element, action: RunAction): Promise<void> =>
     operator.sendAction(source, outcome, async (entity) => {
-      const result = await applyRunAction(
-        (question) => operator.session.request('call', question),
-        entity,
-        action,
-      );
+      const result = await applyRunAction(operator.session.sendRunMessage, entity, action);
       if (result.is !== 'unconfirmed')
         return [createBox('p', result.is === 'failed' ? 'trouble' : 'fine', describeResult(result))];
       const retryAnywayButton = button('Retry anyway', () =>

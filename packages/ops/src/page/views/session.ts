@@ -2,6 +2,8 @@
 // discarded when the tab closes. A new tab gets the token from other open tabs of the same endpoint.
 
 import type { ConsoleQuestions, KindDescription } from '@actor/cluster';
+import type { SendRunMessage } from '../run-actions.ts';
+import type { FindRuns } from '../run-list.ts';
 
 const tokenStorageKey = 'actor-admin-token';
 /**
@@ -31,6 +33,8 @@ export class ConsoleSession {
   readonly onToken: () => void;
   /** Called when the user asks to enter a token. */
   readonly onSignIn: () => void;
+  readonly findRuns: FindRuns = (question) => this.request('find', question);
+  readonly sendRunMessage: SendRunMessage = (question) => this.request('call', question);
   readonly #tabChannel = new BroadcastChannel(tokenStorageKey);
 
   constructor({ onToken, onSignIn }: Pick<ConsoleSession, 'onToken' | 'onSignIn'>) {

@@ -7,7 +7,6 @@ import {
   allStates,
   describeRunFilter,
   incompleteRunsNote,
-  type FindRuns,
   listRuns,
   type RunFilter,
   type RunPage,
@@ -130,8 +129,7 @@ function createRunList(
   };
   const isUnfinished = unfinishedStates.some((item) => item === state);
   const actions = isUnfinished ? new BulkActions(session, filter, refresh) : undefined;
-  const find: FindRuns = (question) => session.request('find', question);
-  const fetchPage = () => listRuns(find, filter, { limit: runsPerPage, after });
+  const fetchPage = () => listRuns(session.findRuns, filter, { limit: runsPerPage, after });
   const title = state === allStates ? 'Runs in all states' : `Runs in state "${state}"`;
   const card: Card<RunPage> = new Card(session, title, fetchPage, (page) => [
     renderRunTable(filter, page, actions),
@@ -143,7 +141,7 @@ function createRunList(
     ),
   ]);
   const countMatches = async () => {
-    const { runs, next, why } = await listRuns(find, filter);
+    const { runs, next, why } = await listRuns(session.findRuns, filter);
     const caveat = next === undefined ? undefined : incompleteRunsNote;
     return why === undefined ? { count: runs.length, caveat } : undefined;
   };
