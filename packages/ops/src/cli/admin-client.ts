@@ -15,7 +15,7 @@ import { isError, messageOf } from '@actor/core/plugin';
 import type { Snapshot } from '../page/snapshot.ts';
 import type { Command } from './arguments.ts';
 import { describeLauncher } from './launcher.ts';
-import { exitCode, CliError } from './shell.ts';
+import { exitCode, CliError, type Shell } from './shell.ts';
 
 /**
  * The timeout of a request to the admin endpoint. It allows for the up to two seconds that the node needs to
@@ -28,6 +28,13 @@ const cancelTimeoutMs = 2_000;
 
 /** The error for a response with a 4xx status, which means that the request had no effect. */
 export class RejectedRequest extends CliError {}
+
+/** What a subcommand needs besides its own arguments. */
+export interface CommandContext {
+  readonly isJson: boolean;
+  readonly endpoint: AdminClient;
+  readonly shell: Shell;
+}
 
 export class AdminClient {
   readonly #command: Pick<Command, 'url' | 'token' | 'wrapper'>;

@@ -5,18 +5,16 @@ import { randomUUID } from 'node:crypto';
 import type { CallOutcome } from '@actor/cluster';
 import { formatList, pluralize } from '../page/format.ts';
 import { describeRunStatus } from '../page/workflows.ts';
-import { type AdminClient, RejectedRequest } from './admin-client.ts';
+import { type AdminClient, type CommandContext, RejectedRequest } from './admin-client.ts';
 import type { CallCommand, StartCommand } from './call-arguments.ts';
-import { CliError, exitCode, type Shell } from './shell.ts';
+import { CliError, exitCode } from './shell.ts';
 import { sanitizeText } from './text.ts';
 
 const listedMessagesMax = 30;
 
 export async function callEntity(
   { key: givenKey, ...call }: CallCommand,
-  isJson: boolean,
-  endpoint: AdminClient,
-  shell: Shell,
+  { isJson, endpoint, shell }: CommandContext,
 ): Promise<number> {
   const { kind, id, message } = call;
   const { messages, isDurable = false } = await describeType(kind, endpoint);
@@ -67,9 +65,7 @@ export async function callEntity(
 
 export async function startRun(
   { kind, id, input, label }: StartCommand,
-  isJson: boolean,
-  endpoint: AdminClient,
-  shell: Shell,
+  { isJson, endpoint, shell }: CommandContext,
 ): Promise<number> {
   const { messages } = await describeType(kind, endpoint);
   if (!messages.some(({ name }) => name === 'workflow-start'))

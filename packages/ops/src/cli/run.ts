@@ -12,11 +12,12 @@ import { type WatchEvent, diffReports } from './watch-events.ts';
 import { runOutboxCommand } from './outbox.ts';
 import { pollReports } from './poll.ts';
 import type { ClusterReport } from '../page/report.ts';
+import { formatPanel } from './run-table.ts';
 import { exitCode, CliError, type Screen, type Shell } from './shell.ts';
 import { showEntity } from './show-entity.ts';
 import { formatStatus, formatStatusJson } from './status.ts';
 import { raftNodesPanel, shardsPanel, shardRows } from './tables.ts';
-import { colourize, escapeHighControls, plainOutputFormat, formatPanelLines, sanitizeText } from './text.ts';
+import { colourize, escapeHighControls, plainOutputFormat, sanitizeText } from './text.ts';
 import { formatTopLines } from './top.ts';
 import { runExport } from './transfer/export-command.ts';
 import { runImport } from './transfer/import-command.ts';
@@ -73,19 +74,17 @@ async function execute(command: Command, shell: Shell): Promise<number> {
   if (command.name === 'upgrade') return runUpgrade(command, endpoint, shell);
   if (command.name === 'backup') return runBackup(command, endpoint, shell);
   if (command.name === 'resume') return runResume(command, endpoint, shell);
-  if (command.name === 'workflows') return runWorkflowsCommand(command, endpoint, shell);
-  if (command.entity !== undefined) return showEntity(command.entity, command.isJson, endpoint, shell);
-  if (command.call !== undefined) return callEntity(command.call, command.isJson, endpoint, shell);
+  const context = { isJson: command.isJson, endpoint, shell };
+  if (command.name === 'workflows') return runWorkflowsCommand(command, context);
+  if (command.entity !== undefined) return showEntity(command.entity, context);
+  if (command.call !== undefined) return callEntity(command.call, context);
   if (command.name === 'outbox') return runOutboxCommand(command, endpoint, shell);
   const snapshot = await endpoint.fetchSnapshot();
-  const format = shell.screen ?? plainOutputFormat;
   const [data, panel] =
     command.name === 'shards'
       ? [shardRows(snapshot), shardsPanel(snapshot)]
       : [raftGroups(snapshot), raftNodesPanel(snapshot)];
-  shell.print(
-    command.isJson ? `${JSON.stringify(data)}\n` : `${formatPanelLines(panel, format).join('\n')}\n`,
-  );
+  shell.print(`${command.isJson ? JSON.stringify(data) : formatPanel(panel, shell)}\n`);
   return exitCode.ok;
 }
 

@@ -11,8 +11,8 @@ import type {
 } from '@actor/cluster';
 import { describeEntityStatus } from '../page/entity-status.ts';
 import { pluralize } from '../page/format.ts';
-import type { AdminClient } from './admin-client.ts';
-import { CliError, exitCode, type Shell } from './shell.ts';
+import type { AdminClient, CommandContext } from './admin-client.ts';
+import { CliError, exitCode } from './shell.ts';
 import { escapeHighControls, sanitizeText } from './text.ts';
 
 /** The first items of a list, or the reason why it can't be read. */
@@ -20,9 +20,7 @@ type Listing<T> = { readonly items: readonly T[]; readonly isCut: boolean } | { 
 
 export async function showEntity(
   entity: ConsoleEntity,
-  isJson: boolean,
-  endpoint: AdminClient,
-  shell: Shell,
+  { isJson, endpoint, shell }: CommandContext,
 ): Promise<number> {
   const { kind, id } = entity;
   const { shows, hasStore } = await endpoint.askConsole('kind', { kind });

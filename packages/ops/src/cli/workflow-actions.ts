@@ -14,7 +14,7 @@ import {
 import { describeRunFilter, incompleteRunsNote, type ListedRun, listRuns } from '../page/run-list.ts';
 import { pluralize } from '../page/format.ts';
 import { describeRunStatus } from '../page/workflows.ts';
-import type { AdminClient } from './admin-client.ts';
+import type { CommandContext } from './admin-client.ts';
 import { createBulkOptions, requireConfirmation } from './bulk-command.ts';
 import { findRunsWithProgress } from './progress.ts';
 import { formatPanel, runsPanel, toRow } from './run-table.ts';
@@ -25,23 +25,15 @@ import type { ActionCommand } from './workflow-arguments.ts';
 const confirmedRetryAction: RunAction = { name: 'retry', allowsStepsAfterFailure: true };
 const retryAnywayAdvice = 'To retry anyway, add --allow-steps-after-failure.';
 
-export function runActionCommand(
-  command: ActionCommand,
-  isJson: boolean,
-  endpoint: AdminClient,
-  shell: Shell,
-): Promise<number> {
-  const call: SendRunMessage = (question) => endpoint.askConsole('call', question);
+export function runActionCommand(command: ActionCommand, base: CommandContext): Promise<number> {
+  const context: ActionContext = { ...base, call: (question) => base.endpoint.askConsole('call', question) };
   return command.id === undefined
-    ? applyToAllRuns(command, { isJson, endpoint, call, shell })
-    : applyToOneRun(command, command.id, { isJson, endpoint, call, shell });
+    ? applyToAllRuns(command, context)
+    : applyToOneRun(command, command.id, context);
 }
 
-interface ActionContext {
-  readonly isJson: boolean;
-  readonly endpoint: AdminClient;
+interface ActionContext extends CommandContext {
   readonly call: SendRunMessage;
-  readonly shell: Shell;
 }
 
 function toRunAction({ action, id, why, filter, allowsStepsAfterFailure }: ActionCommand): RunAction {

@@ -1,5 +1,6 @@
 // Parses the operands and options of the `workflows` subcommands.
 
+import type { ConsoleEntity } from '@actor/cluster';
 import { allStates, type RunFilter, runStates } from '../page/run-list.ts';
 import { readStartCommand, type StartCommand } from './call-arguments.ts';
 import {
@@ -21,10 +22,8 @@ export interface ListCommand {
   readonly after: string | undefined;
 }
 
-export interface ShowCommand {
+export interface ShowCommand extends ConsoleEntity {
   readonly action: 'show';
-  readonly kind: string;
-  readonly id: string;
 }
 
 export interface ActionCommand extends BulkChoices {

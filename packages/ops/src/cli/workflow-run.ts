@@ -14,9 +14,9 @@ import {
   type TimelineStep,
 } from '../page/timeline.ts';
 import { describeRunStatus } from '../page/workflows.ts';
-import type { AdminClient } from './admin-client.ts';
+import type { CommandContext } from './admin-client.ts';
 import { withReadProgress } from './progress.ts';
-import { CliError, exitCode, type Shell } from './shell.ts';
+import { CliError, exitCode } from './shell.ts';
 import { formatPanelLines, type OutputFormat, plainOutputFormat, sanitizeText } from './text.ts';
 import type { ShowCommand } from './workflow-arguments.ts';
 
@@ -26,9 +26,7 @@ const listedDescendantsMax = 10;
 
 export async function printRun(
   { kind, id }: ShowCommand,
-  isJson: boolean,
-  endpoint: AdminClient,
-  shell: Shell,
+  { isJson, endpoint, shell }: CommandContext,
 ): Promise<number> {
   const { saved, run } = await endpoint.askConsole('entity', { kind, id, isWhole: true });
   if ('why' in saved) throw new CliError(`Can't show the run ${kind}/${id}. ${saved.why}`, exitCode.problem);

@@ -4,11 +4,11 @@ import { allStates, describeRunFilter, listRuns } from '../page/run-list.ts';
 import { pluralize } from '../page/format.ts';
 import { workflowPanel } from '../page/workflows.ts';
 import type { Command } from './arguments.ts';
-import type { AdminClient } from './admin-client.ts';
+import type { CommandContext } from './admin-client.ts';
 import { startRun } from './calls.ts';
 import { findRunsWithProgress } from './progress.ts';
 import { formatPanel, type RunRow, runsPanel, toRow } from './run-table.ts';
-import { exitCode, CliError, type Shell } from './shell.ts';
+import { exitCode, CliError } from './shell.ts';
 import { sanitizeText } from './text.ts';
 import { runActionCommand } from './workflow-actions.ts';
 import type { ListCommand } from './workflow-arguments.ts';
@@ -16,19 +16,15 @@ import { printRun } from './workflow-run.ts';
 
 const overviewRunsMax = 50;
 
-export function runWorkflowsCommand(
-  { run, isJson }: Command,
-  endpoint: AdminClient,
-  shell: Shell,
-): Promise<number> {
-  if (run === undefined) return printOverview(isJson, endpoint, shell);
-  if (run.action === 'list') return printRunList(run, isJson, endpoint, shell);
-  if (run.action === 'show') return printRun(run, isJson, endpoint, shell);
-  if (run.action === 'start') return startRun(run, isJson, endpoint, shell);
-  return runActionCommand(run, isJson, endpoint, shell);
+export function runWorkflowsCommand({ run }: Command, context: CommandContext): Promise<number> {
+  if (run === undefined) return printOverview(context);
+  if (run.action === 'list') return printRunList(run, context);
+  if (run.action === 'show') return printRun(run, context);
+  if (run.action === 'start') return startRun(run, context);
+  return runActionCommand(run, context);
 }
 
-async function printOverview(isJson: boolean, endpoint: AdminClient, shell: Shell): Promise<number> {
+async function printOverview({ isJson, endpoint, shell }: CommandContext): Promise<number> {
   const snapshot = await endpoint.fetchSnapshot();
   const { workflows: all = [] } = snapshot;
   const possiblyStuck = all.filter(({ runs }) => runs['stuck'] !== 0);
@@ -67,9 +63,7 @@ async function printOverview(isJson: boolean, endpoint: AdminClient, shell: Shel
 
 async function printRunList(
   command: ListCommand,
-  isJson: boolean,
-  endpoint: AdminClient,
-  shell: Shell,
+  { isJson, endpoint, shell }: CommandContext,
 ): Promise<number> {
   const { kind, state } = command.filter;
   const { runs, next, why } = await listRuns(findRunsWithProgress(endpoint, shell), command.filter, command);

@@ -7,6 +7,7 @@ import { queuePosition } from '@actor/core/plugin';
 
 export interface PartsSearch extends ExportSelection {
   readonly attemptId: string;
+  /** Reads the file from its start. */
   readonly open: () => AsyncIterable<Uint8Array>;
   readonly sendBatch: (request: ImportRequest) => Promise<ImportResult>;
 }

@@ -1,6 +1,7 @@
 // Adds up the results of an import's requests, and says how the stores differ from the file.
 
 import type { ImportRequest, ImportResult } from '@actor/cluster';
+import { pluralize } from '../../page/format.ts';
 import { formatRecords } from './transfer-shell.ts';
 
 export interface ImportSummary {
@@ -78,14 +79,11 @@ export class ImportTotals {
   }
 }
 
-const formatCount = (count: number, one: string, many: string): string =>
-  `${count.toLocaleString('en-US')} ${count === 1 ? one : many}`;
-
 export function formatSummary(summary: ImportSummary, isDryRun: boolean): readonly string[] {
   const { imported, repeated, omitted, expiredEntities, keptEntities, keptMessages, removedMessages } =
     summary;
-  const entities = (count: number): string => formatCount(count, 'entity', 'entities');
-  const messages = (count: number): string => formatCount(count, 'waiting message', 'waiting messages');
+  const entities = (count: number): string => pluralize(count, 'entity');
+  const messages = (count: number): string => pluralize(count, 'waiting message');
   return [
     isDryRun
       ? `${formatRecords(imported)} can be imported. Nothing was written.`

@@ -3,14 +3,14 @@
 import { randomBytes } from 'node:crypto';
 import { ExportFileError } from '@actor/core/internal';
 import { isError } from '@actor/core/plugin';
+import { pluralize } from '../../page/format.ts';
 import { CliError, exitCode } from '../shell.ts';
 import type { TransferCommand } from './transfer-arguments.ts';
 
 export type Command = TransferCommand & { readonly isJson: boolean };
 
 export const newId = (): string => randomBytes(9).toString('base64url');
-export const formatRecords = (count: number): string =>
-  `${count.toLocaleString('en-US')} ${count === 1 ? 'record' : 'records'}`;
+export const formatRecords = (count: number): string => pluralize(count, 'record');
 
 /** Turns an error of the file or the file system, such as a full disk, into a one-line message. */
 export function toCliError(error: unknown): unknown {
