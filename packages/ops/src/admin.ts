@@ -5,27 +5,20 @@
 import { Buffer } from 'node:buffer';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { ClusterInspection, Health, NodePart, PartContext } from '@actor/cluster';
+import type { NodePart, PartContext } from '@actor/cluster';
 import { ActorError, type Authenticate, silentLogger, systemRuntime } from '@actor/core';
 import { closeWithConnection } from '@actor/core/internal';
 import { messageOf, type OptionRule, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { AccessControl, type AdminUser, hasCredentials } from './access.ts';
 import { AuditLog } from './audit-log.ts';
-import type { BackupNode } from './backup-route.ts';
-import type { ResumingNode } from './resume-route.ts';
 import { sendStream } from './stream-response.ts';
 import { type AdminResponse, jsonResponse, textResponse } from './response.ts';
-import type { ReconfigurableNode } from './settings-routes.ts';
-import type { ConsoleNode } from './console-routes.ts';
 import { type Development, devPortsMax } from './development.ts';
 import { limitConnections } from './connection-limit.ts';
-import type { LeavingNode } from './leave-route.ts';
 import { SnapshotCache } from './snapshot-cache.ts';
 import { loadConsolePage } from './page/document.ts';
 import type { PrometheusMetrics } from './prometheus.ts';
-import { notFound, routes } from './routes.ts';
-import type { TransferringNode } from './transfer-routes.ts';
-import type { UpgradingNode } from './upgrade-route.ts';
+import { type AdminNode, notFound, routes } from './routes.ts';
 import { WorkflowCounts } from './workflow-counts.ts';
 import { findTokenProblem } from './token.ts';
 
@@ -81,20 +74,6 @@ export interface AdminOptions {
    * reason.
    */
   readonly notReadyReason?: (() => string | undefined | Promise<string | undefined>) | undefined;
-}
-
-/** The methods of a node that the admin endpoint uses. `ClusterManager` implements them. */
-export interface AdminNode
-  extends
-    LeavingNode,
-    ReconfigurableNode,
-    UpgradingNode,
-    ResumingNode,
-    BackupNode,
-    ConsoleNode,
-    TransferringNode {
-  health(): Health;
-  inspectAll(): Promise<ClusterInspection>;
 }
 
 /** The state that a running endpoint needs to handle requests. */
@@ -281,7 +260,7 @@ export class Admin implements NodePart<AdminNode> {
   }
 
   async #route(endpoint: EndpointContext, request: IncomingMessage): Promise<AdminResponse> {
-    const { node, snapshots, access, auditLog, seenRequestIds } = endpoint;
+    const { access, auditLog } = endpoint;
     const [path, query] = (request.url ?? '/').split('?');
     const method = request.method === 'HEAD' ? 'GET' : request.method;
     const name = `${method} ${path}`;
@@ -301,16 +280,12 @@ export class Admin implements NodePart<AdminNode> {
     if ('refusal' in decision) return decision.refusal;
     if (name === 'GET /') return this.#serveConsole();
     const audit = auditLog.forRequest(decision.subject);
-    const { metrics } = this.#options;
-    const isDevelopment = this.#devModeSettings !== undefined;
     const context = {
-      node,
-      snapshots,
-      metrics,
+      ...endpoint,
+      metrics: this.#options.metrics,
       request,
       audit,
-      isDevelopment,
-      seenRequestIds,
+      isDevelopment: this.#devModeSettings !== undefined,
       user: decision,
       query: new URLSearchParams(query),
     };

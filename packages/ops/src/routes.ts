@@ -1,6 +1,7 @@
 // The routes of the admin endpoint, each with the permission that it requires. The health checks and the
 // console's HTML page are handled in `admin.ts`.
 
+import type { ClusterInspection, Health } from '@actor/cluster';
 import type { AdminRight } from './access.ts';
 import { type BackupNode, handleBackup } from './backup-route.ts';
 import { handleResume, type ResumingNode } from './resume-route.ts';
@@ -18,15 +19,23 @@ import type { PrometheusMetrics } from './prometheus.ts';
 import { handleExport, handleImport, type TransferringNode } from './transfer-routes.ts';
 import { handleUpgrade, type UpgradingNode } from './upgrade-route.ts';
 
+/** The methods of a node that the admin endpoint uses. `ClusterManager` implements them. */
+export interface AdminNode
+  extends
+    LeavingNode,
+    ReconfigurableNode,
+    UpgradingNode,
+    ResumingNode,
+    BackupNode,
+    ConsoleNode,
+    TransferringNode {
+  health(): Health;
+  inspectAll(): Promise<ClusterInspection>;
+}
+
 /** An authorized request, with everything that a route needs to handle it. */
 interface RouteContext extends ConsoleRequest {
-  readonly node: LeavingNode &
-    ReconfigurableNode &
-    UpgradingNode &
-    ResumingNode &
-    BackupNode &
-    ConsoleNode &
-    TransferringNode;
+  readonly node: AdminNode;
   readonly snapshots: SnapshotCache;
   readonly metrics: PrometheusMetrics | undefined;
   readonly query: URLSearchParams;
