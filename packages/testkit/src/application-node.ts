@@ -1,7 +1,7 @@
 // Simulates a machine of `testCluster`, which has a simulated disk, and runs one process of the application at a time.
 
 import { type ClusterConfig, ClusterManager } from '@actor/cluster';
-import type { NodeAddress, StateStore, StateStoreFactory } from '@actor/core';
+import type { StateStore, StateStoreFactory } from '@actor/core';
 import { SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
 import { fileStorage, raft } from '@actor/raft';
 import { memory, type MemoryFabric } from '@actor/transport-memory';
@@ -9,6 +9,7 @@ import type { CrashingStore } from './crashing-store.ts';
 import type { ErrorLog } from './error-log.ts';
 import type { GatewayEndpoint, TestGateway } from './gateway-access.ts';
 import { recordOpenedStore, storesOpenedBy } from './opened-stores.ts';
+import { addressOf } from './simulated-node.ts';
 import { setStoreDelays, withStoreDelays } from './store-delays.ts';
 import type { Variation } from './variation.ts';
 
@@ -59,8 +60,6 @@ const drainMs = 1_000;
 /** The default of `serve`, in which a gateway moves its clients to other nodes. */
 const gatewayDrainMs = 5_000;
 const readyPollMs = 100;
-
-const addressOf = (nodeName: string): NodeAddress => ({ host: nodeName, port: 1 });
 
 export class ApplicationNode {
   readonly name: string;

@@ -1,19 +1,15 @@
 // Records the history of a run, and adds each event to the run's trace hash.
 
 import type { Simulation } from '@actor/core/testkit';
-import type { History, Observation, Recorded } from './history.ts';
+import type { Observation, Recorded } from './history.ts';
 
 export class Recorder {
+  readonly history: Recorded[] = [];
   readonly #simulation: Simulation;
-  readonly #history: Recorded[] = [];
   #lastId = 0;
 
   constructor(simulation: Simulation) {
     this.#simulation = simulation;
-  }
-
-  get history(): History {
-    return this.#history;
   }
 
   /** Returns an id for a message or a watch that is unique within the run. */
@@ -25,6 +21,6 @@ export class Recorder {
   record(observation: Observation): void {
     const recorded = { ...observation, atMs: this.#simulation.nowMs };
     this.#simulation.note(JSON.stringify(recorded));
-    this.#history.push(recorded);
+    this.history.push(recorded);
   }
 }

@@ -169,6 +169,7 @@ export async function simulate(options: SimulateOptions): Promise<SimulationResu
 }
 
 class SimulationRun {
+  readonly reproductionCommand: string;
   readonly #options: SimulateOptions;
   readonly #cluster: SimulatedCluster;
   readonly #schedule: FaultSchedule;
@@ -179,12 +180,11 @@ class SimulationRun {
    */
   readonly #guard: DeterminismGuard | undefined;
   readonly #diskImages: DiskImages | undefined;
-  readonly #durationMs: number;
   readonly #healedAtMs: number;
 
   constructor(options: SimulateOptions) {
     const { seed, nodes, faults, config, renewals, images, transport } = simulateOptions.read(options);
-    const { durationMs = defaultDurationMs(config) } = options;
+    const { durationMs = 30_000 + gossipRecoveryAllowanceMs(config) } = options;
     // With consensus, give the entities a state store in only half of the seeds. A store also rejects writes
     // from stale owners, which could hide a bug in the ownership protocol.
     const hasStore = config.consensus !== undefined && new RandomStream(seed).fork('store').chance(0.5);
@@ -211,7 +211,7 @@ class SimulationRun {
       image: images ? () => this.#diskImages?.pick() : undefined,
       config: hotEntities ? { ...eagerRebalanceOptions, ...config } : config,
     });
-    this.#durationMs = durationMs;
+    this.reproductionCommand = `simulate({ seed: ${seed}, nodes: ${nodes}, durationMs: ${durationMs}, … })`;
     this.#healedAtMs = durationMs - workloadDrainMs;
     const untilMs = this.#healedAtMs - computeHealingTimeoutMs(config);
     requireDuration(durationMs, durationMs - untilMs + clusterFormationMs + 1);
@@ -219,18 +219,17 @@ class SimulationRun {
       requireSchedule(faults, { nodeIds, untilMs });
       this.#schedule = faults;
     } else {
-      const kinds = faults === undefined ? {} : { kinds: faults };
-      this.#schedule = planFaults({ seed, nodes: nodeIds, fromMs: clusterFormationMs, untilMs, ...kinds });
+      this.#schedule = planFaults({
+        seed,
+        nodes: nodeIds,
+        fromMs: clusterFormationMs,
+        untilMs,
+        kinds: faults,
+      });
     }
     this.#diskImages = images ? new DiskImages(this.#cluster.simulation, this.#schedule) : undefined;
     this.#faultInjection = new FaultInjection(this.#cluster);
     options.outside?.(this.#cluster.simulation);
-  }
-
-  get reproductionCommand(): string {
-    const { seed, nodes } = simulateOptions.read(this.#options);
-    const durationMs = this.#durationMs;
-    return `simulate({ seed: ${seed}, nodes: ${nodes}, durationMs: ${durationMs}, … })`;
   }
 
   async runToCompletion(): Promise<SimulationResult> {
@@ -350,7 +349,7 @@ class SimulationRun {
    * member that restarted may stay suspected.
    */
   #collectViews(): readonly View[] {
-    const views = this.#cluster.collectNodeViews();
+    const views = [...this.#cluster.nodes.values()].flatMap((node) => node.captureClusterView() ?? []);
     return this.#options.config?.gossip === undefined ? views : views.map(withoutSuspicions);
   }
 
@@ -375,9 +374,6 @@ class SimulationRun {
   }
 }
 
-const defaultDurationMs = ({ gossip }: Overrides<SimulatedConfig>): number =>
-  30_000 + (gossip === undefined ? 0 : gossipRecoveryAllowanceMs);
-
 function withoutMetadataAndSettings(view: View): View {
   const members = view.members.map((member) => ({ ...member, metadata: {} }));
   return { ...view, metadata: {}, settings: undefined, members };
@@ -391,13 +387,13 @@ function withoutSuspicions(view: View): View {
  * The extra time that the simulator gives a cluster with gossip to heal. Gossip needs longer than heartbeats
  * to recover from a fault during which a node received almost no messages.
  */
-const gossipRecoveryAllowanceMs = 10_000;
+const gossipRecoveryAllowanceMs = ({ gossip }: Overrides<SimulatedConfig>): number =>
+  gossip === undefined ? 0 : 10_000;
 
 /** Returns how long the cluster may take to heal after the last fault. */
 function computeHealingTimeoutMs(config: Overrides<SimulatedConfig>): number {
   const { discoveryIntervalMs = 2_000, heartbeatIntervalMs = 500 } = config;
   const { suspectTimeoutMs = Math.max(1_000, heartbeatIntervalMs * 3) } = config;
-  const { gossip } = config;
-  const extraMs = gossip === undefined ? 0 : gossipRecoveryAllowanceMs;
+  const extraMs = gossipRecoveryAllowanceMs(config);
   return 2.5 * discoveryIntervalMs + 6 * heartbeatIntervalMs + suspectTimeoutMs + extraMs;
 }

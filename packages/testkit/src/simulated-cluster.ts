@@ -8,16 +8,18 @@ import { withoutGaps } from '@actor/core/internal';
 import { isError, stackOf } from '@actor/core/plugin';
 import { type Fault, FaultNetwork, type RandomStream, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
-import type { DiskImage } from './disk-images.ts';
 import { EvictionDetector } from './evictions.ts';
-import type { DeterminismGuard } from './determinism-guard.ts';
 import type { ProcessId } from './history.ts';
-import type { View } from './guarantees/heals.ts';
 import type { Violation } from './guarantees/violation.ts';
 import { lossyTransport } from './lossy-transport.ts';
 import { Recorder } from './recorder.ts';
-import { listPossibleNodeNames, toBaseNodeId, SimulatedNode } from './simulated-node.ts';
-import type { Workload } from './simulated-process.ts';
+import {
+  addressOf,
+  listPossibleNodeNames,
+  type Scenario,
+  toBaseNodeId,
+  SimulatedNode,
+} from './simulated-node.ts';
 
 /** The node options that a run may set. The simulation controls the others. */
 export type SimulatedConfig = Omit<
@@ -25,25 +27,10 @@ export type SimulatedConfig = Omit<
   'nodeName' | 'nodeId' | 'host' | 'port' | 'transport' | 'joinAddresses' | 'discovery' | 'runtime' | 'files'
 >;
 
-export interface SimulatedClusterOptions {
+export interface SimulatedClusterOptions extends Scenario {
   readonly seed: number;
-  readonly nodeIds: readonly NodeId[];
-  readonly workload: Workload;
   readonly config: Overrides<SimulatedConfig>;
-  /** @defaultValue 'memory' */
-  readonly transport?: 'memory' | 'basic' | undefined;
-  /** The guard that detects non-deterministic calls in the workload. */
-  readonly guard: DeterminismGuard | undefined;
-  /**
-   * Whether a node that leaves is replaced by one with a new disk, as in a rolling deploy. See
-   * {@link SimulateOptions}.
-   */
-  readonly renewals: boolean;
-  /**
-   * Returns an old disk image from which a replaced node may start. It is defined only if the run uses the
-   * `images` option, with which the cluster grows from a single node.
-   */
-  readonly image: (() => DiskImage | undefined) | undefined;
+  readonly transport: 'memory' | 'basic';
 }
 
 export class SimulatedCluster {
@@ -51,17 +38,17 @@ export class SimulatedCluster {
   readonly network: FaultNetwork;
   readonly hostile: FaultNetwork;
   readonly recorder: Recorder;
-  readonly nodes: ReadonlyMap<NodeId, SimulatedNode>;
+  readonly nodes: Map<NodeId, SimulatedNode> = new Map();
+  readonly violations: Violation[] = [];
   /** The network delays when no fault is active. */
   readonly calm: { readonly delayMinMs: number; readonly delayMeanMs: number };
   /** The configured lease duration, with which the run starts. */
   readonly #leaseMs: number;
   readonly #evictions: EvictionDetector;
-  readonly #violations: Violation[] = [];
   readonly #healedSignalController = new AbortController();
 
   constructor(options: SimulatedClusterOptions) {
-    const { seed, nodeIds, workload, config, guard, renewals, image } = options;
+    const { seed, nodeIds, config } = options;
     // Every process of the run may add a listener, and Node warns of a leak above ten listeners.
     setMaxListeners(0, this.#healedSignalController.signal);
     this.simulation = new Simulation({ seed });
@@ -79,54 +66,36 @@ export class SimulatedCluster {
     const transport = this.network.wrap(
       options.transport === 'basic' ? lossyTransport(this.simulation, this.network) : memory({ fabric }),
     );
-    const addressOf = (nodeId: NodeId): { host: string; port: number } => ({ host: nodeId, port: 1 });
     const shared = {
       ...randomTuningOptions(random),
       clusterName: 'simulated',
       logger: silentLogger,
       ...withoutGaps(config),
       transport,
-      port: 1,
       joinAddresses: nodeIds.map(addressOf),
     };
     this.#leaseMs = shared.leaseMs ?? defaultConfig(shared.preset).leaseMs;
     const nodeOf = (name: NodeId): SimulatedNode => this.node(toBaseNodeId(name));
-    const evictions = new EvictionDetector(
+    this.#evictions = new EvictionDetector(
       (host) => nodeOf(host.nodeId).leaseLeftMs(host.incarnation),
       (host, leaseLeftMs) => {
         const process = nodeOf(host.nodeId).process?.id ?? host.nodeId;
         this.recorder.record({ kind: 'evicted', process, leaseLeftMs });
       },
     );
-    this.#evictions = evictions;
-    // If the run starts with a single node, only that node's first process may create the cluster. All other
-    // processes get a `bootstrapExpect` above the number of nodes. They can therefore never create a cluster
-    // of their own, and must join the existing one.
-    const joining = image && { bootstrapExpect: nodeIds.length + 1 };
-    const bootstrapping = image === undefined ? {} : { bootstrapExpect: 1, joinAddresses: [] };
-    this.nodes = new Map(
-      nodeIds.map((nodeId) => {
-        const node = new SimulatedNode({
-          nodeId,
-          nodeIds,
-          workload,
-          addressOf,
-          guard,
-          evictions,
-          simulation: this.simulation,
-          recorder: this.recorder,
-          calm: this.#healedSignalController.signal,
-          config: { ...shared, ...joining, nodeName: nodeId, host: nodeId },
-          firstConfig: nodeId === nodeIds[0] ? bootstrapping : {},
-          image: () => (renewals && image && this.#hasOtherLeader(nodeId) ? image() : undefined),
-          mayRenew: () => renewals && this.#areOthersReady(nodeId),
-          originals: () => (config.consensus === undefined ? [] : this.#otherNodes(nodeId)),
-          vanish: (address) => void fabric.crash(address),
-          fail: (text, error) => this.fail({ promise: 'G0', text: `${text}: ${describeError(error)}` }),
-        });
-        return [nodeId, node] as const;
-      }),
-    );
+    const nodeOptions = {
+      ...options,
+      simulation: this.simulation,
+      fabric,
+      recorder: this.recorder,
+      evictions: this.#evictions,
+      nodes: this.nodes,
+      calm: this.#healedSignalController.signal,
+      config: shared,
+      fail: (text: string, error: unknown) =>
+        this.fail({ promise: 'G0', text: `${text}: ${describeError(error)}` }),
+    };
+    for (const nodeId of nodeIds) this.nodes.set(nodeId, new SimulatedNode(nodeId, nodeOptions));
   }
 
   /** The longest lease duration that was in effect during the run. */
@@ -134,12 +103,8 @@ export class SimulatedCluster {
     return Math.max(this.#leaseMs, this.#evictions.leaseMaxMs);
   }
 
-  get violations(): readonly Violation[] {
-    return this.#violations;
-  }
-
   fail(...violations: readonly Violation[]): void {
-    this.#violations.push(...violations);
+    this.violations.push(...violations);
   }
 
   node(nodeId: NodeId): SimulatedNode {
@@ -161,26 +126,6 @@ export class SimulatedCluster {
   }
 
   /**
-   * Returns true if all other nodes are ready, which a rolling deploy waits for before it replaces a node.
-   */
-  #areOthersReady(nodeId: NodeId): boolean {
-    return this.#otherNodes(nodeId).every(({ process }) => process?.cluster.health().ready === true);
-  }
-
-  /**
-   * Returns whether the other nodes are ready and one of them is the leader. Only then may this node be
-   * restored from a disk image, because the image lacks recent log entries and must not decide an election.
-   */
-  #hasOtherLeader(nodeId: NodeId): boolean {
-    const leads = ({ process }: SimulatedNode): boolean => process?.cluster.role() === 'leader';
-    return this.#areOthersReady(nodeId) && this.#otherNodes(nodeId).some(leads);
-  }
-
-  #otherNodes(nodeId: NodeId): readonly SimulatedNode[] {
-    return [...this.nodes.values()].filter((node) => node.nodeId !== nodeId);
-  }
-
-  /**
    * Signals that the faults are over and the cluster has had time to heal, so that workloads finish their
    * work.
    */
@@ -188,15 +133,9 @@ export class SimulatedCluster {
     this.#healedSignalController.abort();
   }
 
-  collectNodeViews(): readonly View[] {
-    return [...this.nodes.values()].flatMap((node) => node.captureClusterView() ?? []);
-  }
-
   collectStatsByProcess(): ReadonlyMap<ProcessId, SystemStats> {
-    const all = new Map<ProcessId, SystemStats>();
-    for (const node of this.nodes.values())
-      for (const [id, stats] of node.statsReadersByProcess) all.set(id, stats());
-    return all;
+    const processes = [...this.nodes.values()].flatMap((node) => node.processes);
+    return new Map(processes.map(({ id, cluster }) => [id, cluster.system.stats()]));
   }
 }
 

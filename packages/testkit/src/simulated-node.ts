@@ -2,53 +2,51 @@
 // at a time. Each process is a real `ClusterManager` with its own runtime.
 
 import { ClusterManager, type ClusterConfig, type ClusterEvent } from '@actor/cluster';
-import {
-  type DeadLetter,
-  isOutcomeUnknown,
-  type NodeAddress,
-  type NodeId,
-  type SystemStats,
-} from '@actor/core';
+import { type DeadLetter, isOutcomeUnknown, type NodeAddress, type NodeId } from '@actor/core';
 import { type RandomStream, SimulatedFiles, type Simulation } from '@actor/core/testkit';
+import type { MemoryFabric } from '@actor/transport-memory';
 import type { EvictionDetector } from './evictions.ts';
 import type { DiskImage } from './disk-images.ts';
 import type { DeterminismGuard } from './determinism-guard.ts';
 import type { Observation, ProcessId } from './history.ts';
 import type { View } from './guarantees/heals.ts';
 import type { Recorder } from './recorder.ts';
-import { makeProcess, type SimulatedProcess, type Workload } from './simulated-process.ts';
+import { createEvery, type SimulatedProcess, type Workload } from './simulated-process.ts';
 
-export interface SimulatedNodeOptions {
-  readonly nodeId: NodeId;
+/** The nodes of a run, the code that they run, and how they are replaced. */
+export interface Scenario {
   readonly nodeIds: readonly NodeId[];
-  readonly simulation: Simulation;
-  readonly recorder: Recorder;
   readonly workload: Workload;
+  /** The guard that detects non-deterministic calls in the workload. */
   readonly guard: DeterminismGuard | undefined;
+  /**
+   * Whether a node that leaves is replaced by one with a new disk, as in a rolling deploy. See
+   * {@link SimulateOptions}.
+   */
+  readonly renewals: boolean;
+  /**
+   * Returns an old disk image from which a replaced node may start. It is defined only if the run uses the
+   * `images` option, with which the cluster grows from a single node.
+   */
+  readonly image: (() => DiskImage | undefined) | undefined;
+}
+
+/** What all nodes of a run share. */
+export interface SimulatedNodeOptions extends Scenario {
+  readonly simulation: Simulation;
+  readonly fabric: MemoryFabric;
+  readonly recorder: Recorder;
   readonly evictions: EvictionDetector;
-  /**
-   * Returns whether a node that has left may be replaced by one with a new disk. That is safe when the other
-   * nodes don't need its data.
-   */
-  readonly mayRenew: (nodeId: NodeId) => boolean;
-  /**
-   * Returns the nodes whose disk may be copied to a replacement node. They are running whenever `mayRenew`
-   * returns true.
-   */
-  readonly originals: () => readonly SimulatedNode[];
-  /** Returns an earlier disk image if the node may be restored from one now. */
-  readonly image: () => DiskImage | undefined;
-  /** Options that override `config` for the node's first process. */
-  readonly firstConfig: Pick<ClusterConfig, 'bootstrapExpect' | 'joinAddresses'>;
+  readonly nodes: ReadonlyMap<NodeId, SimulatedNode>;
   readonly calm: AbortSignal;
-  /** The node's options, except for those that are specific to one process. */
-  readonly config: Omit<ClusterConfig, 'runtime' | 'files'>;
-  readonly addressOf: (nodeId: NodeId) => NodeAddress;
-  /** Removes the process at the address from the network. */
-  readonly vanish: (address: NodeAddress) => void;
+  /** The node's options, except for those that are specific to one node or process. */
+  readonly config: Omit<ClusterConfig, 'nodeName' | 'runtime' | 'files'>;
   /** Reports an unexpected failure of a process as a violation. */
   readonly fail: (text: string, error: unknown) => void;
 }
+
+const port = 1;
+export const addressOf = (nodeId: NodeId): NodeAddress => ({ host: nodeId, port });
 
 /** The separator before the number in the name of a replacement node, as in `node-1_2`. */
 const nameSeparator = '_';
@@ -77,8 +75,8 @@ const clockRateMax = 1.06;
 
 export class SimulatedNode {
   readonly nodeId: NodeId;
-  /** The message counters of each process that has run on this node. */
-  readonly statsReadersByProcess: Map<ProcessId, () => SystemStats> = new Map();
+  /** Each process that has run on this node. */
+  readonly processes: SimulatedProcess[] = [];
   readonly #options: SimulatedNodeOptions;
   readonly #renameRandom: RandomStream;
   readonly #diskCopyRandom: RandomStream;
@@ -87,7 +85,6 @@ export class SimulatedNode {
   /** The number of names that the node has used. */
   #usedNodeNameCount = 1;
   #hasLeft = false;
-  #processCount = 0;
   #process: SimulatedProcess | undefined;
   #leavePromise: Promise<void> | undefined;
   #clockOffsetMs = 0;
@@ -95,12 +92,12 @@ export class SimulatedNode {
   #totalPausedMs = 0;
   #pausedUntilMs = 0;
 
-  constructor(options: SimulatedNodeOptions) {
-    this.nodeId = options.nodeId;
+  constructor(nodeId: NodeId, options: SimulatedNodeOptions) {
+    this.nodeId = nodeId;
     this.#options = options;
-    this.#renameRandom = options.simulation.random(`${options.nodeId}/renewal`);
-    this.#diskCopyRandom = options.simulation.random(`${options.nodeId}/copying`);
-    this.#disk = new SimulatedFiles({ simulation: options.simulation, node: options.nodeId });
+    this.#renameRandom = options.simulation.random(`${nodeId}/renewal`);
+    this.#diskCopyRandom = options.simulation.random(`${nodeId}/copying`);
+    this.#disk = new SimulatedFiles({ simulation: options.simulation, node: nodeId });
   }
 
   /** The process that is running on this node, if any. */
@@ -112,22 +109,31 @@ export class SimulatedNode {
   start(): void {
     if (this.#leavePromise !== undefined) this.crash(false);
     if (this.#process !== undefined) return;
-    const { nodeId, simulation, recorder, config, workload, calm, nodeIds, addressOf, fail } = this.#options;
-    const { evictions } = this.#options;
-    const image = this.#processCount > 0 ? this.#options.image() : undefined;
-    if (image !== undefined || (this.#hasLeft && this.#options.mayRenew(nodeId))) this.#replaceMachine(image);
+    const { nodeId } = this;
+    const { simulation, recorder, config, workload, calm, nodeIds, evictions, fail } = this.#options;
+    if (this.#options.renewals && this.processes.length > 0) {
+      const image = this.#options.image && this.#hasOtherLeader() ? this.#options.image() : undefined;
+      if (image !== undefined || (this.#hasLeft && this.#areOthersReady())) this.#replaceMachine(image);
+    }
     this.#hasLeft = false;
-    this.#processCount += 1;
-    const id = `${nodeId}#${this.#processCount}`;
+    const id = `${nodeId}#${this.processes.length + 1}`;
     const runtime = simulation.runtime(nodeId, { offsetMs: this.#clockOffsetMs, rate: this.#clockRate });
     this.#options.guard?.guardRuntime(runtime);
     const consensus = config.consensus && evictions.wrapConsensus(config.consensus, () => cluster);
     const files = this.#disk.of(runtime);
+    // If the run starts with a single node, only that node's first process may create the cluster. All other
+    // processes get a `bootstrapExpect` above the number of nodes. They can therefore never create a cluster
+    // of their own, and must join the existing one.
+    const bootstrap =
+      id === `${nodeIds[0]}#1`
+        ? { bootstrapExpect: 1, joinAddresses: [] }
+        : { bootstrapExpect: nodeIds.length + 1 };
     const cluster: ClusterManager = new ClusterManager({
       ...config,
       runtime,
       files,
-      ...(this.#processCount === 1 && this.#options.firstConfig),
+      ...addressOf(nodeId),
+      ...(this.#options.image && bootstrap),
       nodeName:
         this.#usedNodeNameCount === 1 ? nodeId : `${nodeId}${nameSeparator}${this.#usedNodeNameCount}`,
       ...(consensus && { consensus }),
@@ -137,7 +143,7 @@ export class SimulatedNode {
     this.#recordEvents(id, cluster, found);
     let begin = (): void => {};
     const started = new Promise<void>((resolve) => (begin = resolve)).then(() => cluster.start());
-    const process = makeProcess({
+    const process: SimulatedProcess = {
       nodeId,
       id,
       cluster,
@@ -145,14 +151,16 @@ export class SimulatedNode {
       started,
       calm,
       nodeIds,
-      addressOf,
-      recorder,
-      simulation,
+      random: simulation.random(id),
+      every: createEvery({ id, runtime, calm }, simulation.random(`${id}/every`)),
+      addressOf: (other, path) => `memory://${other}:${port}${path === undefined ? '' : `/${path}`}`,
+      record: (observation) => recorder.record(observation),
+      nextId: () => recorder.nextId(),
       heldMs: () => this.#totalPausedMs + runtime.busyMs(),
       hasFound: (other) => found.has(other),
-    });
+    };
     this.#process = process;
-    this.statsReadersByProcess.set(id, () => cluster.system.stats());
+    this.processes.push(process);
     // Start in a macrotask of the new process, so that the workload runs in that process's context.
     runtime.macrotask(() => {
       begin();
@@ -171,7 +179,7 @@ export class SimulatedNode {
     this.#options.recorder.record({ kind: 'process-crashed', process: this.#process.id });
     this.#options.simulation.kill(this.nodeId);
     if (losesPower) this.#disk.losePower();
-    this.#options.vanish(this.#options.addressOf(this.nodeId));
+    this.#options.fabric.crash(addressOf(this.nodeId));
     this.#clearProcess();
   }
 
@@ -246,12 +254,7 @@ export class SimulatedNode {
       incarnation: self?.incarnation ?? 0,
       metadata: self?.metadata ?? {},
       settings: cluster.inspect().settings,
-      members: cluster.members().map(({ nodeId, incarnation, status: seen, metadata }) => ({
-        nodeId: toBaseNodeId(nodeId),
-        incarnation,
-        metadata,
-        status: seen,
-      })),
+      members: cluster.members().map((member) => ({ ...member, nodeId: toBaseNodeId(member.nodeId) })),
     };
   }
 
@@ -260,14 +263,35 @@ export class SimulatedNode {
    * member's disk, and the name often changes.
    */
   #replaceMachine(image: DiskImage | undefined): void {
-    const { simulation, nodeId } = this.#options;
-    const originals = this.#options.originals();
+    const { nodeId } = this;
+    const { simulation, config } = this.#options;
+    const originals = config.consensus === undefined ? [] : this.#otherNodes();
     const isCopy = originals.length > 0 && this.#diskCopyRandom.chance(copiedDiskProbability);
     const source = image?.disk ?? (isCopy ? this.#diskCopyRandom.pick(originals).#disk : undefined);
     this.#disk = source?.image(nodeId) ?? new SimulatedFiles({ simulation, node: nodeId });
     if (image?.nodeId === nodeId) this.#usedNodeNameCount = image.names;
     if (this.#renameRandom.chance(0.5))
       this.#usedNodeNameCount = Math.min(this.#usedNodeNameCount + 1, namesPerNodeMax);
+  }
+
+  /**
+   * Returns true if all other nodes are ready, which a rolling deploy waits for before it replaces a node.
+   */
+  #areOthersReady(): boolean {
+    return this.#otherNodes().every(({ process }) => process?.cluster.health().ready === true);
+  }
+
+  /**
+   * Returns whether the other nodes are ready and one of them is the leader. Only then may this node be
+   * restored from a disk image, because the image lacks recent log entries and must not decide an election.
+   */
+  #hasOtherLeader(): boolean {
+    const leads = ({ process }: SimulatedNode): boolean => process?.cluster.role() === 'leader';
+    return this.#areOthersReady() && this.#otherNodes().some(leads);
+  }
+
+  #otherNodes(): readonly SimulatedNode[] {
+    return [...this.#options.nodes.values()].filter((node) => node !== this);
   }
 
   #clearProcess(): void {

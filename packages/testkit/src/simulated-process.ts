@@ -2,12 +2,11 @@
 // record the history.
 
 import type { ClusterManager } from '@actor/cluster';
-import type { NodeAddress, NodeId } from '@actor/core';
-import type { RandomStream, SimulatedRuntime, Simulation } from '@actor/core/testkit';
+import type { NodeId } from '@actor/core';
+import type { RandomStream, SimulatedRuntime } from '@actor/core/testkit';
 import type { Observation, ProcessId } from './history.ts';
-import type { Recorder } from './recorder.ts';
 
-/** The simulated process in which a workload runs. */
+/** The simulated process in which a workload runs. Its methods don't use `this`, so they can be destructured. */
 export interface SimulatedProcess {
   readonly nodeId: NodeId;
   /** The process id. For example, `node-1#2` is the second process of `node-1`. */
@@ -55,24 +54,12 @@ export interface SimulatedProcess {
  */
 export type Workload = (process: SimulatedProcess) => void | Promise<void>;
 
-/** The inputs of `makeProcess`. */
-export interface SimulatedProcessOptions extends Pick<
-  SimulatedProcess,
-  'nodeId' | 'id' | 'cluster' | 'runtime' | 'started' | 'calm' | 'nodeIds' | 'heldMs' | 'hasFound'
-> {
-  readonly addressOf: (nodeId: NodeId) => NodeAddress;
-  readonly recorder: Recorder;
-  readonly simulation: Simulation;
-}
-
-/**
- * Creates the object that is passed to a workload. Its methods don't use `this`, so they can be destructured.
- */
-export function makeProcess(parts: SimulatedProcessOptions): SimulatedProcess {
-  const { addressOf, recorder, simulation, ...rest } = parts;
-  const { id, runtime, calm } = rest;
-  const intervals = simulation.random(`${id}/every`);
-  const every = (ms: number, body: () => unknown): void => {
+/** Returns the function `every` of a process, which draws its delays from `intervals`. */
+export function createEvery(
+  { id, runtime, calm }: Pick<SimulatedProcess, 'id' | 'runtime' | 'calm'>,
+  intervals: RandomStream,
+): SimulatedProcess['every'] {
+  return function every(ms, body) {
     const name = body.name === '' ? '' : ` "${body.name}"`;
     // Create the error here, so that its stack shows the line that called `every`. The stack of the cause may
     // not include any workload code.
@@ -82,25 +69,18 @@ export function makeProcess(parts: SimulatedProcessOptions): SimulatedProcess {
         if (calm.aborted) return;
         (async () => body())().catch((error: unknown) => {
           failure.cause ??= error;
-          // Throw inside the simulation, which reports the error with the time and the seed.
-          runtime.macrotask(() => {
-            throw failure;
-          });
+          failRun(runtime, failure);
         });
         scheduleNext();
       });
     };
     scheduleNext();
   };
-  return {
-    ...rest,
-    random: simulation.random(id),
-    every,
-    addressOf: (nodeId, path) => {
-      const { host, port } = addressOf(nodeId);
-      return `memory://${host}:${port}${path === undefined ? '' : `/${path}`}`;
-    },
-    record: (observation) => recorder.record(observation),
-    nextId: () => recorder.nextId(),
-  };
+}
+
+/** Throws inside the simulation, which reports the error with the time and the seed. */
+export function failRun(runtime: SimulatedRuntime, error: unknown): void {
+  runtime.macrotask(() => {
+    throw error;
+  });
 }
