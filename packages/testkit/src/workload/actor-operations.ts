@@ -1,10 +1,10 @@
 // The random operations that the mixed workload's clients perform on plain actors. Each is recorded in the
 // history.
 
-import { type ActorRef, type NodeId, reliable, type SendResult } from '@actor/core';
+import type { ActorRef, NodeId, SendResult } from '@actor/core';
 import type { SimulatedProcess } from '../simulated-process.ts';
-import { type ActorInstance, Relay, Worker } from './contract.ts';
-import { MessageLog } from './message-log.ts';
+import { type ActorInstance, Relay, type Target, Worker, type WorkerMessages } from './contract.ts';
+import { type AskSettings, MessageLog } from './message-log.ts';
 import { type EdgeCaseValue, pickEdgeCaseValue } from './edge-case-values.ts';
 import { readCountStream } from './count-streams.ts';
 
@@ -16,12 +16,6 @@ export interface OperationArgs {
   readonly shortLivedPaths: readonly string[];
   /** True if the entities have a store. */
   readonly isPersistent: boolean;
-}
-
-interface Target {
-  readonly ref: ActorRef<typeof Worker>;
-  /** The target's name in the history, such as `node-1/worker-0`. */
-  readonly name: string;
 }
 
 /** Sends random messages to plain actors on behalf of one client actor. */
@@ -43,7 +37,7 @@ export class ActorOperations {
     else if (what < 0.45)
       this.#tellReliably(random.chance(0.7) ? this.#pickWorker() : this.#pickShortLived());
     else if (what < 0.8) this.#sendRandomAsk();
-    else if (what < 0.9) this.#readRandomStream();
+    else if (what < 0.9) readCountStream(this.#args.process, this.#log, this.#pickWorker());
     else if (what < 0.94) this.#sendRandomRelayedAsk();
     else if (what < 0.96) this.#tell('fail', this.#pickWorker());
     else this.#tell(random.chance(0.7) ? 'end' : 'fail', this.#pickShortLived());
@@ -70,7 +64,7 @@ export class ActorOperations {
     return this.#log.trackAsk(id, { timeoutMs }, target.ref.ask.who({ id }, { timeoutMs }));
   }
 
-  resolveTarget(nodeId: NodeId, path: string): Target {
+  resolveTarget(nodeId: NodeId, path: string): Target<WorkerMessages> {
     const name = `${nodeId}/${path}`;
     let ref = this.#refs.get(name);
     if (ref === undefined) {
@@ -87,27 +81,18 @@ export class ActorOperations {
   }
 
   /** Sends an ask that causes `hops` further nested asks. */
-  sendRelayedAsk(how: {
-    readonly hops: number;
-    readonly timeoutMs: number;
-    readonly signal: AbortSignal;
-  }): Promise<number> {
+  sendRelayedAsk(hops: number, settings: AskSettings): Promise<number> {
     const { process } = this.#args;
-    const { hops, timeoutMs, signal } = how;
     const { ref, name } = this.resolveTarget(process.random.pick(process.nodeIds), 'relay');
     const id = this.#log.recordSent('ask', name);
-    const payload = { id, hops, timeoutMs, ...this.#randomPadding() };
-    return this.#log.trackAsk(
-      id,
-      { timeoutMs, signal },
-      ref.as(Relay).ask.pass(payload, { timeoutMs, signal }),
-    );
+    const payload = { id, hops, timeoutMs: settings.timeoutMs, ...this.#randomPadding() };
+    return this.#log.trackAsk(id, settings, ref.as(Relay).ask.pass(payload, settings));
   }
 
   #sendRandomRelayedAsk(): void {
     const { random } = this.#args.process;
     const [hops, timeoutMs] = [1 + random.below(4), random.pick([200, 1_000, 4_000])];
-    this.sendRelayedAsk({ hops, timeoutMs, signal: new AbortController().signal }).catch(() => {});
+    this.sendRelayedAsk(hops, { timeoutMs, signal: new AbortController().signal }).catch(() => {});
   }
 
   /**
@@ -124,12 +109,12 @@ export class ActorOperations {
     return random.chance(0.1) ? { luggage: pickEdgeCaseValue(random) } : {};
   }
 
-  #pickWorker(): Target {
+  #pickWorker(): Target<WorkerMessages> {
     const { process, workers } = this.#args;
     return this.resolveTarget(process.random.pick(process.nodeIds), process.random.pick(workers));
   }
 
-  #pickShortLived(): Target {
+  #pickShortLived(): Target<WorkerMessages> {
     const { nodeId, path } = this.pickShortLivedPath();
     return this.resolveTarget(nodeId, path);
   }
@@ -140,21 +125,19 @@ export class ActorOperations {
     for (let count = 1 + random.below(6); count > 0; count -= 1) this.#tell('note', target);
   }
 
-  #tell(method: 'note' | 'fail' | 'end', target: Target): void {
+  #tell(method: 'note' | 'fail' | 'end', target: Target<WorkerMessages>): void {
     const id = this.#log.recordSent('tell', target.name);
     const result: SendResult = target.ref.tell[method]({
       id,
       ...this.#randomPadding(),
       ...this.#randomEdgeCaseValue(),
     });
-    if (result !== 'accepted') this.#log.record({ kind: 'refused', id, result });
+    if (result !== 'accepted') this.#args.process.record({ kind: 'refused', id, result });
   }
 
-  #tellReliably({ ref, name }: Target): void {
+  #tellReliably(target: Target<WorkerMessages>): void {
     const timeoutMs = this.#args.process.random.pick([200, 1_000, 5_000]);
-    void this.#log.sendReliably(name, { timeoutMs }, (payload, options) =>
-      reliable(ref).tell.add(payload, options),
-    );
+    void this.#log.sendReliably(target, { timeoutMs });
   }
 
   #sendRandomAsk(): void {
@@ -166,13 +149,8 @@ export class ActorOperations {
   }
 
   #ask(
-    target: Target,
-    how: {
-      readonly forMs: number;
-      readonly timeoutMs: number;
-      readonly isSure: boolean;
-      readonly cancelMs?: number | undefined;
-    },
+    target: Target<WorkerMessages>,
+    how: AskSettings & { readonly forMs: number; readonly cancelMs?: number | undefined },
   ): Promise<unknown> {
     const { forMs, timeoutMs, isSure, cancelMs } = how;
     const id = this.#log.recordSent('ask', target.name);
@@ -184,14 +162,6 @@ export class ActorOperations {
       { id, forMs, ...this.#randomPadding(), ...(isSure ? {} : this.#randomEdgeCaseValue()) },
       { timeoutMs, signal },
     );
-    return this.#log.trackAsk(id, { timeoutMs, isSure }, asked).catch(() => {});
-  }
-
-  #readRandomStream(): void {
-    const { ref, name } = this.#pickWorker();
-    readCountStream(this.#args.process, this.#log, {
-      name,
-      open: (...counted) => ref.stream.count(...counted),
-    });
+    return this.#log.trackAsk(id, how, asked).catch(() => {});
   }
 }

@@ -39,15 +39,25 @@ export interface ActorInstance {
   readonly life: ActorLife;
 }
 
-// The messages of a worker. This is a type alias because an interface lacks the implicit index signature that
-// a record of messages needs.
-export type WorkerMessages = {
+/** The messages that both workers and registers accept. */
+type CommonMessages = {
   readonly note: TellSpec<BasePayload>;
-  readonly question: AskSpec<DelayedReplyPayload, number>;
-  readonly count: StreamSpec<CountStreamPayload, number>;
-  readonly who: AskSpec<BasePayload, ActorInstance>;
   /** A reliable tell that must be applied only once, however often it is sent. */
   readonly add: TellSpec<BasePayload>;
+  readonly count: StreamSpec<CountStreamPayload, number>;
+};
+
+export interface Target<M extends CommonMessages = CommonMessages> {
+  readonly ref: ActorRef<Protocol<M>>;
+  /** The target's name in the history, such as `node-1/worker-0`. */
+  readonly name: string;
+}
+
+// The messages of a worker. This is a type alias because an interface lacks the implicit index signature that
+// a record of messages needs.
+export type WorkerMessages = CommonMessages & {
+  readonly question: AskSpec<DelayedReplyPayload, number>;
+  readonly who: AskSpec<BasePayload, ActorInstance>;
   /** Makes the handler throw. */
   readonly fail: TellSpec<BasePayload>;
   /** Stops the actor. */
@@ -104,10 +114,7 @@ export interface RegisterValue {
   readonly state: string;
 }
 
-export type RegisterMessages = {
-  readonly note: TellSpec<BasePayload>;
-  /** A reliable tell that must be applied only once, however often it is sent. */
-  readonly add: TellSpec<BasePayload>;
+export type RegisterMessages = CommonMessages & {
   /** Sets a reminder that sends `add` once. */
   readonly remind: AskSpec<RemindPayload, void>;
   /** Returns the ids of the reminders that are not yet due, or became due only recently. */
@@ -118,7 +125,6 @@ export type RegisterMessages = {
   readonly erase: AskSpec<BasePayload, RegisterValue>;
   /** Simulates CPU work for the given time. */
   readonly compute: TellSpec<{ readonly ms: number }>;
-  readonly count: StreamSpec<CountStreamPayload, number>;
 };
 
 /** The protocol of the workload's entity, a register that holds one number. */

@@ -1,8 +1,7 @@
 // The workload's streams, which count from 1 to a given number: the handler, and the client that reads them.
 
-import type { StreamOptions } from '@actor/core';
 import type { SimulatedProcess } from '../simulated-process.ts';
-import type { CountStreamPayload } from './contract.ts';
+import type { CountStreamPayload, Target } from './contract.ts';
 import type { MessageLog } from './message-log.ts';
 import { sleep } from './sleep.ts';
 
@@ -36,16 +35,7 @@ export const createCountHandler = <C>(
 export function readCountStream(
   { random, runtime, record, nextId, id: process }: SimulatedProcess,
   log: MessageLog,
-  {
-    name,
-    open,
-  }: {
-    readonly name: string;
-    readonly open: (
-      payload: CountStreamPayload,
-      options: StreamOptions<CountStreamPayload, number>,
-    ) => AsyncIterable<number>;
-  },
+  { ref, name }: Target,
 ): void {
   const isFollowed = random.chance(0.5);
   const [to, everyMs] = [random.below(40), random.pick([0, 1, 20])];
@@ -69,7 +59,7 @@ export function readCountStream(
     let count = 0;
     const { signal } = controller;
     const options = { signal, aheadMax: 1 + random.below(16), ...(isFollowed && { resume }) };
-    for await (const value of open(opening, options)) {
+    for await (const value of ref.stream.count(opening, options)) {
       record({ kind: 'item', id, value });
       count += 1;
       if (count === breakAt) throw new Error('enough');

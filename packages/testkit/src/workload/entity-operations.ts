@@ -2,7 +2,7 @@
 // history.
 
 import type { EntitiesOf } from '@actor/cluster';
-import { message, reliable } from '@actor/core';
+import { message } from '@actor/core';
 import type { SimulatedProcess } from '../simulated-process.ts';
 import { type RegisterValue, Register } from './contract.ts';
 import { type AskSettings, MessageLog } from './message-log.ts';
@@ -33,25 +33,21 @@ export class EntityOperations {
     const { random } = this.#process;
     const [id, what, timeoutMs] = [random.pick(entityIds), random.next(), random.pick([200, 1_000, 5_000])];
     if (what < 0.25) this.#sendNote(id);
-    else if (what < 0.28) this.#readStream(id);
-    else if (what < 0.3) void this.#erase(id, { timeoutMs });
-    else if (what < 0.5) void this.#get(id, { timeoutMs });
-    else if (what < 0.56) void this.#sendReliableAdd(id, { timeoutMs });
+    else if (what < 0.28) readCountStream(this.#process, this.#log, this.#resolveTarget(id));
+    else if (what < 0.3) void this.#ask('erase', id, { timeoutMs });
+    else if (what < 0.5) void this.#ask('get', id, { timeoutMs });
+    else if (what < 0.56) void this.#log.sendReliably(this.#resolveTarget(id), { timeoutMs });
     else if (what < 0.6)
       void (this.#isPersistent && this.#setReminder(random.pick(reminderEntityIds), { timeoutMs }));
-    else
-      void this.#put(id, {
-        timeoutMs,
-        forMs: random.chance(0.5) ? 0 : random.below(random.pick([400, 400, 3_000])),
-      });
+    else void this.#put(id, { timeoutMs });
   }
 
   /** Asks every entity, all of which must reply in a healed cluster. */
   async askAllEntities(): Promise<void> {
     const settings = { timeoutMs: 2_000, isSure: true };
     for (const id of entityIds) {
-      await this.#sendReliableAdd(id, settings);
-      await this.#get(id, settings);
+      await this.#log.sendReliably(this.#resolveTarget(id), settings);
+      await this.#ask('get', id, settings);
     }
     if (!this.#isPersistent) return;
     for (const id of reminderEntityIds) {
@@ -61,7 +57,7 @@ export class EntityOperations {
         .get(id)
         .ask.reminders(undefined, settings)
         .catch(() => undefined);
-      if (reminders !== undefined) this.#log.record({ kind: 'reminds', ids: reminders });
+      if (reminders !== undefined) this.#process.record({ kind: 'reminds', ids: reminders });
     }
   }
 
@@ -69,22 +65,7 @@ export class EntityOperations {
     const { ref, name } = this.#resolveTarget(entity);
     const id = this.#log.recordSent('tell', name);
     const result = ref.tell.note({ id });
-    if (result !== 'accepted') this.#log.record({ kind: 'refused', id, result });
-  }
-
-  #readStream(entity: string): void {
-    const { ref, name } = this.#resolveTarget(entity);
-    readCountStream(this.#process, this.#log, {
-      name,
-      open: (...counted) => ref.stream.count(...counted),
-    });
-  }
-
-  #sendReliableAdd(entity: string, settings: AskSettings): Promise<void> {
-    const { ref, name } = this.#resolveTarget(entity);
-    return this.#log.sendReliably(name, settings, (payload, options) =>
-      reliable(ref).tell.add(payload, options),
-    );
+    if (result !== 'accepted') this.#process.record({ kind: 'refused', id, result });
   }
 
   /** Sets a reminder, either from inside the entity or from outside. */
@@ -93,42 +74,33 @@ export class EntityOperations {
     const { ref, name } = this.#resolveTarget(entity);
     const afterMs = random.below(random.pick([1, 1_000, 4_000]));
     const isOwn = random.chance(0.5);
-    await this.#log.trackReminder(name, settings, (id) =>
+    await this.#log.trackReliable(name, settings, (id) =>
       isOwn
         ? ref.ask.remind({ id, afterMs }, settings)
         : this.#registers.remind(entity, `${id}`, { afterMs }, message('add', { id }), settings),
     );
   }
 
-  #get(entity: string, settings: AskSettings): Promise<void> {
+  /** Reads or deletes the entity's value. `erase` is recorded as a `delete` operation on the register. */
+  #ask(method: 'get' | 'erase', entity: string, settings: AskSettings): Promise<void> {
     const { ref, name } = this.#resolveTarget(entity);
     const id = this.#log.recordSent('ask', name);
-    this.#log.record({ kind: 'called', id, f: 'get', entity, value: null });
-    return this.#recordReply(id, settings, ref.ask.get({ id }, settings));
+    this.#process.record({ kind: 'called', id, f: method === 'get' ? 'get' : 'delete', entity, value: null });
+    return this.#recordReply(id, settings, ref.ask[method]({ id }, settings));
   }
 
-  /** Deletes the entity's value, which is recorded as a `delete` operation on the register. */
-  #erase(entity: string, settings: AskSettings): Promise<void> {
+  #put(entity: string, settings: AskSettings): Promise<void> {
+    const { random } = this.#process;
+    const forMs = random.chance(0.5) ? 0 : random.below(random.pick([400, 400, 3_000]));
     const { ref, name } = this.#resolveTarget(entity);
     const id = this.#log.recordSent('ask', name);
-    this.#log.record({ kind: 'called', id, f: 'delete', entity, value: null });
-    return this.#recordReply(id, settings, ref.ask.erase({ id }, settings));
-  }
-
-  #put(entity: string, { timeoutMs, forMs }: AskSettings & { readonly forMs: number }): Promise<void> {
-    const { ref, name } = this.#resolveTarget(entity);
-    const id = this.#log.recordSent('ask', name);
-    this.#log.record({ kind: 'called', id, f: 'put', entity, value: id });
-    const savesBeside = this.#process.random.chance(0.3);
-    return this.#recordReply(
-      id,
-      { timeoutMs },
-      ref.ask.put({ id, value: id, forMs, savesBeside }, { timeoutMs }),
-    );
+    this.#process.record({ kind: 'called', id, f: 'put', entity, value: id });
+    const savesBeside = random.chance(0.3);
+    return this.#recordReply(id, settings, ref.ask.put({ id, value: id, forMs, savesBeside }, settings));
   }
 
   async #recordReply(id: number, settings: AskSettings, asked: Promise<RegisterValue>): Promise<void> {
-    const answered = asked.then((held) => this.#log.record({ kind: 'answered', id, ...held }));
+    const answered = asked.then((held) => this.#process.record({ kind: 'answered', id, ...held }));
     await this.#log.trackAsk(id, settings, answered).catch(() => {});
   }
 

@@ -4,7 +4,7 @@
 import type { Lock } from '@actor/cluster';
 import { isActorError } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import type { SimulatedProcess } from '../simulated-process.ts';
+import { failRun, type SimulatedProcess } from '../simulated-process.ts';
 
 /** The lock names. There are few, so that each lock is contended. */
 export const lockNames = ['lock-0', 'lock-1'] as const;
@@ -46,11 +46,7 @@ async function acquireEachLock(process: SimulatedProcess): Promise<void> {
     await pause(runtime, drainTimeMs);
     for (const name of lockNames) await holdLock(process, name, { timeoutMs: freeLockTimeoutMs, forMs: 0 });
   } catch (error) {
-    // Throw inside the simulation, which reports the error with the time and the seed.
-    if (!isActorError(error, 'ACTOR_CONFIG_INVALID'))
-      runtime.macrotask(() => {
-        throw error;
-      });
+    if (!isActorError(error, 'ACTOR_CONFIG_INVALID')) failRun(runtime, error);
   }
 }
 

@@ -1,8 +1,8 @@
 // Records the messages that one actor of the workload sends, and their results, in the history.
 
-import { isActorError, type ReliableOptions } from '@actor/core';
-import type { Observation } from '../history.ts';
+import { isActorError, reliable } from '@actor/core';
 import type { SimulatedProcess } from '../simulated-process.ts';
+import type { Target } from './contract.ts';
 
 export interface AskSettings {
   readonly timeoutMs: number;
@@ -28,7 +28,14 @@ export class MessageLog {
    */
   recordSent(what: 'tell' | 'ask' | 'stream', receiver: string): number {
     const id = this.#process.nextId();
-    this.record({ kind: 'sent', id, process: this.#process.id, sender: this.#sender, receiver, what });
+    this.#process.record({
+      kind: 'sent',
+      id,
+      process: this.#process.id,
+      sender: this.#sender,
+      receiver,
+      what,
+    });
     return id;
   }
 
@@ -36,44 +43,40 @@ export class MessageLog {
    * Sends a reliable tell with its id as the key. Sometimes sends it again later, as a caller that is unsure
    * of the outcome would.
    */
-  async sendReliably(
-    receiver: string,
-    asking: AskSettings,
-    send: (payload: { readonly id: number }, options: ReliableOptions) => Promise<void>,
-  ): Promise<void> {
+  sendReliably({ ref, name }: Target, asking: AskSettings): Promise<void> {
     const { runtime, random, calm } = this.#process;
-    const id = this.#process.nextId();
-    this.record({ kind: 'entrusted', id, sender: this.#sender, receiver });
     const { timeoutMs } = asking;
-    const once = (): Promise<void> => send({ id }, { key: `${id}`, timeoutMs });
-    if (random.chance(0.3))
-      runtime.after(
-        random.exponential(meanResendDelayMs),
-        () => void (calm.aborted || once().catch(() => {})),
-      );
-    await this.trackAsk(id, asking, once()).catch(() => {});
+    return this.trackReliable(name, asking, (id) => {
+      const once = (): Promise<void> => reliable(ref).tell.add({ id }, { key: `${id}`, timeoutMs });
+      if (random.chance(0.3))
+        runtime.after(
+          random.exponential(meanResendDelayMs),
+          () => void (calm.aborted || once().catch(() => {})),
+        );
+      return once();
+    });
   }
 
-  /** Sets a reminder, and records its message as a reliable tell to the entity. */
-  async trackReminder(
+  /** Calls `send`, and records its message as a reliable tell. The message of a reminder counts as one too. */
+  async trackReliable(
     receiver: string,
     asking: AskSettings,
-    remind: (id: number) => Promise<void>,
+    send: (id: number) => Promise<void>,
   ): Promise<void> {
     const id = this.#process.nextId();
-    this.record({ kind: 'entrusted', id, sender: this.#sender, receiver });
-    await this.trackAsk(id, asking, remind(id)).catch(() => {});
+    this.#process.record({ kind: 'entrusted', id, sender: this.#sender, receiver });
+    await this.trackAsk(id, asking, send(id)).catch(() => {});
   }
 
   trackAsk<T>(id: number, { timeoutMs, isSure = false, signal }: AskSettings, asked: Promise<T>): Promise<T> {
     const deadlineMs = this.#process.runtime.monotonicMs() + timeoutMs;
-    this.record({ kind: 'asked', id, process: this.#process.id, deadlineMs, isSure });
+    this.#process.record({ kind: 'asked', id, process: this.#process.id, deadlineMs, isSure });
     return this.recordSettlement(id, asked, signal);
   }
 
   /** Records that the sender has stopped waiting for a message whose outcome is unknown. */
   recordAbandoned(id: number): void {
-    this.record({
+    this.#process.record({
       kind: 'settled',
       id,
       how: 'aborted',
@@ -87,7 +90,7 @@ export class MessageLog {
     const heldBeforeMs = heldMs();
     const settled = (how: 'value' | 'error' | 'aborted', known: object = {}): void => {
       const now = { clockMs: runtime.monotonicMs(), heldMs: heldMs() - heldBeforeMs };
-      this.record({ kind: 'settled', id, how, ...known, ...now });
+      this.#process.record({ kind: 'settled', id, how, ...known, ...now });
     };
     try {
       const value = await settling;
@@ -101,9 +104,5 @@ export class MessageLog {
       else settled('error', { code: error.code, outcome: error.outcome });
       throw error;
     }
-  }
-
-  record(observation: Observation): void {
-    this.#process.record(observation);
   }
 }

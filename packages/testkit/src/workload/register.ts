@@ -18,6 +18,7 @@ import type { SimulatedProcess } from '../simulated-process.ts';
 import { type RegisterValue, Register, type RegisterMessages } from './contract.ts';
 import { createCountHandler } from './count-streams.ts';
 import { sleep } from './sleep.ts';
+import { recordProcessed } from './worker.ts';
 
 type ScribeMessages = { readonly hear: TellSpec<void> };
 
@@ -152,7 +153,7 @@ export const createRegister = (version: 1 | 2): Actor<RegisterMessages, State, R
         recordActionAsOwner(ctx);
         ctx.args.process.runtime.work(ms);
       },
-      count: createCountHandler(recordReceived, recordProcessed),
+      count: createCountHandler<RegisterContext>(recordReceived, recordProcessed),
     },
   });
 
@@ -187,8 +188,4 @@ function recordReceived(ctx: RegisterContext, id: number): void {
   const { process } = ctx.args;
   recordActionAsOwner(ctx);
   process.record({ kind: 'received', id, process: process.id, by: ctx.args.life });
-}
-
-function recordProcessed({ args }: RegisterContext, id: number): void {
-  args.process.record({ kind: 'processed', id });
 }

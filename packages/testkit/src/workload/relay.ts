@@ -13,7 +13,7 @@ export const relay: Actor<RelayMessages, ActorOperations, OperationArgs> = actor
         const { state, signal } = ctx;
         // Reply even if the next hop fails.
         if (hops > 0)
-          await state.sendRelayedAsk({ hops: hops - 1, timeoutMs: timeoutMs * 0.8, signal }).catch(() => {});
+          await state.sendRelayedAsk(hops - 1, { timeoutMs: timeoutMs * 0.8, signal }).catch(() => {});
         return id;
       }),
   },

@@ -4,28 +4,18 @@
 
 import type { EntitiesOf } from '@actor/cluster';
 import {
-  type Actor,
   actor,
   ask,
-  type AskSpec,
   isActorError,
   message,
   type Migrations,
-  type Protocol,
   protocol,
   type StateStoreFactory,
   tell,
-  type TellSpec,
 } from '@actor/core';
-import type { SimulatedProcess } from '../simulated-process.ts';
+import { failRun, type SimulatedProcess } from '../simulated-process.ts';
 
-type SessionMessages = {
-  readonly open: AskSpec<{ readonly forMs: number }, void>;
-  readonly isOpen: AskSpec<void, boolean>;
-  readonly expire: TellSpec<void>;
-};
-
-const Session: Protocol<SessionMessages> = protocol('testkit-session', {
+const Session = protocol('testkit-session', {
   open: ask<{ readonly forMs: number }, void>(),
   isOpen: ask<void, boolean>(),
   expire: tell<void>(),
@@ -49,7 +39,7 @@ const migrationsToVersion2: Migrations = {
   1: { additive: true, state: (old: State): State => ({ ...old, notes: [] }) },
 };
 
-const createSession = (version: 1 | 2): Actor<SessionMessages, State, void> =>
+const createSession = (version: 1 | 2) =>
   actor(Session, {
     state: (): State => (version === 1 ? { isOpen: false } : { isOpen: false, notes: ['new'] }),
     migrate: version === 1 ? {} : migrationsToVersion2,
@@ -112,13 +102,9 @@ async function checkExpired(
         await all.reminders(id),
       ];
       if (!isOpen && reminders.length === 0) continue;
-      // Throw inside the simulation, which reports the error with the time and the seed.
-      runtime.macrotask(() => {
-        const left = reminders.map(({ name }) => name).join();
-        throw new Error(
-          `Session ${id} of ${process} has expired but still exists (open: ${isOpen}, reminders: ${left}).`,
-        );
-      });
+      const left = reminders.map(({ name }) => name).join();
+      const text = `Session ${id} of ${process} has expired but still exists (open: ${isOpen}, reminders: ${left}).`;
+      failRun(runtime, new Error(text));
     } catch (error) {
       if (!isActorError(error)) throw error;
     }

@@ -4,6 +4,7 @@ import { type Actor, actor, type ActorRef, protocol } from '@actor/core';
 import { type ActorLife, nodeOf } from '../history.ts';
 import type { ActorInstance } from './contract.ts';
 import { type OperationArgs, ActorOperations } from './actor-operations.ts';
+import { instanceId } from './worker.ts';
 
 const Watcher = protocol('testkit-watcher', {});
 
@@ -29,7 +30,6 @@ export const watcher: Actor<Record<never, never>, State, OperationArgs> = actor(
   onStart(ctx) {
     const { process, everyMs } = ctx.args;
     const operations = new ActorOperations(ctx.args, ctx.path);
-    const watcherLife = `${process.id}/${ctx.path}@${ctx.self.uid}`;
     const discover = async (): Promise<ActorInstance> => {
       const { nodeId, path } = operations.pickShortLivedPath();
       const instance = await operations.askForInstance(nodeId, path);
@@ -46,7 +46,7 @@ export const watcher: Actor<Record<never, never>, State, OperationArgs> = actor(
       const watch = process.nextId();
       const isMember = nodeId === process.nodeId || process.hasFound(nodeId);
       open.set(life, { watch, ref });
-      process.record({ kind: 'watched', watch, watcher: watcherLife, target: life, isMember });
+      process.record({ kind: 'watched', watch, watcher: instanceId(ctx), target: life, isMember });
       ctx.watch(ref);
     };
     const unwatchOne = (): void => {
@@ -76,7 +76,7 @@ export const watcher: Actor<Record<never, never>, State, OperationArgs> = actor(
     process.record({
       kind: 'terminated',
       watch: found?.[1].watch ?? 0,
-      watcher: `${process.id}/${ctx.path}@${ctx.self.uid}`,
+      watcher: instanceId(ctx),
       address: ref.address,
     });
   },

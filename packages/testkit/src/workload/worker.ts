@@ -21,7 +21,7 @@ interface WorkerContext {
   readonly args: { readonly process: SimulatedProcess };
 }
 
-const instanceId = ({ self, path, args }: WorkerContext): ActorLife =>
+export const instanceId = ({ self, path, args }: WorkerContext): ActorLife =>
   `${args.process.id}/${path}@${self.uid}`;
 
 /** Runs a handler, and records its start and finish in the history. */
@@ -39,7 +39,7 @@ function recordReceived(ctx: WorkerContext, id: number): void {
   process.record({ kind: 'received', id, process: process.id, by: instanceId(ctx) });
 }
 
-function recordProcessed({ args }: WorkerContext, id: number): void {
+export function recordProcessed({ args }: Pick<WorkerContext, 'args'>, id: number): void {
   args.process.record({ kind: 'processed', id });
 }
 
