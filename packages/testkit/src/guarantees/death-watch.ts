@@ -7,17 +7,7 @@ import type { Violation } from './violation.ts';
 /** The maximum delay between a node detecting a loss and a busy watcher on that node being notified. */
 const notifyWithinMs = 2_000;
 
-interface Watch {
-  readonly watcher: ActorLife;
-  readonly target: ActorLife;
-  readonly sinceMs: number;
-  /**
-   * Whether the watched actor's node was not a known member when the watch started. Such a watch may report a
-   * termination at any time.
-   */
-  readonly isTargetNodeUnknown: boolean;
-  state: 'open' | 'unwatched' | 'told';
-}
+type Watch = Recorded & { readonly kind: 'watched'; state: 'open' | 'unwatched' | 'told' };
 
 /**
  * Returns a violation for each termination notice that was missing, late, repeated or unjustified.
@@ -31,21 +21,12 @@ export function checkDeathWatch(history: History): readonly Violation[] {
   const causes = new TerminationCauses(history);
   const watches = new Map<number, Watch>();
   for (const event of history) {
-    if (event.kind === 'watched') {
-      const { watcher, target, atMs, isMember } = event;
-      watches.set(event.watch, {
-        watcher,
-        target,
-        sinceMs: atMs,
-        isTargetNodeUnknown: !isMember,
-        state: 'open',
-      });
-    }
+    if (event.kind === 'watched') watches.set(event.watch, { ...event, state: 'open' });
     if (event.kind === 'unwatched') {
       const watch = watches.get(event.watch);
       if (watch?.state !== 'open') continue;
       watch.state = 'unwatched';
-      const { watcher, target, sinceMs } = watch;
+      const { watcher, target, atMs: sinceMs } = watch;
       if (
         nodeOf(watcher) !== nodeOf(target) &&
         causes.wasNodeLost(watcher, target, sinceMs, event.atMs - notifyWithinMs)
@@ -62,14 +43,11 @@ export function checkDeathWatch(history: History): readonly Violation[] {
   }
   const calmMs = history.find((event) => event.kind === 'calm')?.atMs ?? Infinity;
   const restMs = history.find((event) => event.kind === 'at-rest')?.atMs ?? Infinity;
-  for (const [id, watch] of watches) {
-    const { state, watcher, target } = watch;
+  for (const [id, { state, watcher, target, atMs }] of watches) {
     // Require a termination notice only if the watched actor stopped before the cluster healed. If it stops
     // in the final shutdown, its watcher may stop too before the notice arrives.
     if (state !== 'open' || causes.hasEnded(watcher, restMs) || !causes.hasEnded(target, calmMs)) continue;
-    addViolation(
-      `${watch.watcher} was never notified that ${watch.target} terminated (watch ${id}, since ${watch.sinceMs} ms).`,
-    );
+    addViolation(`${watcher} was never notified that ${target} terminated (watch ${id}, since ${atMs} ms).`);
   }
   return violations;
 }
@@ -81,17 +59,15 @@ function findProblem(
 ): string | undefined {
   if (watch === undefined)
     return `${watcher} was notified at ${atMs} ms that ${address} terminated, but had no open watch.`;
-  const { target, sinceMs, isTargetNodeUnknown, state } = watch;
+  const { target, atMs: sinceMs, isMember, state } = watch;
   watch.state = 'told';
   if (state === 'told')
     return `${watcher} was notified twice that ${target} terminated, the second time at ${atMs} ms.`;
   if (state === 'unwatched')
     return `${watcher} was notified at ${atMs} ms, after unwatch, that ${target} terminated.`;
-  if (
-    isTargetNodeUnknown ||
-    causes.hasEnded(target, atMs) ||
-    causes.wasNodeLost(watcher, target, sinceMs, atMs)
-  )
+  // If the watched actor's node was not a known member when the watch started, the watch may report a
+  // termination at any time.
+  if (!isMember || causes.hasEnded(target, atMs) || causes.wasNodeLost(watcher, target, sinceMs, atMs))
     return undefined;
   // The notice is also justified if the watcher's own node is leaving the cluster, because such a node
   // reports all remote actors as terminated.
