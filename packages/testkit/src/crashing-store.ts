@@ -19,10 +19,6 @@ export class CrashingStore {
   readonly writes: string[] = [];
   readonly memory: MemoryStateStore = memoryStateStore()();
 
-  start(): Promise<void> {
-    return this.memory.start();
-  }
-
   /** Returns the store as one process sees it. At the crash point, if there is one, it calls `kill`. */
   connect(crashPoint: CrashPoint | undefined, kill: () => void): StateStore {
     const { memory } = this;

@@ -1,16 +1,7 @@
 // Implements `outbox` of the fake database, which inserts its messages into the queue of its store.
 
-import type {
-  Arguments,
-  AskSpec,
-  Headers,
-  Messages,
-  Protocol,
-  RunTags,
-  StateStore,
-  TellSpec,
-} from '@actor/core';
-import { createTransactionOutbox, type NewMessage, TaggedJson } from '@actor/core/plugin';
+import type { Arguments, AskSpec, Messages, RunTags, StateStore, TellSpec } from '@actor/core';
+import { type NewMessage, TaggedJson } from '@actor/core/plugin';
 
 /** Queues messages for one entity or workflow run, like `SqlOutbox` from @actor/postgres. */
 export type FakeOutbox<M extends Messages> = {
@@ -41,18 +32,6 @@ export type PendingMessage = Pick<NewMessage, 'receiver' | 'content'>;
 /** The sender that `postgres()` gives to the messages of SQL transactions. */
 const sqlTransactionSenderKey = '$sql';
 const contentSerializer = new TaggedJson();
-
-export function createFakeOutbox<M extends Messages>(
-  protocol: Protocol<M>,
-  id: string,
-  headers: Headers | undefined,
-  send: (message: PendingMessage) => Promise<void>,
-): FakeOutbox<M> {
-  const receiver = `${protocol.name}/${id}`;
-  return createTransactionOutbox(protocol, headers, (content) =>
-    send({ receiver, content }),
-  ) as FakeOutbox<M>;
-}
 
 /** Inserts messages into a store's queue. Only a fenced write can do that, so each insert saves an internal key. */
 export class QueueWriter {

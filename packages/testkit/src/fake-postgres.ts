@@ -17,6 +17,7 @@ import {
   type StoreTransactionRunner,
 } from '@actor/core';
 import {
+  createTransactionOutbox,
   joinCommit,
   messageOf,
   optionRules as rules,
@@ -24,7 +25,7 @@ import {
   rejectUndoneKey,
   TaggedJson,
 } from '@actor/core/plugin';
-import { createFakeOutbox, type FakeOutbox, type PendingMessage, QueueWriter } from './fake-outbox.ts';
+import { type FakeOutbox, type PendingMessage, QueueWriter } from './fake-outbox.ts';
 import { recordOpenedStore } from './opened-stores.ts';
 import { withStoreDelays } from './store-delays.ts';
 
@@ -188,7 +189,9 @@ export class FakePostgres {
     options?: { readonly headers?: Headers | undefined },
   ): O {
     const transaction = this.#transactions.get(client);
-    return createFakeOutbox(protocol, id, options?.headers, async (message) => {
+    const receiver = `${protocol.name}/${id}`;
+    return createTransactionOutbox(protocol, options?.headers, async (content) => {
+      const message = { receiver, content };
       if (transaction === undefined) return this.#queueWriter.insert([message]);
       if (transaction.hasEnded) throw transactionEndedError();
       transaction.messages.push(message);

@@ -265,7 +265,7 @@ class ClusterTestRun {
 
   async run<H>(body: (test: TestCluster<H>) => unknown): Promise<void> {
     const scenario = async (): Promise<void> => {
-      await this.#store.start();
+      await this.#store.memory.start();
       await Promise.all(this.#nodes.map((node) => node.start()));
       if (this.#variation !== undefined) await this.#awaitBalance();
       await this.#testContext.run(true, () => body(this.#createHandle(this.#firstRelease)));

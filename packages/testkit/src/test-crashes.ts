@@ -119,7 +119,7 @@ class CrashTestRun {
   /** Makes the calls, restarts the node if it crashes, and waits for the queue. Resolves with the writes. */
   async run(): Promise<readonly string[]> {
     const { run, rerun } = this.#settings;
-    await this.#store.start();
+    await this.#store.memory.start();
     await this.#startNode(this.#crashPoint);
     await this.#runUntilDoneOrCrashed('run()', () => run(this.#hostCallbackResult));
     await this.#drainQueue();
