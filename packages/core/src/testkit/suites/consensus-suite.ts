@@ -10,6 +10,7 @@ import * as rules from '../../options/rules.ts';
 import { OptionTable } from '../../options/table.ts';
 import { type Case, type Passage, rejection } from '../case.ts';
 import { Chronicle } from '../chronicle.ts';
+import { assertRejected, decodeUtf8, encodeUtf8 } from './common.ts';
 import { SelfStoringMachine } from './self-storing-machine.ts';
 import { createCases, type CaseDefinition } from '../case-definition.ts';
 
@@ -53,8 +54,6 @@ export interface ConsensusFixture extends Passage {
   close(): Promise<void>;
 }
 
-const encodeUtf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
-const decodeUtf8 = (data: Uint8Array): string => new TextDecoder().decode(data);
 const readLevels: readonly ReadLevel[] = ['linearizable', 'lease', 'stale'];
 
 /** Creates and tracks the nodes of one case. */
@@ -113,9 +112,7 @@ class ConsensusHarness {
   }
 
   async assertRejects(promise: Promise<unknown>, code: ActorErrorCode): Promise<void> {
-    const error = await this.settle(rejection(promise, 'the call'));
-    assert.ok(isActorError(error, code), String(error));
-    assert.equal(error.outcome, 'none');
+    await this.settle(assertRejected(promise, code));
   }
 
   settle<T>(promise: PromiseLike<T>): Promise<T> {

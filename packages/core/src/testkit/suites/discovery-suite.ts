@@ -69,10 +69,7 @@ class DiscoveryHarness {
     discovery: Discovery,
     signal?: AbortSignal,
   ): { readonly seen: (readonly NodeInfo[])[]; hasEnded: boolean } {
-    const watcher: { readonly seen: (readonly NodeInfo[])[]; hasEnded: boolean } = {
-      seen: [],
-      hasEnded: false,
-    };
+    const watcher = { seen: [] as (readonly NodeInfo[])[], hasEnded: false };
     const follow = async (): Promise<void> => {
       for await (const nodes of discovery.watch(signal === undefined ? {} : { signal }))
         watcher.seen.push(nodes);

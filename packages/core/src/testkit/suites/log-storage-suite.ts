@@ -7,6 +7,7 @@ import type { FileSystem } from '../../runtime/file-system.ts';
 import type { LogEntry, LogState, LogStorage } from '../../storage/log-storage.ts';
 import { type Case, type Passage, rejection } from '../case.ts';
 import { createCases, type CaseDefinition } from '../case-definition.ts';
+import { decodeUtf8, encodeUtf8, StorageHarness } from './common.ts';
 
 /** The optional features of a log storage or its fixture. */
 export interface LogStorageFeatures {
@@ -37,8 +38,7 @@ export interface LogStorageFixture extends Passage {
   close(): Promise<void>;
 }
 
-const encodeUtf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
-const decodeEntryData = ({ data }: { readonly data: Uint8Array }): string => new TextDecoder().decode(data);
+const decodeEntryData = ({ data }: { readonly data: Uint8Array }): string => decodeUtf8(data);
 const createEntry = (index: number, term: number, text = `${index}/${term}`): LogEntry => ({
   index,
   term,
@@ -55,26 +55,7 @@ const emptyState: LogState = {
   last: { index: 0, term: 0 },
 };
 
-class LogStorageHarness {
-  readonly fixture: LogStorageFixture;
-  readonly #storages: LogStorage[] = [];
-
-  constructor(fixture: LogStorageFixture) {
-    this.fixture = fixture;
-  }
-
-  make(): LogStorage {
-    const storage = this.fixture.make();
-    this.#storages.push(storage);
-    return storage;
-  }
-
-  async start(): Promise<LogStorage> {
-    const storage = this.make();
-    await this.settle(storage.start());
-    return storage;
-  }
-
+class LogStorageHarness extends StorageHarness<LogStorage, LogStorageFixture> {
   /** Stops the storage gracefully and starts a new one on the same data. */
   async reopen(storage: LogStorage): Promise<LogStorage> {
     await this.settle(storage.stop());
@@ -85,12 +66,8 @@ class LogStorageHarness {
   async crash(losesPower: boolean): Promise<LogStorage> {
     this.fixture.crash?.({ losesPower });
     // Killed storages can't be stopped, so `close` must skip them.
-    this.#storages.length = 0;
+    this.stores.length = 0;
     return this.start();
-  }
-
-  settle<T>(promise: PromiseLike<T>): Promise<T> {
-    return this.fixture.settle(promise);
   }
 
   async read(
@@ -114,11 +91,6 @@ class LogStorageHarness {
   ): Promise<void> {
     const error = await this.settle(rejection(promise, 'the call'));
     assert.ok(isActorError(error, code), String(error));
-  }
-
-  async close(): Promise<void> {
-    for (const storage of this.#storages) await this.settle(storage.stop({ deadlineMs: 1_000 }));
-    await this.fixture.close();
   }
 }
 

@@ -5,6 +5,7 @@ import { strict as assert } from 'node:assert';
 import type { Fence } from '../../storage/state-store.ts';
 import type { WriteChanges } from '../../storage/write-changes.ts';
 import { rejection } from '../case.ts';
+import { assertRejected, encodeUtf8 } from './common.ts';
 import {
   fullItemRange,
   type ChangesCase,
@@ -13,8 +14,9 @@ import {
   itemChange,
   largestPageOptions,
   newMessage,
+  withWriter,
 } from './state-changes-harness.ts';
-import { assertRejected, encodeUtf8, createTestRow, createReminderRecord } from './state-index-harness.ts';
+import { createTestRow, createReminderRecord } from './state-index-harness.ts';
 
 const [contentsBeforeCommit, contentsAfterCommit] = ['in |  | a=1 b=1', ' | out | b=2 c=2'];
 
@@ -45,19 +47,17 @@ const formatQueuesAndItems = async (writer: ChangeWriter): Promise<string> =>
 const atomicityCasesFor = (method: 'save' | 'append'): readonly ChangesCase[] => [
   {
     name: `${method} commits the state, the messages and the items together`,
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer, harness) => {
       const fence = await writer.commit('k/1', await seedStoreAndBuildChanges(writer), method);
       assert.equal(await formatQueuesAndItems(writer), contentsAfterCommit);
       const state = await harness.fixture.settle(writer.store.load('k/1', 2));
       const written = method === 'save' ? state.value : state.events[0];
       assert.deepEqual([state.fence, [...(written ?? [])]], [fence, [...encodeUtf8(JSON.stringify(fence))]]);
-    },
+    }),
   },
   {
     name: `${method} applies no changes if it is fenced off or has the wrong version`,
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer, harness) => {
       const changes = await seedStoreAndBuildChanges(writer);
       const write = (fence: Fence): Promise<void> =>
         harness.fixture.settle(writer.store[method]('k/1', encodeUtf8('1'), fence, { changes }));
@@ -68,12 +68,11 @@ const atomicityCasesFor = (method: 'save' | 'append'): readonly ChangesCase[] =>
       await harness.createWriter(writer.store, 2).load('k/1');
       await assertRejected(write({ epoch: 1, version: 2 }));
       assert.equal(await formatQueuesAndItems(writer), contentsBeforeCommit);
-    },
+    }),
   },
   {
     name: `${method} applies no changes if the state is too large`,
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       const [{ store }, changes] = [writer, await seedStoreAndBuildChanges(writer)];
       const value = new Uint8Array(store.valueMaxBytes + 1);
       const write = writer.write('k/1', (fence) => store[method]('k/1', value, fence, { changes }));
@@ -82,12 +81,11 @@ const atomicityCasesFor = (method: 'save' | 'append'): readonly ChangesCase[] =>
         [await formatQueuesAndItems(writer), await writer.load('k/1')],
         [contentsBeforeCommit, 0],
       );
-    },
+    }),
   },
   {
     name: `a repeated ${method} resolves and doesn't apply its changes again`,
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer, harness) => {
       const changes = await seedStoreAndBuildChanges(writer);
       const write = (fence: Fence): Promise<void> =>
         writer.store[method]('k/1', encodeUtf8('1'), fence, { changes });
@@ -101,7 +99,7 @@ const atomicityCasesFor = (method: 'save' | 'append'): readonly ChangesCase[] =>
       await writer.items.clear({ from: encodeUtf8('b'), to: encodeUtf8('d') }, 10);
       await harness.fixture.settle(write(fence));
       assert.equal(await formatQueuesAndItems(writer), ' |  | a=3');
-    },
+    }),
   },
 ];
 
@@ -110,18 +108,16 @@ export const atomicityCases: readonly ChangesCase[] = [
   ...atomicityCasesFor('append'),
   {
     name: "the changes don't count towards the size of the state",
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       const [{ store }, changes] = [writer, await seedStoreAndBuildChanges(writer)];
       const value = new Uint8Array(store.valueMaxBytes);
       await writer.write('k/1', (fence) => store.save('k/1', value, fence, { changes }));
       assert.equal(await formatQueuesAndItems(writer), contentsAfterCommit);
-    },
+    }),
   },
   {
     name: 'a write commits its changes together with its index row and reminder times, if the store has an index',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer, harness) => {
       const { store } = writer;
       if (store.index === undefined) return;
       const options = {
@@ -141,24 +137,22 @@ export const atomicityCases: readonly ChangesCase[] = [
         [await formatQueuesAndItems(writer), row?.fields['at'], times?.revision],
         [contentsAfterCommit, 'a', 2],
       );
-    },
+    }),
   },
   {
     name: 'deleting the state of a sender or a receiver affects neither messages nor items',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       await seedStoreAndBuildChanges(writer);
       await writer.commit('k/1', {});
       for (const key of ['k/sender', 'k/1'])
         await writer.write(key, (fence) => writer.store.delete(key, fence));
       assert.equal(await formatQueuesAndItems(writer), contentsBeforeCommit);
-    },
+    }),
   },
   {
     name: 'a full store applies no changes of a write that it rejects, and still accepts update and clear',
     requires: 'bounded',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer, harness) => {
       const [{ store }, changes] = [writer, await seedStoreAndBuildChanges(writer)];
       const { totalMaxBytes = 0 } = harness.fixture;
       const value = new Uint8Array(Math.min(store.valueMaxBytes, Math.floor(totalMaxBytes / 10)));
@@ -182,13 +176,12 @@ export const atomicityCases: readonly ChangesCase[] = [
       await writer.queue.update('k/1', [{ sequence, id, kind: 'replace', message }]);
       assert.equal(await writer.items.clear(fullItemRange, 10), true);
       assert.equal(await formatQueuesAndItems(writer), ' | large | ');
-    },
+    }),
   },
   {
     name: 'the changes of a transaction are applied only when it commits',
     requires: 'transactions',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer, harness) => {
       const { transact } = harness.fixture;
       const saveWithin = writer.store.saveWithin?.bind(writer.store);
       assert.ok(transact && saveWithin, 'the store must implement saveWithin, and the fixture transact');
@@ -208,7 +201,7 @@ export const atomicityCases: readonly ChangesCase[] = [
         ),
       );
       assert.equal(await formatQueuesAndItems(writer), contentsAfterCommit);
-    },
+    }),
   },
   {
     name: 'a store from an earlier release finds nothing and rejects changes until it is enabled',

@@ -9,16 +9,10 @@ import type { Fence, StateStore } from '../../storage/state-store.ts';
 import type { WriteChanges } from '../../storage/write-changes.ts';
 import type { Case } from '../case.ts';
 import { type CaseDefinition, createCases } from '../case-definition.ts';
-import {
-  encodeUtf8,
-  IndexHarness,
-  type StateIndexFeatures,
-  type StateIndexFixture,
-} from './state-index-harness.ts';
+import { decodeUtf8, encodeUtf8, StorageHarness } from './common.ts';
+import type { StateIndexFeatures, StateIndexFixture } from './state-index-harness.ts';
 
 export type ChangesCase = CaseDefinition<ChangesHarness, keyof StateIndexFeatures>;
-
-export const decodeUtf8 = (data: Uint8Array): string => new TextDecoder().decode(data);
 
 /** Returns a test message from `k/sender` to `k/1`, whose content is its id as JSON. */
 export const newMessage = (id: string, fields: Partial<NewMessage> = {}): NewMessage => ({
@@ -151,7 +145,7 @@ export class ChangeWriter {
   }
 }
 
-class ChangesHarness extends IndexHarness {
+class ChangesHarness extends StorageHarness<StateStore, StateIndexFixture> {
   /** Returns a writer for a store, which needn't be started. */
   createWriter(store: StateStore, epoch = 1): ChangeWriter {
     return new ChangeWriter(this.fixture, store, epoch);
@@ -159,10 +153,15 @@ class ChangesHarness extends IndexHarness {
 
   /** Starts a new store and returns a writer for it. */
   async startStoreWithWriter(epoch = 1): Promise<ChangeWriter> {
-    const store = this.make();
-    await this.fixture.settle(store.start());
-    return this.createWriter(store, epoch);
+    return this.createWriter(await this.start(), epoch);
   }
+}
+
+/** Returns the `run` of a case that begins with a started store and its writer. */
+export function withWriter(
+  run: (writer: ChangeWriter, harness: ChangesHarness) => Promise<void>,
+): ChangesCase['run'] {
+  return async (harness) => run(await harness.startStoreWithWriter(), harness);
 }
 
 export const createChangesSuite = (

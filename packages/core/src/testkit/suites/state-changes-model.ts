@@ -5,12 +5,12 @@ import { strict as assert } from 'node:assert';
 import { queuePosition } from '../../storage/queue-position.ts';
 import type { NewMessage, QueuedMessage, QueueUpdate } from '../../storage/state-queue.ts';
 import { RandomStream } from '../random-stream.ts';
+import { decodeUtf8 } from './common.ts';
 import {
   type ChangesCase,
   type ChangeWriter,
   largestPageOptions,
   newMessage,
-  decodeUtf8,
 } from './state-changes-harness.ts';
 import { toHex } from './state-index-harness.ts';
 

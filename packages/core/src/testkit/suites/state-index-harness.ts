@@ -3,7 +3,6 @@
 
 import { strict as assert } from 'node:assert';
 
-import { type ActorError, type ActorErrorCode, isActorError } from '../../errors.ts';
 import type {
   DuePage,
   DueQuery,
@@ -15,8 +14,8 @@ import type {
   Wake,
 } from '../../storage/state-index.ts';
 import type { Fence, SaveWriteOptions, StateStore, StoredState } from '../../storage/state-store.ts';
-import { rejection } from '../case.ts';
 import type { CaseDefinition } from '../case-definition.ts';
+import { encodeUtf8, StorageHarness } from './common.ts';
 import type { StateStoreFeatures, StateStoreFixture } from './state-store-harness.ts';
 
 export interface StateIndexFeatures extends StateStoreFeatures {
@@ -45,7 +44,6 @@ export interface StateIndexFixture extends StateStoreFixture {
 
 export type IndexCase = CaseDefinition<IndexHarness, keyof StateIndexFeatures>;
 
-export const encodeUtf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 export const toHex = (data: Uint8Array): string =>
   Array.from(data, (byte) => byte.toString(16).padStart(2, '0')).join('');
 
@@ -198,38 +196,17 @@ export class FencedStoreWriter {
   }
 }
 
-export async function assertRejected(
-  promise: Promise<unknown>,
-  code: ActorErrorCode = 'ACTOR_LEASE_LOST',
-): Promise<ActorError> {
-  const error = await rejection(promise, 'the call');
-  assert.ok(isActorError(error, code), String(error));
-  assert.equal(error.outcome, 'none');
-  return error;
-}
-
-export class IndexHarness {
-  readonly fixture: StateIndexFixture;
-  readonly #stores: StateStore[] = [];
-
-  constructor(fixture: StateIndexFixture) {
-    this.fixture = fixture;
-  }
-
-  make(): StateStore {
-    const store = this.fixture.make();
-    this.#stores.push(store);
-    return store;
-  }
-
-  async start(epoch = 1): Promise<FencedStoreWriter> {
+export class IndexHarness extends StorageHarness<StateStore, StateIndexFixture> {
+  async startOwner(epoch = 1): Promise<FencedStoreWriter> {
     const store = this.make();
     await store.start();
     return new FencedStoreWriter(store, epoch);
   }
+}
 
-  async close(): Promise<void> {
-    for (const store of this.#stores) await this.fixture.settle(store.stop({ deadlineMs: 1_000 }));
-    await this.fixture.close();
-  }
+/** Returns the `run` of a case that begins with a started store and its owner. */
+export function withOwner(
+  run: (owner: FencedStoreWriter, harness: IndexHarness) => Promise<void>,
+): IndexCase['run'] {
+  return async (harness) => run(await harness.startOwner(), harness);
 }

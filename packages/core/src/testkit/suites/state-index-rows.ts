@@ -5,16 +5,16 @@
 import { strict as assert } from 'node:assert';
 
 import { type IndexRow, type IndexValue, placeMaxBytes, rowMaxBytes } from '../../storage/state-index.ts';
+import { assertRejected, encodeUtf8 } from './common.ts';
 import {
-  encodeUtf8,
   toHex,
   type IndexCase,
   FencedStoreWriter,
   normalizeFields,
   normalizeRow,
   createTestRange,
-  assertRejected,
   createTestRow,
+  withOwner,
 } from './state-index-harness.ts';
 import { RandomStream } from '../random-stream.ts';
 
@@ -75,8 +75,7 @@ const randomBytes = (length: number): Uint8Array => new RandomStream('noise').by
 export const keyCases: readonly IndexCase[] = [
   {
     name: 'the keys of an entity type are paginated in code point order, in both directions',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const keys = idsInCodePointOrder.map((id) => `k/${id}`);
       await Promise.all(new RandomStream(1).shuffle(keys).map((key) => owner.save(key)));
       assert.deepEqual(await owner.keys(), keys);
@@ -90,12 +89,11 @@ export const keyCases: readonly IndexCase[] = [
         const page = await owner.index.keys('k', { after: 'k/aa', descending, limit: 1 });
         assert.deepEqual(page, [descending ? 'k/a/b' : 'k/ab']);
       }
-    },
+    }),
   },
   {
     name: 'a query returns only keys of its own entity type, and never a key without a type',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const kinds = ['a', 'A', 'ab', 'a.', 'a0', 'a-b', 'a b', 'a%', 'a_', '%', '_', 'é'];
       const write = async (kind: string): Promise<void> => {
         await owner.save(`${kind}/1`, { row: createTestRow(kind) });
@@ -110,12 +108,11 @@ export const keyCases: readonly IndexCase[] = [
       };
       await Promise.all(kinds.map(check));
       assert.deepEqual([await owner.keys('other'), await owner.findAndFormat({ kind: 'other' })], [[], '|']);
-    },
+    }),
   },
   {
     name: 'a key is listed while it has a value or events, unless its last write was unlisted',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       await Promise.all([owner.load('k/loaded'), owner.read('k/read'), owner.append('k/event')]);
       await owner.write('k/empty', (fence) => owner.store.save('k/empty', encodeUtf8(''), fence));
       assert.deepEqual(await owner.keys(), ['k/empty', 'k/event']);
@@ -133,12 +130,11 @@ export const keyCases: readonly IndexCase[] = [
         await owner.append('k/1', { row });
         assert.deepEqual([await owner.keys(), await owner.findAndFormat()], [['k/1'], found]);
       }
-    },
+    }),
   },
   {
     name: 'tombstones, if the store has it, returns the keys whose last write was unlisted',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const { index } = owner;
       if (index.tombstones === undefined) return;
       const many = Array.from({ length: 260 }, (_, number) => `k/é${number}`);
@@ -154,15 +150,14 @@ export const keyCases: readonly IndexCase[] = [
         after = page.next;
       } while (after !== undefined);
       assert.deepEqual(found.sort(), [...many, 'k/had-a-state'].sort());
-    },
+    }),
   },
 ];
 
 export const secondaryIndexCases: readonly IndexCase[] = [
   {
     name: 'sort keys are ordered as bytes, and a range includes its start and excludes its end',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const long = (...end: number[]): number[] => [254, ...randomBytes(placeMaxBytes - 2), ...end];
       const short = [[], [0], [0, 0], [0, 1], [1], [1, 0], [1, 255], [92], [127], [128]];
       const places = [...short, long(), long(0), long(1), [255], [255, 255]].map((all) =>
@@ -193,12 +188,11 @@ export const secondaryIndexCases: readonly IndexCase[] = [
         check(Uint8Array.of(...place, 0), Uint8Array.of(255), 1),
       ]);
       await Promise.all(checks);
-    },
+    }),
   },
   {
     name: 'find, load and read return fields of every type and name unchanged',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const all: IndexRow['fields'][] = [
         Object.fromEntries(sampleFieldValues.map((value, at) => [`field ${at}`, value])),
         Object.fromEntries(sampleFieldNames.map((name, at) => [name, at % 2 === 0 ? new Date(at) : name])),
@@ -218,12 +212,11 @@ export const secondaryIndexCases: readonly IndexCase[] = [
         for (const state of [await owner.read(key), await owner.load(key)])
           assert.deepEqual(normalizeRow(state.row), normalizeRow(row));
       }
-    },
+    }),
   },
   {
     name: 'each secondary index has its own order, whatever its name',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       for (const some of [sampleFieldNames.slice(0, 7), sampleFieldNames.slice(7)]) {
         const keys = ['k/0', 'k/1'];
         for (const [at, key] of keys.entries()) {
@@ -241,12 +234,11 @@ export const secondaryIndexCases: readonly IndexCase[] = [
           sampleFieldNames.map(expected),
         );
       }
-    },
+    }),
   },
   {
     name: 'a key is reported as stale and omitted if it has no row, or its row lacks the index or a field',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const rows: Record<string, IndexRow | undefined> = {
         'k/none': undefined,
         'k/no-list': { fields: { at: 'a', more: 1 }, places: { other: encodeUtf8('a') } },
@@ -281,15 +273,14 @@ export const secondaryIndexCases: readonly IndexCase[] = [
           assert.ok(behind.every((key) => key in rows && key !== 'k/whole'));
         }
       }
-    },
+    }),
   },
 ];
 
 export const rowCases: readonly IndexCase[] = [
   {
     name: 'save and append can replace, keep or drop the index row, a save that retracts an event replaces it, and delete drops it',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const assertRowAt = async (at: string | undefined): Promise<void> => {
         assert.equal(await owner.findAndFormat(), at === undefined ? '| k/1' : `k/1@${at} |`);
         const { row } = await owner.read('k/1');
@@ -314,24 +305,23 @@ export const rowCases: readonly IndexCase[] = [
         await owner.delete('k/1', { row: write === 'save' ? 'same' : createTestRow('d') });
         assert.deepEqual([await owner.findAndFormat(), (await owner.read('k/1')).row], ['|', undefined]);
       }
-    },
+    }),
   },
   {
     name: 'a row can change its fields without changing its sort key, and can reuse a freed sort key',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       await owner.save('k/1', { row: createTestRow('a') });
       await owner.save('k/1', { row: { ...createTestRow('a'), fields: { at: 'changed' } } });
       assert.equal(await owner.findAndFormat(), 'k/1@changed |');
       await owner.save('k/1', { row: createTestRow('b') });
       await owner.save('k/2', { row: createTestRow('a') });
       assert.equal(await owner.findAndFormat(), 'k/2@a k/1@b |');
-    },
+    }),
   },
   {
     name: 'a rejected or repeated write leaves the index row unchanged',
     run: async (harness) => {
-      const old = await harness.start();
+      const old = await harness.startOwner();
       const { store, index } = old;
       const first = await old.save('k/1');
       await index.putRow('k/1', createTestRow('put'), first);
@@ -355,7 +345,7 @@ export const rowCases: readonly IndexCase[] = [
   {
     name: 'putRow replaces the row only for the fence of the latest write, and does not take ownership',
     run: async (harness) => {
-      const owner = await harness.start(2);
+      const owner = await harness.startOwner(2);
       const { index } = owner;
       const first = await owner.save('k/1');
       await index.putRow('k/1', createTestRow('a'), first);
@@ -376,8 +366,7 @@ export const rowCases: readonly IndexCase[] = [
   },
   {
     name: 'when putRow races with a newer write, the write wins',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const race = async (at: number): Promise<void> => {
         const key = `k/${at}`;
         const fence = await owner.save(key);
@@ -390,12 +379,11 @@ export const rowCases: readonly IndexCase[] = [
       };
       await Promise.all(Array.from({ length: 9 }, (_, at) => race(at)));
       assert.equal(await owner.findAndFormat(), 'k/0@0 k/3@3 k/6@6 | k/1 k/4 k/7');
-    },
+    }),
   },
   {
     name: 'during concurrent writes, pagination returns each unchanged row once, and every key is either found or stale',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const [staying = [], moving = []] = ['stays', 'moves'].map((name) =>
         Array.from({ length: 6 }, (_, at) => `k/${at} ${name}`),
       );
@@ -429,6 +417,6 @@ export const rowCases: readonly IndexCase[] = [
         }
       };
       await Promise.all([...moving.map(move), page(), checkAllKeysVisible()]);
-    },
+    }),
   },
 ];

@@ -7,19 +7,19 @@ import { strict as assert } from 'node:assert';
 
 import { type Case, rejection } from '../case.ts';
 import { createCases } from '../case-definition.ts';
+import { assertRejected, encodeUtf8 } from './common.ts';
 import {
-  encodeUtf8,
   IndexHarness,
   type IndexCase,
   FencedStoreWriter,
   normalizeRow,
   normalizeReminderRecord,
   createTestRange,
-  assertRejected,
   createTestRow,
   type StateIndexFeatures,
   type StateIndexFixture,
   createReminderRecord,
+  withOwner,
 } from './state-index-harness.ts';
 import { IndexModel } from './state-index-model.ts';
 import { keyCases, secondaryIndexCases, rowCases } from './state-index-rows.ts';
@@ -66,8 +66,7 @@ const lifecycleCases: readonly IndexCase[] = [
   },
   {
     name: 'the index copies bytes and dates, so the caller may modify its inputs and results',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const make = () => ({
         row: { fields: { at: new Date(5) }, places: { by: encodeUtf8('a') } },
         times: createReminderRecord(1, 10),
@@ -96,12 +95,12 @@ const lifecycleCases: readonly IndexCase[] = [
         if (part instanceof Uint8Array) part.fill(0);
       }
       await readAndCheck();
-    },
+    }),
   },
   {
     name: 'after random writes by successive owners, the index agrees with a reference model',
     run: async (harness) => {
-      const { store } = await harness.start();
+      const { store } = await harness.startOwner();
       const model = new IndexModel(1);
       for (let epoch = 1; epoch <= 3; epoch += 1) {
         const owner = new FencedStoreWriter(store, epoch);
@@ -115,8 +114,7 @@ const lifecycleCases: readonly IndexCase[] = [
   {
     name: "reminder times count towards the store's size limit, and a full store accepts writes that don't grow it",
     requires: 'bounded',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner, harness) => {
       const { totalMaxBytes = 0 } = harness.fixture;
       const notes = new Uint8Array(Math.floor(Math.min(owner.store.valueMaxBytes / 2, totalMaxBytes / 10)));
       const put = (key: string, revision: number): Promise<void> =>
@@ -132,7 +130,7 @@ const lifecycleCases: readonly IndexCase[] = [
       await put('k/0', 2);
       for (const key of ['k/1', 'k/2']) await owner.putTimes(key, { revision: 2 });
       await put('k/more', 1);
-    },
+    }),
   },
   {
     name: 'keys, index rows and reminder times survive restarts',
@@ -140,7 +138,7 @@ const lifecycleCases: readonly IndexCase[] = [
     run: async (harness) => {
       const model = new IndexModel(2);
       for (let epoch = 1; epoch <= 3; epoch += 1) {
-        const owner = await harness.start(epoch);
+        const owner = await harness.startOwner(epoch);
         assert.equal(await owner.index.isUpgraded(), true);
         await model.assertMatchesStore(owner);
         for (let round = 0; round < 2; round += 1) await model.applyRandomWrites(owner);
@@ -153,7 +151,7 @@ const lifecycleCases: readonly IndexCase[] = [
     name: 'every node immediately sees the index entries that another node has written',
     requires: 'cluster',
     run: async (harness) => {
-      const owners = [await harness.start(1), await harness.start(2), await harness.start(3)];
+      const owners = [await harness.startOwner(1), await harness.startOwner(2), await harness.startOwner(3)];
       const model = new IndexModel(3);
       for (const owner of owners) {
         await model.applyRandomWrites(owner);
@@ -165,8 +163,7 @@ const lifecycleCases: readonly IndexCase[] = [
   {
     name: 'the index row and reminder times of a transaction become visible only when it commits',
     requires: 'transactions',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner, harness) => {
       const { transact } = harness.fixture;
       const saveWithin = owner.store.saveWithin?.bind(owner.store);
       assert.ok(
@@ -192,7 +189,7 @@ const lifecycleCases: readonly IndexCase[] = [
       assert.equal(await all(), 'k/1@a | k/1@10#1');
       await save({ times: { revision: 2 } });
       assert.equal(await all(), '| k/1 ');
-    },
+    }),
   },
   {
     name: 'a store from an earlier release may omit index rows, and rejects reminder times until it is upgraded',
@@ -200,7 +197,7 @@ const lifecycleCases: readonly IndexCase[] = [
     run: async (harness) => {
       assert.ok(harness.fixture.writeAsEarlier !== undefined, 'the fixture must implement writeAsEarlier');
       await harness.fixture.writeAsEarlier('k/old', encodeUtf8('value'));
-      const before = await harness.start(2);
+      const before = await harness.startOwner(2);
       const { index } = before;
       const fence = await before.save('k/new', { row: createTestRow('a') });
       assert.equal(await index.isUpgraded(), false);

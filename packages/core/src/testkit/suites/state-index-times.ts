@@ -3,14 +3,14 @@
 import { strict as assert } from 'node:assert';
 
 import { RandomStream } from '../random-stream.ts';
+import { assertRejected, encodeUtf8 } from './common.ts';
 import {
-  encodeUtf8,
   type IndexCase,
   FencedStoreWriter,
   normalizeReminderRecord,
-  assertRejected,
   createTestRow,
   createReminderRecord,
+  withOwner,
 } from './state-index-harness.ts';
 
 const farFutureMs = Number.MAX_SAFE_INTEGER;
@@ -18,8 +18,7 @@ const farFutureMs = Number.MAX_SAFE_INTEGER;
 export const reminderTimeCases: readonly IndexCase[] = [
   {
     name: 'a write either replaces or keeps the reminder times, and they survive deletion of the state',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       let revision = 0;
       for (const write of ['save', 'append', 'delete'] as const) {
         revision += 1;
@@ -42,12 +41,11 @@ export const reminderTimeCases: readonly IndexCase[] = [
       await assertRejected(owner.putTimes('k/1', createReminderRecord(1, 5)));
       await owner.putTimes('k/1', createReminderRecord(5, 5));
       assert.equal(await owner.formatDueHits(), 'k/1@5#5');
-    },
+    }),
   },
   {
     name: 'reminder times need no state, leave the fence and index row unchanged, and prevent forget from removing the key',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       await owner.putTimes('k/1', createReminderRecord(1, 10));
       await owner.store.forget?.('k/1', 1);
       const { fence, value, times } = await owner.read('k/1');
@@ -61,12 +59,11 @@ export const reminderTimeCases: readonly IndexCase[] = [
       await owner.putTimes('k/1', createReminderRecord(2, 20));
       assert.deepEqual((await owner.read('k/1')).fence, saved);
       assert.deepEqual([await owner.formatDueHits(), await owner.findAndFormat()], ['k/1@20#2', 'k/1@a |']);
-    },
+    }),
   },
   {
     name: 'only the next revision of the reminder times is accepted, and a rejected write changes nothing',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       for (const revision of [0, 2])
         await assertRejected(owner.save('k/1', { times: createReminderRecord(revision, 1) }));
       await owner.putTimes('k/1', createReminderRecord(1, 10));
@@ -87,12 +84,12 @@ export const reminderTimeCases: readonly IndexCase[] = [
         status === 'fulfilled' ? [`k/1@${31 + at}#3`] : [],
       );
       assert.deepEqual(taken, [await owner.formatDueHits()]);
-    },
+    }),
   },
   {
     name: 'only the latest owner can change reminder times, and repeating a change has no further effect',
     run: async (harness) => {
-      const old = await harness.start(2);
+      const old = await harness.startOwner(2);
       const { store, index } = old;
       await assertRejected(index.putTimes('k/1', createReminderRecord(1, 10), 2));
       for (let time = 1; time <= 2; time += 1) await old.putTimes('k/1', createReminderRecord(1, 10));
@@ -120,8 +117,7 @@ export const reminderTimeCases: readonly IndexCase[] = [
   },
   {
     name: "reminder times are read back unchanged, and their notes don't count towards the value's size limit",
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const { store } = owner;
       const notes = new RandomStream(3).bytes(Math.floor(store.valueMaxBytes / 2));
       const first = createReminderRecord(1, -8.64e15, {
@@ -144,12 +140,11 @@ export const reminderTimeCases: readonly IndexCase[] = [
       const states = [await owner.read('k/1'), await owner.load(odd)];
       for (const all of [hits, states.map(({ times }) => times)])
         assert.deepEqual(all.map(normalizeReminderRecord), [first, second].map(normalizeReminderRecord));
-    },
+    }),
   },
   {
     name: 'due returns each entry of the requested entity type and shards once, earliest first',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const dues = [-(2 ** 40), -256, -1, 0, 1, 7, 7, 7, 7, 7, 7, 7, 255, 256, 2 ** 32, 2 ** 50, farFutureMs];
       const shards = [256, 0, 1];
       const all = new RandomStream(4)
@@ -175,12 +170,11 @@ export const reminderTimeCases: readonly IndexCase[] = [
         ...[[], [2], [0], [1, 256]].map((asked) => check(asked, farFutureMs, 3)),
       ]);
       assert.equal(await owner.formatDueHits({ kind: '_' }), '_/1@0#1');
-    },
+    }),
   },
   {
     name: 'paging through due skips nothing when earlier hits are updated between pages',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const keys = Array.from({ length: 9 }, (_, at) => `k/${at}`);
       await Promise.all(
         keys.map((key, at) => owner.putTimes(key, createReminderRecord(1, 5, { shard: at % 2 }))),
@@ -196,12 +190,11 @@ export const reminderTimeCases: readonly IndexCase[] = [
         after = next;
       } while (after !== undefined && seen.length <= keys.length);
       assert.deepEqual(seen.toSorted(), keys);
-    },
+    }),
   },
   {
     name: 'tally returns totals for each shard that has pending reminders',
-    run: async (harness) => {
-      const owner = await harness.start();
+    run: withOwner(async (owner) => {
       const tally = async (...shards: number[]): Promise<number[][]> =>
         (await owner.index.tally('k', shards))
           .toSorted((a, b) => a.shard - b.shard)
@@ -225,6 +218,6 @@ export const reminderTimeCases: readonly IndexCase[] = [
         [0, 1, 4, 0, 8],
         [1, 1, 1, 0, 2],
       ]);
-    },
+    }),
   },
 ];

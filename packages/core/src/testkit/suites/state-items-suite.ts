@@ -4,22 +4,17 @@ import { strict as assert } from 'node:assert';
 
 import { itemNameMaxBytes, type ItemRange } from '../../storage/state-items.ts';
 import type { Case } from '../case.ts';
+import { assertRejected, decodeUtf8, encodeUtf8 } from './common.ts';
 import {
   fullItemRange,
   type ChangesCase,
   createChangesSuite,
   itemChange,
   largestPageOptions,
-  decodeUtf8,
+  withWriter,
 } from './state-changes-harness.ts';
 import { ItemsModel, modelCases } from './state-changes-model.ts';
-import {
-  assertRejected,
-  encodeUtf8,
-  toHex,
-  type StateIndexFeatures,
-  type StateIndexFixture,
-} from './state-index-harness.ts';
+import { toHex, type StateIndexFeatures, type StateIndexFixture } from './state-index-harness.ts';
 
 const createItemRange = (from: string, to: string): ItemRange => ({
   from: encodeUtf8(from),
@@ -54,8 +49,7 @@ const stateItemsCases: readonly ChangesCase[] = [
   },
   {
     name: 'get returns the values in the order of the names, and distinguishes an empty value from a missing item',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       await writer.putItems(...createItemsFromNames('a b c'));
       await writer.putItems(
         itemChange('a', '2'),
@@ -69,12 +63,11 @@ const stateItemsCases: readonly ChangesCase[] = [
         ['', '1', undefined, '2', undefined, '1'],
       );
       assert.deepEqual([await writer.items.get([]), await writer.formatItemPage()], [[], 'a=2 c=1 empty=']);
-    },
+    }),
   },
   {
     name: 'names and values may hold any bytes, and names of up to 400 bytes sort byte by byte',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       const longest = (last: number): number[] => [...new Uint8Array(itemNameMaxBytes - 1).fill(255), last];
       const sorted = [[0], [0, 0], [0, 255], [1], [127], [128], [255], [255, 0], longest(254), longest(255)];
       const items = sorted.map((name, at) => ({
@@ -100,24 +93,22 @@ const stateItemsCases: readonly ChangesCase[] = [
         items.map(({ value }) => toHex(value)),
       );
       assert.deepEqual([await writer.items.clear(fullItemRange, 100), await read(fullItemRange)], [true, []]);
-    },
+    }),
   },
   {
     name: 'the caller may modify the bytes that a read returns',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       const large = 'x'.repeat(5_000);
       await writer.putItems(itemChange('a', '1'), itemChange('b', large));
       for (const value of await writer.items.get([encodeUtf8('a'), encodeUtf8('b')])) value?.fill(0);
       for (const { name, value } of (await writer.items.range(fullItemRange, largestPageOptions)).items)
         for (const part of [name, value]) part.fill(0);
       assert.equal(await writer.formatItemPage(), `a=1 b=${large}`);
-    },
+    }),
   },
   {
     name: 'a range includes its start and excludes its end, in both directions',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       await writer.putItems(...createItemsFromNames('a b ba c d'));
       assert.equal(await writer.formatItemPage({}, createItemRange('b', 'd')), 'b=1 ba=1 c=1');
       assert.equal(await writer.formatItemPage({ reverse: true }, createItemRange('b', 'd')), 'c=1 ba=1 b=1');
@@ -131,12 +122,11 @@ const stateItemsCases: readonly ChangesCase[] = [
         ])
           assert.equal(await writer.formatItemPage({ reverse }, empty), '');
       }
-    },
+    }),
   },
   {
     name: 'a page ends at the limit or before it exceeds maxBytes, and hasMore is true only if the range continues',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       await writer.putItems(
         ...createItemsFromNames('a e'),
         itemChange('b', '22'),
@@ -157,12 +147,11 @@ const stateItemsCases: readonly ChangesCase[] = [
       for (const [options, expected] of pages)
         assert.equal(await writer.formatItemPage(options, createItemRange('b', 'e')), expected);
       assert.equal(await writer.formatItemPage({ maxBytes: 1 }, createItemRange('c', 'd')), 'c=4444');
-    },
+    }),
   },
   {
     name: 'a write and a get can have 1,000 items, and a page 2,000',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       const names = Array.from({ length: 2_001 }, (_, at) => `${10_000 + at}`);
       for (let at = 0; at < names.length; at += 1_000)
         await writer.putItems(...names.slice(at, at + 1_000).map((name) => itemChange(name, name)));
@@ -181,12 +170,11 @@ const stateItemsCases: readonly ChangesCase[] = [
         const expected = (reverse ? names.toReversed() : names).slice(0, 2_000);
         assert.deepEqual([items.map(({ name }) => decodeUtf8(name)), hasMore], [expected, true]);
       }
-    },
+    }),
   },
   {
     name: 'clear deletes at most the limit, only within its range, and reports whether the range is empty',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       await writer.putItems(...createItemsFromNames('a b c d e f'));
       const range = createItemRange('b', 'f');
       assert.equal(await writer.items.clear(range, 2), false);
@@ -196,7 +184,7 @@ const stateItemsCases: readonly ChangesCase[] = [
         [true, true],
       );
       assert.equal(await writer.formatItemPage(), 'a=1 f=1');
-    },
+    }),
   },
 ];
 

@@ -6,20 +6,17 @@ import { strict as assert } from 'node:assert';
 import { queuePosition } from '../../storage/queue-position.ts';
 import type { MessageRef, QueueUpdate } from '../../storage/state-queue.ts';
 import type { Case } from '../case.ts';
+import { assertRejected, encodeUtf8 } from './common.ts';
 import { atomicityCases } from './state-changes-cases.ts';
 import {
   type ChangesCase,
   createWriteChanges,
   createChangesSuite,
   newMessage,
+  withWriter,
 } from './state-changes-harness.ts';
 import { modelCases, normalizeMessage, QueueModel } from './state-changes-model.ts';
-import {
-  assertRejected,
-  encodeUtf8,
-  type StateIndexFeatures,
-  type StateIndexFixture,
-} from './state-index-harness.ts';
+import type { StateIndexFeatures, StateIndexFixture } from './state-index-harness.ts';
 
 const createMessagesFromIds = (ids: string) => ids.split(' ').map((id) => newMessage(id));
 const toMessageRef = ({ sequence, id }: MessageRef): MessageRef => ({ sequence, id });
@@ -55,20 +52,18 @@ const readCases: readonly ChangesCase[] = [
   },
   {
     name: 'a message is read with the fields and the exact content that it was sent with',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       const content = encodeUtf8(`{ "z": 1.0, "a": "é😀\\u0000\\ud800", "z": "${'x'.repeat(5_000)}" }`);
       const sent = [newMessage('aZ09-_'.padEnd(32, 'x'), { content }), newMessage('b', { sentMs: 0 })];
       await writer.send(...sent);
       const expected = sent.map((message) => normalizeMessage({ ...message, attempts: 0, dueMs: 0 }));
       for (const message of await writer.readQueuedMessages()) message.content.fill(0);
       assert.deepEqual((await writer.readQueuedMessages()).map(normalizeMessage), expected);
-    },
+    }),
   },
   {
     name: 'messages get increasing sequence numbers in the order in which they were sent',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       await writer.send(...createMessagesFromIds('z y x'));
       await writer.commit('k/1', {
         consume: [await writer.requireQueuedMessage('z')],
@@ -81,12 +76,11 @@ const readCases: readonly ChangesCase[] = [
         assert.ok(Number.isSafeInteger(sequence) && sequence > previous, `${sequence} follows ${previous}`);
         previous = sequence;
       }
-    },
+    }),
   },
   {
     name: 'concurrent writes to one receiver lose no message, and keep the order of each sender',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer, harness) => {
       const senders = Array.from({ length: 10 }, (_, at) => `k/s${at}`);
       for (const sender of senders) await writer.load(sender);
       const sendThree = async (sender: string, at: number): Promise<void> => {
@@ -102,12 +96,11 @@ const readCases: readonly ChangesCase[] = [
         const ids = messages.filter((message) => message.sender === sender).map(({ id }) => id);
         assert.deepEqual(ids, [`m${at}-1`, `m${at}-2`, `m${at}-3`]);
       }
-    },
+    }),
   },
   {
     name: 'receivers and senders may contain U+0000 and any other character, and have up to 2,048 bytes',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       // Build the long name from hashes, so that it is incompressible. A database could compress a repeated
       // character, which would hide a size limit of its indexes.
       const long = `k/${Array.from({ length: 32 }, (_, at) => queuePosition(`${at}`)).join('')}`.slice(
@@ -140,12 +133,11 @@ const readCases: readonly ChangesCase[] = [
         else await writer.commit(receiver, { consume: found });
       }
       await writer.assertEventually(heads, []);
-    },
+    }),
   },
   {
     name: 'a page ends at the limit or before it exceeds maxBytes, but always has the first message',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       // The contents have 3, 3, 8 and 3 bytes.
       await writer.send(...createMessagesFromIds('a b cccccc d'));
       assert.equal(await writer.formatQueuedMessageIds('k/1', { limit: 1 }), 'a');
@@ -153,12 +145,11 @@ const readCases: readonly ChangesCase[] = [
       const pages = { 1: 'a', 5: 'a', 6: 'a b', 13: 'a b', 14: 'a b cccccc', 17: 'a b cccccc d' };
       for (const [maxBytes, ids] of Object.entries(pages))
         assert.equal(await writer.formatQueuedMessageIds('k/1', { maxBytes: Number(maxBytes) }), ids);
-    },
+    }),
   },
   {
     name: 'a read skips messages by sequence number and sender, and they count towards neither limit',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       await writer.send(
         ...['a', 'b', 'c', 'd', 'e'].map((id, at) => newMessage(id, { sender: `k/s${at % 2}` })),
       );
@@ -181,12 +172,11 @@ const readCases: readonly ChangesCase[] = [
       );
       const all = { after: a, exceptSenders: ['k/s1'], exceptSequences: [c], maxBytes: 1 };
       assert.equal(await writer.formatQueuedMessageIds('k/1', all), 'e');
-    },
+    }),
   },
   {
     name: 'repeated reads that skip senders reflect every change in between',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       const send = (ids: string): Promise<unknown> =>
         writer.send(...ids.split(' ').map((id) => newMessage(id, { sender: `k/${id[0]}` })));
       const consume = async (id: string): Promise<unknown> =>
@@ -202,12 +192,11 @@ const readCases: readonly ChangesCase[] = [
       await send('c3');
       assert.equal(await read(), 'c1 c2 a2 a3 c3');
       assert.equal(await writer.formatQueuedMessageIds('k/1', { exceptSenders: ['k/a', 'k/c'] }), 'b1 b2 b3');
-    },
+    }),
   },
   {
     name: 'heads either ignores countMax, or stops counting there and returns the newest sequence number',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       await writer.send(...createMessagesFromIds('a b c'));
       const { sequence } = await writer.requireQueuedMessage('c');
       await writer.assertEventually(async () => {
@@ -216,12 +205,11 @@ const readCases: readonly ChangesCase[] = [
           head?.id === 'a' && (head.count === 3 || (head.count === 2 && head.newestSequence === sequence))
         );
       }, true);
-    },
+    }),
   },
   {
     name: 'heads omits no receiver within the given ranges, on any page',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       const receivers = Array.from({ length: 20 }, (_, at) => `k/${at}`);
       await writer.send(...receivers.map((receiver, at) => newMessage(`m${at}`, { receiver })));
       const positions = receivers.map(queuePosition).sort();
@@ -240,12 +228,11 @@ const readCases: readonly ChangesCase[] = [
         }
         return found.filter(isWanted);
       }, positions.filter(isWanted));
-    },
+    }),
   },
   {
     name: 'one write can send or consume 1,000 messages',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       const ids = Array.from({ length: 1_000 }, (_, at) => `m${at}`).join(' ');
       await writer.send(...createMessagesFromIds(ids));
       await writer.send(newMessage('last'));
@@ -253,12 +240,11 @@ const readCases: readonly ChangesCase[] = [
       await writer.assertEventually(() => writer.queue.count('k/1'), 1_001);
       await writer.commit('k/1', { consume: (await writer.readQueuedMessages()).map(toMessageRef) });
       assert.equal(await writer.formatQueuedMessageIds(), 'last');
-    },
+    }),
   },
   {
     name: 'heads lists the receivers by position, starting after any string of hexadecimal digits',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       const receivers = Array.from({ length: 20 }, (_, at) => `k/${at}`);
       for (const round of ['a', 'b'])
         await writer.send(...receivers.map((receiver, at) => newMessage(`${round}${at}`, { receiver })));
@@ -271,15 +257,14 @@ const readCases: readonly ChangesCase[] = [
             async () => (await writer.queue.heads(after, limit)).map(({ position }) => position),
             positions.filter((position) => position > after).slice(0, limit),
           );
-    },
+    }),
   },
 ];
 
 const changeCases: readonly ChangesCase[] = [
   {
     name: 'a write consumes a message only if its receiver, sequence number and id all match',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       await writer.send(...createMessagesFromIds('a b c'), newMessage('other', { receiver: 'k/2' }));
       const [a, b, c] = [
         await writer.requireQueuedMessage('a'),
@@ -298,12 +283,11 @@ const changeCases: readonly ChangesCase[] = [
         [await writer.formatQueuedMessageIds(), await writer.formatQueuedMessageIds('k/2')],
         ['a c', 'other'],
       );
-    },
+    }),
   },
   {
     name: 'update deletes, replaces and postpones messages, and repeating it changes nothing',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       await writer.send(...createMessagesFromIds('a b c d e'));
       const ref = async (id: string): Promise<MessageRef> =>
         toMessageRef(await writer.requireQueuedMessage(id));
@@ -331,12 +315,11 @@ const changeCases: readonly ChangesCase[] = [
       ]);
       await writer.queue.update('k/1', updates);
       assert.equal(await writer.formatQueuedMessageIds('$list'), '');
-    },
+    }),
   },
   {
     name: "update applies its changes in order, and ignores those whose message doesn't exist",
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer) => {
       await writer.send(...createMessagesFromIds('a b'), newMessage('other', { receiver: 'k/2' }));
       const [a, b] = [
         toMessageRef(await writer.requireQueuedMessage('a')),
@@ -358,7 +341,7 @@ const changeCases: readonly ChangesCase[] = [
         [await writer.formatQueuedMessageIds(), await writer.formatQueuedMessageIds('k/2'), attempts, dueMs],
         ['a first', 'other', 2, 20],
       );
-    },
+    }),
   },
 ];
 

@@ -5,19 +5,19 @@ import { strict as assert } from 'node:assert';
 import type { RowOptions } from '../../storage/state-index.ts';
 import type { StateSnapshot, StateStore } from '../../storage/state-store.ts';
 import { type Case, rejection } from '../case.ts';
+import { decodeUtf8, encodeUtf8 } from './common.ts';
 import {
   type ChangesCase,
   type ChangeWriter,
   createChangesSuite,
-  decodeUtf8,
   fullItemRange,
   itemChange,
   largestPageOptions,
   newMessage,
+  withWriter,
 } from './state-changes-harness.ts';
 import {
   createReminderRecord,
-  encodeUtf8,
   type StateIndexFeatures,
   type StateIndexFixture,
 } from './state-index-harness.ts';
@@ -54,8 +54,7 @@ const startReads = (reads: Reads): readonly Promise<unknown>[] =>
 const stateSnapshotCases: readonly ChangesCase[] = [
   {
     name: 'each snapshot shows the moment at which it was opened, while the store accepts writes',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer, harness) => {
       const { store } = writer;
       const readAll = (reads: Reads): Promise<unknown> =>
         harness.fixture.settle(Promise.all(startReads(reads)));
@@ -80,7 +79,7 @@ const stateSnapshotCases: readonly ChangesCase[] = [
       assert.deepEqual(await readAll(first), before);
       await harness.fixture.settle(first.release());
       assert.deepEqual(await readAll(second), after);
-    },
+    }),
   },
   {
     name: 'a snapshot includes the writes that another node has acknowledged',
@@ -112,8 +111,7 @@ const stateSnapshotCases: readonly ChangesCase[] = [
   },
   {
     name: 'otherKinds names or counts the entity types that have states, except the known ones',
-    run: async (harness) => {
-      const writer = await harness.startStoreWithWriter();
+    run: withWriter(async (writer, harness) => {
       for (const key of ['k/1', 'x/1', 'x/2', 'y/1', 'z:no-entity']) await save(writer, key, '1');
       await save(writer, 'deleted/1', '1', { row: 'unlisted' });
       const found = writer.store.index?.otherKinds?.(['k', 'absent']);
@@ -123,7 +121,7 @@ const stateSnapshotCases: readonly ChangesCase[] = [
         [kinds.toSorted(), statesOfUnnamedKinds],
         kinds.length > 0 ? [['x', 'y'], 0] : [[], 3],
       );
-    },
+    }),
   },
 ];
 

@@ -1,11 +1,10 @@
 // The fixture and harness of `stateStoreSuite`. The harness reads and writes states as strings, and stops the
 // stores after each case.
 
-import { strict as assert } from 'node:assert';
-
-import { type ActorError, isActorError, type ActorErrorCode } from '../../errors.ts';
+import type { ActorError, ActorErrorCode } from '../../errors.ts';
 import type { StateStore, StoredState } from '../../storage/state-store.ts';
-import { type Passage, rejection } from '../case.ts';
+import type { Passage } from '../case.ts';
+import { assertRejected, decodeUtf8, encodeUtf8, StorageHarness } from './common.ts';
 
 /** The optional features of a state store or its fixture. */
 export interface StateStoreFeatures {
@@ -30,33 +29,7 @@ export interface StateStoreFixture extends Passage {
   close(): Promise<void>;
 }
 
-export const encodeUtf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
-const decodeUtf8 = (data: Uint8Array): string => new TextDecoder().decode(data);
-
-export class StateStoreHarness {
-  readonly fixture: StateStoreFixture;
-  readonly #stores: StateStore[] = [];
-
-  constructor(fixture: StateStoreFixture) {
-    this.fixture = fixture;
-  }
-
-  make(): StateStore {
-    const store = this.fixture.make();
-    this.#stores.push(store);
-    return store;
-  }
-
-  async start(): Promise<StateStore> {
-    const store = this.make();
-    await this.settle(store.start());
-    return store;
-  }
-
-  settle<T>(promise: PromiseLike<T>): Promise<T> {
-    return this.fixture.settle(promise);
-  }
-
+export class StateStoreHarness extends StorageHarness<StateStore, StateStoreFixture> {
   /** Loads the key as the owner of `epoch`, and formats the result as `epoch/version value event event`. */
   async load(store: StateStore, key: string, epoch: number): Promise<string> {
     return formatState(await this.settle(store.load(key, epoch)));
@@ -74,19 +47,8 @@ export class StateStoreHarness {
     return this.settle(store.delete(key, { epoch, version }));
   }
 
-  async assertRejects(
-    promise: Promise<unknown>,
-    code: ActorErrorCode = 'ACTOR_LEASE_LOST',
-  ): Promise<ActorError> {
-    const error = await this.settle(rejection(promise, 'the call'));
-    assert.ok(isActorError(error, code), String(error));
-    assert.equal(error.outcome, 'none');
-    return error;
-  }
-
-  async close(): Promise<void> {
-    for (const store of this.#stores) await this.settle(store.stop({ deadlineMs: 1_000 }));
-    await this.fixture.close();
+  assertRejects(promise: Promise<unknown>, code?: ActorErrorCode): Promise<ActorError> {
+    return this.settle(assertRejected(promise, code));
   }
 }
 

@@ -6,8 +6,8 @@ import { isActorError } from '../../errors.ts';
 import { eventHeadBytes, type Fence } from '../../storage/state-store.ts';
 import { type Case, rejection } from '../case.ts';
 import { createCases, type CaseDefinition } from '../case-definition.ts';
+import { encodeUtf8 } from './common.ts';
 import {
-  encodeUtf8,
   formatState,
   type StateStoreFeatures,
   type StateStoreFixture,

@@ -4,10 +4,9 @@ import { strict as assert } from 'node:assert';
 
 import { isActorError } from '../../errors.ts';
 import type { Lane } from '../../plugin/lane.ts';
+import { lanes } from '../../plugin/lane-queues.ts';
 import type { TransportHarness, TransportCase } from './transport-harness.ts';
 import type { TransportRecorder } from './transport-recorder.ts';
-
-const lanes: readonly Lane[] = ['control', 'user', 'bulk'];
 
 /** Returns a frame that starts with its number and continues with a pattern that reveals corruption. */
 function numberedFrame(number: number, length = 4): Uint8Array {
@@ -19,6 +18,7 @@ function numberedFrame(number: number, length = 4): Uint8Array {
 const readFrameNumber = (frame: Uint8Array): number =>
   new DataView(frame.buffer, frame.byteOffset).getUint32(0);
 const integersBelow = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
+const isRefusal = (error: unknown): boolean => isActorError(error, 'ACTOR_FRAME_TOO_LARGE');
 
 /** Returns a copy of the frame with `headBytes` reserved in front for the transport's header. */
 function withHeaderSpace(frame: Uint8Array, headBytes: number): Uint8Array {
@@ -44,11 +44,7 @@ async function sendFramesOfSizes(
   const [a, b] = await harness.startLinkedPair();
   for (const size of sizes) {
     const sent = numberedFrame(size, size).subarray(0, size);
-    assert.equal(
-      a.transport.send(b.address, sent.slice(), lane),
-      true,
-      `a frame of ${size} bytes must be accepted`,
-    );
+    a.assertSends(b, sent.slice(), lane, `a frame of ${size} bytes must be accepted`);
     await harness.fixture.eventually(() => b.frames().length > 0, `a frame of ${size} bytes`);
     const [got] = b.frames(lane);
     assert.ok(
@@ -68,11 +64,7 @@ export const transportFrameCases: readonly TransportCase[] = [
       for (const number of integersBelow(count)) {
         for (const lane of lanes) {
           const size = 4 + ((number * 37) % 500);
-          assert.equal(
-            a.transport.send(b.address, numberedFrame(number, size), lane),
-            true,
-            'the frame must be accepted',
-          );
+          a.assertSends(b, numberedFrame(number, size), lane, 'the frame must be accepted');
         }
       }
       await harness.fixture.eventually(() => b.frames().length >= count * lanes.length, 'all frames');
@@ -139,17 +131,12 @@ export const transportFrameCases: readonly TransportCase[] = [
           true,
           'the two-part frame must be accepted',
         );
-        assert.equal(
-          a.transport.send(b.address, frame.slice(), 'user'),
-          true,
-          'the copied frame must be accepted',
-        );
+        a.assertSends(b, frame.slice(), 'user', 'the copied frame must be accepted');
         assert.equal(inPlace(frame), true, 'the one-part frame must be accepted');
         await harness.fixture.eventually(() => b.frames().length >= 3, 'all frames');
         for (const got of b.frames('user')) assert.deepEqual(Buffer.from(got), Buffer.from(frame));
         b.log.splice(b.log.length - 3);
       }
-      const isRefusal = (error: unknown): boolean => isActorError(error, 'ACTOR_FRAME_TOO_LARGE');
       const [one, most] = [Uint8Array.of(1), new Uint8Array(frameMaxBytes)];
       assert.throws(() => inPlace(one, most), isRefusal);
       assert.equal(inPlace(most.subarray(1), one), true, 'a frame of the maximum size must be accepted');
@@ -183,7 +170,6 @@ export const transportFrameCases: readonly TransportCase[] = [
     run: async (harness) => {
       const [a, b] = await harness.startLinkedPair();
       const tooLarge = new Uint8Array(a.transport.supports.frameMaxBytes + 1);
-      const isRefusal = (error: unknown): boolean => isActorError(error, 'ACTOR_FRAME_TOO_LARGE');
       assert.throws(() => a.transport.send(b.address, tooLarge, 'user'), isRefusal);
       assert.throws(() => a.transport.broadcast(tooLarge, 'user'), isRefusal);
       a.transport.send(b.address, numberedFrame(7), 'user');
@@ -200,11 +186,7 @@ export const transportFrameCases: readonly TransportCase[] = [
       await harness.fixture.eventually(() => b.frames().length >= taken, 'all accepted frames');
       await harness.fixture.pass(20);
       assert.deepEqual(b.frames('user').map(readFrameNumber), integersBelow(taken));
-      assert.equal(
-        a.transport.send(b.address, numberedFrame(taken), 'user'),
-        true,
-        'the drained queue must accept a frame',
-      );
+      a.assertSends(b, numberedFrame(taken), 'user', 'the drained queue must accept a frame');
       await harness.fixture.eventually(() => b.frames().length > taken, 'the next frame');
     },
   },
@@ -215,16 +197,8 @@ export const transportFrameCases: readonly TransportCase[] = [
       const c = await harness.start('c');
       await harness.link(a, c);
       fillQueue(a, b, 'user');
-      assert.equal(
-        a.transport.send(b.address, numberedFrame(1), 'control'),
-        true,
-        'the control frame must be accepted',
-      );
-      assert.equal(
-        a.transport.send(c.address, numberedFrame(2), 'user'),
-        true,
-        'the frame to another peer must be accepted',
-      );
+      a.assertSends(b, numberedFrame(1), 'control', 'the control frame must be accepted');
+      a.assertSends(c, numberedFrame(2), 'user', 'the frame to another peer must be accepted');
       const isServed = (): boolean => b.frames('control').length === 1 && c.frames('user').length === 1;
       await harness.fixture.eventually(isServed, 'the control frame and the frame to the other peer');
     },

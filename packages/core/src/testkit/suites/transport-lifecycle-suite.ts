@@ -4,9 +4,8 @@ import { strict as assert } from 'node:assert';
 
 import { isActorError } from '../../errors.ts';
 import { rejection } from '../case.ts';
+import { encodeUtf8 } from './common.ts';
 import type { TransportCase } from './transport-harness.ts';
-
-const encodeTextFrame = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 export const transportLifecycleCases: readonly TransportCase[] = [
   {
@@ -18,8 +17,8 @@ export const transportLifecycleCases: readonly TransportCase[] = [
         () => a.transport.address(),
         (error: unknown) => isActorError(error, 'ACTOR_NODE_NOT_STARTED'),
       );
-      assert.equal(a.transport.send(b.address, encodeTextFrame('early'), 'user'), false);
-      a.transport.broadcast(encodeTextFrame('early'), 'user');
+      assert.equal(a.transport.send(b.address, encodeUtf8('early'), 'user'), false);
+      a.transport.broadcast(encodeUtf8('early'), 'user');
     },
   },
   {
@@ -80,7 +79,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       await harness.fixture.settle(Promise.all([start, stop]));
       const b = await harness.start('b', { listen });
       const c = await harness.start('c');
-      assert.equal(a.transport.send(c.address, encodeTextFrame('no'), 'user'), false);
+      assert.equal(a.transport.send(c.address, encodeUtf8('no'), 'user'), false);
       await harness.link(c, b);
     },
   },
@@ -100,7 +99,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
     run: async (harness) => {
       const [a, b] = await harness.startLinkedPair();
       for (let number = 0; number < 100; number += 1) {
-        assert.equal(a.transport.send(b.address, encodeTextFrame(`frame ${number}`), 'user'), true);
+        assert.equal(a.transport.send(b.address, encodeUtf8(`frame ${number}`), 'user'), true);
       }
       await harness.fixture.settle(a.transport.stop({ deadlineMs: 2_000 }));
       await harness.fixture.eventually(() => b.links().includes('-a#1'), 'link-down at the peer');
@@ -115,9 +114,9 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       const [a, b] = await harness.startLinkedPair();
       await harness.fixture.settle(a.transport.stop());
       const received = a.log.length;
-      assert.equal(a.transport.send(b.address, encodeTextFrame('late'), 'user'), false);
-      a.transport.broadcast(encodeTextFrame('late'), 'user');
-      b.transport.send(b.log[0]?.peer.address ?? b.address, encodeTextFrame('to a stopped node'), 'user');
+      assert.equal(a.transport.send(b.address, encodeUtf8('late'), 'user'), false);
+      a.transport.broadcast(encodeUtf8('late'), 'user');
+      b.transport.send(b.log[0]?.peer.address ?? b.address, encodeUtf8('to a stopped node'), 'user');
       await harness.fixture.pass(100);
       assert.equal(a.log.length, received);
       assert.deepEqual(b.frames(), []);
@@ -129,7 +128,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       const a = await harness.start('a', { timing: { maxRetries: 1_000, retryDelayMs: 1_000 } });
       const unreachable = await harness.unusedAddress();
       for (let number = 0; number < 10; number += 1)
-        a.transport.send(unreachable, encodeTextFrame('waits'), 'user');
+        a.transport.send(unreachable, encodeUtf8('waits'), 'user');
       await harness.fixture.settle(a.transport.stop({ deadlineMs: 50 }));
     },
   },
@@ -145,7 +144,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       unsubscribeFrames();
       unsubscribeLinks();
       unsubscribeLinks();
-      a.transport.send(b.address, encodeTextFrame('one'), 'user');
+      a.transport.send(b.address, encodeUtf8('one'), 'user');
       await harness.fixture.eventually(() => b.frames().length === 1, 'the frame');
       await harness.fixture.settle(a.transport.stop());
       await harness.fixture.eventually(() => b.links().includes('-a#1'), 'link-down');
@@ -165,8 +164,8 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       const unsubscribeFirst = b.transport.receive(both);
       b.transport.receive(both);
       unsubscribeFirst();
-      a.transport.send(b.address, encodeTextFrame('one'), 'user');
-      a.transport.send(b.address, encodeTextFrame('two'), 'user');
+      a.transport.send(b.address, encodeUtf8('one'), 'user');
+      a.transport.send(b.address, encodeUtf8('two'), 'user');
       await harness.fixture.eventually(() => b.frames().length === 2, 'both frames');
       assert.deepEqual(received, ['once', 'both', 'both']);
     },

@@ -4,12 +4,11 @@ import { strict as assert } from 'node:assert';
 
 import { isActorError } from '../../errors.ts';
 import type { NodeAddress } from '../../runtime/node.ts';
+import { decodeUtf8, encodeUtf8 } from './common.ts';
 import type { TransportHarness, TransportCase } from './transport-harness.ts';
 import type { TransportRecorder } from './transport-recorder.ts';
 
-const encodeTextFrame = (text: string): Uint8Array => new TextEncoder().encode(text);
-const decodeReceivedFrames = (recorder: TransportRecorder): string[] =>
-  recorder.frames().map((bytes) => new TextDecoder().decode(bytes));
+const decodeReceivedFrames = (recorder: TransportRecorder): string[] => recorder.frames().map(decodeUtf8);
 
 /**
  * Sends the text repeatedly until it arrives. A single send is not enough, because a frame can be lost when
@@ -22,7 +21,7 @@ async function sendUntilReceived(
   text: string,
 ): Promise<void> {
   for (let attempts = 0; attempts < 200 && !decodeReceivedFrames(to).includes(text); attempts += 1) {
-    from.transport.send(to.address, encodeTextFrame(text), 'user');
+    from.transport.send(to.address, encodeUtf8(text), 'user');
     await harness.fixture.pass(25);
   }
   assert.ok(decodeReceivedFrames(to).includes(text), `"${text}" never arrived`);
@@ -50,7 +49,7 @@ const linkCases: readonly TransportCase[] = [
     run: async (harness) => {
       const [a, b] = await harness.startLinkedPair();
       const back = b.log[0]?.peer.address as NodeAddress;
-      assert.equal(b.transport.send(back, encodeTextFrame('back'), 'user'), true);
+      assert.equal(b.transport.send(back, encodeUtf8('back'), 'user'), true);
       await harness.fixture.eventually(() => decodeReceivedFrames(a).includes('back'), 'the reply');
       assert.deepEqual([a.links(), b.links()], [['+b#1'], ['+a#1']]);
     },
@@ -75,8 +74,8 @@ const linkCases: readonly TransportCase[] = [
     run: async (harness) => {
       const [a, b] = [await harness.start('a'), await harness.start('b')];
       for (let number = 0; number < 20; number += 1) {
-        a.transport.send(b.address, encodeTextFrame(`a${number}`), 'user');
-        b.transport.send(a.address, encodeTextFrame(`b${number}`), 'user');
+        a.transport.send(b.address, encodeUtf8(`a${number}`), 'user');
+        b.transport.send(a.address, encodeUtf8(`b${number}`), 'user');
       }
       const isLinked = (): boolean => a.isLinked('b') && b.isLinked('a');
       await harness.fixture.eventually(isLinked, 'a link');
@@ -103,8 +102,7 @@ const linkCases: readonly TransportCase[] = [
       const nodes: TransportRecorder[] = [];
       for (const nodeId of ['a', 'b', 'c', 'd', 'e']) nodes.push(await harness.start(nodeId));
       for (const from of nodes) {
-        for (const to of nodes)
-          if (from !== to) from.transport.send(to.address, encodeTextFrame('hello'), 'user');
+        for (const to of nodes) if (from !== to) from.transport.send(to.address, encodeUtf8('hello'), 'user');
       }
       const isMesh = (): boolean =>
         nodes.every((node) => node.links().filter((link) => link.startsWith('+')).length >= 4);
@@ -115,7 +113,7 @@ const linkCases: readonly TransportCase[] = [
     name: "send returns false for the transport's own address",
     run: async (harness) => {
       const a = await harness.start('a');
-      assert.equal(a.transport.send(a.address, encodeTextFrame('me'), 'user'), false);
+      assert.equal(a.transport.send(a.address, encodeUtf8('me'), 'user'), false);
       await harness.fixture.pass(50);
       assert.deepEqual(a.log, []);
     },
@@ -126,9 +124,9 @@ const linkCases: readonly TransportCase[] = [
       const a = await harness.start('a');
       const unreachable = await harness.unusedAddress();
       for (let number = 0; number < 20; number += 1)
-        a.transport.send(unreachable, encodeTextFrame('lost'), 'user');
+        a.transport.send(unreachable, encodeUtf8('lost'), 'user');
       await harness.fixture.pass(400);
-      a.transport.send(unreachable, encodeTextFrame('lost too'), 'control');
+      a.transport.send(unreachable, encodeUtf8('lost too'), 'control');
       const b = await harness.start('b');
       await harness.link(a, b);
       assert.deepEqual(a.links(), ['+b#1']);
@@ -140,7 +138,7 @@ const linkCases: readonly TransportCase[] = [
     run: async (harness) => {
       const a = await harness.start('a');
       const unreachable = await harness.unusedAddress();
-      a.transport.send(unreachable, encodeTextFrame('lost'), 'user');
+      a.transport.send(unreachable, encodeUtf8('lost'), 'user');
       await harness.fixture.eventually(() => a.dialFailures.length > 0, 'a dial failure is reported');
       const [failure] = a.dialFailures;
       assert.deepEqual(failure?.to, unreachable);
@@ -155,7 +153,7 @@ const linkCases: readonly TransportCase[] = [
     run: async (harness) => {
       const address = await harness.unusedAddress();
       const a = await harness.start('a', { timing: { maxRetries: 100, retryDelayMs: 20 } });
-      assert.equal(a.transport.send(address, encodeTextFrame('early'), 'user'), true);
+      assert.equal(a.transport.send(address, encodeUtf8('early'), 'user'), true);
       await harness.fixture.pass(60);
       const b = await harness.start('b', { listen: address });
       await harness.fixture.eventually(() => decodeReceivedFrames(b).includes('early'), 'the queued frame');
@@ -166,8 +164,8 @@ const linkCases: readonly TransportCase[] = [
     run: async (harness) => {
       const a = await harness.start('a');
       const b = await harness.start('b', { clusterName: 'another' });
-      a.transport.send(b.address, encodeTextFrame('foreign'), 'user');
-      b.transport.send(a.address, encodeTextFrame('foreign'), 'user');
+      a.transport.send(b.address, encodeUtf8('foreign'), 'user');
+      b.transport.send(a.address, encodeUtf8('foreign'), 'user');
       await harness.fixture.pass(200);
       assert.deepEqual([a.log, b.log], [[], []]);
     },
@@ -178,7 +176,7 @@ const linkCases: readonly TransportCase[] = [
     run: async (harness) => {
       const a = await harness.start('a');
       const b = await harness.start('b', { clusterName: 'another' });
-      a.transport.send(b.address, encodeTextFrame('foreign'), 'user');
+      a.transport.send(b.address, encodeUtf8('foreign'), 'user');
       await harness.fixture.eventually(() => a.dialFailures.length > 0, 'a dial failure is reported');
       const code = a.dialFailures[0]?.error.code ?? 'none';
       assert.ok(
@@ -198,7 +196,7 @@ const linkCases: readonly TransportCase[] = [
       ];
       for (const [index, cluster] of others.entries()) {
         const b = await harness.start(`b${index}`, { cluster });
-        b.transport.send(a.address, encodeTextFrame('foreign'), 'user');
+        b.transport.send(a.address, encodeUtf8('foreign'), 'user');
         await harness.fixture.eventually(() => b.dialFailures.length > 0, 'a dial failure is reported');
         assert.equal(b.dialFailures[0]?.error.code, 'ACTOR_PROTOCOL_MISMATCH');
       }
@@ -213,7 +211,7 @@ const linkCases: readonly TransportCase[] = [
       const b = await harness.start('b', { cluster });
       await harness.link(b, a);
       cluster.id = 'two';
-      b.transport.send(a.address, encodeTextFrame('foreign'), 'user');
+      b.transport.send(a.address, encodeUtf8('foreign'), 'user');
       await harness.fixture.eventually(() => b.links().length === 2, 'link-down');
       assert.deepEqual(b.links(), ['+a#1', '-a#1']);
     },
@@ -242,12 +240,12 @@ const linkCases: readonly TransportCase[] = [
       await harness.fixture.eventually(() => a.links().length >= 3, 'the replacement');
       assert.deepEqual(a.links(), ['+b#1', '-b#1', '+b#2']);
       for (let attempts = 0; attempts < 10; attempts += 1) {
-        old.transport.send(a.address, encodeTextFrame('from the old one'), 'user');
+        old.transport.send(a.address, encodeUtf8('from the old one'), 'user');
         await harness.fixture.pass(20);
       }
       assert.deepEqual(a.links(), ['+b#1', '-b#1', '+b#2']);
       assert.deepEqual(decodeReceivedFrames(a), []);
-      a.transport.send(fresh.address, encodeTextFrame('to the new one'), 'user');
+      a.transport.send(fresh.address, encodeUtf8('to the new one'), 'user');
       await harness.fixture.eventually(
         () => decodeReceivedFrames(fresh).includes('to the new one'),
         'a frame to the new incarnation',
@@ -264,7 +262,7 @@ export function transportLinkCases(hosts: readonly string[]): readonly Transport
       const listen = { host, port: 0 };
       const [a, b] = [await harness.start('a', { listen }), await harness.start('b', { listen })];
       await harness.link(a, b);
-      b.transport.send(a.address, encodeTextFrame('back'), 'user');
+      b.transport.send(a.address, encodeUtf8('back'), 'user');
       await harness.fixture.eventually(() => decodeReceivedFrames(a).includes('back'), 'the reply');
       assert.deepEqual([a.links(), b.links()], [['+b#1'], ['+a#1']]);
     },

@@ -29,13 +29,14 @@ export class TransportRecorder {
     return this.transport.address();
   }
 
-  frames(lane?: Lane, from?: NodeId): Uint8Array[] {
+  /** Sends a frame, and asserts that the transport accepts it. */
+  assertSends(to: TransportRecorder, frame: Uint8Array, lane: Lane, message: string): void {
+    assert.equal(this.transport.send(to.address, frame, lane), true, message);
+  }
+
+  frames(lane?: Lane): Uint8Array[] {
     return this.log.flatMap((record) =>
-      record.kind === 'frame' &&
-      (lane === undefined || record.lane === lane) &&
-      (from === undefined || record.peer.nodeId === from)
-        ? [record.bytes]
-        : [],
+      record.kind === 'frame' && (lane === undefined || record.lane === lane) ? [record.bytes] : [],
     );
   }
 

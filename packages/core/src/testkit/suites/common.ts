@@ -1,0 +1,54 @@
+// The helpers that several conformance suites share.
+
+import { strict as assert } from 'node:assert';
+
+import { type ActorError, type ActorErrorCode, isActorError } from '../../errors.ts';
+import type { Startable } from '../../runtime/startable.ts';
+import { type Passage, rejection } from '../case.ts';
+
+export const encodeUtf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
+export const decodeUtf8 = (data: Uint8Array): string => new TextDecoder().decode(data);
+
+export async function assertRejected(
+  promise: Promise<unknown>,
+  code: ActorErrorCode = 'ACTOR_LEASE_LOST',
+): Promise<ActorError> {
+  const error = await rejection(promise, 'the call');
+  assert.ok(isActorError(error, code), String(error));
+  assert.equal(error.outcome, 'none');
+  return error;
+}
+
+/** Creates the stores of one case, and stops them at its end. */
+export class StorageHarness<
+  Store extends Startable,
+  Fixture extends Passage & { make(): Store; close(): Promise<void> },
+> {
+  readonly fixture: Fixture;
+  protected readonly stores: Store[] = [];
+
+  constructor(fixture: Fixture) {
+    this.fixture = fixture;
+  }
+
+  make(): Store {
+    const store = this.fixture.make();
+    this.stores.push(store);
+    return store;
+  }
+
+  async start(): Promise<Store> {
+    const store = this.make();
+    await this.settle(store.start());
+    return store;
+  }
+
+  settle<T>(promise: PromiseLike<T>): Promise<T> {
+    return this.fixture.settle(promise);
+  }
+
+  async close(): Promise<void> {
+    for (const store of this.stores) await this.settle(store.stop({ deadlineMs: 1_000 }));
+    await this.fixture.close();
+  }
+}
