@@ -52,10 +52,6 @@ export class FaultLink {
     return this.#reportedPeer;
   }
 
-  get isUp(): boolean {
-    return this.#reportedPeer !== undefined;
-  }
-
   /** Handles a frame from the inner transport. */
   handleFrame(from: PeerIdentity, frame: Uint8Array, lane: Lane): void {
     const { self, peer, network, runtime } = this.#options;

@@ -78,7 +78,7 @@ export class FaultTransport implements Transport {
   send(to: NodeAddress, frame: Uint8Array, lane: Lane): boolean {
     const peer = this.#network.nodeAt(to);
     const isTooLarge = frame.length > this.#innerTransport.supports.frameMaxBytes;
-    const isLinked = peer !== undefined && this.#links.get(peer)?.isUp === true;
+    const isLinked = peer !== undefined && this.#links.get(peer)?.peer !== undefined;
     // A frame sent over a link that is cut but still up is dropped at the receiving end.
     if (!this.#isUp || isTooLarge || peer === undefined || isLinked || !this.#isCutFrom(peer)) {
       return this.#innerTransport.send(to, frame, lane);
@@ -97,8 +97,7 @@ export class FaultTransport implements Transport {
   }
 
   onLink(listener: LinkListener): Unsubscribe {
-    for (const link of this.#links.values())
-      if (link.peer !== undefined && link.isUp) listener(link.peer, true);
+    for (const link of this.#links.values()) if (link.peer !== undefined) listener(link.peer, true);
     return subscribe(this.#linkListeners, listener);
   }
 
