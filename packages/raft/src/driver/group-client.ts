@@ -44,7 +44,7 @@ export interface GroupClientOptions {
   readonly requests: PendingRequests;
   readonly nodeOf: (peer: PeerId) => NodeId | undefined;
   readonly levels: readonly ReadLevel[];
-  readonly forwarding: boolean;
+  readonly isForwarding: boolean;
   readonly proposalMaxBytes: number;
   /** The maximum size of an encoded command, including its header. */
   readonly commandMaxBytes: number;
@@ -120,7 +120,7 @@ export class GroupClient implements ConsensusGroup {
     options: Pick<ProposeOptions, 'signal' | 'timeoutMs'> = {},
     waitForSlot?: (timeout: RequestTimeout) => Promise<void>,
   ): Promise<Committed> {
-    const { group, nodeOf, forwarding, rpc } = this.#options;
+    const { group, nodeOf, isForwarding, rpc } = this.#options;
     const { timeoutMs, signal } = options;
     const bytes = encodeCommand(command);
     const isIdempotent = command.kind !== 'value';
@@ -129,7 +129,7 @@ export class GroupClient implements ConsensusGroup {
       if (waitForSlot !== undefined) await waitForSlot(timeout);
       if (group.core.role === 'leader') return this.#commitLocally(bytes, timeout);
       const leader = nodeOf(group.core.leader);
-      if (leader === undefined || !forwarding) throw notLeaderError(leader, forwarding);
+      if (leader === undefined || !isForwarding) throw notLeaderError(leader, isForwarding);
       // Don't forward to a disconnected leader. If it has died, the request would stay queued until it
       // restarts. If it is alive, it reconnects and the retry succeeds.
       if (!rpc.isLinked(leader))

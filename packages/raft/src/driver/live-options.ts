@@ -2,14 +2,25 @@
 // on every use, so a change is written into those objects.
 import type { ResolvedRaftOptions, TickTiming } from '../options.ts';
 
-export type Tunables = Omit<ResolvedRaftOptions, keyof TickTiming> & TickTiming;
+export interface Tunables extends Pick<
+  ResolvedRaftOptions,
+  | 'votersMax'
+  | 'voterReplaceAfterMs'
+  | 'proposalMaxBytes'
+  | 'pendingMaxBytes'
+  | 'snapshotAfterBytes'
+  | 'keepEntries'
+> {
+  readonly electionTimeoutMs: number;
+  readonly isForwarding: boolean;
+}
 
 export class LiveOptions {
   readonly #trackedOptions: object[] = [];
   #currentValues: Tunables;
 
   constructor(options: ResolvedRaftOptions, tickTiming: TickTiming) {
-    this.#currentValues = { ...options, ...tickTiming };
+    this.#currentValues = pickTunables(options, tickTiming);
   }
 
   /**
@@ -23,7 +34,28 @@ export class LiveOptions {
   }
 
   applyOptions(options: ResolvedRaftOptions, tickTiming: TickTiming): void {
-    this.#currentValues = { ...options, ...tickTiming };
+    this.#currentValues = pickTunables(options, tickTiming);
     for (const target of this.#trackedOptions) Object.assign(target, this.#currentValues);
   }
+}
+
+function pickTunables(options: ResolvedRaftOptions, { electionTimeoutMs }: TickTiming): Tunables {
+  const {
+    votersMax,
+    voterReplaceAfterMs,
+    proposalMaxBytes,
+    pendingMaxBytes,
+    snapshotAfterBytes,
+    keepEntries,
+  } = options;
+  return {
+    votersMax,
+    voterReplaceAfterMs,
+    proposalMaxBytes,
+    pendingMaxBytes,
+    snapshotAfterBytes,
+    keepEntries,
+    electionTimeoutMs,
+    isForwarding: options.forwarding,
+  };
 }
