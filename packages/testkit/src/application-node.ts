@@ -2,6 +2,7 @@
 
 import { type ClusterConfig, ClusterManager } from '@actor/cluster';
 import type { StateStore, StateStoreFactory } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
 import { fileStorage, raft } from '@actor/raft';
 import { memory, type MemoryFabric } from '@actor/transport-memory';
@@ -129,8 +130,7 @@ export class ApplicationNode {
       this.endpoint = gateway && { gateway, runtime, sockets: new Set() };
       if (gateway !== undefined) await cluster.open(gateway);
       await cluster.start();
-      while (!cluster.health().ready)
-        await new Promise<void>((resolve) => runtime.after(readyPollMs, resolve));
+      while (!cluster.health().ready) await pause(runtime, readyPollMs);
       this.serving = { app };
     });
   }

@@ -30,23 +30,18 @@ function listGlobals(): readonly NondeterministicGlobal[] {
   const clock =
     'the clock of the actor or the simulated process (ctx.now, runtime.wallMs, runtime.monotonicMs)';
   const timer = 'a timer of the actor or the simulated process (ctx.after, ctx.every, runtime.after)';
-  const global = (key: string, instead: string): NondeterministicGlobal => ({
-    owner: globalThis,
-    key,
-    name: key,
-    instead,
-  });
-  const of = (name: string, key: string, instead: string): readonly NondeterministicGlobal[] => {
-    const owner: unknown = Reflect.get(globalThis, name);
-    return owner instanceof Object ? [{ owner, key, name: `${name}.${key}`, instead }] : [];
+  const of = (name: string, instead: string): readonly NondeterministicGlobal[] => {
+    const [key = name, ownerName = 'globalThis'] = name.split('.').reverse();
+    const owner: unknown = Reflect.get(globalThis, ownerName);
+    return owner instanceof Object ? [{ owner, key, name, instead }] : [];
   };
   return [
-    ...of('Date', 'now', clock),
-    ...of('performance', 'now', clock),
-    ...of('Math', 'random', 'the random source of the simulated process (random, runtime.random)'),
-    global('setTimeout', timer),
-    global('setInterval', timer),
-    global('fetch', 'a fake service inside the simulation'),
+    ...of('Date.now', clock),
+    ...of('performance.now', clock),
+    ...of('Math.random', 'the random source of the simulated process (random, runtime.random)'),
+    ...of('setTimeout', timer),
+    ...of('setInterval', timer),
+    ...of('fetch', 'a fake service inside the simulation'),
   ];
 }
 
@@ -71,16 +66,11 @@ export class DeterminismGuard {
     }
   }
 
-  /**
-   * Guards all code that runs on the runtime from now on. Returns a function that runs other code under the
-   * same guard.
-   */
-  guardRuntime(runtime: SimulatedRuntime): <R>(body: () => R) => R {
+  /** Guards all code that runs on the runtime from now on. */
+  guardRuntime(runtime: SimulatedRuntime): void {
     const context = runtime.asyncContext<true>();
     this.#contexts.push(context);
-    const within = <R>(body: () => R): R => context.run(true, body);
-    runtime.surround(within);
-    return within;
+    runtime.surround((body) => context.run(true, body));
   }
 
   /**

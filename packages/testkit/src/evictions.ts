@@ -3,12 +3,12 @@
 
 import type { ClusterConfig, ClusterManager, OwnershipInspection } from '@actor/cluster';
 import type { LogPlace } from '@actor/core';
+import type { SimulatedProcess } from './simulated-process.ts';
 
 type Host = OwnershipInspection['hosts'][number];
 
 export class EvictionDetector {
-  readonly #getLeaseLeftMs: (host: Host) => number | undefined;
-  readonly #onEvicted: (host: Host, leaseLeftMs: number) => void;
+  readonly #findProcess: (host: Host) => SimulatedProcess | undefined;
   /**
    * The nodes that the cluster has evicted. They are still monitored, because an evicted node must not obtain
    * a lease afterwards. A node is removed from this list when it obtains a lease, rejoins or stops.
@@ -20,17 +20,9 @@ export class EvictionDetector {
   /** The longest lease duration that the cluster's settings have had during the run. */
   leaseMaxMs = 0;
 
-  /**
-   * Creates the detector.
-   * @param leaseLeftMs - Returns the host's remaining lease time, or undefined if that incarnation has ended.
-   * @param evicted - Called when a host is evicted, and again if it obtains a lease afterwards.
-   */
-  constructor(
-    leaseLeftMs: (host: Host) => number | undefined,
-    evicted: (host: Host, leaseLeftMs: number) => void,
-  ) {
-    this.#getLeaseLeftMs = leaseLeftMs;
-    this.#onEvicted = evicted;
+  /** @param findProcess - Returns the host's process, or undefined if that incarnation has ended. */
+  constructor(findProcess: (host: Host) => SimulatedProcess | undefined) {
+    this.#findProcess = findProcess;
   }
 
   /** Wraps a node's consensus plugin so that every applied log entry is checked for evictions. */
@@ -63,9 +55,11 @@ export class EvictionDetector {
       hosts.some((host) => host.nodeId === nodeId && host.incarnation === incarnation);
     const removed = this.#hosts.filter((host) => !isInTable(host));
     this.#evictedHosts = [...this.#evictedHosts, ...removed].filter((host) => {
-      const leftMs = isInTable(host) ? undefined : this.#getLeaseLeftMs(host);
-      if (leftMs !== undefined && (leftMs > 0 || removed.includes(host))) this.#onEvicted(host, leftMs);
-      return leftMs === 0;
+      const process = isInTable(host) ? undefined : this.#findProcess(host);
+      const leaseLeftMs = process?.cluster.inspect().ownership?.leaseLeftMs;
+      if (leaseLeftMs !== undefined && (leaseLeftMs > 0 || removed.includes(host)))
+        process?.record({ kind: 'evicted', process: process.id, leaseLeftMs });
+      return leaseLeftMs === 0;
     });
     this.#hosts = hosts;
   }

@@ -62,9 +62,11 @@ export interface FakeConnection {
 
 /** The uncommitted changes of a transaction. */
 interface Transaction {
+  readonly database: object;
   readonly statements: FakeStatement[];
+  readonly answers: Promise<unknown>[];
   readonly messages: PendingMessage[];
-  hasEnded: boolean;
+  hasEnded?: true;
 }
 
 /**
@@ -131,9 +133,7 @@ export class FakePostgres {
   }
 
   readonly #runEntityTransaction: StoreTransactionRunner<FakeConnection> = async (body) => {
-    const { transaction } = await this.#runTransaction((tx, requireSuccess) =>
-      body(tx, new EntityTransaction(this, requireSuccess)),
-    );
+    const { transaction } = await this.#runTransaction(body);
     await this.#commit(transaction);
   };
 
@@ -205,10 +205,9 @@ export class FakePostgres {
 
   /** Runs a transaction. A failed statement fails the transaction, even if `body` catches its error. */
   async #runTransaction<T>(
-    body: (tx: FakeConnection, requireSuccess: () => Promise<unknown>) => Promise<T>,
+    body: (tx: FakeConnection, transaction: Transaction) => Promise<T>,
   ): Promise<{ result: T; transaction: Transaction }> {
-    const transaction: Transaction = { statements: [], messages: [], hasEnded: false };
-    const answers: Promise<unknown>[] = [];
+    const transaction: Transaction = { database: this, statements: [], answers: [], messages: [] };
     const query: FakeConnection['query'] = <R>(text: string, values: readonly unknown[] = []) => {
       if (transaction.hasEnded) return Promise.reject(transactionEndedError());
       const statement = { text, values: [...values] };
@@ -217,33 +216,19 @@ export class FakePostgres {
         const rows = ((await this.#answerStatement?.(statement)) ?? []) as readonly R[];
         return { rows, rowCount: rows.length };
       })();
-      answers.push(answer);
+      transaction.answers.push(answer);
       answer.catch(() => {});
       return answer;
     };
     const connection = { query, on() {}, off() {}, release() {} };
     this.#transactions.set(connection, transaction);
-    const requireSuccess = (): Promise<unknown> =>
-      Promise.all(answers).catch((cause: unknown) => Promise.reject(rolledBackError(cause)));
     try {
-      const result = await body(connection, requireSuccess);
-      await requireSuccess();
+      const result = await body(connection, transaction);
+      await requireSuccess(transaction);
       return { result, transaction };
     } finally {
       transaction.hasEnded = true;
     }
-  }
-}
-
-/** A transaction as the store sees it. */
-class EntityTransaction {
-  readonly database: object;
-  /** Rejects if a statement of the transaction has failed. */
-  readonly requireSuccess: () => Promise<unknown>;
-
-  constructor(database: object, requireSuccess: () => Promise<unknown>) {
-    this.database = database;
-    this.requireSuccess = requireSuccess;
   }
 }
 
@@ -259,9 +244,10 @@ function createSharedStore(database: object): StateStore {
     format: 'json',
     stop,
     [Symbol.asyncDispose]: stop,
-    saveWithin: async (transaction, ...write) => {
-      if (transaction instanceof EntityTransaction && transaction.database === database)
-        return transaction.requireSuccess().then(() => memory.save(...write));
+    saveWithin: async (given, ...write) => {
+      const transaction = given as Transaction | undefined;
+      if (transaction?.database === database)
+        return requireSuccess(transaction).then(() => memory.save(...write));
       const message =
         "store: the entity stores its state in a different database, so the state and the statements can't share a transaction";
       throw new ActorError('ACTOR_CONFIG_INVALID', message, { details: { path: 'store' } });
@@ -287,6 +273,10 @@ const transactionEndedError = (): ActorError =>
     'ACTOR_TERMINATED',
     'The transaction has already ended. Await every statement inside the transaction.',
   );
+
+/** Rejects if a statement of the transaction has failed. */
+const requireSuccess = ({ answers }: Transaction): Promise<unknown> =>
+  Promise.all(answers).catch((cause: unknown) => Promise.reject(rolledBackError(cause)));
 
 const rolledBackError = (cause: unknown): ActorError =>
   new ActorError(

@@ -1,6 +1,5 @@
 // Formats the error of a failed run, including the command that reproduces it.
 
-import { ActorError } from '@actor/core';
 import { promiseNames, type Violation } from './guarantees/violation.ts';
 import type { SimulationResult } from './simulation-result.ts';
 
@@ -27,14 +26,6 @@ export function describeFailure(result: SimulationResult, command: string): stri
     `  ${stats.faults} faults in ${stats.virtualMs} virtual ms, trace ${traceHash}.`,
     `  To run it again: ${command}`,
   ].join('\n');
-}
-
-/** Creates the error for a run that violated guarantees. */
-export function createViolationError(result: SimulationResult, command: string): ActorError {
-  const { seed, violations, traceHash, schedule } = result;
-  return new ActorError('ACTOR_ASSERTION', describeFailure(result, command), {
-    details: { seed, violations, traceHash, schedule, command },
-  });
 }
 
 function formatGuarantee(promise: Violation['promise']): string {

@@ -3,7 +3,7 @@
 // failing seed always fails again.
 
 import { type ClusterManager, replicatedState } from '@actor/cluster';
-import type { NodeId, Overrides } from '@actor/core';
+import { ActorError, type NodeId, type Overrides } from '@actor/core';
 import { assert, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import {
   type FaultKind,
@@ -21,8 +21,8 @@ import { checkCounters } from './guarantees/accounted.ts';
 import { checkHeals, type View } from './guarantees/heals.ts';
 import { checkMinorityStops } from './guarantees/minority-stops.ts';
 import { checkSuspicion } from './guarantees/suspicion.ts';
-import { createViolationError } from './replay.ts';
-import { faultsOptionRule, requireSchedule, requireDuration } from './validation.ts';
+import { describeFailure } from './replay.ts';
+import { faultsOptionRule, requireSchedule } from './validation.ts';
 import { SimulatedCluster, type SimulatedConfig, describeError } from './simulated-cluster.ts';
 import type { SimulatedProcess, Workload } from './simulated-process.ts';
 import type { SimulationResult } from './simulation-result.ts';
@@ -165,7 +165,10 @@ export async function simulate(options: SimulateOptions): Promise<SimulationResu
   const run = new SimulationRun(options);
   const result = await run.runToCompletion();
   if (result.ok || options.onViolation === 'return') return result;
-  throw createViolationError(result, options.replayCommand ?? run.reproductionCommand);
+  const { seed, violations, traceHash, schedule } = result;
+  const command = options.replayCommand ?? run.reproductionCommand;
+  const details = { seed, violations, traceHash, schedule, command };
+  throw new ActorError('ACTOR_ASSERTION', describeFailure(result, command), { details });
 }
 
 class SimulationRun {
@@ -214,7 +217,8 @@ class SimulationRun {
     this.reproductionCommand = `simulate({ seed: ${seed}, nodes: ${nodes}, durationMs: ${durationMs}, … })`;
     this.#healedAtMs = durationMs - workloadDrainMs;
     const untilMs = this.#healedAtMs - computeHealingTimeoutMs(config);
-    requireDuration(durationMs, durationMs - untilMs + clusterFormationMs + 1);
+    const rule = rules.whole(Math.ceil(durationMs - untilMs + clusterFormationMs + 1));
+    new OptionTable<{ durationMs: number }>({ durationMs: { rule, required: true } }).check({ durationMs });
     if (faults !== undefined && 'faults' in faults) {
       requireSchedule(faults, { nodeIds, untilMs });
       this.#schedule = faults;

@@ -3,9 +3,9 @@
 
 import { setMaxListeners } from 'node:events';
 import { type ClusterConfig, defaultConfig } from '@actor/cluster';
-import { ActorError, type NodeId, type Overrides, silentLogger, type SystemStats } from '@actor/core';
+import { type NodeId, type Overrides, silentLogger, type SystemStats } from '@actor/core';
 import { withoutGaps } from '@actor/core/internal';
-import { isError, stackOf } from '@actor/core/plugin';
+import { assert, isError, stackOf } from '@actor/core/plugin';
 import { type Fault, FaultNetwork, type RandomStream, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { EvictionDetector } from './evictions.ts';
@@ -75,14 +75,10 @@ export class SimulatedCluster {
       joinAddresses: nodeIds.map(addressOf),
     };
     this.#leaseMs = shared.leaseMs ?? defaultConfig(shared.preset).leaseMs;
-    const nodeOf = (name: NodeId): SimulatedNode => this.node(toBaseNodeId(name));
-    this.#evictions = new EvictionDetector(
-      (host) => nodeOf(host.nodeId).leaseLeftMs(host.incarnation),
-      (host, leaseLeftMs) => {
-        const process = nodeOf(host.nodeId).process?.id ?? host.nodeId;
-        this.recorder.record({ kind: 'evicted', process, leaseLeftMs });
-      },
-    );
+    this.#evictions = new EvictionDetector(({ nodeId, incarnation }) => {
+      const node = this.node(toBaseNodeId(nodeId));
+      return node.captureClusterView()?.incarnation === incarnation ? node.process : undefined;
+    });
     const nodeOptions = {
       ...options,
       simulation: this.simulation,
@@ -109,9 +105,8 @@ export class SimulatedCluster {
 
   node(nodeId: NodeId): SimulatedNode {
     const node = this.nodes.get(nodeId);
-    if (node !== undefined) return node;
-    const known = [...this.nodes.keys()].join(', ');
-    throw new ActorError('ACTOR_CONFIG_INVALID', `Unknown node "${nodeId}". The nodes are ${known}.`);
+    assert(node !== undefined, 'the fault schedule names only nodes of this run');
+    return node;
   }
 
   /**

@@ -75,6 +75,8 @@ const clockRateMax = 1.06;
 
 export class SimulatedNode {
   readonly nodeId: NodeId;
+  /** The process that is running on this node, if any. */
+  process: SimulatedProcess | undefined;
   /** Each process that has run on this node. */
   readonly processes: SimulatedProcess[] = [];
   readonly #options: SimulatedNodeOptions;
@@ -85,7 +87,6 @@ export class SimulatedNode {
   /** The number of names that the node has used. */
   #usedNodeNameCount = 1;
   #hasLeft = false;
-  #process: SimulatedProcess | undefined;
   #leavePromise: Promise<void> | undefined;
   #clockOffsetMs = 0;
   #clockRate = 1;
@@ -100,15 +101,10 @@ export class SimulatedNode {
     this.#disk = new SimulatedFiles({ simulation: options.simulation, node: nodeId });
   }
 
-  /** The process that is running on this node, if any. */
-  get process(): SimulatedProcess | undefined {
-    return this.#process;
-  }
-
   /** Starts a new process, unless one is running. A process that is still shutting down is killed first. */
   start(): void {
     if (this.#leavePromise !== undefined) this.crash(false);
-    if (this.#process !== undefined) return;
+    if (this.process !== undefined) return;
     const { nodeId } = this;
     const { simulation, recorder, config, workload, calm, nodeIds, evictions, fail } = this.#options;
     if (this.#options.renewals && this.processes.length > 0) {
@@ -159,12 +155,12 @@ export class SimulatedNode {
       heldMs: () => this.#totalPausedMs + runtime.busyMs(),
       hasFound: (other) => found.has(other),
     };
-    this.#process = process;
+    this.process = process;
     this.processes.push(process);
     // Start in a macrotask of the new process, so that the workload runs in that process's context.
     runtime.macrotask(() => {
       begin();
-      const isCurrent = (): boolean => this.#process === process && this.#leavePromise === undefined;
+      const isCurrent = (): boolean => this.process === process && this.#leavePromise === undefined;
       started.catch((error: unknown) => isCurrent() && fail(`${id} failed to start`, error));
       const runWorkload = async (): Promise<void> => workload(process);
       void runWorkload().catch((error: unknown) => {
@@ -175,8 +171,8 @@ export class SimulatedNode {
 
   /** Kills the process as with `kill -9`. With `losesPower`, the disk also loses unsynced writes. */
   crash(losesPower: boolean): void {
-    if (this.#process === undefined) return;
-    this.#options.recorder.record({ kind: 'process-crashed', process: this.#process.id });
+    if (this.process === undefined) return;
+    this.#options.recorder.record({ kind: 'process-crashed', process: this.process.id });
     this.#options.simulation.kill(this.nodeId);
     if (losesPower) this.#disk.losePower();
     this.#options.fabric.crash(addressOf(this.nodeId));
@@ -185,7 +181,7 @@ export class SimulatedNode {
 
   /** Shuts the node down gracefully, and then ends the process. */
   leave(): Promise<void> {
-    const process = this.#process;
+    const process = this.process;
     if (process === undefined) return Promise.resolve();
     this.#leavePromise ??= new Promise((resolve) => {
       const { recorder, fail, simulation } = this.#options;
@@ -195,7 +191,7 @@ export class SimulatedNode {
           .stop({ deadlineMs: shutdownDeadlineMs })
           .catch((error: unknown) => fail(`${process.id} failed to stop`, error))
           .finally(() => {
-            if (this.#process !== process) return;
+            if (this.process !== process) return;
             recorder.record({ kind: 'process-ended', process: process.id });
             simulation.kill(this.nodeId);
             this.#clearProcess();
@@ -217,8 +213,8 @@ export class SimulatedNode {
   }
 
   pause(forMs: number, suspended: boolean): void {
-    if (this.#process === undefined) return;
-    this.#process.runtime.pause(forMs, { suspended });
+    if (this.process === undefined) return;
+    this.process.runtime.pause(forMs, { suspended });
     const nowMs = this.#options.simulation.nowMs;
     const untilMs = Math.max(this.#pausedUntilMs, nowMs + forMs);
     if (!suspended) this.#totalPausedMs += (untilMs - Math.max(nowMs, this.#pausedUntilMs)) * clockRateMax;
@@ -227,23 +223,17 @@ export class SimulatedNode {
 
   jump(byMs: number): void {
     this.#clockOffsetMs += byMs;
-    this.#process?.runtime.jump(byMs);
+    this.process?.runtime.jump(byMs);
   }
 
   drift(rate: number): void {
     this.#clockRate = rate;
-    this.#process?.runtime.drift(rate);
-  }
-
-  /** Returns the node's remaining lease time by its own clock, or undefined if that incarnation has ended. */
-  leaseLeftMs(incarnation: number): number | undefined {
-    if (this.captureClusterView()?.incarnation !== incarnation) return undefined;
-    return this.#process?.cluster.inspect().ownership?.leaseLeftMs;
+    this.process?.runtime.drift(rate);
   }
 
   /** Returns the node's view of the cluster, or undefined if no process is running. */
   captureClusterView(): View | undefined {
-    const cluster = this.#process?.cluster;
+    const cluster = this.process?.cluster;
     if (cluster === undefined) return undefined;
     const status = cluster.status();
     const isActive = status === 'running' || status === 'joining';
@@ -295,7 +285,7 @@ export class SimulatedNode {
   }
 
   #clearProcess(): void {
-    this.#process = undefined;
+    this.process = undefined;
     this.#leavePromise = undefined;
     this.#pausedUntilMs = 0;
   }

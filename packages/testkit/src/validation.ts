@@ -1,4 +1,4 @@
-// Validates the duration and the fault schedule of a simulation before it starts.
+// Validates the fault schedule of a simulation before it starts.
 
 import type { ActorError, NodeId } from '@actor/core';
 import { type OptionRule, optionRules as rules, optionsError } from '@actor/core/plugin';
@@ -12,16 +12,6 @@ export const faultsOptionRule: OptionRule = (value, show) =>
   Object(value) === value && 'faults' in (value as object)
     ? undefined
     : rules.listOf(rules.oneOf(...faultKinds))(value, show);
-
-/**
- * Checks that the run is long enough.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID
- */
-export function requireDuration(durationMs: number, minMs: number): void {
-  if (durationMs >= minMs) return;
-  const message = `must be a whole number of at least ${minMs}, not ${durationMs}`;
-  throw optionsError([{ path: 'durationMs', message, value: durationMs }]);
-}
 
 /**
  * Validates a fault schedule, which may have been read from a file.

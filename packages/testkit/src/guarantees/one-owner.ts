@@ -3,13 +3,8 @@
 // token as the epoch. A node that the cluster evicts must have no lease time left. Without consensus there
 // are no epochs and an entity may be active twice, so nothing is checked.
 
-import { type ActorLife, type History, processOf } from '../history.ts';
+import { type History, processOf, type Recorded } from '../history.ts';
 import type { Violation } from './violation.ts';
-
-interface LatestOwner {
-  readonly epoch: number;
-  readonly life: ActorLife;
-}
 
 /**
  * Returns a violation for each time that an entity or a lock had two owners.
@@ -19,7 +14,7 @@ interface LatestOwner {
  */
 export function checkOneOwner(history: History): readonly Violation[] {
   const violations: Violation[] = [];
-  const latest = new Map<string, LatestOwner>();
+  const latest = new Map<string, Recorded & { readonly kind: 'acted' }>();
   for (const event of history) {
     if (event.kind === 'evicted' && event.leaseLeftMs > 0) {
       const text = `${event.process} was evicted at ${event.atMs} ms, ${Math.ceil(event.leaseLeftMs)} ms before its lease expired.`;
@@ -29,8 +24,8 @@ export function checkOneOwner(history: History): readonly Violation[] {
     const { entity, epoch, life, atMs } = event;
     const last = latest.get(entity);
     const isSame = last?.epoch === epoch && processOf(last.life) === processOf(life);
-    if (last === undefined || epoch > last.epoch || isSame) {
-      latest.set(entity, { epoch, life });
+    if (last?.epoch === undefined || epoch > last.epoch || isSame) {
+      latest.set(entity, event);
       continue;
     }
     const text = `${life} acted in epoch ${epoch} at ${atMs} ms, after ${last.life} acted in epoch ${last.epoch}.`;

@@ -40,7 +40,7 @@ export function checkReliable(history: History): readonly Violation[] {
   }
   const unprocessed = [...acknowledged].filter(([id]) => !processed.has(id));
   return [
-    ...[...duplicates.values()],
+    ...duplicates.values(),
     ...unprocessed.map(([, message]) => `The reliable tell ${message} was acknowledged but never processed.`),
   ].map((text) => ({ promise: 'G3', text }));
 }

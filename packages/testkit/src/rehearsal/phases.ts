@@ -100,22 +100,16 @@ export async function checkQueues(
   sentBeforeMs: number,
   findings: Findings,
 ): Promise<void> {
-  const entityOf = (key: string) => ({
-    type: key.slice(0, key.indexOf('/')),
-    id: key.slice(key.indexOf('/') + 1),
-  });
+  const add = (receiver: string, problem: Omit<Problem, 'type' | 'id'>): void => {
+    const slash = receiver.indexOf('/');
+    findings.add({ ...problem, type: receiver.slice(0, slash), id: receiver.slice(slash + 1) });
+  };
   for (const { store } of cluster.inspect().outbox ?? [])
     for (let after: number | undefined = 0; after !== undefined;) {
       const page: OutboxMessagePage = await cluster.askConsole('deadLetters', { store, after, limit: 100 });
       for (const { receiver, sender, message: sent, failure } of page.messages) {
         const message = `A message from ${sender} failed: ${JSON.stringify(failure?.details ?? failure?.name)}`;
-        findings.add({
-          kind: 'dead-letter',
-          ...entityOf(receiver),
-          at: sent?.name,
-          code: failure?.name,
-          message,
-        });
+        add(receiver, { kind: 'dead-letter', at: sent?.name, code: failure?.name, message });
       }
       after = page.next;
     }
@@ -123,9 +117,5 @@ export async function checkQueues(
     for (const { receiver } of await findWaiting(queue))
       for (const { sender, sentMs } of await queue.read(receiver, { limit: 1, maxBytes: 1 }))
         if (sentMs < sentBeforeMs)
-          findings.add({
-            kind: 'undelivered',
-            ...entityOf(receiver),
-            message: `A message from ${sender} still waits.`,
-          });
+          add(receiver, { kind: 'undelivered', message: `A message from ${sender} still waits.` });
 }

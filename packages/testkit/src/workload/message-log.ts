@@ -27,15 +27,9 @@ export class MessageLog {
    * start immediately.
    */
   recordSent(what: 'tell' | 'ask' | 'stream', receiver: string): number {
-    const id = this.#process.nextId();
-    this.#process.record({
-      kind: 'sent',
-      id,
-      process: this.#process.id,
-      sender: this.#sender,
-      receiver,
-      what,
-    });
+    const { id: process, nextId, record } = this.#process;
+    const id = nextId();
+    record({ kind: 'sent', id, process, sender: this.#sender, receiver, what });
     return id;
   }
 
