@@ -1,30 +1,16 @@
 // Decides what becomes of an outbox message after its delivery, and stores that. The message is either handled,
 // or postponed for a retry, or has failed permanently.
 
-import { ActorError, isActorError, type Logger } from '@actor/core';
+import { ActorError, isActorError } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { EntityTypeHooks } from '../context/entity-type-hooks.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
-import type { DequeueContext } from './dequeue.ts';
 import type { EntityChanges } from './entity-changes.ts';
-import type { LocalFailures } from './local-failures.ts';
-import type { MessageCodec } from './message-codec.ts';
 import { storeOutcomeInQueue } from './queue-outcome.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
 import { attemptsMax, countsAsAttempt, isDue, outageDelayMs, retryDelayMs } from './retry-policy.ts';
-
-export interface OutcomeContext extends DequeueContext {
-  readonly codec: MessageCodec;
-  readonly logger: Logger;
-  /**
-   * The errors of messages that have failed permanently, by message id. An error is held here if the entity
-   * stopped before it could store the failure. The entity's next activation on this node then stores it,
-   * without running the handler again.
-   */
-  readonly finalErrors: Map<string, ActorError>;
-  readonly localFailures: LocalFailures;
-}
+import type { EntityTypeOutbox } from './entity-type-outbox.ts';
 
 export interface OutcomeOwner {
   /** The entity's key, `type/id`. */
@@ -49,11 +35,11 @@ const cachedFinalErrorsMax = 1_000;
 export class DeliveryOutcomes {
   /** True once a delivery has had an outcome. */
   hasMadeProgress = false;
-  readonly #context: OutcomeContext;
+  readonly #context: EntityTypeOutbox;
   readonly #owner: OutcomeOwner;
   readonly #inbox: InboxControl;
 
-  constructor(context: OutcomeContext, owner: OutcomeOwner, inbox: InboxControl) {
+  constructor(context: EntityTypeOutbox, owner: OutcomeOwner, inbox: InboxControl) {
     this.#context = context;
     this.#owner = owner;
     this.#inbox = inbox;

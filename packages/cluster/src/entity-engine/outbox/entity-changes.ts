@@ -1,7 +1,7 @@
 // Buffers the outbox messages and collection changes of one loaded entity until its next write. It also
 // maintains the entity's outbox marker, which is the outbox metadata that is stored with the state.
 
-import { ActorError, type Collection, type CollectionPage, type Runtime, type Protocol } from '@actor/core';
+import { ActorError, type Collection, type CollectionPage, type Protocol } from '@actor/core';
 import {
   type ChangeStager,
   type FinishedTransaction,
@@ -15,7 +15,6 @@ import {
 import type { ItemChange, MessageContent, MessageRef, NewMessage } from '@actor/core/plugin';
 import type { ChangeContributor, Commit } from '../persistence/commit.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
-import type { StateFormat } from '../persistence/state-format.ts';
 import { writeTokenPrefix } from '../persistence/stored-entry.ts';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 import { backlogMax } from './backlog-survey.ts';
@@ -25,34 +24,15 @@ import { appendedKeyOf, ItemNames, replyGeneration, requireItemKey } from '../co
 import { toMapKey } from '../collections/item-pages.ts';
 import { type ItemSource, type PageRequest, readItem, readItemPage } from '../collections/item-reads.ts';
 import { KeyArchive } from '../deduplication/key-archive.ts';
-import type { KeyArchivePolicy } from '../deduplication/key-archive-policy.ts';
 import { findLostItems } from '../collections/lost-items.ts';
-import { createFailureMessage, type MessageCodec } from './message-codec.ts';
-import type { MessageVersions } from './message-versions.ts';
+import { createFailureMessage } from './message-codec.ts';
 import { decodeOutboxMarker, encodeOutboxMarker, type HandledMessage } from '../persistence/outbox-marker.ts';
-import type { QueueSearch } from './queue-search.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
 import { changeOverheadBytes, changesMaxBytes, freeItemBytes, StagedChanges } from './staged-changes.ts';
 import { StoredReplies } from '../deduplication/stored-replies.ts';
 import { requireEntityId } from '../context/entity-address.ts';
-
-/** What all entities of one type share. */
-export interface EntityChangesContext {
-  readonly runtime: Runtime;
-  readonly codec: MessageCodec;
-  readonly versions: MessageVersions;
-  /** The format of collection items. */
-  readonly payloads: StateFormat;
-  /** Returns the queue and items of the entity's store, or undefined if the store has none. */
-  queueStore(): QueueStore | undefined;
-  readonly keyPolicy: KeyArchivePolicy;
-  /** Resolves with true if any queue in the cluster may hold a matching message. */
-  searchQueues(search: QueueSearch): Promise<boolean>;
-  isBacklogFull(receiver: string, sender: string): boolean;
-  /** Called after a write has inserted these messages. */
-  onSent(messages: readonly NewMessage[]): void;
-}
+import type { EntityTypeOutbox } from './entity-type-outbox.ts';
 
 /** An upper estimate of what a failed message adds to the stored state, apart from its failure. */
 const handledMessageOverheadBytes = 1_000;
@@ -77,7 +57,7 @@ interface HandledEntry {
 
 export class EntityChanges implements ChangeStager, ChangeContributor {
   readonly movedKeys: KeyArchive;
-  readonly #context: EntityChangesContext;
+  readonly #context: EntityTypeOutbox;
   readonly #entityKey: string;
   readonly #state: EntityState;
   #stagedChanges: StagedChanges | undefined;
@@ -100,7 +80,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   #lostItemCleanups: readonly NewMessage[] = [];
 
   /** @param key - the entity's key, `type/id` */
-  constructor(context: EntityChangesContext, key: string, state: EntityState) {
+  constructor(context: EntityTypeOutbox, key: string, state: EntityState) {
     const { generation, appended = {}, handled = [], keys } = decodeOutboxMarker(state.outboxMarker);
     this.#context = context;
     this.#entityKey = key;

@@ -8,8 +8,6 @@ import { isNonEntityKey } from '../persistence/entity-key.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
 import type { QueueStore, StoreAdapter } from '../persistence/store-adapter.ts';
 import type { BacklogGuard } from './backlog-guard.ts';
-import type { EntityChangesContext } from './entity-changes.ts';
-import type { InboxContext } from './inbox.ts';
 import { LocalFailures } from './local-failures.ts';
 import type { MessageCodec } from './message-codec.ts';
 import type { MessageVersions } from './message-versions.ts';
@@ -48,14 +46,21 @@ interface EntityTypeOutboxOptions extends TypeContext {
 /** The shortest time between two log lines about the same recurring failure. */
 export const logIntervalMs = 60_000;
 
-export class EntityTypeOutbox implements EntityChangesContext, InboxContext {
+export class EntityTypeOutbox {
   readonly runtime: Runtime;
   readonly logger: Logger;
+  /** Limits the errors about stuck inboxes, which the periodic queue scan would repeat every few seconds. */
   readonly stuckLog: LogThrottle;
   readonly codec: MessageCodec;
   readonly versions: MessageVersions;
+  /** The format of collection items. */
   readonly payloads: StateFormat;
   readonly keyPolicy: KeyArchivePolicy;
+  /**
+   * The errors of messages that have failed permanently, by message id. An error is held here if the entity
+   * stopped before it could store the failure. The entity's next activation on this node then stores it,
+   * without running the handler again.
+   */
   readonly finalErrors: Map<string, ActorError> = new Map();
   readonly localFailures: LocalFailures;
   readonly #node: NodeOutbox;
@@ -77,6 +82,7 @@ export class EntityTypeOutbox implements EntityChangesContext, InboxContext {
     this.keyPolicy = new KeyArchivePolicy(options);
   }
 
+  /** Returns the queue and items of the entity's store, or undefined if the store has none. */
   queueStore(): QueueStore | undefined {
     return this.#store.queueStore;
   }
@@ -85,6 +91,7 @@ export class EntityTypeOutbox implements EntityChangesContext, InboxContext {
     return this.#node.backlogOf(this.#store)?.isFull(receiver, sender) === true;
   }
 
+  /** Called after a write has inserted these messages. */
   onSent(messages: readonly NewMessage[]): void {
     const backlog = this.#node.backlogOf(this.#store);
     for (const { receiver } of messages) {
@@ -98,6 +105,7 @@ export class EntityTypeOutbox implements EntityChangesContext, InboxContext {
     this.#node.notify(receiver, source);
   }
 
+  /** Returns the queues (sources) to read when the entity is notified of a message in `source`. */
   sourcesToRead(source: string): readonly string[] {
     const store = this.#store;
     const ownSource = this.#ownSource;
@@ -116,11 +124,16 @@ export class EntityTypeOutbox implements EntityChangesContext, InboxContext {
     return (source === this.#ownSource && this.#store.queueStore?.queue) || this.#node.queueOf(source);
   }
 
+  /**
+   * Returns true if the entity's own writes can delete the messages of this source. The result is a promise
+   * until the store has been checked.
+   */
   isOwnStore(source: string): boolean | Promise<boolean> {
     const store = this.#store;
     return source === this.#ownSource && (store.isKnownToAcceptChanges || store.supportsOutbox());
   }
 
+  /** Resolves with true if any queue in the cluster may hold a matching message. */
   async searchQueues(search: QueueSearch): Promise<boolean> {
     const sources = await this.#node.searchQueues(search, true);
     for (const source of sources ?? []) this.#node.notify(search.receiver, source);

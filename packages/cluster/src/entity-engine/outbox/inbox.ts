@@ -9,36 +9,17 @@
 
 import { ActorError, type Timer } from '@actor/core';
 import { type QueuedAsk, queuedAskName } from '@actor/core/internal';
-import type { LogThrottle, MessageContent, QueuedMessage } from '@actor/core/plugin';
+import type { MessageContent, QueuedMessage } from '@actor/core/plugin';
 import { BlockedSenders, blockedSendersMax } from './blocked-senders.ts';
-import {
-  DeliveryOutcomes,
-  type OutcomeContext,
-  type OutcomeOwner,
-  toActorError,
-} from './delivery-outcomes.ts';
+import { DeliveryOutcomes, type OutcomeOwner, toActorError } from './delivery-outcomes.ts';
 import { changesMaxBytes } from './staged-changes.ts';
-import type { MessageVersions } from './message-versions.ts';
 import { OpenDeliveries } from './open-deliveries.ts';
 import { Overtaking } from './overtaking.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import { QueuedDelivery } from './queued-delivery.ts';
 import { attemptsMax, isDue, isOutage } from './retry-policy.ts';
 import { dequeueHandledMessages } from './dequeue.ts';
-
-/** What the inboxes of one entity type share. */
-export interface InboxContext extends OutcomeContext {
-  readonly versions: MessageVersions;
-  /** Limits the errors about stuck inboxes, which the periodic queue scan would repeat every few seconds. */
-  readonly stuckLog: LogThrottle;
-  /** Returns the queues (sources) to read when the entity is notified of a message in `source`. */
-  sourcesToRead(source: string): readonly string[];
-  /**
-   * Returns true if the entity's own writes can delete the messages of this source. The result is a promise
-   * until the store has been checked.
-   */
-  isOwnStore(source: string): boolean | Promise<boolean>;
-}
+import type { EntityTypeOutbox } from './entity-type-outbox.ts';
 
 /** The entity that an inbox delivers to. */
 export interface InboxOwner extends OutcomeOwner {
@@ -57,7 +38,7 @@ const backlogMin = 4;
 const stashedMax = 100;
 
 export class Inbox {
-  readonly #context: InboxContext;
+  readonly #context: EntityTypeOutbox;
   readonly #owner: InboxOwner;
   readonly #outcomes: DeliveryOutcomes;
   /** The sources that may have messages, in the order in which they will be read. */
@@ -85,7 +66,7 @@ export class Inbox {
   #overtaking: Overtaking | undefined;
   #hasWarnedOfBlockedInbox = false;
 
-  constructor(context: InboxContext, owner: InboxOwner) {
+  constructor(context: EntityTypeOutbox, owner: InboxOwner) {
     this.#context = context;
     this.#owner = owner;
     this.#outcomes = new DeliveryOutcomes(context, owner, {

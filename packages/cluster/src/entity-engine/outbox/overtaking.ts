@@ -5,17 +5,10 @@
 // The starts and cancellations of one sender stay in order: the earlier ones are delivered first. Nothing
 // special is stored, so an earlier release simply delivers all messages in order.
 
-import type { Runtime } from '@actor/core';
 import { parseStoredName, queuedCancelName, queuedReplyName } from '@actor/core/internal';
 import type { QueuedMessage } from '@actor/core/plugin';
-import type { MessageCodec } from './message-codec.ts';
 import type { SourceQueue } from './queue-source.ts';
-
-export interface OvertakingContext {
-  readonly runtime: Runtime;
-  readonly codec: MessageCodec;
-  queueOf(source: string): SourceQueue;
-}
+import type { EntityTypeOutbox } from './entity-type-outbox.ts';
 
 /** Resolves with false if the message has to wait. */
 type Deliver = (message: QueuedMessage) => Promise<boolean> | boolean;
@@ -40,12 +33,12 @@ const page = { limit: 1_000, maxBytes: 2_000_000 };
 const isStart = (name: string): boolean => parseStoredName(name).name === 'run';
 
 export class Overtaking {
-  readonly #context: OvertakingContext;
+  readonly #context: EntityTypeOutbox;
   readonly #receiver: string;
   readonly #indexesBySource = new Map<string, Index>();
   #sendersAwaitingStart = new Set<string>();
 
-  constructor(context: OvertakingContext, receiver: string) {
+  constructor(context: EntityTypeOutbox, receiver: string) {
     this.#context = context;
     this.#receiver = receiver;
   }
