@@ -33,7 +33,7 @@ interface BatchOptions {
   readonly fittingCount: number;
 }
 
-/** The part of a write that stores moved keys. */
+/** The part of a write that stores moved keys or replies. */
 export interface KeyWrite {
   readonly send: readonly NewMessage[];
   readonly items: readonly ItemChange[];

@@ -13,7 +13,7 @@ import {
   toSortedJson,
   toTaggedJson,
 } from '@actor/core/internal';
-import { assert, type ItemChange, type NewMessage, type StateItems } from '@actor/core/plugin';
+import { assert, type StateItems } from '@actor/core/plugin';
 import type { KeyHasher } from '../persistence/key-hashes.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
 import { ItemNames, replyGeneration } from '../collections/item-names.ts';
@@ -22,6 +22,7 @@ import { KeyLookups } from './key-lookups.ts';
 import { KeyWindows } from './key-windows.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import { WindowCleanups } from './window-cleanups.ts';
+import type { KeyWrite } from './recent-keys.ts';
 
 export interface StoredRepliesOptions {
   readonly entityKey: string;
@@ -147,11 +148,7 @@ export class StoredReplies {
   }
 
   /** Returns what a write must contain to store these replies, and the function to call when it has succeeded. */
-  planWrite(replies: readonly EncodedReply[]): {
-    readonly items: readonly ItemChange[];
-    readonly send: readonly NewMessage[];
-    readonly onStored: () => void;
-  } {
+  planWrite(replies: readonly EncodedReply[]): KeyWrite {
     const { runtime, policy } = this.#options;
     const windows: number[] = [];
     const items = replies.map(({ hash, bytes, lifetimeMs }) => {

@@ -1,18 +1,14 @@
 // The state versions that a node announces for an entity type.
 
 import { readableSince, versionAfter } from '@actor/core/internal';
-
-interface VersionedType {
-  readonly store?: object | undefined;
-  readonly actor: { readonly definition: { readonly migrate?: Parameters<typeof versionAfter>[0] } };
-}
+import type { EntityTypeConfig } from '../context/entity-options.ts';
 
 /** Returns the highest state version that this application can read. */
-export function stateVersionOf({ store, actor }: VersionedType): number {
+export function stateVersionOf({ store, actor }: EntityTypeConfig): number {
   return store === undefined ? 1 : versionAfter(actor.definition.migrate);
 }
 
 /** Returns the lowest state version that can read what this application stores. */
-export function readerVersionOf({ store, actor }: VersionedType): number {
+export function readerVersionOf({ store, actor }: EntityTypeConfig): number {
   return store === undefined ? 1 : readableSince(actor.definition.migrate);
 }

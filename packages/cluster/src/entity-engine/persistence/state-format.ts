@@ -137,7 +137,7 @@ export class StateFormat {
   readDeduplicationKeys(parts: readonly Uint8Array[]): readonly string[] {
     return parts.flatMap((part) => {
       try {
-        const [, ...receipts] = withoutMarkers(this.#readWithMarkers(part));
+        const [, ...receipts] = withoutMarkers(this.decodeEntry(part));
         return receipts;
       } catch {
         return [];
@@ -186,7 +186,7 @@ export class StateFormat {
   /** Decodes a tombstone. Returns undefined if the value is not one. */
   decodeTombstone(value: Uint8Array): Tombstone | undefined {
     try {
-      const stored = this.#readWithMarkers(value);
+      const stored = this.decodeEntry(value);
       this.#decodeCache.set(value, stored);
       const [content, first = ''] = stored;
       const [mark, ...reminders] = first.split(' ');
@@ -237,15 +237,10 @@ export class StateFormat {
     return this.#encoder.encode(root, entry);
   }
 
-  /** Decodes a snapshot, an event or an item as it is stored: with its markers, and without migrating it. */
-  decodeEntry(stored: Uint8Array): StoredEntry {
-    return this.#readWithMarkers(stored);
-  }
-
   /** Returns the outbox marker of a snapshot or an event, or undefined if it has none or can't be decoded. */
   readOutboxMarker(part: Uint8Array, onDamaged?: () => void): string | undefined {
     try {
-      const stored = this.#readWithMarkers(part);
+      const stored = this.decodeEntry(part);
       this.#decodeCache.set(part, stored);
       const [, ...entries] = stored;
       return entries.findLast((text) => text.startsWith(outboxMarkerPrefix));
@@ -395,11 +390,12 @@ export class StateFormat {
 
   /** Returns the oldest application version that can read the stored data. */
   #oldestReaderVersion(stored: Uint8Array, version: number): number {
-    const [mark, since, writer] = String(this.#readWithMarkers(stored).at(-1)).split(' ');
+    const [mark, since, writer] = String(this.decodeEntry(stored).at(-1)).split(' ');
     return mark === readableSinceMarker && Number(writer) === version ? Number(since) : version;
   }
 
-  #readWithMarkers(stored: Uint8Array): StoredEntry {
+  /** Decodes a snapshot, an event or an item as it is stored: with its markers, and without migrating it. */
+  decodeEntry(stored: Uint8Array): StoredEntry {
     const seen = this.#decodeCache.get(stored);
     if (seen !== undefined) {
       // Remove the value from the cache, because the caller passes it to the actor, which may mutate it.
@@ -423,7 +419,7 @@ export class StateFormat {
     initial?: () => unknown,
     expiries?: Map<string, number>,
   ): [content: unknown, ...receipts: string[]] {
-    const entry = this.#readWithMarkers(stored);
+    const entry = this.decodeEntry(stored);
     const { version } = readVersion(stored);
     const newer = kind === 'state' ? this.#readNewerFields(entry, version) : undefined;
     // The fields are decoded again when they are needed, because the actor may mutate this copy.
@@ -440,7 +436,7 @@ export class StateFormat {
 
   /** Returns the fields of a snapshot that may belong to a newer application version. */
   #findNewerFields(snapshot: Uint8Array, initial: () => unknown): NewerFields {
-    const entry = this.#readWithMarkers(snapshot);
+    const entry = this.decodeEntry(snapshot);
     const { version } = readVersion(snapshot);
     const listed = this.#readNewerFields(entry, version) ?? { version, fields: [] };
     if (version <= this.#upgrade.version) return listed;

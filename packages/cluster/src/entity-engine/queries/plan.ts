@@ -15,6 +15,7 @@ import {
   toIndexValue,
   isDate,
   type CompositeIndex,
+  type IndexDefinition,
   fieldsPerCompositeIndexMax,
   compositeIndexName,
   invalidValueMessage,
@@ -156,14 +157,10 @@ export class Planner {
   readonly #compositeIndexes: readonly CompositeIndex[] | undefined;
   readonly #sparseIndexNames: ReadonlySet<string> | undefined;
 
-  constructor(
-    type: string,
-    lists: readonly CompositeIndex[] | undefined,
-    sparseIndexNames?: ReadonlySet<string>,
-  ) {
-    this.#sparseIndexNames = sparseIndexNames;
+  constructor(type: string, index: IndexDefinition | undefined) {
+    this.#sparseIndexNames = index?.sparseIndexNames;
     this.#type = type;
-    this.#compositeIndexes = lists;
+    this.#compositeIndexes = index?.allCompositeIndexes;
   }
 
   /** Returns the query plans that can answer a `count`. Counting all entities needs no index. */

@@ -75,7 +75,7 @@ export class QueryService {
     const owners = new ShardOwners(options, type);
     this.#owners = owners;
     this.#options = options;
-    this.#planner = new Planner(type, index?.allCompositeIndexes, index?.sparseIndexNames);
+    this.#planner = new Planner(type, index);
     if (config.store?.indexed === undefined) return;
     const { index: store, read } = config.store.indexed;
     const stateOf: StoredRowsOptions['stateOf'] = (id, stored) =>

@@ -3,8 +3,8 @@
 
 import { types } from 'node:util';
 
-import { ActorError, type WakeOptions } from '@actor/core';
-import { readTime } from './schedule-state.ts';
+import type { WakeOptions } from '@actor/core';
+import { invalidTimeError, readTime } from './schedule-state.ts';
 
 const dayMs = 86_400_000;
 const yearMs = 365 * dayMs;
@@ -26,19 +26,19 @@ export function readDeadline(
   if (deleteAfterMs === undefined)
     return deleteAt === undefined || deleteAt === null ? deleteAt : readDeleteAt(deleteAt, now());
   if (deleteAt !== undefined)
-    throw invalidDeadlineError('deleteAfterMs', deleteAfterMs, 'give either this or deleteAt, not both');
+    throw invalidTimeError('deleteAfterMs', deleteAfterMs, 'give either this or deleteAt, not both');
   if (deleteAfterMs === null) return null;
   // Zero is rejected, because callers often use it to mean "never".
   const deadlineMs = typeof deleteAfterMs === 'number' && deleteAfterMs > 0 ? now() + deleteAfterMs : NaN;
   if (deadlineMs <= dateMaxMs) return Math.ceil(deadlineMs);
   const why = 'it must be a positive, finite number of milliseconds, or null for never';
-  throw invalidDeadlineError('deleteAfterMs', deleteAfterMs, why);
+  throw invalidTimeError('deleteAfterMs', deleteAfterMs, why);
 }
 
 function readDeleteAt(deleteAt: unknown, nowMs: number): number {
   const atMs = types.isDate(deleteAt) || typeof deleteAt === 'number' ? Number(deleteAt) : NaN;
   if (!(atMs > 0))
-    throw invalidDeadlineError(
+    throw invalidTimeError(
       'deleteAt',
       deleteAt,
       'it must be a valid Date after 1970, the milliseconds since 1970, or null for never',
@@ -50,11 +50,7 @@ function readDeleteAt(deleteAt: unknown, nowMs: number): number {
   if (atMs < nowMs - yearMs && (atMs < plausibleTimestampMinMs || isWholeYears)) {
     const year = 1970 + Math.floor(atMs / yearMs);
     const why = `${atMs} is a time around ${year}. Give milliseconds since 1970, not seconds; for a duration, use deleteAfterMs`;
-    throw invalidDeadlineError('deleteAt', deleteAt, why);
+    throw invalidTimeError('deleteAt', deleteAt, why);
   }
   return Math.ceil(readTime(atMs, nowMs, 'deleteAt'));
-}
-
-function invalidDeadlineError(path: string, value: unknown, why: string): ActorError {
-  return new ActorError('ACTOR_CONFIG_INVALID', `${path}: ${why}.`, { details: { path, value } });
 }

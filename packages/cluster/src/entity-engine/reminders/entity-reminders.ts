@@ -181,7 +181,7 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
   /** Returns true if the entity is known to have no stored reminder of this name. */
   lacks(name: string | undefined): boolean {
     const isIndexed = this.#context.stores.isKnownIndexed(this.#location.shard);
-    return isIndexed && name !== undefined && this.#record?.lacks(name) === true;
+    return isIndexed && name !== undefined && this.#record?.confirmedReminders?.has(name) === false;
   }
 
   finishedKeysAmong(receipts: readonly string[]): readonly string[] {

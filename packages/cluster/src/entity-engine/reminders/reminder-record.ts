@@ -214,10 +214,6 @@ export class ReminderRecord implements EntityLocation {
     return true;
   }
 
-  lacks(name: string): boolean {
-    return this.confirmedReminders?.has(name) === false;
-  }
-
   /** The stored reminders, or undefined if the store may hold others. */
   get confirmedReminders(): RemindersByName | undefined {
     return this.#areRemindersKnown && !this.#hasUnconfirmedWrite ? this.#storedSnapshot.reminders : undefined;

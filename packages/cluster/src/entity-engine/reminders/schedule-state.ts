@@ -269,6 +269,6 @@ function nextOccurrence(
 const nextCronTime = ({ cron = '', timezone = 'UTC' }: Recurrence, afterMs: number, calendar: Calendar) =>
   calendar.nextOccurrenceMs(cron, timezone, afterMs);
 
-function invalidTimeError(path: string, value: unknown, why: string): ActorError {
+export function invalidTimeError(path: string, value: unknown, why: string): ActorError {
   return new ActorError('ACTOR_CONFIG_INVALID', `${path}: ${why}.`, { details: { path, value } });
 }

@@ -349,7 +349,7 @@ function writeString(bytes: Buffer, at: number, text: string, encoding: BufferEn
 const readHashedStateKey = (bytes: Buffer, at: number): string =>
   bytes.toString('latin1', at, at + hashedKeyBytes);
 
-const asBuffer = ({ buffer, byteOffset, byteLength }: Uint8Array): Buffer =>
+export const asBuffer = ({ buffer, byteOffset, byteLength }: Uint8Array): Buffer =>
   Buffer.from(buffer, byteOffset, byteLength);
 
 const corruptStateError = (): Error => storageCorrupt('a replicated state is invalid');

@@ -4,6 +4,7 @@
 // - patch: CRC-32 of the value 4 | { length 4 | new bytes | offset in the base 4 | length to copy from there 4 }
 
 import { crc32 } from 'node:zlib';
+import { asBuffer } from './state-codec.ts';
 
 /** A smaller value is always written whole. */
 export const patchedValueMinBytes = 2_048;
@@ -24,9 +25,6 @@ interface Match {
   readonly end: number;
   readonly shift: number;
 }
-
-const asBuffer = ({ buffer, byteOffset, length }: Uint8Array): Buffer =>
-  Buffer.from(buffer, byteOffset, length);
 
 /** Returns a patch from `base` to `value`, or undefined if it finds none that halves the size. */
 export function createPatch(base: Uint8Array, value: Uint8Array): Uint8Array | undefined {
