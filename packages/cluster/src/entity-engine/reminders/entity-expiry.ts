@@ -8,11 +8,11 @@ import type { ExpiryChecker } from './expiry-checker.ts';
 import { deadlineOf, type ExpiryVerdict, remindersDueByDeadline } from './expiry-rule.ts';
 import { expiryReminder, occurrenceKeyOf } from './reminder.ts';
 import type { ReminderRecord } from './reminder-record.ts';
+import type { ReminderScheduler } from './scheduler.ts';
 
 export interface EntityExpiryContext extends Pick<DispatcherOptions, 'send'> {
   readonly expiries: ExpiryChecker;
-  isStashed(token: string): boolean;
-  expedite(token: string): void;
+  readonly scheduler: ReminderScheduler;
 }
 
 export class EntityExpiry {
@@ -46,7 +46,7 @@ export class EntityExpiry {
       this.#record.storedSnapshot.reminders,
       this.deadlineMs ?? -Infinity,
     );
-    return pending.some(({ token }) => this.#context.isStashed(token));
+    return pending.some(({ token }) => this.#context.scheduler.isStashed(token));
   }
 
   /**
@@ -60,7 +60,7 @@ export class EntityExpiry {
       : 'alive';
     if (verdict === 'reminder-first')
       for (const { token } of remindersDueByDeadline(storedSnapshot.reminders, this.deadlineMs ?? 0))
-        this.#context.expedite(token);
+        this.#context.scheduler.sendNowIfQueued(token);
     return verdict;
   }
 

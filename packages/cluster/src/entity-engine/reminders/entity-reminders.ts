@@ -37,7 +37,6 @@ import { StagedReminders } from './staged-reminders.ts';
 export interface EntityRemindersContext extends EntityExpiryContext {
   readonly stores: ReminderStores;
   readonly factory: ReminderFactory;
-  isRunning(token: string): boolean;
   list(location: EntityLocation, staged: readonly ReminderChange[]): Promise<readonly Reminder[]>;
   expiresAt(location: EntityLocation): Promise<number | undefined>;
 }
@@ -257,7 +256,7 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
     const { id, name } = change;
     if (name === undefined || name === expiryReminder.name) return change;
     const known = this.#context.stores.get(this.#location.shard.number)?.of(id).get(name);
-    return known !== undefined && this.#context.isRunning(known.token)
+    return known !== undefined && this.#context.scheduler.isRunning(known.token)
       ? { ...change, setting: undefined }
       : change;
   }

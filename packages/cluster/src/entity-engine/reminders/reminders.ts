@@ -62,18 +62,6 @@ export class Reminders {
     this.#stores = stores;
     const expiries = new ExpiryChecker(common);
     this.#factory = new ReminderFactory({ ...common, deadlineBase: () => expiries.nowMs() });
-    this.#context = {
-      stores,
-      expiries,
-      factory: this.#factory,
-      send: options.send,
-      isRunning: (token) => this.#scheduler.isRunning(token),
-      isStashed: (token) => this.#scheduler.isStashed(token),
-      expedite: (token) => this.#scheduler.sendNowIfQueued(token),
-      list: async (entity, staged) =>
-        (await this.list(entity, staged)).map((one) => toListedReminder(protocol, one)),
-      expiresAt: (entity) => this.expiresAt(entity),
-    };
     this.#dispatcher = new Dispatcher({
       ...common,
       whyUnknown,
@@ -90,6 +78,16 @@ export class Reminders {
       },
     });
     this.#scheduler = new ReminderScheduler({ ...common, hasMessage, dispatcher: this.#dispatcher });
+    this.#context = {
+      stores,
+      expiries,
+      factory: this.#factory,
+      send: options.send,
+      scheduler: this.#scheduler,
+      list: async (entity, staged) =>
+        (await this.list(entity, staged)).map((one) => toListedReminder(protocol, one)),
+      expiresAt: (entity) => this.expiresAt(entity),
+    };
   }
 
   /**
