@@ -50,16 +50,7 @@ export class EntityQueries {
 
   /** Returns the counts of entities that queries may miss, for `inspect()`. Counts of zero are omitted. */
   unqueryableCountsOf(type: string): Pick<EntitiesInspection, 'unindexed' | 'newerStates' | 'unnamed'> {
-    const {
-      unindexed = 0,
-      newerStates = 0,
-      unnamed = 0,
-    } = this.#queryServicesByType.get(type)?.unqueryableCounts ?? {};
-    return {
-      ...(unindexed > 0 && { unindexed }),
-      ...(newerStates > 0 && { newerStates }),
-      ...(unnamed > 0 && { unnamed }),
-    };
+    return this.#queryServicesByType.get(type)?.unqueryableCounts ?? {};
   }
 
   stop(): void {

@@ -105,16 +105,14 @@ export class QueryService {
    * The numbers of entities that queries may miss: those that can't be indexed, those saved by a newer
    * application version, and those whose ids the store doesn't know.
    */
-  get unqueryableCounts(): {
-    readonly unindexed: number;
-    readonly newerStates: number;
-    readonly unnamed: number;
-  } {
-    const { unindexedKeys, newerVersionCount = 0 } = this.#rowsAndBuilder?.rows ?? {};
+  get unqueryableCounts(): Partial<Record<'unindexed' | 'newerStates' | 'unnamed', number>> {
+    const { unindexedKeys, newerVersionCount: newerStates = 0 } = this.#rowsAndBuilder?.rows ?? {};
+    const unindexed = (unindexedKeys?.size ?? 0) - newerStates;
+    const unnamed = this.#options.config.ignoreUnnamedStates ? 0 : (this.#options.unnamed?.count ?? 0);
     return {
-      unindexed: (unindexedKeys?.size ?? 0) - newerVersionCount,
-      newerStates: newerVersionCount,
-      unnamed: this.#options.config.ignoreUnnamedStates ? 0 : (this.#options.unnamed?.count ?? 0),
+      ...(unindexed > 0 && { unindexed }),
+      ...(newerStates > 0 && { newerStates }),
+      ...(unnamed > 0 && { unnamed }),
     };
   }
 
