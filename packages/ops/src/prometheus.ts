@@ -40,6 +40,8 @@ const labels: OptionRule = (value, show) =>
     .filter((name) => !labelNamePattern.test(name) || name === 'le')
     .map((name) => ({ path: `.${name}`, message: 'is not a valid Prometheus label name' }));
 
+const droppedValuesName = 'actor_metrics_dropped_total';
+
 const isAscending = (limits: readonly number[]): boolean =>
   limits.length > 0 &&
   limits.every((limit, index) => typeof limit === 'number' && limit > (limits[index - 1] ?? 0));
@@ -94,7 +96,7 @@ export class PrometheusMetrics implements Metrics {
     this.#bucketsSeconds = bucketsSeconds;
     this.#seriesMax = seriesMax;
     this.#droppedValuesCounter = this.counter(
-      'actor_metrics_dropped_total',
+      droppedValuesName,
       'Values dropped because their metric reached its series limit.',
     );
   }
@@ -189,7 +191,8 @@ export class PrometheusMetrics implements Metrics {
     key: string,
     labels: readonly string[],
   ): NumberSeries | HistogramSeries | undefined {
-    if (family.series.size >= this.#seriesMax) {
+    // The counter of dropped values can't count its own. It has at most one series for each metric.
+    if (family.series.size >= this.#seriesMax && family.name !== droppedValuesName) {
       this.#droppedValuesCounter.add(1, { metric: family.name });
       return undefined;
     }

@@ -80,6 +80,13 @@ describe('prometheus()', () => {
     expect(metrics.text()).toContain('actor_metrics_dropped_total{metric="a_total"} 2');
   });
 
+  test('dropped values are counted for more metrics than seriesMax', () => {
+    const metrics = prometheus({ seriesMax: 1 });
+    for (const name of ['a_total', 'b_total'])
+      for (const id of ['1', '2']) metrics.counter(name).add(1, { id });
+    expect(metrics.text()).toContain('actor_metrics_dropped_total{metric="b_total"} 1');
+  });
+
   test('a beforeRead callback runs on every read until it is removed', () => {
     const metrics = prometheus();
     const gauge = metrics.gauge('a');
