@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { limitFindings } from '../src/page/finding.ts';
 import { findProblems, buildReport, type ClusterReport } from '../src/page/report.ts';
 import type { NodeSnapshot, Snapshot } from '../src/page/snapshot.ts';
 import {
@@ -333,4 +334,13 @@ test('a blocked event loop is only a note while the node is starting, and its ca
   expect(findingsAt(3_600_000)).toMatchObject([
     { level: 'warning', advice: expect.stringMatching(/^Possible causes .*handler.*CPU/) },
   ]);
+});
+
+test('the summaries of two kinds of findings in one panel have different keys', () => {
+  const summaryKeyOf = (kind: string) =>
+    limitFindings(
+      [1, 2, 3, 4, 5].map((id) => ({ key: `${kind}:${id}`, level: 'warning', panel: 'members', text: '' })),
+      String,
+    ).at(-1)?.key;
+  expect(summaryKeyOf('ready')).not.toBe(summaryKeyOf('blocked'));
 });

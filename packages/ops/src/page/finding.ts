@@ -16,7 +16,7 @@ export type PanelId =
   | 'parts';
 
 export interface Finding {
-  /** Identifies the problem across snapshots, even when the durations and counts in its text change. */
+  /** Identifies the problem as `kind:subject`, even when the durations and counts in its text change. */
   readonly key: string;
   readonly level: Severity;
   readonly text: string;
@@ -69,7 +69,7 @@ export function limitFindings(
   if (rest.length === 0) return findings;
   const summary = {
     ...first,
-    key: `${first.panel}:more`,
+    key: `more:${first.key.split(':')[0]}`,
     text: summarize(rest.length + 1),
     advice: undefined,
   };
