@@ -6,9 +6,15 @@ import { Buffer } from 'node:buffer';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { NodePart, PartContext } from '@actor/cluster';
-import { ActorError, type Authenticate, silentLogger, systemRuntime } from '@actor/core';
+import { ActorError, type Authenticate, type Runtime, silentLogger, systemRuntime } from '@actor/core';
 import { closeWithConnection } from '@actor/core/internal';
-import { messageOf, type OptionRule, optionRules as rules, OptionTable } from '@actor/core/plugin';
+import {
+  messageOf,
+  type OptionRule,
+  optionRules as rules,
+  OptionTable,
+  withTimeout,
+} from '@actor/core/plugin';
 import { AccessControl, type AdminUser, hasCredentials } from './access.ts';
 import { AuditLog } from './audit-log.ts';
 import { sendStream } from './stream-response.ts';
@@ -71,7 +77,7 @@ export interface AdminOptions {
   /**
    * Returns the application's own reason why `/health/ready` should fail, such as a cache that is still empty, or
    * undefined if there is none. It is called for each such request while the node itself is ready. An error counts as a
-   * reason.
+   * reason, and so does a call that takes more than five seconds.
    */
   readonly notReadyReason?: (() => string | undefined | Promise<string | undefined>) | undefined;
 }
@@ -79,6 +85,7 @@ export interface AdminOptions {
 /** The state that a running endpoint needs to handle requests. */
 interface EndpointContext {
   readonly node: AdminNode;
+  readonly runtime: Runtime;
   readonly snapshots: SnapshotCache;
   readonly access: AccessControl;
   readonly auditLog: AuditLog;
@@ -86,6 +93,7 @@ interface EndpointContext {
 }
 
 const tokenMinBytes = 16;
+const notReadyReasonTimeoutMs = 5_000;
 /**
  * The maximum number of open connections. Admin clients send few and small requests, so a low limit is
  * enough.
@@ -198,13 +206,7 @@ export class Admin implements NodePart<AdminNode> {
       { logger, runtime },
       auditLog,
     );
-    const endpoint = {
-      node,
-      snapshots,
-      auditLog,
-      access,
-      seenRequestIds: new Set<string>(),
-    };
+    const endpoint = { node, runtime, snapshots, auditLog, access, seenRequestIds: new Set<string>() };
     const server = createServer((request, response) => void this.#serve(endpoint, request, response));
     limitConnections(server, connectionsMax);
     const lastPort = Math.min(this.#port + (this.#devModeSettings === undefined ? 0 : devPortsMax), 65_535);
@@ -314,16 +316,18 @@ function listen(server: Server, host: string, port: number): Promise<Error | und
 }
 
 async function serveHealth(
-  { node, access }: EndpointContext,
+  { node, runtime, access }: EndpointContext,
   request: IncomingMessage,
   check: 'live' | 'ready',
-  notReadyReason?: AdminOptions['notReadyReason'],
+  notReadyReason: AdminOptions['notReadyReason'] = () => undefined,
 ): Promise<AdminResponse> {
   // A health probe sends no credentials, and must not wait for `authenticate`.
   const isProbe = access.requiresAuthentication && !hasCredentials(request.headers);
   const maySee = !isProbe && 'subject' in (await access.check(request, `GET /health/${check}`, 'see'));
   const health = node.health();
-  const reason = health.ready && (await Promise.resolve().then(notReadyReason).catch(String));
+  const onTimeout = (): string => `notReadyReason did not finish within ${notReadyReasonTimeoutMs} ms`;
+  const timeout = { runtime, timeoutMs: notReadyReasonTimeoutMs, onTimeout };
+  const reason = health.ready && (await withTimeout(notReadyReason, timeout).catch(String));
   const { live, ready, reasons, warnings } = reason ? { ...health, ready: false, reasons: [reason] } : health;
   // The `reasons` and `warnings` contain node names and errors, so they are sent only to a user with the
   // `see` permission or the metrics token.

@@ -77,6 +77,13 @@ describe('the admin endpoint', () => {
     expect(await get(`${url}/health/ready`)).toEqual({ status: 503, body: '{"live":true,"ready":false}\n' });
   });
 
+  test('a notReadyReason that never settles makes the node unready', async () => {
+    const { cluster, url } = await startEndpoint({ notReadyReason: () => new Promise(() => {}) });
+    await cluster.start();
+    const body = expect.stringContaining('notReadyReason did not finish');
+    expect(await get(`${url}/health/ready`)).toEqual({ status: 503, body });
+  }, 30_000);
+
   test("serves the node's metrics at /metrics", async () => {
     const { cluster, url } = await startEndpoint({ metrics: prometheus() });
     await cluster.start();
