@@ -4,7 +4,7 @@
 // The history is the one by which the consensus detects a failover. A copy of the server's files that was started
 // without a promotion has the same history, so the instance adds the time at which the server started.
 
-import { ActorError, isActorError } from '@actor/core';
+import { isActorError } from '@actor/core';
 import type { StoreIdentity } from '@actor/core/plugin';
 import type { Database } from '../connection/database.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
@@ -31,13 +31,8 @@ export class StoreIdentityReader {
   async read(): Promise<StoreIdentity> {
     const text = (this.#sql ??= await this.#buildSql());
     const { rows } = await this.#database.query(operation, { text }, { usesOneSnapshot: true });
-    const [{ id, name, server, history, instance, is_standby: isStandby } = {}] = rows;
+    const [{ id, name, server, history, instance } = {}] = rows;
     const description = `the schema "${this.#schema}" of the database "${String(name)}" at ${this.#address ?? String(server)}`;
-    // A standby has no history of its own before it is promoted.
-    if (isStandby === true) {
-      const why = `PostgreSQL serves ${description} from a standby. Check the address, or wait until the standby has been promoted.`;
-      throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { outcome: 'none' });
-    }
     return {
       id: String(id),
       description,
@@ -49,6 +44,7 @@ export class StoreIdentityReader {
   async #buildSql(): Promise<string> {
     const schema = quoteIdentifier(this.#schema);
     const ifAllowed = async (sql: string): Promise<string> => ((await this.#mayRun(sql)) ? sql : 'null');
+    // A standby has no history of its own before it is promoted, so `is_standby` makes the statement fail.
     return `select to_char(made_at at time zone 'UTC', 'YYYYMMDD"T"HH24MISS.US') as id, current_database()::text as name,
       coalesce(host(inet_server_addr()), 'localhost') || ':' || current_setting('port') as server,
       ${await ifAllowed(`${schema}.server_history()`)} as history, pg_is_in_recovery() as is_standby,
