@@ -34,9 +34,13 @@ if (!/^([0-6]|all)$/.test(NIGHT)) {
   process.exit(1);
 }
 
+// The tests start thousands of processes that load the same modules. Node.js 20 ignores the variable.
+const NODE_COMPILE_CACHE = mkdtempSync(join(tmpdir(), 'actor-compile-cache-'));
+process.once('exit', () => rmSync(NODE_COMPILE_CACHE, { recursive: true, force: true }));
+
 /** Runs a command, and returns true if it succeeds. */
 function run([command, ...args], variables = {}) {
-  const env = { ...process.env, NIGHT, SLOWEST_FILES: 'Infinity', ...variables };
+  const env = { ...process.env, NIGHT, NODE_COMPILE_CACHE, SLOWEST_FILES: 'Infinity', ...variables };
   const { status, error } = spawnSync(command, args, {
     cwd: root,
     env,
