@@ -66,11 +66,16 @@ export class DeterminismGuard {
     }
   }
 
-  /** Guards all code that runs on the runtime from now on. */
-  guardRuntime(runtime: SimulatedRuntime): void {
+  /**
+   * Guards all code that runs on the runtime from now on. Returns a function that runs other code under the
+   * same guard.
+   */
+  guardRuntime(runtime: SimulatedRuntime): <R>(body: () => R) => R {
     const context = runtime.asyncContext<true>();
     this.#contexts.push(context);
-    runtime.surround((body) => context.run(true, body));
+    const within = <R>(body: () => R): R => context.run(true, body);
+    runtime.surround(within);
+    return within;
   }
 
   /**
