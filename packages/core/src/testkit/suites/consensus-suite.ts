@@ -10,7 +10,7 @@ import * as rules from '../../options/rules.ts';
 import { OptionTable } from '../../options/table.ts';
 import { type Case, type Passage, rejection } from '../case.ts';
 import { Chronicle } from '../chronicle.ts';
-import { assertRejected, decodeUtf8, encodeUtf8 } from './common.ts';
+import { assertRejected, decodeUtf8, encodeUtf8 } from './storage-harness.ts';
 import { SelfStoringMachine } from './self-storing-machine.ts';
 import { createCases, type CaseDefinition } from '../case-definition.ts';
 

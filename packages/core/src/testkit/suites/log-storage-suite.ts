@@ -7,7 +7,7 @@ import type { FileSystem } from '../../runtime/file-system.ts';
 import type { LogEntry, LogState, LogStorage } from '../../storage/log-storage.ts';
 import { type Case, type Passage, rejection } from '../case.ts';
 import { createCases, type CaseDefinition } from '../case-definition.ts';
-import { decodeUtf8, encodeUtf8, StorageHarness } from './common.ts';
+import { decodeUtf8, encodeUtf8, StorageHarness } from './storage-harness.ts';
 
 /** The optional features of a log storage or its fixture. */
 export interface LogStorageFeatures {

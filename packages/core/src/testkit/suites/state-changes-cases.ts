@@ -5,7 +5,7 @@ import { strict as assert } from 'node:assert';
 import type { Fence } from '../../storage/state-store.ts';
 import type { WriteChanges } from '../../storage/write-changes.ts';
 import { rejection } from '../case.ts';
-import { assertRejected, encodeUtf8 } from './common.ts';
+import { assertRejected, encodeUtf8 } from './storage-harness.ts';
 import {
   fullItemRange,
   type ChangesCase,

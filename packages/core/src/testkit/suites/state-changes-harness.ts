@@ -9,7 +9,7 @@ import type { Fence, StateStore } from '../../storage/state-store.ts';
 import type { WriteChanges } from '../../storage/write-changes.ts';
 import type { Case } from '../case.ts';
 import { type CaseDefinition, createCases } from '../case-definition.ts';
-import { decodeUtf8, encodeUtf8, StorageHarness } from './common.ts';
+import { decodeUtf8, encodeUtf8, StorageHarness } from './storage-harness.ts';
 import type { StateIndexFeatures, StateIndexFixture } from './state-index-harness.ts';
 
 export type ChangesCase = CaseDefinition<ChangesHarness, keyof StateIndexFeatures>;

@@ -5,7 +5,7 @@ import { strict as assert } from 'node:assert';
 import { queuePosition } from '../../storage/queue-position.ts';
 import type { NewMessage, QueuedMessage, QueueUpdate } from '../../storage/state-queue.ts';
 import { RandomStream } from '../random-stream.ts';
-import { decodeUtf8 } from './common.ts';
+import { decodeUtf8 } from './storage-harness.ts';
 import {
   type ChangesCase,
   type ChangeWriter,

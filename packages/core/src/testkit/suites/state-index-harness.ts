@@ -15,7 +15,7 @@ import type {
 } from '../../storage/state-index.ts';
 import type { Fence, SaveWriteOptions, StateStore, StoredState } from '../../storage/state-store.ts';
 import type { CaseDefinition } from '../case-definition.ts';
-import { encodeUtf8, StorageHarness } from './common.ts';
+import { encodeUtf8, StorageHarness } from './storage-harness.ts';
 import type { StateStoreFeatures, StateStoreFixture } from './state-store-harness.ts';
 
 export interface StateIndexFeatures extends StateStoreFeatures {

@@ -8,7 +8,7 @@ import { strict as assert } from 'node:assert';
 import type { IndexRange, IndexRow, RowOptions, StateTimes } from '../../storage/state-index.ts';
 import type { Fence } from '../../storage/state-fence.ts';
 import { RandomStream } from '../random-stream.ts';
-import { encodeUtf8 } from './common.ts';
+import { encodeUtf8 } from './storage-harness.ts';
 import {
   toHex,
   type FencedStoreWriter,

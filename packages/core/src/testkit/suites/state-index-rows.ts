@@ -5,7 +5,7 @@
 import { strict as assert } from 'node:assert';
 
 import { type IndexRow, type IndexValue, placeMaxBytes, rowMaxBytes } from '../../storage/state-index.ts';
-import { assertRejected, encodeUtf8 } from './common.ts';
+import { assertRejected, encodeUtf8 } from './storage-harness.ts';
 import {
   toHex,
   type IndexCase,

@@ -7,7 +7,7 @@ import { strict as assert } from 'node:assert';
 
 import { type Case, rejection } from '../case.ts';
 import { createCases } from '../case-definition.ts';
-import { assertRejected, encodeUtf8 } from './common.ts';
+import { assertRejected, encodeUtf8 } from './storage-harness.ts';
 import {
   IndexHarness,
   type IndexCase,

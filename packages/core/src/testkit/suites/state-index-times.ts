@@ -3,7 +3,7 @@
 import { strict as assert } from 'node:assert';
 
 import { RandomStream } from '../random-stream.ts';
-import { assertRejected, encodeUtf8 } from './common.ts';
+import { assertRejected, encodeUtf8 } from './storage-harness.ts';
 import {
   type IndexCase,
   FencedStoreWriter,

@@ -4,7 +4,7 @@ import { strict as assert } from 'node:assert';
 
 import { itemNameMaxBytes, type ItemRange } from '../../storage/state-items.ts';
 import type { Case } from '../case.ts';
-import { assertRejected, decodeUtf8, encodeUtf8 } from './common.ts';
+import { assertRejected, decodeUtf8, encodeUtf8 } from './storage-harness.ts';
 import {
   fullItemRange,
   type ChangesCase,

@@ -5,7 +5,7 @@ import { strict as assert } from 'node:assert';
 import type { RowOptions } from '../../storage/state-index.ts';
 import type { StateSnapshot, StateStore } from '../../storage/state-store.ts';
 import { type Case, rejection } from '../case.ts';
-import { decodeUtf8, encodeUtf8 } from './common.ts';
+import { decodeUtf8, encodeUtf8 } from './storage-harness.ts';
 import {
   type ChangesCase,
   type ChangeWriter,

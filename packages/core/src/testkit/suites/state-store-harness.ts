@@ -4,7 +4,7 @@
 import type { ActorError, ActorErrorCode } from '../../errors.ts';
 import type { StateStore, StoredState } from '../../storage/state-store.ts';
 import type { Passage } from '../case.ts';
-import { assertRejected, decodeUtf8, encodeUtf8, StorageHarness } from './common.ts';
+import { assertRejected, decodeUtf8, encodeUtf8, StorageHarness } from './storage-harness.ts';
 
 /** The optional features of a state store or its fixture. */
 export interface StateStoreFeatures {

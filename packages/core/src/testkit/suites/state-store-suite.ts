@@ -6,7 +6,7 @@ import { isActorError } from '../../errors.ts';
 import { eventHeadBytes, type Fence } from '../../storage/state-store.ts';
 import { type Case, rejection } from '../case.ts';
 import { createCases, type CaseDefinition } from '../case-definition.ts';
-import { encodeUtf8 } from './common.ts';
+import { encodeUtf8 } from './storage-harness.ts';
 import {
   formatState,
   type StateStoreFeatures,

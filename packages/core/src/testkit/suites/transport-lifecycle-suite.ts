@@ -4,7 +4,7 @@ import { strict as assert } from 'node:assert';
 
 import { isActorError } from '../../errors.ts';
 import { rejection } from '../case.ts';
-import { encodeUtf8 } from './common.ts';
+import { encodeUtf8 } from './storage-harness.ts';
 import type { TransportCase } from './transport-harness.ts';
 
 export const transportLifecycleCases: readonly TransportCase[] = [

@@ -4,7 +4,7 @@ import { strict as assert } from 'node:assert';
 
 import { isActorError } from '../../errors.ts';
 import type { NodeAddress } from '../../runtime/node.ts';
-import { decodeUtf8, encodeUtf8 } from './common.ts';
+import { decodeUtf8, encodeUtf8 } from './storage-harness.ts';
 import type { TransportHarness, TransportCase } from './transport-harness.ts';
 import type { TransportRecorder } from './transport-recorder.ts';
 

@@ -1,4 +1,4 @@
-// The helpers that several conformance suites share.
+// The base harness of the storage suites, and the checks that they share with the consensus suite.
 
 import { strict as assert } from 'node:assert';
 
