@@ -3,9 +3,9 @@
 
 import { setMaxListeners } from 'node:events';
 import { type ClusterConfig, defaultConfig } from '@actor/cluster';
-import { type NodeId, type Overrides, silentLogger, type SystemStats } from '@actor/core';
+import { ActorError, type NodeId, type Overrides, silentLogger, type SystemStats } from '@actor/core';
 import { withoutGaps } from '@actor/core/internal';
-import { assert, isError, stackOf } from '@actor/core/plugin';
+import { isError, stackOf } from '@actor/core/plugin';
 import { type Fault, FaultNetwork, type RandomStream, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { EvictionDetector } from './evictions.ts';
@@ -105,8 +105,9 @@ export class SimulatedCluster {
 
   node(nodeId: NodeId): SimulatedNode {
     const node = this.nodes.get(nodeId);
-    assert(node !== undefined, 'the fault schedule names only nodes of this run');
-    return node;
+    if (node !== undefined) return node;
+    const known = [...this.nodes.keys()].join(', ');
+    throw new ActorError('ACTOR_CONFIG_INVALID', `Unknown node "${nodeId}". The nodes are ${known}.`);
   }
 
   /**

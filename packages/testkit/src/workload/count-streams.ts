@@ -1,11 +1,11 @@
 // The workload's streams, which count from 1 to a given number: the handler, and the client that reads them.
 
 import type { SimulatedProcess } from '../simulated-process.ts';
-import { sleepOn } from '../sleep-on.ts';
 import type { CountStreamPayload, Target } from './contract.ts';
 import type { MessageLog } from './message-log.ts';
+import { sleep } from './sleep.ts';
 
-type Ctx = { readonly args: { readonly process: SimulatedProcess }; readonly signal: AbortSignal };
+type Ctx = Parameters<typeof sleep>[0];
 
 /**
  * Returns a handler for a counting stream. It calls `begin` and `end` to record its start and finish in the
@@ -19,7 +19,7 @@ export const createCountHandler = <C>(
     begin(ctx, id);
     try {
       for (let value = from; value <= to; value += 1) {
-        if (everyMs > 0) await sleepOn(ctx.args.process.cluster, everyMs, ctx.signal);
+        if (everyMs > 0) await sleep(ctx, everyMs);
         yield value;
       }
     } finally {

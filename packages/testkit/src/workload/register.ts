@@ -15,9 +15,9 @@ import {
 } from '@actor/core';
 import type { ActorLife } from '../history.ts';
 import type { SimulatedProcess } from '../simulated-process.ts';
-import { sleepOn } from '../sleep-on.ts';
 import { type RegisterValue, Register, type RegisterMessages } from './contract.ts';
 import { createCountHandler } from './count-streams.ts';
+import { sleep } from './sleep.ts';
 import { recordProcessed } from './worker.ts';
 
 type ScribeMessages = { readonly hear: TellSpec<void> };
@@ -114,7 +114,7 @@ export const createRegister = (version: 1 | 2): Actor<RegisterMessages, State, R
         try {
           const { calm } = ctx.args.process;
           for (let leftMs = forMs; leftMs > 0 && !calm.aborted; leftMs -= ownershipRecordIntervalMs) {
-            await sleepOn(ctx.args.process.cluster, Math.min(leftMs, ownershipRecordIntervalMs), ctx.signal);
+            await sleep(ctx, Math.min(leftMs, ownershipRecordIntervalMs));
             recordIfSent(ctx);
           }
           const event = { value: value * version };

@@ -4,10 +4,10 @@
 import { type Actor, type ActorRef, actor, restart, stop, type Supervision } from '@actor/core';
 import type { ActorLife } from '../history.ts';
 import type { SimulatedProcess } from '../simulated-process.ts';
-import { sleepOn } from '../sleep-on.ts';
 import { Worker, type WorkerMessages } from './contract.ts';
 import { isIntact } from './edge-case-values.ts';
 import { createCountHandler } from './count-streams.ts';
+import { sleep } from './sleep.ts';
 
 export interface WorkerArgs {
   readonly process: SimulatedProcess;
@@ -62,7 +62,7 @@ function createWorker(supervise: Supervision): Actor<WorkerMessages, State, Work
       },
       question: (ctx, { id, forMs, luggage }) =>
         runRecorded(ctx, isIntact(luggage) ? id : 0, async () => {
-          if (forMs > 0) await sleepOn(ctx.args.process.cluster, forMs, ctx.signal);
+          if (forMs > 0) await sleep(ctx, forMs);
           return id;
         }),
       count: createCountHandler(recordReceived, recordProcessed),
