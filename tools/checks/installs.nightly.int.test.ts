@@ -49,12 +49,24 @@ describe('with pnpm', () => {
     expect(run(folder, 'node_modules/.bin/actor', '--help')).toContain('npx @actor/serve status');
   });
 
+  test('the second command in the README of testkit installs all that its client imports', () => {
+    const folder = installAsInReadme('packages/testkit', 1);
+    writeFileSync(join(folder, 'main.js'), `${importsOf(['@actor/testkit/client'])}console.log('loaded');`);
+    expect(run(folder, process.execPath, 'main.js')).toBe('loaded\n');
+  });
+
   test.each(packages.filter(({ manifest }) => manifest.exports?.['.']))(
     'the command in the README of $short installs all that the package imports',
     ({ path, manifest }) => {
       const folder = installAsInReadme(path, 0);
       // These entry points need optional peers.
-      const optional = ['@actor/ai/client', '@actor/ai/mcp', '@actor/client/react', '@actor/serve/postgres'];
+      const optional = [
+        '@actor/ai/client',
+        '@actor/ai/mcp',
+        '@actor/client/react',
+        '@actor/serve/postgres',
+        '@actor/testkit/client',
+      ];
       const names = entryPoints.filter((name) => name.startsWith(manifest.name) && !optional.includes(name));
       writeFileSync(join(folder, 'main.js'), `${importsOf(names)}console.log('loaded');`);
       expect(run(folder, process.execPath, 'main.js')).toBe('loaded\n');
