@@ -57,7 +57,7 @@ test.for(Object.keys(variants))(
     rmSync(join(readme.folder, 'ada.jsonl'));
     await expect(readme.run('export', asMonitoring)).rejects.toThrow('can only read');
     if (name === 'raft')
-      await expect(readme.run('backup shop', asMonitoring)).rejects.toThrow('denied the backup');
+      await expect(readme.run('backup shop', asMonitoring)).rejects.toThrow('can only read');
 
     await readme.run('workflows cancel', { ORDER_ID });
     await expect.poll(() => get(order), patiently).toMatchObject({ state: 'cancelled' });
