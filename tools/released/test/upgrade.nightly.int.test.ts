@@ -4,13 +4,14 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import {
   EntityWorld,
   present,
   slowFailover,
 } from '../../../packages/cluster/test/processes/entity-world.int.ts';
 import { time } from '../../../packages/cluster/test/processes/process-world.int.ts';
+import { isFullSizeOn } from '../../../packages/testkit/test/rotation.ts';
 import { released, releases } from '../programs.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'upgrade-'));
@@ -18,6 +19,11 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const nodes = [0, 1, 2];
 const keys = ['one', 'two', 'three'];
 const timeoutMs = 30_000;
+
+beforeAll(() => {
+  if (!isFullSizeOn('Tuesday')) vi.stubEnv('SNAPSHOT_AFTER_BYTES', String(4 * 2 ** 20));
+  return () => vi.unstubAllEnvs();
+});
 
 /** Patches the bundle of a released node, which has a silent logger, so that it appends its errors to the file at `path`. */
 function withErrorLog(program: string, path: string): string {

@@ -9,6 +9,8 @@ import { fileStorage, raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 
 const { dir, secret, ...config } = JSON.parse(process.argv[2]);
+// Not part of the argument, because released nodes would reject it.
+const snapshotAfterBytes = Number(process.env.SNAPSHOT_AFTER_BYTES) || undefined;
 const Register = protocol('register', { get: ask(), put: ask(), cas: ask(), set: tell() });
 const register = actor(Register, {
   state: () => ({ value: null }),
@@ -38,7 +40,7 @@ const cluster = new ClusterManager({
   ...config,
   transport: tcp({ secret }),
   gossip: gossip(),
-  consensus: raft({ storage: fileStorage({ dir }) }),
+  consensus: raft({ storage: fileStorage({ dir }), snapshotAfterBytes }),
   logger: silentLogger,
 });
 let store;
