@@ -202,7 +202,7 @@ function hostsThatReadAllStates(hosts: readonly Host[], type: string): readonly 
  * strings.
  */
 function compareVersions(one: string, other: string): number {
-  return one.localeCompare(other, 'en', { numeric: true });
+  return one === other ? 0 : one.localeCompare(other, 'en', { numeric: true });
 }
 
 export function hasMetadata(metadata: Metadata, wanted: Metadata): boolean {
