@@ -14,6 +14,8 @@ test
     'postgres --minutes 1 --release e2d6e482',
     'raft --minutes 1 --disk --release 0b41224a',
     'postgres --minutes 1 --release 0b41224a',
+    'raft --minutes 1 --disk --release a5a7a689',
+    'postgres --minutes 1 --release a5a7a689',
   ])('pnpm nemesis %s finds no violation', { timeout: timeoutMs }, async (args, context) => {
   const { status, output } = await nemesis(args, context);
   expect(status, output).toBe(0);
