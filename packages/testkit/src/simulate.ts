@@ -4,7 +4,7 @@
 
 import { type ClusterManager, replicatedState } from '@actor/cluster';
 import { ActorError, type NodeId, type Overrides } from '@actor/core';
-import { assert, optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { assert, optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
 import {
   type FaultKind,
   type FaultSchedule,
@@ -217,8 +217,11 @@ class SimulationRun {
     this.reproductionCommand = `simulate({ seed: ${seed}, nodes: ${nodes}, durationMs: ${durationMs}, … })`;
     this.#healedAtMs = durationMs - workloadDrainMs;
     const untilMs = this.#healedAtMs - computeHealingTimeoutMs(config);
-    const rule = rules.whole(Math.ceil(durationMs - untilMs + clusterFormationMs + 1));
-    new OptionTable<{ durationMs: number }>({ durationMs: { rule, required: true } }).check({ durationMs });
+    const minMs = durationMs - untilMs + clusterFormationMs + 1;
+    if (durationMs < minMs) {
+      const message = `must be a whole number of at least ${minMs}, not ${durationMs}`;
+      throw optionsError([{ path: 'durationMs', message, value: durationMs }]);
+    }
     if (faults !== undefined && 'faults' in faults) {
       requireSchedule(faults, { nodeIds, untilMs });
       this.#schedule = faults;
