@@ -1,7 +1,34 @@
 // Turns case definitions into the runnable cases of a suite. Each case gets a new harness, which is closed
 // afterwards.
 
-import type { Case } from './case.ts';
+import { strict as assert } from 'node:assert';
+
+import { type ActorError, type ActorErrorCode, isActorError } from '../errors.ts';
+import { type Case, type Passage, rejection } from './case.ts';
+
+/** The base of each suite's harness. It waits by the fixture's clock. */
+export class BaseHarness<Fixture extends Passage> {
+  readonly fixture: Fixture;
+
+  constructor(fixture: Fixture) {
+    this.fixture = fixture;
+  }
+
+  settle<T>(promise: PromiseLike<T>): Promise<T> {
+    return this.fixture.settle(promise);
+  }
+
+  eventually(predicate: () => boolean, what: string): Promise<void> {
+    return this.fixture.eventually(predicate, what);
+  }
+
+  /** Asserts that the promise rejects with this code, whatever the error's outcome. */
+  async assertFails(promise: Promise<unknown>, code: ActorErrorCode, what = 'the call'): Promise<ActorError> {
+    const error = await this.settle(rejection(promise, what));
+    assert.ok(isActorError(error, code), String(error));
+    return error;
+  }
+}
 
 export interface CaseDefinition<Harness, Feature extends string> {
   readonly name: string;

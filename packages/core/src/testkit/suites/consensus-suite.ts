@@ -12,7 +12,7 @@ import { type Case, type Passage, rejection } from '../case.ts';
 import { Chronicle } from '../chronicle.ts';
 import { assertRejected, decodeUtf8, encodeUtf8 } from './storage-harness.ts';
 import { SelfStoringMachine } from './self-storing-machine.ts';
-import { createCases, type CaseDefinition } from '../case-definition.ts';
+import { BaseHarness, createCases, type CaseDefinition } from '../case-definition.ts';
 
 /** The optional features of a consensus implementation or its fixture. */
 export interface ConsensusFeatures {
@@ -57,14 +57,9 @@ export interface ConsensusFixture extends Passage {
 const readLevels: readonly ReadLevel[] = ['linearizable', 'lease', 'stale'];
 
 /** Creates and tracks the nodes of one case. */
-class ConsensusHarness {
-  readonly fixture: ConsensusFixture;
+class ConsensusHarness extends BaseHarness<ConsensusFixture> {
   readonly stateMachinesByNode = new Map<NodeId, Chronicle>();
   readonly #nodes = new Map<NodeId, Consensus>();
-
-  constructor(fixture: ConsensusFixture) {
-    this.fixture = fixture;
-  }
 
   async make(nodeId: NodeId): Promise<Consensus> {
     const machine = new Chronicle();
@@ -74,11 +69,11 @@ class ConsensusHarness {
     return consensus;
   }
 
-  async start(...nodeIds: readonly NodeId[]): Promise<readonly Consensus[]> {
+  async start<Ids extends readonly NodeId[]>(...nodeIds: Ids): Promise<{ [At in keyof Ids]: Consensus }> {
     const made: Consensus[] = [];
     for (const nodeId of nodeIds) made.push(await this.make(nodeId));
     await this.settle(Promise.all(made.map((consensus) => consensus.start())));
-    return made;
+    return made as { [At in keyof Ids]: Consensus };
   }
 
   /** Starts three nodes, waits for a leader, and returns the nodes with the leader first. */
@@ -87,9 +82,7 @@ class ConsensusHarness {
     const leader = (): Consensus | undefined => nodes.find((node) => node.status() === 'leader');
     const isKnown = (): boolean => new Set(nodes.map((node) => node.leader())).size === 1;
     await this.eventually(() => leader() !== undefined && isKnown(), 'all nodes agree on a leader');
-    const [first, second, third] = [...nodes].sort((one) => (one.status() === 'leader' ? -1 : 1));
-    assert.ok(first !== undefined && second !== undefined && third !== undefined);
-    return [first, second, third];
+    return nodes.sort((one) => (one.status() === 'leader' ? -1 : 1));
   }
 
   crash(consensus: Consensus): void {
@@ -113,14 +106,6 @@ class ConsensusHarness {
 
   async assertRejects(promise: Promise<unknown>, code: ActorErrorCode): Promise<void> {
     await this.settle(assertRejected(promise, code));
-  }
-
-  settle<T>(promise: PromiseLike<T>): Promise<T> {
-    return this.fixture.settle(promise);
-  }
-
-  eventually(predicate: () => boolean, what: string): Promise<void> {
-    return this.fixture.eventually(predicate, what);
   }
 
   async close(): Promise<void> {
@@ -150,7 +135,6 @@ const lifecycleCases: readonly ConsensusCase[] = [
     name: 'after stop, calls reject with ACTOR_NODE_STOPPED, the status is stopped and the event stream ends',
     run: async (harness) => {
       const [consensus] = await harness.start('a');
-      assert.ok(consensus !== undefined);
       const events = consensus.events();
       await harness.settle(Promise.all([consensus.stop(), consensus.stop()]));
       await harness.assertRejects(consensus.propose(encodeUtf8('one'), { key: 'k' }), 'ACTOR_NODE_STOPPED');
@@ -177,7 +161,6 @@ const lifecycleCases: readonly ConsensusCase[] = [
     name: 'a read at an unsupported consistency level is rejected instead of downgraded',
     run: async (harness) => {
       const [consensus] = await harness.start('a');
-      assert.ok(consensus !== undefined);
       const missing = readLevels.filter((level) => !consensus.guarantees.reads.includes(level));
       for (const level of missing)
         await harness.assertRejects(consensus.read({ level }), 'ACTOR_CONFIG_INVALID');
@@ -188,7 +171,6 @@ const lifecycleCases: readonly ConsensusCase[] = [
     name: 'propose and read reject with the reason of an aborted signal',
     run: async (harness) => {
       const [consensus] = await harness.start('a');
-      assert.ok(consensus !== undefined);
       const signal = AbortSignal.abort('enough');
       const calls = [consensus.propose(encodeUtf8('one'), { key: 'k', signal }), consensus.read({ signal })];
       const reasons = Promise.all(calls.map((call) => rejection(call, 'the call')));
@@ -260,7 +242,6 @@ const totalOrderCases: readonly ConsensusCase[] = [
       const [leader] = await harness.startThreeNodes();
       await harness.propose(leader, 'one');
       const [late] = await harness.start('d');
-      assert.ok(late !== undefined);
       const isMember = (): boolean => leader.nodes().some(({ nodeId }) => nodeId === 'd');
       await harness.eventually(isMember, 'd is a member');
       assert.equal(await harness.read(late), 'one');

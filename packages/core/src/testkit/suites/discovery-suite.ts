@@ -3,11 +3,10 @@
 
 import { strict as assert } from 'node:assert';
 
-import { isActorError } from '../../errors.ts';
 import type { Discovery } from '../../plugin/discovery.ts';
 import { formatAddress, type NodeAddress, type NodeId, type NodeInfo } from '../../runtime/node.ts';
 import { type Case, type Passage, rejection } from '../case.ts';
-import { createCases, type CaseDefinition } from '../case-definition.ts';
+import { BaseHarness, createCases, type CaseDefinition } from '../case-definition.ts';
 
 /** The optional features of a discovery, beyond returning its configured nodes. */
 export interface DiscoveryFeatures {
@@ -39,14 +38,9 @@ const sortedAddresses = (nodes: readonly NodeInfo[]): string[] =>
 const sortedNodeIds = (nodes: readonly NodeInfo[] | undefined): (NodeId | undefined)[] | undefined =>
   nodes?.flatMap(({ nodeId }) => (nodeId === undefined ? [] : [nodeId])).toSorted();
 
-class DiscoveryHarness {
-  readonly fixture: DiscoveryFixture;
+class DiscoveryHarness extends BaseHarness<DiscoveryFixture> {
   readonly #discoveries: Discovery[] = [];
   readonly #watchLoops: Promise<void>[] = [];
-
-  constructor(fixture: DiscoveryFixture) {
-    this.fixture = fixture;
-  }
 
   make(nodeId: NodeId): Discovery {
     const discovery = this.fixture.make(nodeId);
@@ -56,12 +50,12 @@ class DiscoveryHarness {
 
   async start(nodeId: NodeId): Promise<Discovery> {
     const discovery = this.make(nodeId);
-    await this.fixture.settle(discovery.start());
+    await this.settle(discovery.start());
     return discovery;
   }
 
   async discover(discovery: Discovery): Promise<readonly NodeInfo[]> {
-    return this.fixture.settle(discovery.discover());
+    return this.settle(discovery.discover());
   }
 
   /** Starts a watch, and records each list that it yields and whether it has ended. */
@@ -84,9 +78,8 @@ class DiscoveryHarness {
   }
 
   async close(): Promise<void> {
-    for (const discovery of this.#discoveries)
-      await this.fixture.settle(discovery.stop({ deadlineMs: 1_000 }));
-    await this.fixture.settle(Promise.all(this.#watchLoops));
+    for (const discovery of this.#discoveries) await this.settle(discovery.stop({ deadlineMs: 1_000 }));
+    await this.settle(Promise.all(this.#watchLoops));
     await this.fixture.close();
   }
 }
@@ -104,7 +97,7 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
     run: async (harness) => {
       const a = harness.make('a');
       const before = a.complete;
-      await harness.fixture.settle(a.start());
+      await harness.settle(a.start());
       assert.equal(a.complete, before);
     },
   },
@@ -114,10 +107,10 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
       const a = await harness.start('a');
       const first = await harness.discover(a);
       const copy = structuredClone(first);
-      await harness.fixture.settle(a.register(nodeInfo('a', 1)));
+      await harness.settle(a.register(nodeInfo('a', 1)));
       await harness.discover(a);
       assert.deepEqual(first, copy);
-      await harness.fixture.settle(a.deregister('a'));
+      await harness.settle(a.deregister('a'));
       assert.deepEqual(sortedAddresses(await harness.discover(a)), sortedAddresses(first));
     },
   },
@@ -127,7 +120,7 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
       const a = await harness.start('a');
       const reason = new RangeError('enough');
       const asked = rejection(a.discover({ signal: AbortSignal.abort(reason) }), 'discover');
-      assert.equal(await harness.fixture.settle(asked), reason);
+      assert.equal(await harness.settle(asked), reason);
     },
   },
   {
@@ -136,21 +129,21 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
       const a = await harness.start('a');
       const controller = new AbortController();
       const watcher = harness.watch(a, controller.signal);
-      await harness.fixture.eventually(() => watcher.seen.length === 1, 'the watch yields the current nodes');
+      await harness.eventually(() => watcher.seen.length === 1, 'the watch yields the current nodes');
       assert.deepEqual(
         sortedAddresses(watcher.seen[0] ?? []),
         harness.fixture.listed.map(formatAddress).toSorted(),
       );
       assert.equal(watcher.hasEnded, false);
       controller.abort();
-      await harness.fixture.eventually(() => watcher.hasEnded, 'the watch ends');
+      await harness.eventually(() => watcher.hasEnded, 'the watch ends');
     },
   },
   {
     name: 'a watch with an already aborted signal ends immediately',
     run: async (harness) => {
       const watcher = harness.watch(await harness.start('a'), AbortSignal.abort());
-      await harness.fixture.eventually(() => watcher.hasEnded, 'the watch ends');
+      await harness.eventually(() => watcher.hasEnded, 'the watch ends');
     },
   },
   {
@@ -158,30 +151,30 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
     run: async (harness) => {
       const a = await harness.start('a');
       const watchers = [harness.watch(a), harness.watch(a)];
-      await harness.fixture.eventually(
+      await harness.eventually(
         () => watchers.every(({ seen }) => seen.length === 1),
         'the watch yields the current nodes',
       );
-      await harness.fixture.settle(a.stop());
-      await harness.fixture.eventually(() => watchers.every(({ hasEnded }) => hasEnded), 'both watches end');
+      await harness.settle(a.stop());
+      await harness.eventually(() => watchers.every(({ hasEnded }) => hasEnded), 'both watches end');
     },
   },
   {
     name: 'deregistering a node that was never registered succeeds',
     run: async (harness) => {
       const a = await harness.start('a');
-      await harness.fixture.settle(a.deregister('nobody'));
+      await harness.settle(a.deregister('nobody'));
     },
   },
   {
     name: 'a discovery can be stopped twice, before start and during start',
     run: async (harness) => {
       const never = harness.make('never');
-      await harness.fixture.settle(never.stop());
+      await harness.settle(never.stop());
       const during = harness.make('during');
       const start = during.start().catch(() => {});
-      await harness.fixture.settle(Promise.all([start, during.stop(), during.stop()]));
-      await harness.fixture.settle(during[Symbol.asyncDispose]());
+      await harness.settle(Promise.all([start, during.stop(), during.stop()]));
+      await harness.settle(during[Symbol.asyncDispose]());
     },
   },
   {
@@ -190,7 +183,7 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
       const a = harness.make('a');
       const reason = new RangeError('the test aborted this call');
       const start = rejection(a.start({ signal: AbortSignal.abort(reason) }), 'start');
-      assert.equal(await harness.fixture.settle(start), reason);
+      assert.equal(await harness.settle(start), reason);
     },
   },
   {
@@ -198,10 +191,10 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
     requires: 'shared',
     run: async (harness) => {
       const [a, b] = [await harness.start('a'), await harness.start('b')];
-      await harness.fixture.settle(a.register(nodeInfo('a', 1)));
+      await harness.settle(a.register(nodeInfo('a', 1)));
       const found = (await harness.discover(b)).find(({ nodeId }) => nodeId === 'a');
       assert.deepEqual(found, nodeInfo('a', 1));
-      await harness.fixture.settle(a.deregister('a'));
+      await harness.settle(a.deregister('a'));
       assert.deepEqual(sortedNodeIds(await harness.discover(b)), []);
     },
   },
@@ -210,8 +203,8 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
     requires: 'shared',
     run: async (harness) => {
       const [a, b] = [await harness.start('a'), await harness.start('b')];
-      await harness.fixture.settle(a.register(nodeInfo('a', 1)));
-      await harness.fixture.settle(a.register({ ...nodeInfo('a', 2, 'y'), incarnation: 2 }));
+      await harness.settle(a.register(nodeInfo('a', 1)));
+      await harness.settle(a.register({ ...nodeInfo('a', 2, 'y'), incarnation: 2 }));
       const found = (await harness.discover(b)).filter(({ nodeId }) => nodeId === 'a');
       assert.deepEqual(found, [{ ...nodeInfo('a', 2, 'y'), incarnation: 2 }]);
     },
@@ -223,13 +216,13 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
       const [a, b, c] = [await harness.start('a'), await harness.start('b'), await harness.start('c')];
       const watcher = harness.watch(c);
       const now = (): string => String(sortedNodeIds(watcher.seen.at(-1)));
-      await harness.fixture.eventually(() => watcher.seen.length > 0, 'the watch yields the current nodes');
-      await harness.fixture.settle(a.register(nodeInfo('a', 1)));
-      await harness.fixture.eventually(() => now() === 'a', 'the watch reports a');
-      await harness.fixture.settle(b.register(nodeInfo('b', 2)));
-      await harness.fixture.eventually(() => now() === 'a,b', 'the watch reports b');
-      await harness.fixture.settle(a.deregister('a'));
-      await harness.fixture.eventually(() => now() === 'b', 'the watch drops a');
+      await harness.eventually(() => watcher.seen.length > 0, 'the watch yields the current nodes');
+      await harness.settle(a.register(nodeInfo('a', 1)));
+      await harness.eventually(() => now() === 'a', 'the watch reports a');
+      await harness.settle(b.register(nodeInfo('b', 2)));
+      await harness.eventually(() => now() === 'a,b', 'the watch reports b');
+      await harness.settle(a.deregister('a'));
+      await harness.eventually(() => now() === 'b', 'the watch drops a');
     },
   },
   {
@@ -237,8 +230,8 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
     requires: 'shared',
     run: async (harness) => {
       const [a, b] = [await harness.start('a'), await harness.start('b')];
-      await harness.fixture.settle(a.register(nodeInfo('a', 1)));
-      await harness.fixture.settle(a.stop());
+      await harness.settle(a.register(nodeInfo('a', 1)));
+      await harness.settle(a.stop());
       assert.deepEqual(sortedNodeIds(await harness.discover(b)), []);
     },
   },
@@ -248,8 +241,7 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
     run: async (harness) => {
       const a = await harness.start('a');
       harness.fixture.setOutage?.(true);
-      const error = await harness.fixture.settle(rejection(a.discover(), 'discover'));
-      assert.ok(isActorError(error, 'ACTOR_DISCOVERY_UNAVAILABLE'), String(error));
+      await harness.assertFails(a.discover(), 'ACTOR_DISCOVERY_UNAVAILABLE', 'discover');
       harness.fixture.setOutage?.(false);
       const hasRecovered = async (): Promise<boolean> => {
         const found = await a.discover().catch(() => undefined);
@@ -258,7 +250,7 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
           sortedAddresses(found).join() === harness.fixture.listed.map(formatAddress).toSorted().join()
         );
       };
-      for (let attempts = 0; !(await harness.fixture.settle(hasRecovered())); attempts += 1) {
+      for (let attempts = 0; !(await harness.settle(hasRecovered())); attempts += 1) {
         assert.ok(attempts < 200, 'discover must succeed again after the outage');
         await harness.fixture.pass(100);
       }
@@ -274,7 +266,7 @@ const discoveryCases: readonly CaseDefinition<DiscoveryHarness, keyof DiscoveryF
       await harness.fixture.pass(200);
       assert.equal(watcher.hasEnded, false);
       harness.fixture.setOutage?.(false);
-      await harness.fixture.eventually(() => watcher.seen.length > 0, 'the watch yields after the outage');
+      await harness.eventually(() => watcher.seen.length > 0, 'the watch yields after the outage');
     },
   },
 ];

@@ -2,7 +2,6 @@
 
 import { strict as assert } from 'node:assert';
 
-import { isActorError } from '../../errors.ts';
 import type { FileSystem } from '../../runtime/file-system.ts';
 import type { LogEntry, LogState, LogStorage } from '../../storage/log-storage.ts';
 import { type Case, type Passage, rejection } from '../case.ts';
@@ -83,14 +82,6 @@ class LogStorageHarness extends StorageHarness<LogStorage, LogStorageFixture> {
       read.map((_, i) => from + i),
     );
     return read.map(decodeEntryData);
-  }
-
-  async assertRejects(
-    promise: Promise<unknown>,
-    code: 'ACTOR_ASSERTION' | 'ACTOR_STORAGE_IO',
-  ): Promise<void> {
-    const error = await this.settle(rejection(promise, 'the call'));
-    assert.ok(isActorError(error, code), String(error));
   }
 }
 
@@ -244,8 +235,8 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
         [3, 5],
         [4, 3],
       ] as const)
-        await harness.assertRejects(storage.read(1, from, to, 100), 'ACTOR_ASSERTION');
-      await harness.assertRejects(storage.read(2, 1, 1, 100), 'ACTOR_ASSERTION');
+        await harness.assertFails(storage.read(1, from, to, 100), 'ACTOR_ASSERTION');
+      await harness.assertFails(storage.read(2, 1, 1, 100), 'ACTOR_ASSERTION');
     },
   },
   {
@@ -264,7 +255,7 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
         { group: 1, entries: [{ ...createEntry(5, 1), kind: 256 }] },
         { group: 1, hardState: { term: -1, vote: '', commit: 0 } },
       ])
-        await harness.assertRejects(storage.append([good, bad]), 'ACTOR_ASSERTION');
+        await harness.assertFails(storage.append([good, bad]), 'ACTOR_ASSERTION');
       assert.deepEqual(storage.groups(), [1]);
       await harness.settle(storage.append([{ group: 1, entries: entries(5, 5, 1) }]));
       assert.deepEqual(storage.state(1).last, { index: 5, term: 1 });
@@ -333,15 +324,13 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
     name: 'calls reject before start and after stop, and stop can be called twice',
     run: async (harness) => {
       const storage = harness.make();
-      const early = await harness.settle(rejection(storage.append([]), 'an append before start'));
-      assert.ok(isActorError(early, 'ACTOR_NODE_NOT_STARTED'), String(early));
+      await harness.assertFails(storage.append([]), 'ACTOR_NODE_NOT_STARTED', 'an append before start');
       await harness.settle(storage.start());
       const append = storage.append([{ group: 1, entries: entries(1, 1, 1) }]);
       await harness.settle(Promise.all([storage.stop(), storage.stop()]));
       await harness.settle(append);
       for (const call of [() => storage.append([]), () => storage.read(1, 1, 1, 1), () => storage.start()]) {
-        const late = await harness.settle(rejection(call(), 'a call after stop'));
-        assert.ok(isActorError(late, 'ACTOR_NODE_STOPPED'), String(late));
+        await harness.assertFails(call(), 'ACTOR_NODE_STOPPED', 'a call after stop');
       }
     },
   },
@@ -373,8 +362,7 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
     run: async (harness) => {
       const first = await harness.start();
       const second = harness.make();
-      const error = await harness.settle(rejection(second.start(), 'the second start'));
-      assert.ok(isActorError(error, 'ACTOR_STORAGE_LOCKED'), String(error));
+      await harness.assertFails(second.start(), 'ACTOR_STORAGE_LOCKED', 'the second start');
       await harness.settle(first.append([{ group: 1, entries: entries(1, 1, 1) }]));
       await harness.settle(first.stop());
       await harness.settle(second.start());
@@ -440,11 +428,11 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
       const first = await harness.start();
       await fillGroups(harness, first);
       harness.fixture.failSync?.();
-      await harness.assertRejects(
+      await harness.assertFails(
         first.append([{ group: 7, entries: entries(13, 13, 3) }]),
         'ACTOR_STORAGE_IO',
       );
-      await harness.assertRejects(
+      await harness.assertFails(
         first.append([{ group: 7, entries: entries(13, 13, 3) }]),
         'ACTOR_STORAGE_IO',
       );

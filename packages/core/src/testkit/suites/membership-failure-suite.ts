@@ -14,7 +14,6 @@ export const membershipFailureCases: readonly MembershipCase[] = [
     name: 'a crashed member is suspected by all, then declared dead, and stays listed until then',
     run: async (harness) => {
       const [a, b, c] = await harness.startCluster('a', 'b', 'c');
-      assert.ok(a !== undefined && b !== undefined && c !== undefined);
       b.crash();
       for (const observer of [a, c]) {
         await harness.waitForEvent(observer, 'member-suspect b#1');
@@ -33,7 +32,6 @@ export const membershipFailureCases: readonly MembershipCase[] = [
     run: async (harness) => {
       const members = await harness.startCluster('a', 'b', 'c', 'd', 'e');
       const [a, b, ...others] = members;
-      assert.ok(a !== undefined && b !== undefined);
       b.crash();
       const survivors = [a, ...others];
       for (const observer of survivors) await harness.waitForEvent(observer, 'member-dead b#1');
@@ -46,7 +44,6 @@ export const membershipFailureCases: readonly MembershipCase[] = [
     name: 'two of five members keep working when the other three crash simultaneously',
     run: async (harness) => {
       const [a, b, ...others] = await harness.startCluster('a', 'b', 'c', 'd', 'e');
-      assert.ok(a !== undefined && b !== undefined);
       for (const member of others) member.crash();
       await harness.waitForConvergence([a, b]);
     },
@@ -55,7 +52,6 @@ export const membershipFailureCases: readonly MembershipCase[] = [
     name: 'a member that restarts at the same address replaces its old incarnation before that is declared dead',
     run: async (harness) => {
       const [a, b, c] = await harness.startCluster('a', 'b', 'c');
-      assert.ok(a !== undefined && b !== undefined && c !== undefined);
       const listen = b.address;
       b.crash();
       const restarted = await harness.start('b', { incarnation: 2, listen });
@@ -72,7 +68,6 @@ export const membershipFailureCases: readonly MembershipCase[] = [
     name: 'a member that restarts at another address replaces its old incarnation',
     run: async (harness) => {
       const [a, b, c] = await harness.startCluster('a', 'b', 'c');
-      assert.ok(a !== undefined && b !== undefined && c !== undefined);
       b.crash();
       const restarted = await harness.start('b', { incarnation: 2 });
       await harness.join(restarted, c);
@@ -96,7 +91,6 @@ export const membershipFailureCases: readonly MembershipCase[] = [
     name: 'a member that resumes after a long stall suspects no other member',
     run: async (harness) => {
       const [a, b, c] = await harness.startCluster('a', 'b', 'c');
-      assert.ok(a !== undefined && b !== undefined && c !== undefined);
       await harness.fixture.pass(10_000);
       harness.fixture.simulation.pause('b', 60_000);
       await harness.fixture.pass(90_000);
@@ -111,7 +105,6 @@ export const membershipFailureCases: readonly MembershipCase[] = [
     name: 'a suspicion that is refuted in time ends with a member-reachable event',
     run: async (harness) => {
       const [a, b, c] = await harness.startCluster('a', 'b', 'c');
-      assert.ok(a !== undefined && b !== undefined && c !== undefined);
       harness.fixture.network.isolate('b');
       await harness.waitForEvent(a, 'member-suspect b#1');
       harness.fixture.network.heal();
@@ -174,7 +167,6 @@ export const membershipFailureCases: readonly MembershipCase[] = [
     name: 'a member that was declared dead during a partition learns of it and rejoins with a new incarnation',
     run: async (harness) => {
       const [a, b, c, d] = await harness.startCluster('a', 'b', 'c', 'd');
-      assert.ok(a !== undefined && b !== undefined && c !== undefined && d !== undefined);
       harness.fixture.network.isolate('d');
       for (const observer of [a, b, c]) await harness.waitForEvent(observer, 'member-dead d#1');
       await harness.fixture.pass(10_000);
@@ -191,14 +183,13 @@ export const membershipFailureCases: readonly MembershipCase[] = [
     run: async (harness) => {
       const [a, b] = await harness.startCluster('a', 'b', 'c');
       const d = await harness.start('d', { incarnation: 9, isReborn: false });
-      assert.ok(a !== undefined && b !== undefined);
       await harness.join(d, a);
       harness.fixture.network.isolate('d');
       await harness.waitForEvent(a, 'member-dead d#9');
       await harness.waitForEvent(b, 'member-dead d#9');
       harness.fixture.network.heal();
       const accusation = (): boolean => d.events.some(({ kind }) => kind === 'declared-dead');
-      await harness.fixture.eventually(accusation, 'declared-dead');
+      await harness.eventually(accusation, 'declared-dead');
       const event = d.events.find(({ kind }) => kind === 'declared-dead');
       assert.ok(event?.kind === 'declared-dead' && event.incarnation >= 9 && event.by !== 'd');
     },
@@ -209,7 +200,6 @@ export const membershipFailureCases: readonly MembershipCase[] = [
       const members = await harness.startCluster('a', 'b', 'c', 'd', 'e');
       harness.fixture.network.partition(['a', 'b'], ['c', 'd', 'e']);
       const [a, b, c, d, e] = members;
-      assert.ok(a !== undefined && b !== undefined && c !== undefined && d !== undefined && e !== undefined);
       await harness.waitForConvergence([a, b]);
       await harness.waitForConvergence([c, d, e]);
       await harness.fixture.pass(30_000);
@@ -221,7 +211,6 @@ export const membershipFailureCases: readonly MembershipCase[] = [
     name: 'a member that is cut off by one-way partitions in both directions is declared dead, and rejoins when they heal',
     run: async (harness) => {
       const [a, b, c] = await harness.startCluster('a', 'b', 'c');
-      assert.ok(a !== undefined && b !== undefined && c !== undefined);
       harness.fixture.network.oneWay(['c'], ['a', 'b']);
       harness.fixture.network.oneWay(['a', 'b'], ['c']);
       await harness.waitForEvent(a, 'member-dead c#1');
@@ -234,7 +223,6 @@ export const membershipFailureCases: readonly MembershipCase[] = [
     name: 'a member that can send but not receive causes no other member to be declared dead',
     run: async (harness) => {
       const [a, b, c, d] = await harness.startCluster('a', 'b', 'c', 'd');
-      assert.ok(a !== undefined && b !== undefined && c !== undefined && d !== undefined);
       await harness.fixture.pass(5_000);
       harness.fixture.network.oneWay(['a', 'b', 'c'], ['d']);
       await harness.fixture.pass(60_000);

@@ -4,7 +4,7 @@
 import { strict as assert } from 'node:assert';
 
 import type { NodeId } from '../../runtime/node.ts';
-import type { CaseDefinition } from '../case-definition.ts';
+import { BaseHarness, type CaseDefinition } from '../case-definition.ts';
 import { incarnationKey, MembershipGrammar } from './membership-grammar.ts';
 import type { MemberOptions, MembershipFixture, SimulatedMember } from './membership-fixture.ts';
 
@@ -12,13 +12,8 @@ import type { MemberOptions, MembershipFixture, SimulatedMember } from './member
 export type MembershipCase = CaseDefinition<MembershipHarness, never>;
 
 /** Creates and tracks the members of one case. */
-export class MembershipHarness {
-  readonly fixture: MembershipFixture;
+export class MembershipHarness extends BaseHarness<MembershipFixture> {
   readonly #members: SimulatedMember[] = [];
-
-  constructor(fixture: MembershipFixture) {
-    this.fixture = fixture;
-  }
 
   async start(nodeId: NodeId, options: Omit<MemberOptions, 'nodeId'> = {}): Promise<SimulatedMember> {
     const member = await this.fixture.start({ ...options, nodeId });
@@ -27,18 +22,20 @@ export class MembershipHarness {
   }
 
   async join(member: SimulatedMember, ...seeds: readonly SimulatedMember[]): Promise<void> {
-    await this.fixture.settle(member.membership.join(seeds.map(({ address }) => address)));
+    await this.settle(member.membership.join(seeds.map(({ address }) => address)));
   }
 
   /** Starts members, joins them, and waits until they all see each other. */
-  async startCluster(...nodeIds: readonly NodeId[]): Promise<readonly SimulatedMember[]> {
+  async startCluster<Ids extends readonly NodeId[]>(
+    ...nodeIds: Ids
+  ): Promise<{ [At in keyof Ids]: SimulatedMember }> {
     const members: SimulatedMember[] = [];
     for (const nodeId of nodeIds) members.push(await this.start(nodeId));
     const [first, ...others] = members;
     assert.ok(first !== undefined);
     for (const member of others) await this.join(member, first);
     await this.waitForConvergence(members);
-    return members;
+    return members as { [At in keyof Ids]: SimulatedMember };
   }
 
   /**
@@ -62,11 +59,11 @@ export class MembershipHarness {
         );
       });
     };
-    await this.fixture.eventually(isConverged, `${names} see each other as alive`);
+    await this.eventually(isConverged, `${names} see each other as alive`);
   }
 
   async waitForEvent(observer: SimulatedMember, entry: string): Promise<void> {
-    await this.fixture.eventually(() => observer.log().includes(entry), `${observer.nodeId} sees "${entry}"`);
+    await this.eventually(() => observer.log().includes(entry), `${observer.nodeId} sees "${entry}"`);
   }
 
   async close(): Promise<void> {

@@ -53,7 +53,6 @@ export const membershipJoinCases: readonly MembershipCase[] = [
     name: 'members() is sorted by id and returns the same array until something changes',
     run: async (harness) => {
       const [c] = await harness.startCluster('c', 'a', 'b');
-      assert.ok(c !== undefined);
       const before = c.membership.members();
       assert.deepEqual(
         before.map(({ nodeId }) => nodeId),
@@ -81,8 +80,8 @@ export const membershipJoinCases: readonly MembershipCase[] = [
         await harness.start('b'),
       ];
       const unreachable = stopped.address;
-      await harness.fixture.settle(stopped.stop());
-      await harness.fixture.settle(b.membership.join([b.address, unreachable, a.address]));
+      await harness.settle(stopped.stop());
+      await harness.settle(b.membership.join([b.address, unreachable, a.address]));
       await harness.waitForConvergence([a, b]);
     },
   },
@@ -91,9 +90,8 @@ export const membershipJoinCases: readonly MembershipCase[] = [
     run: async (harness) => {
       const [a, stopped] = [await harness.start('a'), await harness.start('gone')];
       const unreachable = stopped.address;
-      await harness.fixture.settle(stopped.stop());
-      const error = await harness.fixture.settle(rejection(a.membership.join([unreachable]), 'the join'));
-      assert.ok(isActorError(error, 'ACTOR_NO_ROUTE'), String(error));
+      await harness.settle(stopped.stop());
+      await harness.assertFails(a.membership.join([unreachable]), 'ACTOR_NO_ROUTE', 'the join');
       assert.deepEqual(a.alive(), ['a']);
       const b = await harness.start('b');
       await harness.join(a, b);
@@ -105,7 +103,7 @@ export const membershipJoinCases: readonly MembershipCase[] = [
     run: async (harness) => {
       const a = await harness.start('a');
       const foreign = await harness.start('foreign', { clusterName: 'another' });
-      const error = await harness.fixture.settle(
+      const error = await harness.settle(
         rejection(a.membership.join([foreign.address]), 'joining another cluster'),
       );
       const isRefusal =
@@ -119,14 +117,14 @@ export const membershipJoinCases: readonly MembershipCase[] = [
     run: async (harness) => {
       const [a, stopped] = [await harness.start('a'), await harness.start('gone')];
       const unreachable = stopped.address;
-      await harness.fixture.settle(stopped.stop());
+      await harness.settle(stopped.stop());
       const reason = new RangeError('enough');
       const early = a.membership.join([unreachable], { signal: AbortSignal.abort(reason) });
-      assert.equal(await harness.fixture.settle(rejection(early, 'the join')), reason);
+      assert.equal(await harness.settle(rejection(early, 'the join')), reason);
       const controller = new AbortController();
       const join = rejection(a.membership.join([unreachable], { signal: controller.signal }), 'the join');
       controller.abort(reason);
-      assert.equal(await harness.fixture.settle(join), reason);
+      assert.equal(await harness.settle(join), reason);
     },
   },
   {
@@ -134,9 +132,7 @@ export const membershipJoinCases: readonly MembershipCase[] = [
     run: async (harness) => {
       const left = await harness.startCluster('a', 'b');
       const right = await harness.startCluster('c', 'd');
-      const [[a], [c]] = [left, right];
-      assert.ok(a !== undefined && c !== undefined);
-      await harness.join(a, c);
+      await harness.join(left[0], right[0]);
       await harness.waitForConvergence([...left, ...right]);
     },
   },
@@ -144,7 +140,6 @@ export const membershipJoinCases: readonly MembershipCase[] = [
     name: 'new metadata reaches all members with a higher version, and oversized metadata is rejected',
     run: async (harness) => {
       const [a, b, c] = await harness.startCluster('a', 'b', 'c');
-      assert.ok(a !== undefined && b !== undefined && c !== undefined);
       const version = b.find('a')?.version ?? 0;
       a.membership.setMetadata({ load: 3 });
       for (const observer of [b, c]) {
@@ -163,9 +158,8 @@ export const membershipJoinCases: readonly MembershipCase[] = [
     name: 'a member that leaves is reported as left by all members, and never as dead',
     run: async (harness) => {
       const [a, b, c] = await harness.startCluster('a', 'b', 'c');
-      assert.ok(a !== undefined && b !== undefined && c !== undefined);
-      await harness.fixture.settle(b.membership.leave());
-      await harness.fixture.settle(b.stop());
+      await harness.settle(b.membership.leave());
+      await harness.settle(b.stop());
       for (const observer of [a, c]) {
         await harness.waitForEvent(observer, 'member-left b#1');
         assert.equal(observer.find('b'), undefined);
@@ -181,10 +175,9 @@ export const membershipJoinCases: readonly MembershipCase[] = [
     name: 'a member that left can rejoin with a new incarnation',
     run: async (harness) => {
       const [a, b] = await harness.startCluster('a', 'b');
-      assert.ok(a !== undefined && b !== undefined);
       const listen = b.address;
-      await harness.fixture.settle(b.membership.leave());
-      await harness.fixture.settle(b.stop());
+      await harness.settle(b.membership.leave());
+      await harness.settle(b.stop());
       const restarted = await harness.start('b', { incarnation: 2, listen });
       await harness.join(restarted, a);
       await harness.waitForConvergence([a, restarted]);
@@ -206,11 +199,11 @@ export const membershipJoinCases: readonly MembershipCase[] = [
       const watching = [watch('one', controller.signal), watch('two')];
       const b = await harness.start('b');
       await harness.join(b, a);
-      await harness.fixture.eventually(() => seen.length >= 2, 'both watchers see member-up');
+      await harness.eventually(() => seen.length >= 2, 'both watchers see member-up');
       controller.abort();
-      await harness.fixture.eventually(() => seen.includes('one ended'), 'the first watch ends');
-      await harness.fixture.settle(a.stop());
-      await harness.fixture.settle(Promise.all(watching));
+      await harness.eventually(() => seen.includes('one ended'), 'the first watch ends');
+      await harness.settle(a.stop());
+      await harness.settle(Promise.all(watching));
       assert.equal(seen.filter((entry) => entry === 'two ended').length, 1);
     },
   },
@@ -218,8 +211,8 @@ export const membershipJoinCases: readonly MembershipCase[] = [
     name: 'a membership can be stopped twice and before any join, and emits no events afterwards',
     run: async (harness) => {
       const a = await harness.start('a');
-      await harness.fixture.settle(Promise.all([a.membership.stop(), a.membership.stop()]));
-      await harness.fixture.settle(a.membership[Symbol.asyncDispose]());
+      await harness.settle(Promise.all([a.membership.stop(), a.membership.stop()]));
+      await harness.settle(a.membership[Symbol.asyncDispose]());
       const events = a.events.length;
       await harness.fixture.pass(5_000);
       assert.equal(a.events.length, events);

@@ -50,7 +50,7 @@ const atomicityCasesFor = (method: 'save' | 'append'): readonly ChangesCase[] =>
     run: withWriter(async (writer, harness) => {
       const fence = await writer.commit('k/1', await seedStoreAndBuildChanges(writer), method);
       assert.equal(await formatQueuesAndItems(writer), contentsAfterCommit);
-      const state = await harness.fixture.settle(writer.store.load('k/1', 2));
+      const state = await harness.settle(writer.store.load('k/1', 2));
       const written = method === 'save' ? state.value : state.events[0];
       assert.deepEqual([state.fence, [...(written ?? [])]], [fence, [...encodeUtf8(JSON.stringify(fence))]]);
     }),
@@ -60,7 +60,7 @@ const atomicityCasesFor = (method: 'save' | 'append'): readonly ChangesCase[] =>
     run: withWriter(async (writer, harness) => {
       const changes = await seedStoreAndBuildChanges(writer);
       const write = (fence: Fence): Promise<void> =>
-        harness.fixture.settle(writer.store[method]('k/1', encodeUtf8('1'), fence, { changes }));
+        harness.settle(writer.store[method]('k/1', encodeUtf8('1'), fence, { changes }));
       await assertRejected(write({ epoch: 1, version: 1 }));
       await writer.commit('k/1', {});
       await assertRejected(write({ epoch: 1, version: 3 }));
@@ -90,14 +90,14 @@ const atomicityCasesFor = (method: 'save' | 'append'): readonly ChangesCase[] =>
       const write = (fence: Fence): Promise<void> =>
         writer.store[method]('k/1', encodeUtf8('1'), fence, { changes });
       const fence = await writer.write('k/1', write);
-      await harness.fixture.settle(write(fence));
+      await harness.settle(write(fence));
       assert.equal(await formatQueuesAndItems(writer), contentsAfterCommit);
       await writer.commit('k/2', {
         consume: await writer.readQueuedMessages('k/2'),
         items: [itemChange('a', '3')],
       });
       await writer.items.clear({ from: encodeUtf8('b'), to: encodeUtf8('d') }, 10);
-      await harness.fixture.settle(write(fence));
+      await harness.settle(write(fence));
       assert.equal(await formatQueuesAndItems(writer), ' |  | a=3');
     }),
   },
@@ -127,12 +127,12 @@ export const atomicityCases: readonly ChangesCase[] = [
       };
       const save = (fence: Fence): Promise<void> => store.save('k/1', encodeUtf8('1'), fence, options);
       await writer.load('k/1');
-      await harness.fixture.settle(store.index.putTimes('k/1', createReminderRecord(1, 10), 1));
+      await harness.settle(store.index.putTimes('k/1', createReminderRecord(1, 10), 1));
       await assertRejected(writer.write('k/1', save));
       assert.equal(await formatQueuesAndItems(writer), contentsBeforeCommit);
       options.times = createReminderRecord(2, 10);
       await writer.write('k/1', save);
-      const { row, times } = await harness.fixture.settle(store.load('k/1', 1));
+      const { row, times } = await harness.settle(store.load('k/1', 1));
       assert.deepEqual(
         [await formatQueuesAndItems(writer), row?.fields['at'], times?.revision],
         [contentsAfterCommit, 'a', 2],

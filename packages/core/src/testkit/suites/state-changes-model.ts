@@ -185,7 +185,7 @@ export const modelCases = (subject: string, createModel: () => ReferenceModel): 
         assert.equal(await writer.queue.isEnabled(), true);
         await model.assertMatchesStore(writer);
         await changeAndCompare(model, writer, 2);
-        await harness.fixture.settle(writer.store.stop());
+        await harness.settle(writer.store.stop());
       }
     },
   },

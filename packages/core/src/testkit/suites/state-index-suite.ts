@@ -249,7 +249,7 @@ export function stateIndexSuite(
   ];
   const settled = definitions.map((definition): IndexCase => ({
     ...definition,
-    run: (harness) => harness.fixture.settle(definition.run(harness)),
+    run: (harness) => harness.settle(definition.run(harness)),
   }));
   return createCases(settled, async () => new IndexHarness(await make()));
 }

@@ -34,7 +34,7 @@ const stateItemsCases: readonly ChangesCase[] = [
         () => items.clear(fullItemRange, 1),
       ];
       for (const call of calls) await assertRejected(call(), 'ACTOR_NODE_NOT_STARTED');
-      await harness.fixture.settle(store.start());
+      await harness.settle(store.start());
       assert.deepEqual(
         [
           await items.get([encodeUtf8('a')]),
@@ -43,7 +43,7 @@ const stateItemsCases: readonly ChangesCase[] = [
         ],
         [[undefined], '', true],
       );
-      await harness.fixture.settle(store.stop());
+      await harness.settle(store.stop());
       for (const call of calls) await assertRejected(call(), 'ACTOR_NODE_STOPPED');
     },
   },

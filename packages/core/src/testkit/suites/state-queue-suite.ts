@@ -34,7 +34,7 @@ const readCases: readonly ChangesCase[] = [
         () => queue.update('k/1', [{ kind: 'delete', sequence: 1, id: 'a' }]),
       ];
       for (const call of calls) await assertRejected(call(), 'ACTOR_NODE_NOT_STARTED');
-      await harness.fixture.settle(store.start());
+      await harness.settle(store.start());
       assert.equal(await queue.isEnabled(), true);
       await queue.enable();
       assert.deepEqual(
@@ -46,7 +46,7 @@ const readCases: readonly ChangesCase[] = [
         ],
         [true, [], [], 0],
       );
-      await harness.fixture.settle(store.stop());
+      await harness.settle(store.stop());
       for (const call of calls) await assertRejected(call(), 'ACTOR_NODE_STOPPED');
     },
   },
@@ -89,7 +89,7 @@ const readCases: readonly ChangesCase[] = [
           await writer.store.save(sender, encodeUtf8(`${version}`), { epoch: 1, version }, { changes });
         }
       };
-      await harness.fixture.settle(Promise.all(senders.map(sendThree)));
+      await harness.settle(Promise.all(senders.map(sendThree)));
       const messages = await writer.readQueuedMessages();
       assert.equal(new Set(messages.map(({ sequence }) => sequence)).size, 30);
       for (const [at, sender] of senders.entries()) {

@@ -56,8 +56,7 @@ const stateSnapshotCases: readonly ChangesCase[] = [
     name: 'each snapshot shows the moment at which it was opened, while the store accepts writes',
     run: withWriter(async (writer, harness) => {
       const { store } = writer;
-      const readAll = (reads: Reads): Promise<unknown> =>
-        harness.fixture.settle(Promise.all(startReads(reads)));
+      const readAll = (reads: Reads): Promise<unknown> => harness.settle(Promise.all(startReads(reads)));
       await writer.commit('k/1', { items: [itemChange('a', '1'), itemChange('b', '1')] });
       await writer.commit('k/2', { send: [newMessage('first')] }, 'append');
       await save(writer, 'k/3', '3', { times: createReminderRecord(1, 10) });
@@ -77,7 +76,7 @@ const stateSnapshotCases: readonly ChangesCase[] = [
 
       assert.notDeepEqual(after, before);
       assert.deepEqual(await readAll(first), before);
-      await harness.fixture.settle(first.release());
+      await harness.settle(first.release());
       assert.deepEqual(await readAll(second), after);
     }),
   },
@@ -88,7 +87,7 @@ const stateSnapshotCases: readonly ChangesCase[] = [
       const [writer, reader] = [await harness.startStoreWithWriter(), await harness.startStoreWithWriter()];
       await save(writer, 'k/1', '1');
       const snapshot = await openSnapshot(harness.fixture, reader.store);
-      assert.deepEqual((await harness.fixture.settle(snapshot.read('k/1'))).fence, { epoch: 1, version: 1 });
+      assert.deepEqual((await harness.settle(snapshot.read('k/1'))).fence, { epoch: 1, version: 1 });
     },
   },
   {
@@ -116,7 +115,7 @@ const stateSnapshotCases: readonly ChangesCase[] = [
       await save(writer, 'deleted/1', '1', { row: 'unlisted' });
       const found = writer.store.index?.otherKinds?.(['k', 'absent']);
       assert.ok(found !== undefined, 'the index must have otherKinds');
-      const { kinds, statesOfUnnamedKinds } = await harness.fixture.settle(found);
+      const { kinds, statesOfUnnamedKinds } = await harness.settle(found);
       assert.deepEqual(
         [kinds.toSorted(), statesOfUnnamedKinds],
         kinds.length > 0 ? [['x', 'y'], 0] : [[], 3],

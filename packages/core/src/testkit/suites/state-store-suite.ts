@@ -2,7 +2,6 @@
 
 import { strict as assert } from 'node:assert';
 
-import { isActorError } from '../../errors.ts';
 import { eventHeadBytes, type Fence } from '../../storage/state-store.ts';
 import { type Case, rejection } from '../case.ts';
 import { createCases, type CaseDefinition } from '../case-definition.ts';
@@ -288,8 +287,7 @@ const sizeLimitCases: readonly CaseDefinition<StateStoreHarness, keyof StateStor
       await harness.load(store, 'k', 1);
       await harness.settle(store.save('k', new Uint8Array(valueMaxBytes).fill(7), { epoch: 1, version: 1 }));
       const larger = store.save('k', new Uint8Array(valueMaxBytes + 1), { epoch: 1, version: 2 });
-      const error = await harness.settle(rejection(larger, 'a value that is too large'));
-      assert.ok(isActorError(error, 'ACTOR_STORAGE_FULL'), String(error));
+      const error = await harness.assertFails(larger, 'ACTOR_STORAGE_FULL', 'a value that is too large');
       assert.deepEqual([error.outcome, error.details['limitBytes']], ['none', valueMaxBytes]);
       const { fence, value } = await harness.settle(store.load('k', 1));
       assert.deepEqual([fence.version, value?.length, value?.at(-1)], [1, valueMaxBytes, 7]);

@@ -5,6 +5,7 @@ import { strict as assert } from 'node:assert';
 import { type ActorError, type ActorErrorCode, isActorError } from '../../errors.ts';
 import type { Startable } from '../../runtime/startable.ts';
 import { type Passage, rejection } from '../case.ts';
+import { BaseHarness } from '../case-definition.ts';
 
 export const encodeUtf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 export const decodeUtf8 = (data: Uint8Array): string => new TextDecoder().decode(data);
@@ -23,13 +24,8 @@ export async function assertRejected(
 export class StorageHarness<
   Store extends Startable,
   Fixture extends Passage & { make(): Store; close(): Promise<void> },
-> {
-  readonly fixture: Fixture;
+> extends BaseHarness<Fixture> {
   protected readonly stores: Store[] = [];
-
-  constructor(fixture: Fixture) {
-    this.fixture = fixture;
-  }
 
   make(): Store {
     const store = this.fixture.make();
@@ -41,10 +37,6 @@ export class StorageHarness<
     const store = this.make();
     await this.settle(store.start());
     return store;
-  }
-
-  settle<T>(promise: PromiseLike<T>): Promise<T> {
-    return this.fixture.settle(promise);
   }
 
   async close(): Promise<void> {

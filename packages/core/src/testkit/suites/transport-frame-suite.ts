@@ -45,7 +45,7 @@ async function sendFramesOfSizes(
   for (const size of sizes) {
     const sent = numberedFrame(size, size).subarray(0, size);
     a.assertSends(b, sent.slice(), lane, `a frame of ${size} bytes must be accepted`);
-    await harness.fixture.eventually(() => b.frames().length > 0, `a frame of ${size} bytes`);
+    await harness.eventually(() => b.frames().length > 0, `a frame of ${size} bytes`);
     const [got] = b.frames(lane);
     assert.ok(
       got !== undefined && Buffer.compare(got, sent) === 0,
@@ -67,7 +67,7 @@ export const transportFrameCases: readonly TransportCase[] = [
           a.assertSends(b, numberedFrame(number, size), lane, 'the frame must be accepted');
         }
       }
-      await harness.fixture.eventually(() => b.frames().length >= count * lanes.length, 'all frames');
+      await harness.eventually(() => b.frames().length >= count * lanes.length, 'all frames');
       // Wait long enough for a duplicate to arrive.
       await harness.fixture.pass(50);
       for (const lane of lanes)
@@ -79,7 +79,7 @@ export const transportFrameCases: readonly TransportCase[] = [
     run: async (harness) => {
       const [a, b] = [await harness.start('a'), await harness.start('b')];
       for (const number of integersBelow(50)) a.transport.send(b.address, numberedFrame(number), 'user');
-      await harness.fixture.eventually(() => b.frames().length >= 50, 'all frames');
+      await harness.eventually(() => b.frames().length >= 50, 'all frames');
       assert.deepEqual(b.frames('user').map(readFrameNumber), integersBelow(50));
       assert.equal(b.log[0]?.kind, 'up');
     },
@@ -93,7 +93,7 @@ export const transportFrameCases: readonly TransportCase[] = [
         b.transport.send(a.address, numberedFrame(number, 100), 'user');
       }
       const isDone = (): boolean => a.frames().length >= 200 && b.frames().length >= 200;
-      await harness.fixture.eventually(isDone, 'all frames in both directions');
+      await harness.eventually(isDone, 'all frames in both directions');
       assert.deepEqual(a.frames().map(readFrameNumber), integersBelow(200));
       assert.deepEqual(b.frames().map(readFrameNumber), integersBelow(200));
     },
@@ -133,14 +133,14 @@ export const transportFrameCases: readonly TransportCase[] = [
         );
         a.assertSends(b, frame.slice(), 'user', 'the copied frame must be accepted');
         assert.equal(inPlace(frame), true, 'the one-part frame must be accepted');
-        await harness.fixture.eventually(() => b.frames().length >= 3, 'all frames');
+        await harness.eventually(() => b.frames().length >= 3, 'all frames');
         for (const got of b.frames('user')) assert.deepEqual(Buffer.from(got), Buffer.from(frame));
         b.log.splice(b.log.length - 3);
       }
       const [one, most] = [Uint8Array.of(1), new Uint8Array(frameMaxBytes)];
       assert.throws(() => inPlace(one, most), isRefusal);
       assert.equal(inPlace(most.subarray(1), one), true, 'a frame of the maximum size must be accepted');
-      await harness.fixture.eventually(() => b.frames().length >= 1, 'the largest frame');
+      await harness.eventually(() => b.frames().length >= 1, 'the largest frame');
     },
   },
   {
@@ -157,7 +157,7 @@ export const transportFrameCases: readonly TransportCase[] = [
       for (const [number, size] of sizes.entries()) {
         a.transport.send(b.address, numberedFrame(number, size), 'user');
       }
-      await harness.fixture.eventually(() => kept.length >= sizes.length, 'all frames');
+      await harness.eventually(() => kept.length >= sizes.length, 'all frames');
       for (const [number, size] of sizes.entries()) {
         const expected = numberedFrame(number, size);
         expected[5] = 0;
@@ -173,7 +173,7 @@ export const transportFrameCases: readonly TransportCase[] = [
       assert.throws(() => a.transport.send(b.address, tooLarge, 'user'), isRefusal);
       assert.throws(() => a.transport.broadcast(tooLarge, 'user'), isRefusal);
       a.transport.send(b.address, numberedFrame(7), 'user');
-      await harness.fixture.eventually(() => b.frames().length > 0, 'the next frame');
+      await harness.eventually(() => b.frames().length > 0, 'the next frame');
       assert.deepEqual(b.frames().map(readFrameNumber), [7]);
     },
   },
@@ -183,11 +183,11 @@ export const transportFrameCases: readonly TransportCase[] = [
       const [a, b] = await harness.startLinkedPair();
       const taken = fillQueue(a, b, 'user');
       assert.ok(taken > 0, 'an empty queue must accept a frame');
-      await harness.fixture.eventually(() => b.frames().length >= taken, 'all accepted frames');
+      await harness.eventually(() => b.frames().length >= taken, 'all accepted frames');
       await harness.fixture.pass(20);
       assert.deepEqual(b.frames('user').map(readFrameNumber), integersBelow(taken));
       a.assertSends(b, numberedFrame(taken), 'user', 'the drained queue must accept a frame');
-      await harness.fixture.eventually(() => b.frames().length > taken, 'the next frame');
+      await harness.eventually(() => b.frames().length > taken, 'the next frame');
     },
   },
   {
@@ -200,7 +200,7 @@ export const transportFrameCases: readonly TransportCase[] = [
       a.assertSends(b, numberedFrame(1), 'control', 'the control frame must be accepted');
       a.assertSends(c, numberedFrame(2), 'user', 'the frame to another peer must be accepted');
       const isServed = (): boolean => b.frames('control').length === 1 && c.frames('user').length === 1;
-      await harness.fixture.eventually(isServed, 'the control frame and the frame to the other peer');
+      await harness.eventually(isServed, 'the control frame and the frame to the other peer');
     },
   },
   {
@@ -214,7 +214,7 @@ export const transportFrameCases: readonly TransportCase[] = [
       }
       assert.ok(large > 0, 'a large frame must be accepted');
       assert.equal(a.transport.send(b.address, numberedFrame(99), 'control'), true);
-      await harness.fixture.eventually(() => b.frames().length > large, 'all frames');
+      await harness.eventually(() => b.frames().length > large, 'all frames');
       const order = b.log.flatMap((record) => (record.kind === 'frame' ? [record.lane] : []));
       assert.ok(
         order.indexOf('control') < order.length - 1,
@@ -231,7 +231,7 @@ export const transportFrameCases: readonly TransportCase[] = [
       a.transport.broadcast(numberedFrame(1), 'user');
       a.transport.broadcast(numberedFrame(2), 'user');
       const hasArrived = (): boolean => b.frames().length >= 2 && c.frames().length >= 2;
-      await harness.fixture.eventually(hasArrived, 'both frames at both peers');
+      await harness.eventually(hasArrived, 'both frames at both peers');
       await harness.fixture.pass(20);
       for (const peer of [b, c]) assert.deepEqual(peer.frames('user').map(readFrameNumber), [1, 2]);
       assert.deepEqual(d.log, []);

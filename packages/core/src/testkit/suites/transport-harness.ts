@@ -4,7 +4,7 @@ import { strict as assert } from 'node:assert';
 
 import type { NodeAddress, NodeId } from '../../runtime/node.ts';
 import type { TransportFeatures } from '../../plugin/transport.ts';
-import type { CaseDefinition } from '../case-definition.ts';
+import { BaseHarness, type CaseDefinition } from '../case-definition.ts';
 import type { TransportFixture, TransportNode } from './transport-fixture.ts';
 import { TransportRecorder } from './transport-recorder.ts';
 
@@ -14,13 +14,8 @@ export type TransportCase = CaseDefinition<TransportHarness, keyof TransportFeat
 /**
  * Creates and records the transports of one case. At the end it stops them and validates their event logs.
  */
-export class TransportHarness {
-  readonly fixture: TransportFixture;
+export class TransportHarness extends BaseHarness<TransportFixture> {
   readonly #recorders: TransportRecorder[] = [];
-
-  constructor(fixture: TransportFixture) {
-    this.fixture = fixture;
-  }
 
   make(node: TransportNode): TransportRecorder {
     const recorder = new TransportRecorder(this.fixture.make(node));
@@ -30,7 +25,7 @@ export class TransportHarness {
 
   async start(nodeId: NodeId, node: Omit<TransportNode, 'nodeId'> = {}): Promise<TransportRecorder> {
     const recorder = this.make({ ...node, nodeId });
-    await this.fixture.settle(recorder.transport.start());
+    await this.settle(recorder.transport.start());
     return recorder;
   }
 
@@ -46,24 +41,23 @@ export class TransportHarness {
     const greeting = new TextEncoder().encode('greeting');
     const before = b.frames().length;
     assert.equal(a.transport.send(b.address, greeting, 'control'), true, 'the first frame must be accepted');
-    await this.fixture.eventually(() => b.frames().length > before, 'the greeting');
+    await this.eventually(() => b.frames().length > before, 'the greeting');
     const at = b.log.findLastIndex((record) => record.kind === 'frame');
     b.log.splice(at, 1);
     const isUp = (): boolean => a.links().at(-1)?.startsWith('+') === true;
-    await this.fixture.eventually(isUp, 'link-up at the dialer');
+    await this.eventually(isUp, 'link-up at the dialer');
   }
 
   /** Returns the address of a node that has been stopped. */
   async unusedAddress(): Promise<NodeAddress> {
     const stopped = await this.start('gone');
     const { address } = stopped;
-    await this.fixture.settle(stopped.transport.stop());
+    await this.settle(stopped.transport.stop());
     return address;
   }
 
   async close(): Promise<void> {
-    for (const { transport } of this.#recorders)
-      await this.fixture.settle(transport.stop({ deadlineMs: 100 }));
+    for (const { transport } of this.#recorders) await this.settle(transport.stop({ deadlineMs: 100 }));
     await this.fixture.close();
     for (const recorder of this.#recorders) recorder.checkLog();
   }

@@ -34,9 +34,8 @@ export const transportLifecycleCases: readonly TransportCase[] = [
     run: async (harness) => {
       const a = await harness.start('a');
       const late = harness.make({ nodeId: 'late', listen: a.address });
-      const error = await harness.fixture.settle(rejection(late.transport.start(), 'the second bind'));
-      assert.ok(isActorError(error, 'ACTOR_BIND_FAILED'), String(error));
-      await harness.fixture.settle(late.transport.stop());
+      await harness.assertFails(late.transport.start(), 'ACTOR_BIND_FAILED', 'the second bind');
+      await harness.settle(late.transport.stop());
       await harness.link(await harness.start('c'), a);
     },
   },
@@ -47,7 +46,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       const reason = new RangeError('the test aborted this call');
       const a = harness.make({ nodeId: 'a', listen });
       const start = a.transport.start({ signal: AbortSignal.abort(reason) });
-      assert.equal(await harness.fixture.settle(rejection(start, 'start')), reason);
+      assert.equal(await harness.settle(rejection(start, 'start')), reason);
       await harness.start('b', { listen });
     },
   },
@@ -63,9 +62,9 @@ export const transportLifecycleCases: readonly TransportCase[] = [
         (error: unknown) => error,
       );
       controller.abort(reason);
-      const outcome = await harness.fixture.settle(start);
+      const outcome = await harness.settle(start);
       assert.ok(outcome === 'started' || outcome === reason, String(outcome));
-      if (outcome === 'started') await harness.fixture.settle(a.transport.stop());
+      if (outcome === 'started') await harness.settle(a.transport.stop());
       await harness.start('b', { listen });
     },
   },
@@ -76,7 +75,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       const a = harness.make({ nodeId: 'a', listen });
       const start = a.transport.start().catch(() => {});
       const stop = a.transport.stop();
-      await harness.fixture.settle(Promise.all([start, stop]));
+      await harness.settle(Promise.all([start, stop]));
       const b = await harness.start('b', { listen });
       const c = await harness.start('c');
       assert.equal(a.transport.send(c.address, encodeUtf8('no'), 'user'), false);
@@ -87,11 +86,11 @@ export const transportLifecycleCases: readonly TransportCase[] = [
     name: 'a transport can be stopped before start, stopped twice, and disposed',
     run: async (harness) => {
       const never = harness.make({ nodeId: 'never' });
-      await harness.fixture.settle(never.transport.stop());
+      await harness.settle(never.transport.stop());
       const a = await harness.start('a');
-      await harness.fixture.settle(Promise.all([a.transport.stop(), a.transport.stop()]));
-      await harness.fixture.settle(a.transport.stop());
-      await harness.fixture.settle(a.transport[Symbol.asyncDispose]());
+      await harness.settle(Promise.all([a.transport.stop(), a.transport.stop()]));
+      await harness.settle(a.transport.stop());
+      await harness.settle(a.transport[Symbol.asyncDispose]());
     },
   },
   {
@@ -101,8 +100,8 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       for (let number = 0; number < 100; number += 1) {
         assert.equal(a.transport.send(b.address, encodeUtf8(`frame ${number}`), 'user'), true);
       }
-      await harness.fixture.settle(a.transport.stop({ deadlineMs: 2_000 }));
-      await harness.fixture.eventually(() => b.links().includes('-a#1'), 'link-down at the peer');
+      await harness.settle(a.transport.stop({ deadlineMs: 2_000 }));
+      await harness.eventually(() => b.links().includes('-a#1'), 'link-down at the peer');
       assert.equal(b.frames().length, 100);
       assert.equal(b.log.at(-1)?.kind, 'down', 'no event may follow link-down');
       assert.deepEqual(a.links(), ['+b#1', '-b#1']);
@@ -112,7 +111,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
     name: 'a transport rejects frames after stop and no longer calls its listeners',
     run: async (harness) => {
       const [a, b] = await harness.startLinkedPair();
-      await harness.fixture.settle(a.transport.stop());
+      await harness.settle(a.transport.stop());
       const received = a.log.length;
       assert.equal(a.transport.send(b.address, encodeUtf8('late'), 'user'), false);
       a.transport.broadcast(encodeUtf8('late'), 'user');
@@ -129,7 +128,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       const unreachable = await harness.unusedAddress();
       for (let number = 0; number < 10; number += 1)
         a.transport.send(unreachable, encodeUtf8('waits'), 'user');
-      await harness.fixture.settle(a.transport.stop({ deadlineMs: 50 }));
+      await harness.settle(a.transport.stop({ deadlineMs: 50 }));
     },
   },
   {
@@ -145,9 +144,9 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       unsubscribeLinks();
       unsubscribeLinks();
       a.transport.send(b.address, encodeUtf8('one'), 'user');
-      await harness.fixture.eventually(() => b.frames().length === 1, 'the frame');
-      await harness.fixture.settle(a.transport.stop());
-      await harness.fixture.eventually(() => b.links().includes('-a#1'), 'link-down');
+      await harness.eventually(() => b.frames().length === 1, 'the frame');
+      await harness.settle(a.transport.stop());
+      await harness.eventually(() => b.links().includes('-a#1'), 'link-down');
       assert.deepEqual(received, ['link']);
     },
   },
@@ -166,7 +165,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       unsubscribeFirst();
       a.transport.send(b.address, encodeUtf8('one'), 'user');
       a.transport.send(b.address, encodeUtf8('two'), 'user');
-      await harness.fixture.eventually(() => b.frames().length === 2, 'both frames');
+      await harness.eventually(() => b.frames().length === 2, 'both frames');
       assert.deepEqual(received, ['once', 'both', 'both']);
     },
   },
@@ -182,8 +181,8 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       });
       await harness.link(a, b);
       assert.deepEqual(received, ['early +b']);
-      await harness.fixture.settle(b.transport.stop());
-      await harness.fixture.eventually(() => a.links().includes('-b#1'), 'link-down');
+      await harness.settle(b.transport.stop());
+      await harness.eventually(() => a.links().includes('-b#1'), 'link-down');
       assert.deepEqual(received, ['early +b', 'early -b']);
     },
   },

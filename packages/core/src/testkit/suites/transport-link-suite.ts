@@ -50,7 +50,7 @@ const linkCases: readonly TransportCase[] = [
       const [a, b] = await harness.startLinkedPair();
       const back = b.log[0]?.peer.address as NodeAddress;
       assert.equal(b.transport.send(back, encodeUtf8('back'), 'user'), true);
-      await harness.fixture.eventually(() => decodeReceivedFrames(a).includes('back'), 'the reply');
+      await harness.eventually(() => decodeReceivedFrames(a).includes('back'), 'the reply');
       assert.deepEqual([a.links(), b.links()], [['+b#1'], ['+a#1']]);
     },
   },
@@ -61,8 +61,8 @@ const linkCases: readonly TransportCase[] = [
       const late: string[] = [];
       a.transport.onLink((peer, up) => late.push(`${up ? '+' : '-'}${peer.nodeId}`));
       assert.deepEqual(late, ['+b']);
-      await harness.fixture.settle(b.transport.stop());
-      await harness.fixture.eventually(() => late.length === 2, 'link-down');
+      await harness.settle(b.transport.stop());
+      await harness.eventually(() => late.length === 2, 'link-down');
       assert.deepEqual(late, ['+b', '-b']);
       const later: string[] = [];
       a.transport.onLink((peer) => later.push(peer.nodeId));
@@ -78,7 +78,7 @@ const linkCases: readonly TransportCase[] = [
         b.transport.send(a.address, encodeUtf8(`b${number}`), 'user');
       }
       const isLinked = (): boolean => a.isLinked('b') && b.isLinked('a');
-      await harness.fixture.eventually(isLinked, 'a link');
+      await harness.eventually(isLinked, 'a link');
       await harness.fixture.pass(100);
       assert.ok(isLinked(), 'the link must stay up');
       await sendUntilReceived(harness, a, b, 'after, from a');
@@ -106,7 +106,7 @@ const linkCases: readonly TransportCase[] = [
       }
       const isMesh = (): boolean =>
         nodes.every((node) => node.links().filter((link) => link.startsWith('+')).length >= 4);
-      await harness.fixture.eventually(isMesh, 'a full mesh');
+      await harness.eventually(isMesh, 'a full mesh');
     },
   },
   {
@@ -139,7 +139,7 @@ const linkCases: readonly TransportCase[] = [
       const a = await harness.start('a');
       const unreachable = await harness.unusedAddress();
       a.transport.send(unreachable, encodeUtf8('lost'), 'user');
-      await harness.fixture.eventually(() => a.dialFailures.length > 0, 'a dial failure is reported');
+      await harness.eventually(() => a.dialFailures.length > 0, 'a dial failure is reported');
       const [failure] = a.dialFailures;
       assert.deepEqual(failure?.to, unreachable);
       assert.ok(
@@ -156,7 +156,7 @@ const linkCases: readonly TransportCase[] = [
       assert.equal(a.transport.send(address, encodeUtf8('early'), 'user'), true);
       await harness.fixture.pass(60);
       const b = await harness.start('b', { listen: address });
-      await harness.fixture.eventually(() => decodeReceivedFrames(b).includes('early'), 'the queued frame');
+      await harness.eventually(() => decodeReceivedFrames(b).includes('early'), 'the queued frame');
     },
   },
   {
@@ -177,7 +177,7 @@ const linkCases: readonly TransportCase[] = [
       const a = await harness.start('a');
       const b = await harness.start('b', { clusterName: 'another' });
       a.transport.send(b.address, encodeUtf8('foreign'), 'user');
-      await harness.fixture.eventually(() => a.dialFailures.length > 0, 'a dial failure is reported');
+      await harness.eventually(() => a.dialFailures.length > 0, 'a dial failure is reported');
       const code = a.dialFailures[0]?.error.code ?? 'none';
       assert.ok(
         ['ACTOR_PROTOCOL_MISMATCH', 'ACTOR_UNAUTHENTICATED'].includes(code),
@@ -197,7 +197,7 @@ const linkCases: readonly TransportCase[] = [
       for (const [index, cluster] of others.entries()) {
         const b = await harness.start(`b${index}`, { cluster });
         b.transport.send(a.address, encodeUtf8('foreign'), 'user');
-        await harness.fixture.eventually(() => b.dialFailures.length > 0, 'a dial failure is reported');
+        await harness.eventually(() => b.dialFailures.length > 0, 'a dial failure is reported');
         assert.equal(b.dialFailures[0]?.error.code, 'ACTOR_PROTOCOL_MISMATCH');
       }
       assert.deepEqual(a.log, []);
@@ -212,7 +212,7 @@ const linkCases: readonly TransportCase[] = [
       await harness.link(b, a);
       cluster.id = 'two';
       b.transport.send(a.address, encodeUtf8('foreign'), 'user');
-      await harness.fixture.eventually(() => b.links().length === 2, 'link-down');
+      await harness.eventually(() => b.links().length === 2, 'link-down');
       assert.deepEqual(b.links(), ['+a#1', '-a#1']);
     },
   },
@@ -221,12 +221,12 @@ const linkCases: readonly TransportCase[] = [
     run: async (harness) => {
       const [a, b] = await harness.startLinkedPair();
       const { address } = b;
-      await harness.fixture.settle(b.transport.stop());
-      await harness.fixture.eventually(() => a.links().includes('-b#1'), 'link-down');
+      await harness.settle(b.transport.stop());
+      await harness.eventually(() => a.links().includes('-b#1'), 'link-down');
       const again = await harness.start('b', { incarnation: 2, listen: address });
       await sendUntilReceived(harness, a, again, 'to the new one');
       // The receiver may get the frame before the sender's own listener sees link-up.
-      await harness.fixture.eventually(() => a.links().length >= 3, 'the new link');
+      await harness.eventually(() => a.links().length >= 3, 'the new link');
       assert.deepEqual(a.links(), ['+b#1', '-b#1', '+b#2']);
       assert.deepEqual(again.links(), ['+a#1']);
     },
@@ -237,7 +237,7 @@ const linkCases: readonly TransportCase[] = [
       const [a, old] = await harness.startLinkedPair();
       const fresh = await harness.start('b', { incarnation: 2 });
       await harness.link(fresh, a);
-      await harness.fixture.eventually(() => a.links().length >= 3, 'the replacement');
+      await harness.eventually(() => a.links().length >= 3, 'the replacement');
       assert.deepEqual(a.links(), ['+b#1', '-b#1', '+b#2']);
       for (let attempts = 0; attempts < 10; attempts += 1) {
         old.transport.send(a.address, encodeUtf8('from the old one'), 'user');
@@ -246,7 +246,7 @@ const linkCases: readonly TransportCase[] = [
       assert.deepEqual(a.links(), ['+b#1', '-b#1', '+b#2']);
       assert.deepEqual(decodeReceivedFrames(a), []);
       a.transport.send(fresh.address, encodeUtf8('to the new one'), 'user');
-      await harness.fixture.eventually(
+      await harness.eventually(
         () => decodeReceivedFrames(fresh).includes('to the new one'),
         'a frame to the new incarnation',
       );
@@ -263,7 +263,7 @@ export function transportLinkCases(hosts: readonly string[]): readonly Transport
       const [a, b] = [await harness.start('a', { listen }), await harness.start('b', { listen })];
       await harness.link(a, b);
       b.transport.send(a.address, encodeUtf8('back'), 'user');
-      await harness.fixture.eventually(() => decodeReceivedFrames(a).includes('back'), 'the reply');
+      await harness.eventually(() => decodeReceivedFrames(a).includes('back'), 'the reply');
       assert.deepEqual([a.links(), b.links()], [['+b#1'], ['+a#1']]);
     },
   }));
