@@ -54,6 +54,8 @@ const emptyState: LogState = {
   last: { index: 0, term: 0 },
 };
 
+type LogCase = CaseDefinition<LogStorageHarness, keyof LogStorageFeatures>;
+
 class LogStorageHarness extends StorageHarness<LogStorage, LogStorageFixture> {
   /** Stops the storage gracefully and starts a new one on the same data. */
   async reopen(storage: LogStorage): Promise<LogStorage> {
@@ -83,6 +85,13 @@ class LogStorageHarness extends StorageHarness<LogStorage, LogStorageFixture> {
     );
     return read.map(decodeEntryData);
   }
+}
+
+/** Returns the `run` of a case that begins with a started storage. */
+function withStorage(
+  run: (storage: LogStorage, harness: LogStorageHarness) => Promise<void>,
+): LogCase['run'] {
+  return async (harness) => run(await harness.start(), harness);
 }
 
 /** Writes test data to three Raft groups, which together use every field of the log state. */
@@ -147,17 +156,16 @@ function requireFileSystem({ fixture }: LogStorageHarness): FileSystem {
   return fixture.files();
 }
 
-const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStorageFeatures>[] = [
+const logStorageCases: readonly LogCase[] = [
   {
     name: 'a new log storage has no groups and reports a zero state for any group',
-    run: async (harness) => {
-      const storage = await harness.start();
+    run: withStorage(async (storage) => {
       assert.deepEqual(storage.groups(), []);
       assert.deepEqual(storage.damage(), []);
       assert.deepEqual(storage.state(1), emptyState);
       assert.equal(storage.term(1, 0), 0);
       assert.equal(storage.term(1, 1), undefined);
-    },
+    }),
   },
   {
     name: 'a log storage has a directory if and only if it is durable',
@@ -168,16 +176,14 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
   },
   {
     name: 'data appended to several groups is read back unchanged',
-    run: async (harness) => {
-      const storage = await harness.start();
+    run: withStorage(async (storage, harness) => {
       await fillGroups(harness, storage);
       await assertGroupsFilled(harness, storage);
-    },
+    }),
   },
   {
     name: 'entries keep their kind and their data, for any length and content',
-    run: async (harness) => {
-      const storage = await harness.start();
+    run: withStorage(async (storage, harness) => {
       const sizes = [0, 1, 7, 8, 9, 511, 512, 513, 2_000];
       const written = sizes.flatMap((size, i) => [
         { index: 2 * i + 1, term: 1, kind: 255, data: new Uint8Array(size) },
@@ -189,12 +195,11 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
         read.map((one) => ({ ...one, data: [...one.data] })),
         written.map((one) => ({ ...one, data: [...one.data] })),
       );
-    },
+    }),
   },
   {
     name: 'a log storage accepts an append of up to appendMaxBytes',
-    run: async (harness) => {
-      const storage = await harness.start();
+    run: withStorage(async (storage, harness) => {
       const bytesPerPart = 96;
       // Cap the size at 100 kB, so that the case stays fast for a storage with a very high limit or none.
       const limitBytes = Math.min(storage.appendMaxBytes, 100_000);
@@ -204,12 +209,11 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
       const hardState = { term: 1, vote: 'x'.repeat(16), commit: 0 };
       await harness.settle(storage.append([{ group: 1, entries: large, hardState }]));
       assert.equal(storage.state(1).last.index, count);
-    },
+    }),
   },
   {
     name: 'a read returns at least one entry, and then as many as fit in maxBytes',
-    run: async (harness) => {
-      const storage = await harness.start();
+    run: withStorage(async (storage, harness) => {
       const tens = Array.from({ length: 5 }, (_, i) => createEntry(i + 1, 1, '0123456789'));
       await harness.settle(storage.append([{ group: 1, entries: tens }]));
       for (const [maxBytes, count] of [
@@ -221,12 +225,11 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
       ] as const)
         assert.equal((await harness.read(storage, 1, 1, 5, maxBytes)).length, count, `${maxBytes} bytes`);
       assert.equal((await harness.read(storage, 1, 2, 3)).length, 2);
-    },
+    }),
   },
   {
     name: "a read outside the log's range is rejected",
-    run: async (harness) => {
-      const storage = await harness.start();
+    run: withStorage(async (storage, harness) => {
       await harness.settle(storage.append([{ group: 1, entries: entries(1, 4, 1) }]));
       await harness.settle(storage.append([{ group: 1, dropThrough: { index: 2, term: 1 } }]));
       for (const [from, to] of [
@@ -237,12 +240,11 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
       ] as const)
         await harness.assertFails(storage.read(1, from, to, 100), 'ACTOR_ASSERTION');
       await harness.assertFails(storage.read(2, 1, 1, 100), 'ACTOR_ASSERTION');
-    },
+    }),
   },
   {
     name: 'an invalid write rejects its whole append',
-    run: async (harness) => {
-      const storage = await harness.start();
+    run: withStorage(async (storage, harness) => {
       await harness.settle(storage.append([{ group: 1, entries: entries(1, 4, 1) }]));
       const good = { group: 2, entries: entries(1, 1, 1) };
       for (const bad of [
@@ -259,12 +261,11 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
       assert.deepEqual(storage.groups(), [1]);
       await harness.settle(storage.append([{ group: 1, entries: entries(5, 5, 1) }]));
       assert.deepEqual(storage.state(1).last, { index: 5, term: 1 });
-    },
+    }),
   },
   {
     name: 'concurrent appends build on each other and become durable in order',
-    run: async (harness) => {
-      const storage = await harness.start();
+    run: withStorage(async (storage, harness) => {
       const done: number[] = [];
       const appends = Array.from({ length: 20 }, (_, i) =>
         storage
@@ -277,23 +278,21 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
         appends.map((_, i) => i),
       );
       assert.deepEqual([storage.state(0).last.index, storage.state(1).last.index], [10, 10]);
-    },
+    }),
   },
   {
     name: "the caller may reuse an entry's buffer as soon as append returns",
-    run: async (harness) => {
-      const storage = await harness.start();
+    run: withStorage(async (storage, harness) => {
       const data = encodeUtf8('before');
       const append = storage.append([{ group: 1, entries: [{ index: 1, term: 1, kind: 0, data }] }]);
       data.fill(0);
       await harness.settle(append);
       assert.deepEqual(await harness.read(storage, 1, 1, 1), ['before']);
-    },
+    }),
   },
   {
     name: "the caller may reuse a snapshot's buffer as soon as append returns",
-    run: async (harness) => {
-      const storage = await harness.start();
+    run: withStorage(async (storage, harness) => {
       // Unlike a plain Uint8Array, a Buffer shares its memory with its `slice()`.
       const data = Buffer.from('before');
       const snapshot = { index: 1, term: 1, data };
@@ -302,12 +301,11 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
       await harness.settle(append);
       const stored = storage.state(1).snapshot;
       assert.equal(stored && decodeEntryData(stored), 'before');
-    },
+    }),
   },
   {
     name: 'installing a snapshot from another member empties the log, and appends continue after it',
-    run: async (harness) => {
-      const storage = await harness.start();
+    run: withStorage(async (storage, harness) => {
       await harness.settle(storage.append([{ group: 1, entries: entries(1, 5, 1) }]));
       const snapshot = { index: 50, term: 4, data: encodeUtf8('s') };
       await harness.settle(
@@ -318,7 +316,7 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
       assert.deepEqual(storage.state(1).base, { index: 50, term: 4 });
       assert.deepEqual(storage.state(1).last, { index: 52, term: 4 });
       assert.deepEqual(await harness.read(storage, 1, 51, 52), ['51/4', '52/4']);
-    },
+    }),
   },
   {
     name: 'calls reject before start and after stop, and stop can be called twice',
@@ -400,7 +398,7 @@ const logStorageCases: readonly CaseDefinition<LogStorageHarness, keyof LogStora
       await checkUnrelatedFile(harness, await harness.reopen(first));
     },
   },
-  ...[false, true].map((losesPower): CaseDefinition<LogStorageHarness, keyof LogStorageFeatures> => ({
+  ...[false, true].map((losesPower): LogCase => ({
     name: `acknowledged appends survive ${losesPower ? 'a power loss' : 'a process crash'}`,
     requires: 'crashes',
     run: async (harness) => {

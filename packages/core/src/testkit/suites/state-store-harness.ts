@@ -4,6 +4,7 @@
 import type { ActorError, ActorErrorCode } from '../../errors.ts';
 import type { StateStore, StoredState } from '../../storage/state-store.ts';
 import type { Passage } from '../case.ts';
+import type { CaseDefinition } from '../case-definition.ts';
 import { assertRejected, decodeUtf8, encodeUtf8, StorageHarness } from './storage-harness.ts';
 
 /** The optional features of a state store or its fixture. */
@@ -28,6 +29,8 @@ export interface StateStoreFixture extends Passage {
   /** Releases the fixture's resources. It is called after all its stores have been stopped. */
   close(): Promise<void>;
 }
+
+export type StoreCase = CaseDefinition<StateStoreHarness, keyof StateStoreFeatures>;
 
 export class StateStoreHarness extends StorageHarness<StateStore, StateStoreFixture> {
   /** Loads the key as the owner of `epoch`, and formats the result as `epoch/version value event event`. */
@@ -57,4 +60,11 @@ type FencePair = readonly [epoch: number, version: number];
 export function formatState({ fence, value, events }: StoredState): string {
   const content = [value === undefined ? '-' : decodeUtf8(value), ...events.map(decodeUtf8)];
   return [`${fence.epoch}/${fence.version}`, ...content].join(' ');
+}
+
+/** Returns the `run` of a case that begins with a started store. */
+export function withStore(
+  run: (store: StateStore, harness: StateStoreHarness) => Promise<void>,
+): StoreCase['run'] {
+  return async (harness) => run(await harness.start(), harness);
 }

@@ -4,33 +4,33 @@ import { strict as assert } from 'node:assert';
 
 import { eventHeadBytes, type Fence } from '../../storage/state-store.ts';
 import { type Case, rejection } from '../case.ts';
-import { createCases, type CaseDefinition } from '../case-definition.ts';
+import { createCases } from '../case-definition.ts';
 import { encodeUtf8 } from './storage-harness.ts';
 import {
   formatState,
   type StateStoreFeatures,
   type StateStoreFixture,
   StateStoreHarness,
+  type StoreCase,
+  withStore,
 } from './state-store-harness.ts';
 
 export type { StateStoreFeatures, StateStoreFixture } from './state-store-harness.ts';
 
-const contentCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreFeatures>[] = [
+const contentCases: readonly StoreCase[] = [
   {
     name: 'a key that was never written has no content and a fence of zeros',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       assert.deepEqual(await harness.settle(store.load('k', 1)), {
         fence: { epoch: 0, version: 0 },
         value: undefined,
         events: [],
       });
-    },
+    }),
   },
   {
     name: 'events are appended after the saved value, and the next save replaces both',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       await harness.load(store, 'k', 1);
       await harness.append(store, 'k', 'a', 1, 1);
       await harness.append(store, 'k', 'b', 1, 2);
@@ -42,21 +42,19 @@ const contentCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreF
       assert.equal(await harness.load(store, 'k', 1), '1/5 -');
       await harness.append(store, 'k', 'd', 1, 6);
       assert.equal(await harness.load(store, 'k', 1), '1/6 - d');
-    },
+    }),
   },
   {
     name: 'a load with discardsDamaged leaves an intact state unchanged',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       await harness.load(store, 'k', 1);
       await harness.save(store, 'k', 'a', 1, 1);
       assert.equal(formatState(await harness.settle(store.load('k', 2, { discardsDamaged: true }))), '1/1 a');
-    },
+    }),
   },
   {
     name: 'values and events can contain any bytes or be empty',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       const all = new Uint8Array(256).map((_, at) => at);
       await harness.load(store, 'k', 1);
       await harness.settle(store.save('k', all, { epoch: 1, version: 1 }));
@@ -70,12 +68,11 @@ const contentCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreF
       await harness.append(store, 'k', '', 1, 4);
       const none = await harness.settle(store.load('k', 1));
       assert.deepEqual([none.value?.length, none.events.map(({ length }) => length)], [0, [0]]);
-    },
+    }),
   },
   {
     name: 'any string is a valid key, and distinct strings are distinct keys',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       const long = 'x'.repeat(100_000);
       const keys = [
         ...['', ' ', '/', 'a', 'a/', 'a/b', 'A', '.', '..', '\0', 'a\0', '\n', '__proto__', 'constructor'],
@@ -88,12 +85,11 @@ const contentCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreF
       await harness.settle(Promise.all(keys.map(save)));
       for (const [at, key] of keys.entries())
         assert.equal(await harness.load(store, key, 1), `1/1 value ${at}`);
-    },
+    }),
   },
   {
     name: 'the store copies bytes, so the caller may modify a buffer after writing or loading it',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       await harness.load(store, 'k', 1);
       for (const [kind, version] of [
         ['save', 1],
@@ -107,15 +103,14 @@ const contentCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreF
       const { value, events } = await harness.settle(store.load('k', 1));
       for (const part of [value, ...events]) part?.fill(0);
       assert.equal(await harness.load(store, 'k', 1), '1/2 before before');
-    },
+    }),
   },
 ];
 
-const fenceCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreFeatures>[] = [
+const fenceCases: readonly StoreCase[] = [
   {
     name: "save, append and delete accept only the current owner's next version",
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       await harness.load(store, 'k', 1);
       await harness.save(store, 'k', 'one', 1, 1);
       await harness.load(store, 'k', 3);
@@ -131,20 +126,18 @@ const fenceCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreFea
       assert.equal(await harness.load(store, 'k', 3), '3/2 two');
       await harness.append(store, 'k', 'three', 3, 3);
       assert.equal(await harness.load(store, 'k', 3), '3/3 two three');
-    },
+    }),
   },
   {
     name: 'a write to a key that has not been loaded is rejected',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       await harness.assertRejects(store.save('k', encodeUtf8('x'), { epoch: 1, version: 1 }));
       assert.equal(await harness.load(store, 'k', 1), '0/0 -');
-    },
+    }),
   },
   {
     name: 'after a new owner has loaded a key, the old owner can neither write nor load it, even if it is empty',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       for (const written of [0, 1]) {
         const key = `written ${written}`;
         await harness.load(store, key, 5);
@@ -163,23 +156,21 @@ const fenceCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreFea
         await harness.save(store, key, 'new', 7, written + 1);
         assert.equal(await harness.load(store, key, 7), `7/${written + 1} new`);
       }
-    },
+    }),
   },
   {
     name: 'when several owners load a key concurrently, only the one with the highest epoch can write',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       const loads = [2, 4, 1, 3].map((epoch) => store.load('k', epoch));
       await harness.settle(Promise.allSettled(loads));
       for (const epoch of [1, 2, 3])
         await harness.assertRejects(store.save('k', encodeUtf8('x'), { epoch, version: 1 }));
       await harness.save(store, 'k', 'four', 4, 1);
-    },
+    }),
   },
   {
     name: 'a deleted key rejects older fences and continues its version count',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       await harness.load(store, 'k', 1);
       await harness.save(store, 'k', 'one', 1, 1);
       await harness.load(store, 'k', 2);
@@ -191,12 +182,11 @@ const fenceCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreFea
       await harness.assertRejects(store.load('k', 1));
       assert.equal(await harness.load(store, 'k', 2), '2/2 -');
       await harness.save(store, 'k', 'three', 2, 3);
-    },
+    }),
   },
   {
     name: 'the last write can be repeated, even by a replaced owner, but a different write with its fence is rejected',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       await harness.load(store, 'k', 1);
       const repeat = async (write: () => Promise<void>, found: string): Promise<void> => {
         for (let time = 1; time <= 3; time += 1) await harness.settle(write());
@@ -213,12 +203,11 @@ const fenceCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreFea
       await harness.delete(store, 'k', 2, 3);
       await harness.delete(store, 'k', 2, 3);
       assert.equal(await harness.load(store, 'k', 2), '2/3 -');
-    },
+    }),
   },
   {
     name: 'exactly one of several different writes with the same fence succeeds',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       await harness.load(store, 'k', 1);
       for (let version = 1; version <= 5; version += 1) {
         const writes = Array.from({ length: 10 }, (_, i) =>
@@ -229,12 +218,11 @@ const fenceCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreFea
         assert.equal(taken.length, 1);
         assert.equal(await harness.load(store, 'k', 1), `1/${version} ${version}-${taken[0]}`);
       }
-    },
+    }),
   },
   {
     name: 'many keys can be written concurrently, each with its own fence',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       const write = async (at: number): Promise<void> => {
         const key = `key ${at}`;
         await store.load(key, at + 1);
@@ -245,16 +233,15 @@ const fenceCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreFea
       await harness.settle(Promise.all(all.map(write)));
       for (const at of all)
         assert.equal(await harness.load(store, `key ${at}`, 1_000), `${at + 1}/2 ${at} more`);
-    },
+    }),
   },
 ];
 
 /** The cases for optional methods. They pass for a store that doesn't implement the method. */
-const optionalMethodCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreFeatures>[] = [
+const optionalMethodCases: readonly StoreCase[] = [
   {
     name: 'read returns the same state as load, without taking ownership',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       if (store.read === undefined) return;
       const read = async (key: string): Promise<string> =>
         formatState(
@@ -274,15 +261,14 @@ const optionalMethodCases: readonly CaseDefinition<StateStoreHarness, keyof Stat
       assert.equal(await read('k'), '3/3 value event more');
       await harness.delete(store, 'k', 5, 4);
       assert.equal(await read('k'), '5/4 -');
-    },
+    }),
   },
 ];
 
-const sizeLimitCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreFeatures>[] = [
+const sizeLimitCases: readonly StoreCase[] = [
   {
     name: 'a value of valueMaxBytes is accepted, and a larger one is rejected with ACTOR_STORAGE_FULL',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       const { valueMaxBytes } = store;
       await harness.load(store, 'k', 1);
       await harness.settle(store.save('k', new Uint8Array(valueMaxBytes).fill(7), { epoch: 1, version: 1 }));
@@ -291,12 +277,11 @@ const sizeLimitCases: readonly CaseDefinition<StateStoreHarness, keyof StateStor
       assert.deepEqual([error.outcome, error.details['limitBytes']], ['none', valueMaxBytes]);
       const { fence, value } = await harness.settle(store.load('k', 1));
       assert.deepEqual([fence.version, value?.length, value?.at(-1)], [1, valueMaxBytes, 7]);
-    },
+    }),
   },
   {
     name: "a value and its events share one size limit, and the next save frees the events' space",
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       const event = new Uint8Array(Math.floor(store.valueMaxBytes / 4) - eventHeadBytes);
       await harness.load(store, 'k', 1);
       for (let version = 1; version <= 4; version += 1)
@@ -304,13 +289,12 @@ const sizeLimitCases: readonly CaseDefinition<StateStoreHarness, keyof StateStor
       await harness.assertRejects(store.append('k', event, { epoch: 1, version: 5 }), 'ACTOR_STORAGE_FULL');
       await harness.save(store, 'k', 'all of it', 1, 5);
       await harness.settle(store.append('k', event, { epoch: 1, version: 6 }));
-    },
+    }),
   },
   {
     name: 'deleting a key frees its space, however many keys are created and deleted',
     requires: 'bounded',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       const { totalMaxBytes = 0 } = harness.fixture;
       const part = new Uint8Array(Math.min(store.valueMaxBytes, Math.floor(totalMaxBytes / 10)));
       for (let number = 0; number < 50; number += 1) {
@@ -319,13 +303,12 @@ const sizeLimitCases: readonly CaseDefinition<StateStoreHarness, keyof StateStor
         await harness.delete(store, `k${number}`, 1, 2);
       }
       assert.equal(await harness.load(store, 'k0', 2), '1/2 -');
-    },
+    }),
   },
   {
     name: 'a full store rejects writes that grow it until space is freed',
     requires: 'bounded',
-    run: async (harness) => {
-      const store = await harness.start();
+    run: withStore(async (store, harness) => {
       const { totalMaxBytes = 0 } = harness.fixture;
       const part = new Uint8Array(Math.min(store.valueMaxBytes, Math.floor(totalMaxBytes / 10)));
       let storedCount = 0;
@@ -347,11 +330,11 @@ const sizeLimitCases: readonly CaseDefinition<StateStoreHarness, keyof StateStor
       await harness.assertRejects(save(), 'ACTOR_STORAGE_FULL');
       await harness.delete(store, 'k1', 1, 2);
       await harness.settle(save());
-    },
+    }),
   },
 ];
 
-const lifecycleCases: readonly CaseDefinition<StateStoreHarness, keyof StateStoreFeatures>[] = [
+const lifecycleCases: readonly StoreCase[] = [
   {
     name: 'calls reject before start and after stop, and stop can be called twice',
     run: async (harness) => {

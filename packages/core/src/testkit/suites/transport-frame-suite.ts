@@ -5,7 +5,7 @@ import { strict as assert } from 'node:assert';
 import { isActorError } from '../../errors.ts';
 import type { Lane } from '../../plugin/lane.ts';
 import { lanes } from '../../plugin/lane-queues.ts';
-import type { TransportHarness, TransportCase } from './transport-harness.ts';
+import { type TransportHarness, type TransportCase, withLinkedPair } from './transport-harness.ts';
 import type { TransportRecorder } from './transport-recorder.ts';
 
 /** Returns a frame that starts with its number and continues with a pattern that reveals corruption. */
@@ -58,8 +58,7 @@ async function sendFramesOfSizes(
 export const transportFrameCases: readonly TransportCase[] = [
   {
     name: 'frames of one lane arrive in order and exactly once',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const count = 300;
       for (const number of integersBelow(count)) {
         for (const lane of lanes) {
@@ -72,7 +71,7 @@ export const transportFrameCases: readonly TransportCase[] = [
       await harness.fixture.pass(50);
       for (const lane of lanes)
         assert.deepEqual(b.frames(lane).map(readFrameNumber), integersBelow(count), lane);
-    },
+    }),
   },
   {
     name: 'frames sent before the link is up arrive in order after link-up',
@@ -86,8 +85,7 @@ export const transportFrameCases: readonly TransportCase[] = [
   },
   {
     name: 'frames flow in both directions at once',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       for (const number of integersBelow(200)) {
         a.transport.send(b.address, numberedFrame(number, 100), 'user');
         b.transport.send(a.address, numberedFrame(number, 100), 'user');
@@ -96,7 +94,7 @@ export const transportFrameCases: readonly TransportCase[] = [
       await harness.eventually(isDone, 'all frames in both directions');
       assert.deepEqual(a.frames().map(readFrameNumber), integersBelow(200));
       assert.deepEqual(b.frames().map(readFrameNumber), integersBelow(200));
-    },
+    }),
   },
   {
     name: 'small frames of various sizes, including an empty one, arrive intact',
@@ -117,8 +115,7 @@ export const transportFrameCases: readonly TransportCase[] = [
   {
     name: 'a frame sent in place, in one or two parts of any size, arrives as one frame in order',
     requires: 'headBytes',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const { frameMaxBytes, headBytes = 0 } = a.transport.supports;
       const inPlace = (frame: Uint8Array, tail?: Uint8Array): boolean | undefined =>
         a.transport.sendInPlace?.(b.address, withHeaderSpace(frame, headBytes), tail, 'user');
@@ -141,13 +138,12 @@ export const transportFrameCases: readonly TransportCase[] = [
       assert.throws(() => inPlace(one, most), isRefusal);
       assert.equal(inPlace(most.subarray(1), one), true, 'a frame of the maximum size must be accepted');
       await harness.eventually(() => b.frames().length >= 1, 'the largest frame');
-    },
+    }),
   },
   {
     name: 'a frame that a listener keeps is not overwritten, even if the listener modifies the next one',
     requires: 'ownFrames',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const kept: Uint8Array[] = [];
       b.transport.receive((_, frame) => {
         kept.push(frame);
@@ -163,24 +159,22 @@ export const transportFrameCases: readonly TransportCase[] = [
         expected[5] = 0;
         assert.deepEqual(Buffer.from(kept[number] ?? []), Buffer.from(expected));
       }
-    },
+    }),
   },
   {
     name: 'a frame over frameMaxBytes throws ACTOR_FRAME_TOO_LARGE and leaves the link usable',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const tooLarge = new Uint8Array(a.transport.supports.frameMaxBytes + 1);
       assert.throws(() => a.transport.send(b.address, tooLarge, 'user'), isRefusal);
       assert.throws(() => a.transport.broadcast(tooLarge, 'user'), isRefusal);
       a.transport.send(b.address, numberedFrame(7), 'user');
       await harness.eventually(() => b.frames().length > 0, 'the next frame');
       assert.deepEqual(b.frames().map(readFrameNumber), [7]);
-    },
+    }),
   },
   {
     name: 'a full queue rejects the frame entirely, and the accepted frames arrive in order',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const taken = fillQueue(a, b, 'user');
       assert.ok(taken > 0, 'an empty queue must accept a frame');
       await harness.eventually(() => b.frames().length >= taken, 'all accepted frames');
@@ -188,12 +182,11 @@ export const transportFrameCases: readonly TransportCase[] = [
       assert.deepEqual(b.frames('user').map(readFrameNumber), integersBelow(taken));
       a.assertSends(b, numberedFrame(taken), 'user', 'the drained queue must accept a frame');
       await harness.eventually(() => b.frames().length > taken, 'the next frame');
-    },
+    }),
   },
   {
     name: 'a full user queue blocks neither the control lane nor other peers',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const c = await harness.start('c');
       await harness.link(a, c);
       fillQueue(a, b, 'user');
@@ -201,12 +194,11 @@ export const transportFrameCases: readonly TransportCase[] = [
       a.assertSends(c, numberedFrame(2), 'user', 'the frame to another peer must be accepted');
       const isServed = (): boolean => b.frames('control').length === 1 && c.frames('user').length === 1;
       await harness.eventually(isServed, 'the control frame and the frame to the other peer');
-    },
+    }),
   },
   {
     name: 'a control frame overtakes at least one of the large frames sent earlier on lower-priority lanes',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const bytes = Math.min(a.transport.supports.frameMaxBytes, 4 * 1_048_576);
       let large = 0;
       for (const lane of ['bulk', 'user', 'bulk', 'user'] as const) {
@@ -220,12 +212,11 @@ export const transportFrameCases: readonly TransportCase[] = [
         order.indexOf('control') < order.length - 1,
         `the control frame arrived last: ${order.join(', ')}`,
       );
-    },
+    }),
   },
   {
     name: 'a broadcast reaches every linked peer once, and no other node',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const [c, d] = [await harness.start('c'), await harness.start('d')];
       await harness.link(a, c);
       a.transport.broadcast(numberedFrame(1), 'user');
@@ -235,7 +226,7 @@ export const transportFrameCases: readonly TransportCase[] = [
       await harness.fixture.pass(20);
       for (const peer of [b, c]) assert.deepEqual(peer.frames('user').map(readFrameNumber), [1, 2]);
       assert.deepEqual(d.log, []);
-    },
+    }),
   },
   {
     name: 'a broadcast without linked peers succeeds',

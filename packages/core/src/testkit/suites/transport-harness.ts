@@ -62,3 +62,10 @@ export class TransportHarness extends BaseHarness<TransportFixture> {
     for (const recorder of this.#recorders) recorder.checkLog();
   }
 }
+
+/** Returns the `run` of a case that begins with two linked nodes. */
+export function withLinkedPair(
+  run: (a: TransportRecorder, b: TransportRecorder, harness: TransportHarness) => Promise<void>,
+): TransportCase['run'] {
+  return async (harness) => run(...(await harness.startLinkedPair()), harness);
+}

@@ -5,7 +5,7 @@ import { strict as assert } from 'node:assert';
 import { isActorError } from '../../errors.ts';
 import { rejection } from '../case.ts';
 import { encodeUtf8 } from './storage-harness.ts';
-import type { TransportCase } from './transport-harness.ts';
+import { type TransportCase, withLinkedPair } from './transport-harness.ts';
 
 export const transportLifecycleCases: readonly TransportCase[] = [
   {
@@ -95,8 +95,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
   },
   {
     name: 'a graceful stop delivers the accepted frames, and then both ends see link-down',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       for (let number = 0; number < 100; number += 1) {
         assert.equal(a.transport.send(b.address, encodeUtf8(`frame ${number}`), 'user'), true);
       }
@@ -105,12 +104,11 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       assert.equal(b.frames().length, 100);
       assert.equal(b.log.at(-1)?.kind, 'down', 'no event may follow link-down');
       assert.deepEqual(a.links(), ['+b#1', '-b#1']);
-    },
+    }),
   },
   {
     name: 'a transport rejects frames after stop and no longer calls its listeners',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       await harness.settle(a.transport.stop());
       const received = a.log.length;
       assert.equal(a.transport.send(b.address, encodeUtf8('late'), 'user'), false);
@@ -119,7 +117,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       await harness.fixture.pass(100);
       assert.equal(a.log.length, received);
       assert.deepEqual(b.frames(), []);
-    },
+    }),
   },
   {
     name: 'a stop with a deadline resolves even if queued frames cannot be delivered',
@@ -133,8 +131,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
   },
   {
     name: 'an unsubscribed listener is no longer called, while the other listeners are',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const received: string[] = [];
       const unsubscribeFrames = b.transport.receive(() => received.push('frame'));
       const unsubscribeLinks = b.transport.onLink(() => received.push('link'));
@@ -148,12 +145,11 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       await harness.settle(a.transport.stop());
       await harness.eventually(() => b.links().includes('-a#1'), 'link-down');
       assert.deepEqual(received, ['link']);
-    },
+    }),
   },
   {
     name: 'a listener can unsubscribe while it is called, and two subscriptions of one function are independent',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const received: string[] = [];
       const unsubscribe = b.transport.receive(() => {
         received.push('once');
@@ -167,7 +163,7 @@ export const transportLifecycleCases: readonly TransportCase[] = [
       a.transport.send(b.address, encodeUtf8('two'), 'user');
       await harness.eventually(() => b.frames().length === 2, 'both frames');
       assert.deepEqual(received, ['once', 'both', 'both']);
-    },
+    }),
   },
   {
     name: 'a listener added during a link notification is notified of that link exactly once',

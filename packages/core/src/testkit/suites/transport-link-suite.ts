@@ -5,7 +5,7 @@ import { strict as assert } from 'node:assert';
 import { isActorError } from '../../errors.ts';
 import type { NodeAddress } from '../../runtime/node.ts';
 import { decodeUtf8, encodeUtf8 } from './storage-harness.ts';
-import type { TransportHarness, TransportCase } from './transport-harness.ts';
+import { type TransportHarness, type TransportCase, withLinkedPair } from './transport-harness.ts';
 import type { TransportRecorder } from './transport-recorder.ts';
 
 const decodeReceivedFrames = (recorder: TransportRecorder): string[] => recorder.frames().map(decodeUtf8);
@@ -46,18 +46,16 @@ const linkCases: readonly TransportCase[] = [
   },
   {
     name: "a reply to a peer's advertised address uses the existing link",
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const back = b.log[0]?.peer.address as NodeAddress;
       assert.equal(b.transport.send(back, encodeUtf8('back'), 'user'), true);
       await harness.eventually(() => decodeReceivedFrames(a).includes('back'), 'the reply');
       assert.deepEqual([a.links(), b.links()], [['+b#1'], ['+a#1']]);
-    },
+    }),
   },
   {
     name: 'a listener added later is notified immediately of the links that are up',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const late: string[] = [];
       a.transport.onLink((peer, up) => late.push(`${up ? '+' : '-'}${peer.nodeId}`));
       assert.deepEqual(late, ['+b']);
@@ -67,7 +65,7 @@ const linkCases: readonly TransportCase[] = [
       const later: string[] = [];
       a.transport.onLink((peer) => later.push(peer.nodeId));
       assert.deepEqual(later, []);
-    },
+    }),
   },
   {
     name: 'two nodes that dial each other simultaneously end up with one link',
@@ -218,8 +216,7 @@ const linkCases: readonly TransportCase[] = [
   },
   {
     name: 'a peer that restarts at the same address is reached again under its new incarnation',
-    run: async (harness) => {
-      const [a, b] = await harness.startLinkedPair();
+    run: withLinkedPair(async (a, b, harness) => {
       const { address } = b;
       await harness.settle(b.transport.stop());
       await harness.eventually(() => a.links().includes('-b#1'), 'link-down');
@@ -229,7 +226,7 @@ const linkCases: readonly TransportCase[] = [
       await harness.eventually(() => a.links().length >= 3, 'the new link');
       assert.deepEqual(a.links(), ['+b#1', '-b#1', '+b#2']);
       assert.deepEqual(again.links(), ['+a#1']);
-    },
+    }),
   },
   {
     name: "a newer incarnation of a peer replaces the older one's link, and the older one cannot reconnect",
