@@ -176,7 +176,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
       kernel.currentCaller = this;
       onSettled(failure, value);
       kernel.currentCaller = before;
-      this.lazyFields?.views?.touch();
+      this.lazyFields?.views?.values.touch();
       if (this.runId !== runId) this.afterAwaitedInvocation?.();
       this.scheduleIfReady();
     };

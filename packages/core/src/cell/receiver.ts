@@ -178,7 +178,7 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
       // a running entity, so the entity stops instead of restarting, and the cluster then performs the
       // deletion.
       this.tenure.failed(pendingRestart.error);
-      this.enqueueCommand({ kind: 'stop', reason: { kind: 'failed', error: pendingRestart.error } });
+      this.stop({ kind: 'failed', error: pendingRestart.error });
       return false;
     }
     this.kernel.discard(envelope, this.address, 'expired');

@@ -122,7 +122,7 @@ export abstract class RunLoop extends TreeNode implements Runnable {
       count += 1;
       if (!kernel.dispatcher.endItem(this.tenure !== undefined, this.isAwaitingHandler)) break;
     }
-    this.lazyFields?.views?.touch();
+    this.lazyFields?.views?.values.touch();
     work?.end(count, this.isAwaitingHandler);
     kernel.currentCaller = undefined;
     this.isScheduled = false;

@@ -5,17 +5,22 @@ import { bindOnRead } from '../bound-methods.ts';
 import { CellContext } from './cell-context.ts';
 import type { ContextOwner } from './context-owner.ts';
 import type { ContextScope, MessageOrigin } from './message-scope.ts';
-import type { Views } from './views.ts';
+import type { ViewValues } from './view-values.ts';
 
 export class ViewedContext extends CellContext {
   readonly #cell: ContextOwner;
-  readonly #views: Views;
+  readonly #views: ViewValues;
 
   static {
     bindOnRead(this, ['work']);
   }
 
-  constructor(cell: ContextOwner, views: Views, scope?: ContextScope | MessageOrigin, root?: CellContext) {
+  constructor(
+    cell: ContextOwner,
+    views: ViewValues,
+    scope?: ContextScope | MessageOrigin,
+    root?: CellContext,
+  ) {
     super(cell, scope, root);
     this.#cell = cell;
     this.#views = views;

@@ -32,10 +32,10 @@ import { type ViewedActor, type ViewQuery, ViewValues } from './view-values.ts';
 const deferredRequestsMax = 100_000;
 
 export class Views {
+  readonly values: ViewValues;
   readonly #owner: StreamOwner;
   readonly #blueprint: Blueprint;
   readonly #actor: ViewedActor;
-  readonly #values: ViewValues;
   #streams: Streams | undefined;
   /** The requests that wait for the actor to start. */
   #waiting: Envelope[] = [];
@@ -48,24 +48,11 @@ export class Views {
     this.#owner = owner;
     this.#blueprint = blueprint;
     this.#actor = actor;
-    this.#values = new ViewValues(actor);
+    this.values = new ViewValues(actor);
   }
 
   get isWatched(): boolean {
     return this.#streams?.isEmpty === false;
-  }
-
-  /** Notes that the actor's code has run, and may have changed its state or `local`. */
-  touch(): void {
-    this.#values.touch();
-  }
-
-  noteCommit(): void {
-    this.#values.noteCommit();
-  }
-
-  followWork(work: PromiseLike<unknown>): Promise<unknown> {
-    return this.#values.followWork(work);
   }
 
   handles(envelope: Envelope): boolean {
@@ -165,7 +152,7 @@ export class Views {
     else if (type.method === viewMethodsOf(type.view.method).get) void this.#serveRead(request, reply, query);
     else {
       kernel.processedMessageCount += 1;
-      const series = this.#values.find(query);
+      const series = this.values.find(query);
       reply.resolve({ life: series?.life ?? '', seq: series?.seq ?? 0 } satisfies ViewPosition);
     }
     return 'accepted';
@@ -191,7 +178,7 @@ export class Views {
       this.#intercept(request, query, { isWatch: true, signal }, () => {
         // An asynchronous interceptor may continue after the stream has ended.
         signal.throwIfAborted();
-        const { series, release } = this.#values.acquire(query);
+        const { series, release } = this.values.acquire(query);
         releases.push(release);
         return series.read(request.method === method ? 'values' : 'frames', signal);
       }),
@@ -216,7 +203,7 @@ export class Views {
     const read = this.#intercept(request, query, call, () => {
       const unavailable = this.#unavailableError();
       if (unavailable !== undefined) return reply.reject(unavailable);
-      const { series, release } = this.#values.acquire(query);
+      const { series, release } = this.values.acquire(query);
       release();
       return series.frameFrom(undefined);
     });

@@ -19,7 +19,6 @@ import { type ActorRef, isActorRef } from '../contract/ref.ts';
 import type { Reminder, ReminderTime, WakeOptions } from '../contract/reminder.ts';
 import type { Topic } from '../contract/topic.ts';
 import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
-import type { Kernel } from '../kernel/kernel.ts';
 import type { ChangeStager } from '../kernel/tenure.ts';
 import type { Caller } from '../kernel/run.ts';
 import { optionsError } from '../options/issue.ts';
@@ -30,7 +29,6 @@ import type { Transaction } from './transaction.ts';
 
 /** The entity in which a transaction runs. */
 export interface TransactionHost extends ContextOwner {
-  readonly kernel: Kernel;
   readonly stager: ChangeStager;
   readonly callersTransaction: Transaction | undefined;
   /** Returns a sender for code that runs after the commit. It has the headers of the current message. */

@@ -65,8 +65,7 @@ export class Channels {
     // The wrapper keeps subscriptions distinct, even if the same function subscribes twice.
     const subscribed: LinkListener = (peer, up) => listener(peer, up);
     this.#linkListeners.add(subscribed);
-    for (const peer of [...this.#links.values()])
-      this.#callListener('a link listener', () => subscribed(peer, true));
+    for (const peer of [...this.#links.values()]) this.#callLinkListener(() => subscribed(peer, true));
     return () => void this.#linkListeners.delete(subscribed);
   }
 
@@ -120,15 +119,15 @@ export class Channels {
     else this.#links.delete(key);
     for (const listener of [...this.#linkListeners]) {
       // A listener may unsubscribe another one during this loop.
-      if (this.#linkListeners.has(listener)) this.#callListener('a link listener', () => listener(peer, up));
+      if (this.#linkListeners.has(listener)) this.#callLinkListener(() => listener(peer, up));
     }
   }
 
-  #callListener(source: string, body: () => void): void {
+  #callLinkListener(body: () => void): void {
     try {
       body();
     } catch (error) {
-      this.#logListenerError(error, source);
+      this.#logListenerError(error, 'a link listener');
     }
   }
 
@@ -153,7 +152,7 @@ export class NamedChannel implements Channel {
   readonly #transportHeaderBytes: number;
   readonly #lane: Lane;
   readonly #options: ChannelsOptions;
-  readonly #onLink: (listener: LinkListener) => Unsubscribe;
+  readonly onLink: (listener: LinkListener) => Unsubscribe;
   #receiver: Receiver | undefined;
 
   constructor(
@@ -170,7 +169,7 @@ export class NamedChannel implements Channel {
       transport.sendInPlace === undefined ? 0 : (transport.supports.headBytes ?? 0);
     this.#lane = lane;
     this.#options = options;
-    this.#onLink = onLink;
+    this.onLink = onLink;
   }
 
   get headBytes(): number {
@@ -229,10 +228,6 @@ export class NamedChannel implements Channel {
 
   releaseFrame(bytes: Uint8Array): void {
     this.#options.transport.releaseFrame?.(bytes);
-  }
-
-  onLink(listener: LinkListener): Unsubscribe {
-    return this.#onLink(listener);
   }
 }
 

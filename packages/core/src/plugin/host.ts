@@ -173,7 +173,7 @@ class DefaultPluginHost implements PluginHost {
   readonly context: PluginContext;
   readonly transport: Transport;
   readonly features = new PeerFeatures();
-  readonly #addresses: NodeAddressBook;
+  readonly addresses: NodeAddressBook;
   readonly #stopController = new AbortController();
   #startPromise: Promise<void> | undefined;
   #stopPromise: Promise<void> | undefined;
@@ -200,20 +200,16 @@ class DefaultPluginHost implements PluginHost {
     const channels: Channels = new Channels({
       ...options,
       transport,
-      addressOf: (nodeId) => this.#addresses.addressOf(nodeId),
+      addressOf: (nodeId) => this.addresses.addressOf(nodeId),
     });
     this.transport = transport;
-    this.#addresses = new NodeAddressBook({ ...options, ...environment, transport, channels });
+    this.addresses = new NodeAddressBook({ ...options, ...environment, transport, channels });
     this.context = {
       ...environment,
-      addresses: this.#addresses,
+      addresses: this.addresses,
       features: this.features,
       channel: (name, lane) => channels.open(name, lane),
     };
-  }
-
-  get addresses(): AddressBook {
-    return this.#addresses;
   }
 
   address(): NodeAddress {
@@ -247,7 +243,7 @@ class DefaultPluginHost implements PluginHost {
   }
 
   async #stop(options: StopOptions): Promise<void> {
-    this.#addresses.close();
+    this.addresses.close();
     try {
       await this.transport.stop(options);
     } finally {

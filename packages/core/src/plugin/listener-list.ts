@@ -40,20 +40,17 @@ export class ListenerList<Listener> {
    * state when it subscribed.
    */
   notify(call: (listener: Listener) => void): void {
-    for (const subscription of this.#subscriptions)
-      if (!subscription.isCancelled) this.#call(subscription, call);
+    for (const { listener, isCancelled } of this.#subscriptions) {
+      try {
+        if (!isCancelled) call(listener);
+      } catch (error) {
+        this.#onListenerError(error);
+      }
+    }
   }
 
   clear(): void {
     for (const subscription of this.#subscriptions) subscription.isCancelled = true;
     this.#subscriptions = [];
-  }
-
-  #call({ listener }: Subscription<Listener>, call: (listener: Listener) => void): void {
-    try {
-      call(listener);
-    } catch (error) {
-      this.#onListenerError(error);
-    }
   }
 }

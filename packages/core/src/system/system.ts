@@ -310,7 +310,7 @@ export class ActorSystem implements AsyncDisposable {
       if (cell === undefined) resolve();
       else {
         cell.watch({ terminated: () => resolve() });
-        cell.enqueueCommand({ kind: 'stop', reason: { kind: 'stopped' } });
+        cell.stop({ kind: 'stopped' });
       }
     });
   }
@@ -448,7 +448,7 @@ export class ActorSystem implements AsyncDisposable {
           resolve();
         },
       });
-      this.#root.enqueueCommand({ kind: 'stop', reason });
+      this.#root.stop(reason);
     });
     this.#kernel.closeFeeds();
   }

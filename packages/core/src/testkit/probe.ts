@@ -286,7 +286,7 @@ class ProbeCell extends Cell {
   }
 
   updateViews(): void {
-    this.lazyFields?.views?.touch();
+    this.lazyFields?.views?.values.touch();
   }
 
   override tell(method: Method, payload: unknown, sender: ActorRef | undefined): SendResult {

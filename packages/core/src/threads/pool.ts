@@ -179,7 +179,7 @@ class Pool extends Cell {
     const before = this.#workers;
     this.#workers = this.children();
     if (this.#workers.length > 0) this.#skipStoppingWorkers();
-    else this.enqueueCommand({ kind: 'stop', reason: poolStopReason(before) });
+    else this.stop(poolStopReason(before));
   }
 
   /**

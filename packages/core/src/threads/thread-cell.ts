@@ -191,7 +191,7 @@ export class ThreadCell extends Cell implements ThreadOwner {
       // The actor stops without supervision, because a restart would fail with the same error.
       kernel.log('error', { actor: this.path, err: error }, 'failed to start an actor in a worker thread');
       kernel.publishEvent({ kind: 'failed', actor: this.address, uid: this.uid, error, decision: 'stop' });
-      this.enqueueCommand({ kind: 'stop', reason: { kind: 'failed', error } });
+      this.stop({ kind: 'failed', error });
     });
   }
 
@@ -263,7 +263,7 @@ export class ThreadCell extends Cell implements ThreadOwner {
         decision: { kind: 'escalate', isReported: false },
         error: reason.error,
       });
-    else if (!this.isTearingDown()) this.enqueueCommand({ kind: 'stop', reason });
+    else if (!this.isTearingDown()) this.stop(reason);
   }
 
   #isEscalating = false;
