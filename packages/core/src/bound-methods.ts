@@ -2,11 +2,12 @@
 // it is read, because binding in the constructor would cost every message an allocation for each method.
 
 /**
- * Binds these methods of a class to their object. Call it again for a subclass that overrides any of them.
+ * Binds methods of a class to their object. Call it again for a subclass that overrides any of them.
+ * @param names - by default, all public methods that the class itself defines
  */
 export function bindOnRead<T extends object>(
   type: abstract new (...args: never[]) => T,
-  names: readonly (keyof T)[],
+  names: readonly (keyof T)[] = methodNamesOf(type.prototype as T),
 ): void {
   const prototype = type.prototype as T;
   for (const name of names) {
@@ -25,3 +26,8 @@ export function bindOnRead<T extends object>(
     });
   }
 }
+
+const methodNamesOf = <T extends object>(prototype: T): (keyof T)[] =>
+  Object.entries(Object.getOwnPropertyDescriptors(prototype))
+    .filter(([name, { value }]) => name !== 'constructor' && typeof value === 'function')
+    .map(([name]) => name as keyof T);

@@ -19,7 +19,7 @@ export class ReadContext extends BaseContext implements DurableReadContext<Messa
   #latest: { readonly state: unknown; readonly draft: Draft } | undefined;
 
   static {
-    bindOnRead(this, ['collection', 'every']);
+    bindOnRead(this);
   }
 
   /** @param context - the cell's own context, whose state is the stored one */

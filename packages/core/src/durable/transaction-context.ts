@@ -47,28 +47,7 @@ export class TransactionContext
   #deferredCount = 0;
 
   static {
-    bindOnRead(this, [
-      'copy',
-      'record',
-      'outbox',
-      'collection',
-      'remind',
-      'forget',
-      'deleteAfter',
-      'deleteAt',
-      'reminders',
-      'expiresAt',
-      'delete',
-      'joinCommit',
-      'afterCommit',
-      'publish',
-      'after',
-      'every',
-      'spawn',
-      'stop',
-      'watch',
-      'unwatch',
-    ]);
+    bindOnRead(this);
   }
 
   constructor(host: TransactionHost, context: CellContext, transaction: Transaction, method: string) {
