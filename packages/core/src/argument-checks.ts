@@ -1,6 +1,6 @@
 // Validates single arguments. Option objects are validated by the tables in options/.
 
-import { ActorError } from './errors.ts';
+import { configError } from './errors.ts';
 
 const shownValueLengthMax = 60;
 
@@ -26,13 +26,7 @@ export function shown(value: unknown): string {
 export function requireWhole(path: string, value: number, least: number, most: number = Infinity): void {
   if (Number.isSafeInteger(value) && value >= least && value <= most) return;
   const range = most === Infinity ? `of at least ${least}` : `from ${least} to ${most}`;
-  throw new ActorError(
-    'ACTOR_CONFIG_INVALID',
-    `${path} must be a whole number ${range}, not ${shown(value)}.`,
-    {
-      details: { path, value },
-    },
-  );
+  throw configError(`${path} must be a whole number ${range}, not ${shown(value)}.`, { path, value });
 }
 
 /**
@@ -44,9 +38,7 @@ export function requireWhole(path: string, value: number, least: number, most: n
 export function requireText(path: string, value: unknown, most: number = 256): void {
   if (typeof value === 'string' && value !== '' && value.length <= most && !/\p{Surrogate}/u.test(value))
     return;
-  throw new ActorError('ACTOR_CONFIG_INVALID', `${path} must be a string of 1 to ${most} characters.`, {
-    details: { path, value },
-  });
+  throw configError(`${path} must be a string of 1 to ${most} characters.`, { path, value });
 }
 
 /**
@@ -56,9 +48,8 @@ export function requireText(path: string, value: unknown, most: number = 256): v
  */
 export function requireDuration(path: string, value: number, least: number): void {
   if (Number.isFinite(value) && value >= least) return;
-  throw new ActorError(
-    'ACTOR_CONFIG_INVALID',
-    `${path} must be a number of at least ${least} milliseconds, not ${shown(value)}.`,
-    { details: { path, value } },
-  );
+  throw configError(`${path} must be a number of at least ${least} milliseconds, not ${shown(value)}.`, {
+    path,
+    value,
+  });
 }

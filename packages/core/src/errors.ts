@@ -226,6 +226,11 @@ export function isActorError<C extends ActorErrorCode>(
   }
 }
 
+/** Creates the error for a mistake in the application's code or configuration. */
+export function configError(message: string, details?: ActorErrorOptions['details']): ActorError {
+  return new ActorError('ACTOR_CONFIG_INVALID', message, { details });
+}
+
 /** Returns the `code` of a Node.js or system error, such as `ENOENT`. */
 export function systemCode(error: unknown): unknown {
   try {

@@ -1,7 +1,7 @@
 // Converts the address of an actor on a node, such as `tcp://node-1:8081/shop/cart`, to and from its parts.
 
 import { shown } from '../argument-checks.ts';
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import { formatAddress, type NodeAddress, parseAddress } from '../runtime/node.ts';
 
 /** The address of an actor on a node. A node's `send`, `ref` and `join` accept it. */
@@ -25,7 +25,7 @@ export function parseActorAddress(text: string): ActorAddress {
   if (scheme !== undefined && node !== undefined && path !== undefined)
     return { scheme: scheme.toLowerCase(), ...parseAddress(node), path };
   const message = `address: ${shown(text)} is not the address of an actor; write tcp://host:port/name.`;
-  throw new ActorError('ACTOR_CONFIG_INVALID', message, { details: { path: 'address', value: text } });
+  throw configError(message, { path: 'address', value: text });
 }
 
 /**
@@ -38,5 +38,5 @@ export function formatActorAddress(address: string | ActorAddress): string {
   if (typeof scheme === 'string' && typeof path === 'string')
     return `${scheme}://${formatAddress(address)}/${path}`;
   const message = 'address: needs a scheme and a path. Pass a string, or the result of parseActorAddress().';
-  throw new ActorError('ACTOR_CONFIG_INVALID', message, { details: { path: 'address' } });
+  throw configError(message, { path: 'address' });
 }

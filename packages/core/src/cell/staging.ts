@@ -18,7 +18,7 @@ import { queuedCancelName, startContent } from '../contract/queued-run-request.t
 import type { Recipient } from '../contract/recipient.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { formatStoredName, messageVersionOf, storedNameOf } from '../contract/stored-name.ts';
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { ChangeStager } from '../kernel/tenure.ts';
 import { InterceptedRecipient } from '../ref/intercepted-recipient.ts';
 import type { ContextOwner } from './context-owner.ts';
@@ -125,7 +125,7 @@ export function createCollectionReader<T>(
 function requireOwnTell({ name, methods }: Protocol, path: string, value: string): void {
   if (methods.get(value)?.kind === 'tell') return;
   const why = `${path} must name a tell of the sender's protocol "${name}", not ${shown(value)}.`;
-  throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path, value } });
+  throw configError(why, { path, value });
 }
 
 /** Passes a message through the system's send interceptors, and returns the headers that they give it, such as the trace context. */

@@ -7,7 +7,7 @@ import type { Protocol } from '../contract/protocol.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { viewMethodsOf } from '../contract/view-frame.ts';
 import { fromWire, toWire } from '../values/wire-value.ts';
-import { ActorError } from '../errors.ts';
+import { ActorError, configError } from '../errors.ts';
 import { messageOf } from '../thrown.ts';
 import { findMutation } from './mutation-check.ts';
 import { isThenable } from '../async/thenable.ts';
@@ -150,7 +150,7 @@ export class ViewFunction {
   }
 
   #mistake(why: string): ActorError {
-    return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: `views.${this.method.name}` } });
+    return configError(why, { path: `views.${this.method.name}` });
   }
 
   #call({ state, local, entityId, subject, params }: ViewInput, wrap: (part: unknown) => unknown): unknown {

@@ -2,7 +2,7 @@
 // reads may have changed: the stored state at each write, and data in memory whenever the actor's code runs.
 
 import { toBase64 } from '../values/base64.ts';
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { ProtocolCounts } from '../kernel/counts.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { CommittedState, Tenure } from '../kernel/tenure.ts';
@@ -207,10 +207,7 @@ export class ViewValues {
       return memory();
     };
     if (tenure?.keeper !== undefined && this.#committed === undefined)
-      throw new ActorError(
-        'ACTOR_CONFIG_INVALID',
-        'Upgrade @actor/cluster to use views in an entity with a store.',
-      );
+      throw configError('Upgrade @actor/cluster to use views in an entity with a store.');
     const { view, params, subject } = entry.query;
     return view.evaluate({
       state: this.#committed === undefined ? readMemory()?.state : this.#committed.read(),

@@ -1,7 +1,7 @@
 // Creates the errors that callers receive when a message to an actor fails.
 
 import { errorHead } from '../values/error-data.ts';
-import { ActorError, isActorError, type Outcome } from '../errors.ts';
+import { ActorError, configError, isActorError, type Outcome } from '../errors.ts';
 import type { StopReason } from './event.ts';
 import type { Method } from './method.ts';
 import { toCallerRefusal } from './refusal.ts';
@@ -271,21 +271,17 @@ export function nameTakenError(path: string): ActorError {
 }
 
 export function invalidNameError(name: string): ActorError {
-  return new ActorError(
-    'ACTOR_CONFIG_INVALID',
+  return configError(
     `name: ${JSON.stringify(name)} is not a valid actor name. Use 1 to 256 characters, without "/", control characters or a leading "$".`,
-    { details: { path: 'name', value: name } },
+    { path: 'name', value: name },
   );
 }
 
 export function notAChildError(path: string, actor: string): ActorError {
-  return new ActorError(
-    'ACTOR_CONFIG_INVALID',
-    `${path} can't stop ${actor}, which is not one of its children.`,
-    {
-      details: { path: 'child', actor },
-    },
-  );
+  return configError(`${path} can't stop ${actor}, which is not one of its children.`, {
+    path: 'child',
+    actor,
+  });
 }
 
 /** Creates the error for a reply or stream value that fails the caller's schema. */

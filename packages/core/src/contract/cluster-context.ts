@@ -1,7 +1,7 @@
 // Defines the part of a handler's context that reaches the rest of the cluster. This package doesn't know
 // the cluster, so a node supplies the implementation through `system.setCluster`.
 
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { Protocol } from './protocol.ts';
 import type { ActorRef, SendResult } from './ref.ts';
 import type { Topic } from './topic.ts';
@@ -55,9 +55,7 @@ export const noClusterInThread: ClusterContext = unavailableCluster(
 
 function unavailableCluster(reason: string): ClusterContext {
   const fail = (method: string): never => {
-    throw new ActorError('ACTOR_CONFIG_INVALID', `ctx.${method}() ${reason}`, {
-      details: { path: 'cluster' },
-    });
+    throw configError(`ctx.${method}() ${reason}`, { path: 'cluster' });
   };
   return { entities: () => fail('entities'), publish: () => fail('publish') };
 }

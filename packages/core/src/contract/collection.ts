@@ -2,7 +2,7 @@
 // grow without limit.
 
 import { shown } from '../argument-checks.ts';
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import { readVersionOptions } from './version-options.ts';
 
 declare const itemType: unique symbol;
@@ -98,5 +98,5 @@ export function collection<T>(name: string, options?: CollectionOptions<T>): Col
       ...(options !== undefined && readVersionOptions(options)),
     }) as Collection<T>;
   const why = `The name of a collection must be 1 to 64 letters, digits, "-" or "_", not ${shown(name)}.`;
-  throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'name', value: name } });
+  throw configError(why, { path: 'name', value: name });
 }

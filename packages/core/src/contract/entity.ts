@@ -1,7 +1,7 @@
 // Defines `entity()`, which declares that an actor runs only as an entity. Its handlers can rely on
 // `ctx.entityId`, because `spawn` and `pool` reject such a definition.
 
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { Actor, ActorDefinition, HandlerContext, StreamHandlerContext, ViewFunctions } from './actor.ts';
 import { actor, type DeclaresViews, type RequiresViews } from './define-actor.ts';
 import type { StopReason } from './event.ts';
@@ -125,10 +125,9 @@ export function requireSpawnable(
 ): void {
   if (candidate.isEntity !== true) return;
   const { name } = candidate.protocol;
-  throw new ActorError(
-    'ACTOR_CONFIG_INVALID',
+  throw configError(
     `"${name}" is defined with entity(), so it needs an entity id and can't be spawned or pooled. Pass it to ` +
       'cluster.entities(), or define it with actor().',
-    { details: { path: 'actor', value: name } },
+    { path: 'actor', value: name },
   );
 }

@@ -1,6 +1,6 @@
 // The check that the `onCommit` methods of transactional stores share.
 
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { DurableContext, StoreTransactionRunner } from './durable.ts';
 import type { Messages } from './protocol.ts';
 
@@ -17,5 +17,5 @@ export function joinCommit<C>(
   if (typeof ctx?.joinCommit === 'function') return ctx.joinCommit(runner, body);
   const why =
     'db.onCommit() needs the ctx of a handler of a durable() entity. With entity() or actor(), use db.save().';
-  throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'ctx' } });
+  throw configError(why, { path: 'ctx' });
 }

@@ -1,7 +1,7 @@
 // Defines presence protocols, which list the users who are in a room or a document, each with a small state
 // such as "typing". `@actor/gateway` has the entity, and `@actor/client/presence` has the client.
 
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { Method } from './method.ts';
 import {
   type Protocol,
@@ -112,7 +112,7 @@ export function presenceProtocol<S, P = never, Input = S>(
 function requireSchema(name: string, path: string, schema: Partial<StandardSchema> | undefined): void {
   if (typeof schema?.['~standard']?.validate === 'function') return;
   const why = `presenceProtocol("${name}") needs a schema for the ${path} of a user, such as z.object({}).`;
-  throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path } });
+  throw configError(why, { path });
 }
 
 function parseJoin<S>(payload: unknown, schema: StandardSchema<S, unknown>): SchemaResult<PresenceJoin<S>> {

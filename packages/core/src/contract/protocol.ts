@@ -2,7 +2,7 @@
 // that a client needs to import.
 
 import { requireText } from '../argument-checks.ts';
-import { ActorError } from '../errors.ts';
+import { type ActorError, configError } from '../errors.ts';
 import { Method, type MessageKind } from './method.ts';
 import type { StandardSchema } from './standard-schema.ts';
 import { readVersionOptions } from './version-options.ts';
@@ -333,7 +333,7 @@ function requireOneSchemaPerRefusal(messages: Messages): void {
       const path = `messages.${key}`;
       if (schemas.has(name) && schemas.get(name) !== schema) {
         const why = `${path}: another message declares the refusal "${name}" with a different schema. Share one schema.`;
-        throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path } });
+        throw configError(why, { path });
       }
       schemas.set(name, schema);
     }
@@ -353,16 +353,13 @@ export function makeProtocol<const M extends Messages>(name: string, messages: M
 }
 
 function invalidSpecError(path: string, value: unknown): ActorError {
-  return new ActorError('ACTOR_CONFIG_INVALID', `${path} must be created by tell(), ask() or stream().`, {
-    details: { path, value },
-  });
+  return configError(`${path} must be created by tell(), ask() or stream().`, { path, value });
 }
 
 function requireName(name: string, path: string): void {
   if (namePattern.test(name) && name !== 'then' && !(name in Object.prototype)) return;
-  throw new ActorError(
-    'ACTOR_CONFIG_INVALID',
+  throw configError(
     `${path}: "${name}" is not a valid protocol or message name. Use letters, digits, "-" and "_".`,
-    { details: { path, value: name } },
+    { path, value: name },
   );
 }

@@ -2,7 +2,7 @@
 // error, while the actor continues as if it had replied.
 
 import { requireText } from '../argument-checks.ts';
-import { ActorError, isActorError } from '../errors.ts';
+import { ActorError, configError, isActorError } from '../errors.ts';
 import type { Messages, Protocol, RefusalInputs, Refusing } from './protocol.ts';
 import { conform } from './standard-schema.ts';
 
@@ -64,13 +64,7 @@ export function refuse<M extends Messages, const N extends RefusalNames<M>>(
   requireText('name', name);
   const details = parseRefusalDetails(protocol, name, detailsArgument[0] ?? {});
   if (typeof details !== 'object' || details === null || Array.isArray(details)) {
-    throw new ActorError(
-      'ACTOR_CONFIG_INVALID',
-      `The details passed to refuse() for "${name}" must be an object.`,
-      {
-        details: { path: 'details' },
-      },
-    );
+    throw configError(`The details passed to refuse() for "${name}" must be an object.`, { path: 'details' });
   }
   return new ActorError('ACTOR_REFUSED', `"${protocol.name}" refused the request: ${name}.`, {
     details: details as ActorError['details'],
@@ -88,13 +82,9 @@ function parseRefusalDetails({ messages }: Protocol, name: string, details: unkn
   if (schema === undefined) return details;
   const parsed = conform(schema, details);
   if (parsed.why === undefined) return parsed.value;
-  throw new ActorError(
-    'ACTOR_CONFIG_INVALID',
-    `The details passed to refuse() for "${name}" are invalid: ${parsed.why}`,
-    {
-      details: { path: 'details' },
-    },
-  );
+  throw configError(`The details passed to refuse() for "${name}" are invalid: ${parsed.why}`, {
+    path: 'details',
+  });
 }
 
 /**

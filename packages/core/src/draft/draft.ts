@@ -5,7 +5,7 @@
 // `console.log` prints their internals, and their maps and sets fail `assert.deepStrictEqual`.
 
 import { hasToJson } from '../values/object-kind.ts';
-import { ActorError } from '../errors.ts';
+import { type ActorError, configError } from '../errors.ts';
 import { CollectionPart } from './collection-part.ts';
 import { absent, adoptedNesting, type Nesting, partOf, type SlotHolder } from './part.ts';
 import { Payload } from './payload.ts';
@@ -16,8 +16,7 @@ import { type BuildSource, StateBuilder } from './state-builder.ts';
 
 /** Returns the error for a change after a handler has ended. */
 export function endedError(): ActorError {
-  return new ActorError(
-    'ACTOR_CONFIG_INVALID',
+  return configError(
     'The handler has ended, so its context and state can no longer be changed. To get a copy that stays writable, ' +
       'call ctx.copy() in the handler. To change the state later, send the entity a message.',
   );
@@ -224,6 +223,6 @@ export class Draft implements BuildSource, SlotHolder {
   }
 
   #readOnlyError(): ActorError {
-    return new ActorError('ACTOR_CONFIG_INVALID', this.#readOnlyReason ?? '');
+    return configError(this.#readOnlyReason ?? '');
   }
 }

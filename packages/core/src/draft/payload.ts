@@ -4,7 +4,7 @@
 
 import { prototypesOf } from '../values/hidden-content.ts';
 import { hasToJson, objectKind, typeTag, usesToJson } from '../values/object-kind.ts';
-import { ActorError } from '../errors.ts';
+import { type ActorError, configError } from '../errors.ts';
 import { partOf } from './part.ts';
 import { plainCopy } from './plain-copy.ts';
 import { copyLeaf, dataKind, type Fields, isObject, isSameLeaf } from './plain-data.ts';
@@ -146,8 +146,7 @@ export class Payload {
 }
 
 const changedError = (when: string): ActorError =>
-  new ActorError(
-    'ACTOR_CONFIG_INVALID',
+  configError(
     `The payload contains an object that is not plain data, such as a class instance. It or its content was changed ${when}. Send plain data, or store a structuredClone() of the changed value.`,
   );
 

@@ -1,6 +1,6 @@
 // The draft of an object or an array. The part is the handler of the proxy that the application sees.
 
-import { ActorError } from '../errors.ts';
+import { type ActorError, configError } from '../errors.ts';
 import { arrayMethods, type Elements } from './array-methods.ts';
 import {
   absent,
@@ -23,10 +23,7 @@ const objectTarget: object = Object.defineProperties({}, inspectable);
 const arrayTarget: object = Object.defineProperties([], inspectable);
 
 const unsupported = (action: string): ActorError =>
-  new ActorError(
-    'ACTOR_CONFIG_INVALID',
-    `Can't ${action} the state, which is plain data. Do that to the result of ctx.copy() instead.`,
-  );
+  configError(`Can't ${action} the state, which is plain data. Do that to the result of ctx.copy() instead.`);
 
 /** Does what `splice` does. Engines remove a first element in constant time only in `shift`. */
 function move(array: unknown[], start: number, count: number, items: readonly unknown[]): void {

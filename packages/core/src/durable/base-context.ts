@@ -10,7 +10,7 @@ import type { Messages, Protocol } from '../contract/protocol.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { Topic } from '../contract/topic.ts';
 import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { Logger } from '../runtime/logger.ts';
 
 export abstract class BaseContext implements DurableBaseContext<Messages, unknown> {
@@ -104,6 +104,6 @@ const absentMethods = {
 for (const [name, advice] of Object.entries(absentMethods))
   Object.defineProperty(BaseContext.prototype, name, {
     value: (): never => {
-      throw new ActorError('ACTOR_CONFIG_INVALID', `A durable() entity has no ctx.${name}(). ${advice}`);
+      throw configError(`A durable() entity has no ctx.${name}(). ${advice}`);
     },
   });

@@ -1,6 +1,6 @@
 // Encodes and decodes member records. Later versions may append fields to a record, which older readers skip.
 import type { CapacityUsage } from '../runtime/capacity.ts';
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { Member, MemberStatus } from '../plugin/membership.ts';
 import type { Metadata, NodeAddress, NodeId } from '../runtime/node.ts';
 import { bad, ByteReader } from './byte-reader.ts';
@@ -80,11 +80,11 @@ export function membershipCapacity(
 export function checkMetadata(metadata: Metadata, metadataMaxBytes: number): void {
   const bytes = encodeMetadata(metadata).length;
   if (bytes <= metadataMaxBytes) return;
-  throw new ActorError(
-    'ACTOR_CONFIG_INVALID',
-    `metadata takes ${bytes} bytes; metadataMaxBytes is ${metadataMaxBytes}.`,
-    { details: { path: 'metadata', bytes, limitBytes: metadataMaxBytes } },
-  );
+  throw configError(`metadata takes ${bytes} bytes; metadataMaxBytes is ${metadataMaxBytes}.`, {
+    path: 'metadata',
+    bytes,
+    limitBytes: metadataMaxBytes,
+  });
 }
 
 export function encodeMetadata(metadata: Metadata): Uint8Array {

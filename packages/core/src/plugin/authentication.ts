@@ -5,7 +5,7 @@
 import { withTimeout } from '../async/timeout.ts';
 import { shown } from '../argument-checks.ts';
 import { isThenable } from '../async/thenable.ts';
-import { ActorError, isActorError } from '../errors.ts';
+import { ActorError, configError, isActorError } from '../errors.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { messageOf } from '../thrown.ts';
 
@@ -125,9 +125,7 @@ export async function authenticated<U extends User>(
   if (user === undefined || user === null || user === false) return undefined;
   const problem = describeInvalidUser(user);
   if (problem !== undefined)
-    throw new ActorError('ACTOR_CONFIG_INVALID', `authenticate() returned ${problem}.`, {
-      details: { path: 'authenticate' },
-    });
+    throw configError(`authenticate() returned ${problem}.`, { path: 'authenticate' });
   return (user.expiresAtMs ?? Infinity) > runtime.wallMs() ? user : undefined;
 }
 

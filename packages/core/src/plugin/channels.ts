@@ -2,7 +2,7 @@
 // the empty name is reserved for the host. A malformed or unexpected frame is dropped and counted, with a
 // bounded number of warnings.
 
-import { ActorError } from '../errors.ts';
+import { ActorError, configError } from '../errors.ts';
 import type { Channel } from './context.ts';
 import { aboutPeer, type Logger } from '../runtime/logger.ts';
 import type { Counter, Metrics } from '../runtime/metrics.ts';
@@ -56,7 +56,7 @@ export class Channels {
     const encoded = new TextEncoder().encode(name);
     if (encoded.length === 0 || encoded.length > nameMaxBytes) {
       const why = `A channel name must be 1 to ${nameMaxBytes} bytes long, but "${name}" has ${encoded.length}.`;
-      throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'channel', value: name } });
+      throw configError(why, { path: 'channel', value: name });
     }
     return known ?? this.#addChannel(name, encoded, lane);
   }

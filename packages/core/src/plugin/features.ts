@@ -1,7 +1,7 @@
 // Negotiates protocol features between nodes. Different releases run side by side during a deploy, so a newer
 // message format is sent only to nodes that have announced support for it.
 
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { NodeId } from '../runtime/node.ts';
 
 /** The protocol features that this node offers and that its peers have announced. */
@@ -43,7 +43,7 @@ export class PeerFeatures implements Features {
       (this.#offeredFeatures.size >= featuresMax && !this.#offeredFeatures.has(name))
     ) {
       const why = `A feature name must be 1 to ${featureNameMaxBytes} printable characters, and a node can offer at most ${featuresMax} features.`;
-      throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'feature', value: name } });
+      throw configError(why, { path: 'feature', value: name });
     }
     this.#offeredFeatures.add(name);
   }

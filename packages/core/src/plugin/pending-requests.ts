@@ -2,7 +2,7 @@
 // deadlines share one timer.
 import { onAbort } from '../abort.ts';
 import { shown } from '../argument-checks.ts';
-import { ActorError } from '../errors.ts';
+import { type ActorError, configError } from '../errors.ts';
 import { Deadlines, type Pending } from '../runtime/deadlines.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
@@ -39,13 +39,7 @@ export class PendingRequests {
     signal?.throwIfAborted();
     if (!Number.isFinite(timeoutMs)) {
       const details = { path: 'timeoutMs', value: timeoutMs };
-      throw new ActorError(
-        'ACTOR_CONFIG_INVALID',
-        `timeoutMs must be a finite number, not ${shown(timeoutMs)}.`,
-        {
-          details,
-        },
-      );
+      throw configError(`timeoutMs must be a finite number, not ${shown(timeoutMs)}.`, details);
     }
     return new PendingRequest(this.#deadlines, this.#runtime.monotonicMs() + timeoutMs, options);
   }

@@ -4,7 +4,7 @@
 import { pathOf } from '../addresses/address.ts';
 import { RemoteAddress } from '../addresses/remote-address.ts';
 import { refBrand } from '../values/ref-brand.ts';
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { Envelope, Headers } from '../contract/envelope.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import { HeaderRecipient } from './header-recipient.ts';
@@ -56,13 +56,10 @@ export class RefHandle<P extends Protocol> implements ActorRef<P> {
 
   static #requireHandle(ref: ActorRef): RefHandle<Protocol> {
     if (#recipient in ref) return ref;
-    throw new ActorError(
-      'ACTOR_CONFIG_INVALID',
+    throw configError(
       'This ref was created by another copy of @actor/core. Make sure that only one version of the package is ' +
         'installed, and that your bundler treats the @actor packages as external (in Next.js: serverExternalPackages).',
-      {
-        details: { path: 'ref' },
-      },
+      { path: 'ref' },
     );
   }
 
@@ -166,11 +163,10 @@ export class RefHandle<P extends Protocol> implements ActorRef<P> {
       typeof named === 'string'
         ? `uses the protocol "${named}", which this process hasn't used`
         : 'has no protocol';
-    throw new ActorError(
-      'ACTOR_CONFIG_INVALID',
-      `The ref to ${handle.address} ${problem}. Call ref.as(TheProtocol) first.`,
-      { details: { path: 'ref', actor: handle.address } },
-    );
+    throw configError(`The ref to ${handle.address} ${problem}. Call ref.as(TheProtocol) first.`, {
+      path: 'ref',
+      actor: handle.address,
+    });
   }
 }
 

@@ -16,7 +16,7 @@ import {
   viewMethodsOf,
   type ViewPosition,
 } from '../contract/view-frame.ts';
-import { ActorError, isActorError } from '../errors.ts';
+import { configError, isActorError } from '../errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Caller } from '../kernel/run.ts';
 import { aboutEntity } from '../runtime/logger.ts';
@@ -72,7 +72,7 @@ export class ViewReader {
   constructor(ref: ActorRef, view: Method, params: unknown, options?: { readonly isShared: boolean }) {
     if (RefHandle.recipientOf(ref) instanceof Group) {
       const why = `Can't read the view "${view.name}" through the router ${ref.address}, whose actors each have their own state. Use the ref of one actor.`;
-      throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'ref' } });
+      throw configError(why, { path: 'ref' });
     }
     this.#kernel = RefHandle.kernelOf(ref);
     this.#recipient = RefHandle.targetOf(ref);

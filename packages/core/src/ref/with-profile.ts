@@ -5,7 +5,7 @@ import { type PresenceProtocol, profileSchemaOf } from '../contract/presence.ts'
 import type { ActorRef } from '../contract/ref.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { fromWire, toWire } from '../values/wire-value.ts';
-import { ActorError } from '../errors.ts';
+import { ActorError, configError } from '../errors.ts';
 import { RefHandle } from './ref-handle.ts';
 
 const profileHeader = 'presence-profile';
@@ -30,7 +30,7 @@ export function withProfile<S, P, Input = S>(
   const schema = profileSchemaOf(protocol);
   if (schema === undefined) {
     const why = `"${protocol.name}" declares no profile. Pass its schema as the third argument of presenceProtocol().`;
-    throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'profile' } });
+    throw configError(why, { path: 'profile' });
   }
   const invalid = (why: string): ActorError =>
     new ActorError('ACTOR_PAYLOAD_INVALID', `The profile for "${protocol.name}" is invalid: ${why}.`);

@@ -2,7 +2,7 @@
 // already seen the step's key, so it would mistake a refund under that key for a duplicate of the charge and
 // skip it. This file is the only link between the workflow engine and the store.
 
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import { SystemContext } from './system-context.ts';
 
 /**
@@ -29,5 +29,5 @@ export function runAsUndo<R>(stepKey: string, body: () => R): R {
 export function rejectUndoneKey(call: string, key: string): void {
   if (key !== undoStepKeyContext.get()) return;
   const why = `${call} got the step's own key "${key}" inside its undo, so it would skip the undo as a repeat of the step. Pass undoKey instead of key.`;
-  throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'key' } });
+  throw configError(why, { path: 'key' });
 }

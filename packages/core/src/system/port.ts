@@ -13,7 +13,7 @@ import type { Protocol } from '../contract/protocol.ts';
 import type { Recipient, Watcher } from '../contract/recipient.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
 import { conform } from '../contract/standard-schema.ts';
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 // oxlint-disable-next-line no-restricted-imports -- chooses the cell of an entity
 import { ExplicitSaveCell } from '../explicit-saves/explicit-save-cell.ts';
 import type { Addressee, Bridge, BridgePort, ForeignRef, Inbound, Tenant } from '../kernel/bridge.ts';
@@ -37,12 +37,9 @@ export class SystemPort implements BridgePort {
   attach(bridge: Bridge): BridgePort {
     const kernel = this.#kernel;
     if (kernel.bridge !== undefined) {
-      throw new ActorError(
-        'ACTOR_CONFIG_INVALID',
+      throw configError(
         'The actor system is already attached to a bridge. It can belong to only one cluster node.',
-        {
-          details: { path: 'gateway', origin: kernel.origin },
-        },
+        { path: 'gateway', origin: kernel.origin },
       );
     }
     kernel.bridge = bridge;

@@ -2,7 +2,7 @@
 // completion, in the order in which they occurred. It uses Jepsen's format, so that Jepsen's terms and tools
 // apply.
 
-import { ActorError, isActorError } from '../errors.ts';
+import { type ActorError, configError, isActorError } from '../errors.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
 /**
@@ -202,7 +202,5 @@ function parseOperation(line: string): Operation | string {
 }
 
 function invalidOperationError(index: number, why: string): ActorError {
-  return new ActorError('ACTOR_CONFIG_INVALID', `Operation ${index + 1} of the history: ${why}.`, {
-    details: { line: index + 1 },
-  });
+  return configError(`Operation ${index + 1} of the history: ${why}.`, { line: index + 1 });
 }

@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { Operation } from './operations.ts';
 
 /**
@@ -61,10 +61,7 @@ export const kvRegister: SequentialModel<unknown> = {
         return answer === undefined || answer.value === isSwapped ? [isSwapped ? next : state] : [];
       }
       default:
-        throw new ActorError(
-          'ACTOR_CONFIG_INVALID',
-          `A register supports get, put, delete and cas, not "${f}".`,
-        );
+        throw configError(`A register supports get, put, delete and cas, not "${f}".`);
     }
   },
 };
@@ -78,8 +75,5 @@ function parseCas(
   if (isBoolean && typeof value === 'object' && value !== null && 'expected' in value && 'next' in value)
     return value;
   const call = `${JSON.stringify(value)} → ${JSON.stringify(answer?.value)}`;
-  throw new ActorError(
-    'ACTOR_CONFIG_INVALID',
-    `A cas must have the form { expected, next } → true or false, not ${call}.`,
-  );
+  throw configError(`A cas must have the form { expected, next } → true or false, not ${call}.`);
 }

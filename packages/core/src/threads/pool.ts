@@ -14,7 +14,7 @@ import type { CellInit } from '../cell/lifecycle.ts';
 import type { Method } from '../contract/method.ts';
 import type { Messages, Protocol } from '../contract/protocol.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { RoutingPolicy } from '../ref/router.ts';
 import { Routing, checkRoutingKeyOption, type RoutingKey } from '../ref/routing.ts';
 import { escalate } from '../contract/supervision.ts';
@@ -137,7 +137,7 @@ function requireNoViews({ name, methods }: Protocol): void {
   const view = [...methods.values()].find((method) => method.view !== undefined);
   if (view === undefined) return;
   const why = `"${name}" can't be pooled, because it has the view "${view.name}" and each worker would show its own state. Move the view to a separate actor.`;
-  throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'actor', value: name } });
+  throw configError(why, { path: 'actor', value: name });
 }
 
 const isThreaded = (options: PoolOptions | ThreadPoolOptions): options is ThreadPoolOptions =>

@@ -11,7 +11,7 @@ import { defaultMailbox } from '../contract/mailbox.ts';
 import { type Method, methodFor } from '../contract/method.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
 import type { Directive } from '../contract/supervision.ts';
-import { ActorError } from '../errors.ts';
+import { type ActorError, configError } from '../errors.ts';
 import { silentLogger } from '../runtime/logger.ts';
 import { findCallCycle } from '../kernel/run.ts';
 import { Cell } from '../cell/cell.ts';
@@ -271,9 +271,8 @@ export class ThreadCell extends Cell implements ThreadOwner {
 
 /** Creates the error for a `supervise` function in the spawn options, which can't be sent to the thread. */
 function superviseNotSendableError(): ActorError {
-  return new ActorError(
-    'ACTOR_CONFIG_INVALID',
+  return configError(
     "supervise: a function can't be passed to a worker thread. Set it in the actor's definition instead of the spawn options.",
-    { details: { path: 'supervise' } },
+    { path: 'supervise' },
   );
 }

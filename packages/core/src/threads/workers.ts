@@ -4,7 +4,7 @@
 import { type Cell, cellFactory } from '../cell/cell.ts';
 import type { CellInit } from '../cell/lifecycle.ts';
 import type { Actor } from '../contract/actor.ts';
-import { ActorError } from '../errors.ts';
+import { configError } from '../errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { ThreadCell } from './thread-cell.ts';
 
@@ -26,11 +26,10 @@ export function requireModule(actor: Actor): void {
   const { module } = actor.definition;
   if (module !== undefined && URL.canParse(module)) return;
   const problem = module === undefined ? 'it is not set' : `"${module}" is not a URL`;
-  throw new ActorError(
-    'ACTOR_CONFIG_INVALID',
+  throw configError(
     `module: a worker thread must import the module of "${actor.protocol.name}", but ${problem}. Add ` +
       "`module: import.meta.url` to the actor's definition.",
-    { details: { path: 'module', value: module } },
+    { path: 'module', value: module },
   );
 }
 
