@@ -147,12 +147,12 @@ export class Channels {
 /** A named channel on the transport. */
 export class NamedChannel implements Channel {
   readonly name: string;
+  readonly onLink: (listener: LinkListener) => Unsubscribe;
   readonly #header: Uint8Array;
   /** The number of bytes reserved for the transport before the header. */
   readonly #transportHeaderBytes: number;
   readonly #lane: Lane;
   readonly #options: ChannelsOptions;
-  readonly onLink: (listener: LinkListener) => Unsubscribe;
   #receiver: Receiver | undefined;
 
   constructor(
