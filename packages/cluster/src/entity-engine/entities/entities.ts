@@ -9,6 +9,9 @@ import { type OutboxReceivers, OutboxService, type OutboxServiceOptions } from '
 import type { Ownership } from '../../clustering/ownership/ownership.ts';
 import type { ChangedTypes } from '../../clustering/ownership/entity-type-spec.ts';
 import type { QueryTargets } from '../queries/finder.ts';
+import type { QueryService } from '../queries/query-service.ts';
+import { entityQueriesFeature } from '../queries/request.ts';
+import { ShardOwners } from '../queries/shard-owners.ts';
 import { Handovers, handoversFeature } from '../reminders/handovers.ts';
 import { PeerClocks } from '../reminders/peer-clocks.ts';
 import { readEntityAddress } from '../context/entity-address.ts';
@@ -21,7 +24,6 @@ import type { EntitiesInspection, ShardsInspection } from './entities-inspection
 import { type EntityEvent, entityEvents, type EntityEventsOptions } from './entity-events.ts';
 import type { EntityHost } from './entity-host.ts';
 import { EntityHostFactory } from './entity-host-factory.ts';
-import { EntityQueries } from './entity-queries.ts';
 import { EntityResolver } from './entity-resolver.ts';
 import { EntityRouter } from './entity-router.ts';
 import { EntityState } from '../persistence/entity-state.ts';
@@ -69,7 +71,7 @@ export class Entities implements OutboxReceivers {
   readonly #storeStarter: StoreStarter;
   readonly #storeIdentities: StoreIdentities;
   readonly #storeReports: StoreReports;
-  readonly #queries: EntityQueries;
+  readonly #queryServices = new Map<string, QueryService>();
   /** The stores, by entity type. Types without a store have no entry. */
   readonly #typeStores = new Map<string, EntityTypeStore>();
   /** The `stopTimeoutMs` of the entity types that set one. */
@@ -93,7 +95,7 @@ export class Entities implements OutboxReceivers {
       isDraining: (type) => this.#departure.drains(type),
       discard: (type) => this.#discardLoadedData(type),
     });
-    this.#queries = new EntityQueries(options);
+    options.features.offer(entityQueriesFeature);
     this.#router = new EntityRouter({
       ...options,
       discard: localSystem.discard,
@@ -133,7 +135,6 @@ export class Entities implements OutboxReceivers {
       ...options,
       router: this.#router,
       outbox: this.outbox,
-      queries: this.#queries,
       peerClocks: this.#peerClocks,
       handovers: this.#handovers,
       departure: this.#departure,
@@ -186,10 +187,11 @@ export class Entities implements OutboxReceivers {
     const typeStore =
       store && this.#hostFactory.createTypeStore(context, store, () => registering.catch(() => {}));
     if (typeStore !== undefined) this.#typeStores.set(name, typeStore);
-    this.#hosts.set(name, this.#hostFactory.createHost(context, typeStore));
+    const queries = this.#hostFactory.createQueryService(context, typeStore);
+    this.#queryServices.set(name, queries);
+    this.#hosts.set(name, this.#hostFactory.createHost(context, typeStore, queries));
     const { stopTimeoutMs } = config.actor.definition;
     if (stopTimeoutMs !== undefined) this.#stopTimeoutMsByType.set(name, stopTimeoutMs);
-    this.#queries.host(context, typeStore);
     const registering: Promise<void> = this.#register(config, ownership, typeStore);
     await registering;
   }
@@ -214,7 +216,7 @@ export class Entities implements OutboxReceivers {
     if (typeStore === undefined) return;
     void outsideAsyncContext(runtime, () => this.#storeStarter.start(name)).then(() => {
       this.outbox.startScanning(name);
-      return this.#queries.start(name);
+      this.#queryServices.get(name)?.start();
     });
   }
 
@@ -270,7 +272,7 @@ export class Entities implements OutboxReceivers {
       count,
       ...reminders?.counts,
       ...(unreadableCount !== undefined && { unreadable: unreadableCount }),
-      ...this.#queries.unqueryableCountsOf(type),
+      ...this.#queryServices.get(type)?.unqueryableCounts,
       ...(this.#typeStores.get(type)?.store.needsUpgrade === true && { needsUpgrade: true }),
     }));
   }
@@ -324,7 +326,7 @@ export class Entities implements OutboxReceivers {
     this.#storeStarter.stop();
     this.#storeIdentities.stop();
     this.#storeReports.stop();
-    this.#queries.stop();
+    for (const queries of this.#queryServices.values()) queries.stop();
     for (const unsubscribe of this.#subscriptions) unsubscribe?.();
     // Stop the router first, because its waiting messages would activate entities again.
     this.#router.stop();
@@ -349,7 +351,7 @@ export class Entities implements OutboxReceivers {
         if (!this.#isStopped && keeper instanceof EntityState) await keeper.registerKey();
     };
     await Promise.all(Array.from({ length: concurrentKeyRegistrationsMax }, registerNext));
-    await this.#queries.handleStoreUpgraded(type);
+    await this.#queryServices.get(type)?.handleStoreUpgraded();
   }
 
   /**
@@ -357,8 +359,9 @@ export class Entities implements OutboxReceivers {
    * owners of the type's shards.
    */
   queryTargets(type: string): QueryTargets {
-    const targets = this.#queries.queryTargets(type);
-    return this.#typeStores.get(type)?.proof.isRefused === true ? { ...targets, local: undefined } : targets;
+    const isRefused = this.#typeStores.get(type)?.proof.isRefused === true;
+    const local = isRefused ? undefined : this.#queryServices.get(type);
+    return { local, owners: new ShardOwners(this.#options, type), runtime: this.#options.runtime };
   }
 
   storeOf(type: string): EntityTypeStore | undefined {

@@ -1,5 +1,5 @@
-// Creates the context of an entity type, and its store, reminders, deletions and host. It connects them to the parts
-// that all entity types of the node share.
+// Creates the context of an entity type, and its store, queries, reminders, deletions and host. It connects them to the
+// parts that all entity types of the node share.
 
 import type { Semaphore } from '@actor/core/plugin';
 import type { NodeLoad } from '../../clustering/load/node-load.ts';
@@ -20,7 +20,9 @@ import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import { Deletions } from './deletions.ts';
 import type { Departure } from './departure.ts';
 import { EntityHost } from './entity-host.ts';
-import type { EntityQueries } from './entity-queries.ts';
+import { EntityState } from '../persistence/entity-state.ts';
+import { QueryService } from '../queries/query-service.ts';
+import { decodeJson, encodeJson, type Request } from '../queries/request.ts';
 import type { EntityRouter } from './entity-router.ts';
 import { EntityTypeStore } from './entity-type-store.ts';
 import { createLocalPayloads, type LinkSettings } from './local-payloads.ts';
@@ -36,7 +38,6 @@ export interface EntityHostFactoryOptions
   readonly load?: NodeLoad | undefined;
   readonly router: EntityRouter;
   readonly outbox: OutboxService;
-  readonly queries: EntityQueries;
   readonly peerClocks: PeerClocks;
   readonly handovers: Handovers;
   readonly departure: Departure;
@@ -88,9 +89,25 @@ export class EntityHostFactory {
     return new EntityTypeStore({ ...this.#options, type, config, ownership, store, registration });
   }
 
+  createQueryService(context: TypeContext<Activation>, typeStore: EntityTypeStore | undefined): QueryService {
+    return new QueryService({
+      ...context,
+      typeStore,
+      unnamed: typeStore?.createUnnamedStatesCheck(),
+      markRowStale: (id, shard) => {
+        const loaded = context.shards.latest(shard)?.activations.get(id)?.keeper;
+        return !(loaded instanceof EntityState) || loaded.markRowStale();
+      },
+    });
+  }
+
   /** @param typeStore - undefined if the entity type has no store */
-  createHost(context: TypeContext<Activation>, typeStore: EntityTypeStore | undefined): EntityHost {
-    const { link, load, router, queries, outbox } = this.#options;
+  createHost(
+    context: TypeContext<Activation>,
+    typeStore: EntityTypeStore | undefined,
+    queries: QueryService,
+  ): EntityHost {
+    const { link, load, router, outbox } = this.#options;
     const { type, config, isInMaintenance } = context;
     const deletions =
       typeStore &&
@@ -101,7 +118,8 @@ export class EntityHostFactory {
       });
     const reminders =
       typeStore && !isInMaintenance ? this.#createReminders(context, typeStore, deletions) : undefined;
-    const answerQuery = (request: string): Promise<string> => queries.answer(type, request);
+    const answerQuery = async (request: string): Promise<string> =>
+      encodeJson(await queries.answer(decodeJson(request) as Request));
     return new EntityHost({
       ...context,
       reminders,
