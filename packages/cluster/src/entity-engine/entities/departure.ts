@@ -18,11 +18,6 @@ import type { EngineContext } from '../context/engine-context.ts';
 export interface DepartureOptions extends EngineContext {
   readonly router: EntityRouter;
   readonly hosts: ReadonlyMap<string, EntityHost>;
-  /**
-   * The `stopTimeoutMs` of each entity type that sets one. Only these types stay on the leaving node until
-   * their background work ends.
-   */
-  readonly stopTimeouts: ReadonlyMap<string, number>;
 }
 
 interface RetainedEntityType {
@@ -41,6 +36,10 @@ const ownerPropagationDelayMs = 200;
 const lockReleaseTimeFraction = 0.5;
 /** The number of active entities of one type that can stop together without a noticeable delay of their calls. */
 const entitiesStoppedTogetherMax = 1_000;
+
+/** Only an entity type that sets `stopTimeoutMs` stays on the leaving node until its background work ends. */
+const stopTimeoutMsOf = ({ context }: EntityHost): number | undefined =>
+  context.config.actor.definition.stopTimeoutMs;
 
 const isRunningBackgroundWork = ({ actor, isEnding }: Activation): boolean =>
   !isEnding && actor?.hasBackgroundWork === true;
@@ -93,13 +92,14 @@ export class Departure {
    */
   async finishWork(budget: WorkBudget): Promise<void> {
     if (this.#options.hosts.size === 0 || this.#hasFinishedWork) return;
-    const { members, runtime, router, stopTimeouts } = this.#options;
+    const { members, runtime, router } = this.#options;
     if (this.#entitiesStoppedPromise === undefined) {
       router.trackForwardedRequests({ includesLocalRefs: true });
       this.#entitiesStoppedPromise = this.#start(members().length <= 1);
     }
     const hosts = [...this.#options.hosts.values()];
-    const workMs = Math.max(budget.workMs, ...(budget.isExtensible ? stopTimeouts.values() : []));
+    const stopTimeoutsMs = budget.isExtensible ? hosts.flatMap((host) => stopTimeoutMsOf(host) ?? []) : [];
+    const workMs = Math.max(budget.workMs, ...stopTimeoutsMs);
     const forceStopTimer = runtime.after(workMs, () => {
       this.#warnOfAbortedWork(workMs);
       this.#forceHandover();
@@ -118,14 +118,12 @@ export class Departure {
   }
 
   #warnOfAbortedWork(workMs: number): void {
-    const { hosts, stopTimeouts, logger } = this.#options;
-    for (const [entities, stopTimeoutMs] of stopTimeouts) {
-      const running =
-        hosts
-          .get(entities)
-          ?.activations()
-          .filter(({ isHandling }) => isHandling).length ?? 0;
-      if (running === 0 || stopTimeoutMs <= workMs) continue;
+    const { hosts, logger } = this.#options;
+    for (const [entities, host] of hosts) {
+      const stopTimeoutMs = stopTimeoutMsOf(host);
+      if (stopTimeoutMs === undefined || stopTimeoutMs <= workMs) continue;
+      const running = host.activations().filter(({ isHandling }) => isHandling).length;
+      if (running === 0) continue;
       logger.warn(
         { entities, running, stopTimeoutMs, workMs: Math.round(workMs) },
         'the shutdown deadline is cutting off running work before its stopTimeoutMs; increase deadlineMs',
@@ -156,9 +154,9 @@ export class Departure {
    * @param isOnlyMember - true if this is the only node, so that no other node could repeat the work
    */
   async #start(isOnlyMember: boolean): Promise<void> {
-    const { ownerships, runtime, hosts, stopTimeouts } = this.#options;
+    const { ownerships, runtime, hosts } = this.#options;
     for (const [type, host] of hosts) {
-      const timeoutMs = stopTimeouts.get(type);
+      const timeoutMs = stopTimeoutMsOf(host);
       if (isOnlyMember || timeoutMs === undefined || ownerships.usesConsensusFor(type)) continue;
       const working = host.activations().filter(isRunningBackgroundWork);
       if (working.length === 0) continue;

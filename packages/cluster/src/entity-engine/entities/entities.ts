@@ -74,8 +74,6 @@ export class Entities implements OutboxReceivers {
   readonly #queryServices = new Map<string, QueryService>();
   /** The stores, by entity type. Types without a store have no entry. */
   readonly #typeStores = new Map<string, EntityTypeStore>();
-  /** The `stopTimeoutMs` of the entity types that set one. */
-  readonly #stopTimeoutMsByType = new Map<string, number>();
   readonly #departure: Departure;
   readonly #hostFactory: EntityHostFactory;
   #isStopped = false;
@@ -105,12 +103,7 @@ export class Entities implements OutboxReceivers {
       isAwaited: (cause) => this.#isAwaitedByStoppingEntity(cause),
       readsAge: (nodeId) => options.features.isKnownBy(nodeId, handoversFeature),
     });
-    this.#departure = new Departure({
-      ...options,
-      router: this.#router,
-      hosts: this.#hosts,
-      stopTimeouts: this.#stopTimeoutMsByType,
-    });
+    this.#departure = new Departure({ ...options, router: this.#router, hosts: this.#hosts });
     this.#peerClocks = new PeerClocks({
       ...options,
       hasOtherHosts: () => ownerships.for(true).hasHostOtherThan?.(nodeId) === true,
@@ -190,8 +183,6 @@ export class Entities implements OutboxReceivers {
     const queries = this.#hostFactory.createQueryService(context, typeStore);
     this.#queryServices.set(name, queries);
     this.#hosts.set(name, this.#hostFactory.createHost(context, typeStore, queries));
-    const { stopTimeoutMs } = config.actor.definition;
-    if (stopTimeoutMs !== undefined) this.#stopTimeoutMsByType.set(name, stopTimeoutMs);
     const registering: Promise<void> = this.#register(config, ownership, typeStore);
     await registering;
   }
