@@ -5,7 +5,8 @@ import { ShardSet } from '../../src/entity-engine/shards/shard-set.ts';
 test('deleting an entity does not scan the data of other shards', () => {
   const owner = { nodeId: 'a', origin: '', epoch: 1, isHere: true, isLeaving: false };
   const shards = new ShardSet('kind', { isHeld: true, ownerOf: () => owner });
-  const deletions = new Deletions({ load: () => new Promise(() => {}) } as unknown as DeletionsOptions);
+  const typeStore = { loadDeletedKeys: () => new Promise(() => {}) };
+  const deletions = new Deletions({ typeStore } as unknown as DeletionsOptions);
   const load = (number: number): void =>
     void deletions.delete({ id: 'x', shard: shards.acquire(number, 1) }, ['key'], async () => {});
   load(0);

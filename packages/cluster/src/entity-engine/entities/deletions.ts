@@ -10,12 +10,10 @@ import type { DeletedKeys } from '../deduplication/deleted-keys.ts';
 import { SweepTimer } from '../deduplication/sweep-timer.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { TypeContext } from '../context/type-context.ts';
+import type { EntityTypeStore } from './entity-type-store.ts';
 
 export interface DeletionsOptions extends TypeContext {
-  /** Loads the deduplication keys of a shard's deleted entities. */
-  readonly load: (shard: Shard) => Promise<DeletedKeys>;
-  /** Resolves with false if the shard has no such keys. Unlike `load`, it writes nothing. */
-  readonly mayHaveKeys: (shard: Shard) => Promise<boolean>;
+  readonly typeStore: EntityTypeStore;
 }
 
 interface DeletedKeyList {
@@ -108,7 +106,7 @@ export class Deletions {
       await state.delete(state.receipts);
       reply.resolve(undefined);
     } catch (error) {
-      reply.reject(isActorError(error) ? error : storageError(error, 'deleting a state'));
+      reply.reject(storageError(error, 'deleting a state'));
     }
   }
 
@@ -201,7 +199,7 @@ export class Deletions {
     if (earlier !== undefined) this.#discardKeyList(earlier);
     const list = shard.set(deletedKeysShardKey, {
       shard,
-      loading: this.#options.load(shard),
+      loading: this.#options.typeStore.loadDeletedKeys(shard),
       keys: undefined,
     });
     this.#keyListsByShard.set(shard.number, list);
@@ -232,7 +230,7 @@ export class Deletions {
 
   /** Sweeps the stored lists that no message has loaded. It reads one at a time, long after the shard has arrived. */
   async #checkAcquiredShards(): Promise<void> {
-    const { ownership, type, shards, runtime, mayHaveKeys } = this.#options;
+    const { ownership, type, shards, runtime, typeStore } = this.#options;
     this.#isChecking = true;
     for (let number = 0; number < (ownership.shardsOf(type) ?? 0) && !this.#isStopped; number += 1) {
       await yieldIfDue(runtime);
@@ -242,7 +240,7 @@ export class Deletions {
       shard.set(checkedShardKey, true);
       if (shard.get(deletedKeysShardKey) !== undefined) continue;
       try {
-        if (!(await mayHaveKeys(shard)) || this.#isStopped) continue;
+        if (!(await typeStore.mayHaveDeletedKeys(shard)) || this.#isStopped) continue;
         if (!shard.isOwned) this.#checkAgainLater(shard);
         else {
           const list = this.#getOrLoadKeyList(shard);

@@ -109,13 +109,7 @@ export class EntityHostFactory {
   ): EntityHost {
     const { link, load, router, outbox } = this.#options;
     const { type, config, isInMaintenance } = context;
-    const deletions =
-      typeStore &&
-      new Deletions({
-        ...context,
-        load: (shard) => typeStore.loadDeletedKeys(shard),
-        mayHaveKeys: (shard) => typeStore.mayHaveDeletedKeys(shard),
-      });
+    const deletions = typeStore && new Deletions({ ...context, typeStore });
     const reminders =
       typeStore && !isInMaintenance ? this.#createReminders(context, typeStore, deletions) : undefined;
     const answerQuery = async (request: string): Promise<string> =>
@@ -130,11 +124,7 @@ export class EntityHostFactory {
       outbox: typeStore && outbox.registerEntityType(context, typeStore.store, typeStore.payloadFormat),
       isCongested: () => router.isCongested(type),
       requests: createSystemRequestHandlers({ ...context, reminders, answerQuery }),
-      loadState: typeStore && ((entity, options) => typeStore.loadState(entity, options)),
-      loadRememberedIds:
-        typeStore && config.remember
-          ? (shard, onLost) => typeStore.loadRememberedIds(shard, onLost)
-          : undefined,
+      typeStore,
     });
   }
 

@@ -32,7 +32,7 @@ import { maintenanceError } from './maintenance.ts';
 import type { EntityTypeOutbox } from '../outbox/entity-type-outbox.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { Owner } from '../../clustering/ownership/ownership.ts';
-import { RememberedEntities, type RememberedEntitiesOptions } from './remembered-entities.ts';
+import { RememberedEntities } from './remembered-entities.ts';
 import type { Reminders } from '../reminders/reminders.ts';
 import type { Shard } from '../shards/shard.ts';
 import type { ShardSet } from '../shards/shard-set.ts';
@@ -43,23 +43,19 @@ import { IdleScan } from './idle-scan.ts';
 import type { LocalPayloads } from './local-payloads.ts';
 import { ShardDrains, type ShardDrainsOptions } from './shard-drains.ts';
 import { ShardHandover } from './shard-handover.ts';
-import { type Replacement, StateLoader, type StateLoaderOptions } from './state-loader.ts';
+import { type Replacement, StateLoader } from './state-loader.ts';
 import type { RequestHandler } from './system-requests.ts';
 import { UnreadableStates } from '../persistence/unreadable-states.ts';
 import type { TypeContext } from '../context/type-context.ts';
+import type { EntityTypeStore } from './entity-type-store.ts';
 
 export interface EntityHostOptions extends TypeContext<Activation>, Pick<ShardDrainsOptions, 'isCongested'> {
   readonly localPayloads?: LocalPayloads | undefined;
   readonly shedder: LoadShedder;
   /** Returns the meter that measures the load of a shard. Undefined if load is not measured. */
   readonly meter?: ((shard: number) => WorkMeter) | undefined;
-  /** Loads the stored state of an entity. Undefined if the entity type has no store. */
-  readonly loadState: StateLoaderOptions['loadState'] | undefined;
-  /**
-   * Loads the ids of a shard's entities that must be reactivated automatically. Undefined unless the entity
-   * type has `remember: true`.
-   */
-  readonly loadRememberedIds: RememberedEntitiesOptions['load'] | undefined;
+  /** Undefined if the entity type has no store. */
+  readonly typeStore: EntityTypeStore | undefined;
   /**
    * Deletes entities, and deduplicates messages to deleted ones. Undefined if the entity type has no store.
    */
@@ -108,7 +104,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
   #isStopAnnounced = false;
 
   constructor(options: EntityHostOptions) {
-    const { shards, loadState, loadRememberedIds: load, runtime, logger } = options;
+    const { shards, typeStore, config, runtime, logger } = options;
     this.#options = options;
     this.#shards = shards;
     this.#shardDrains = new ShardDrains(options);
@@ -119,13 +115,14 @@ export class EntityHost implements LocalEntities, ActivationHost {
     });
     const select = (number: number): Shard | undefined => this.#shardForAutoActivation(number);
     const activate = (id: string, shard: Shard): Promise<void> => this.#ensureActive(id, shard);
+    const load = config.remember ? typeStore?.loadRememberedIds.bind(typeStore) : undefined;
     const remembered = load && new RememberedEntities({ ...options, select, load, activate });
     const isHere = (number: number): boolean => select(number) !== undefined;
-    const unreadable = loadState && new UnreadableStates({ runtime, logger, isHere });
+    const unreadable = typeStore && new UnreadableStates({ runtime, logger, isHere });
     this.#rememberedEntities = remembered;
     this.#unreadableStates = unreadable;
-    this.#stateLoader = unreadable && new StateLoader({ ...options, loadState, remembered, unreadable });
-    this.#idleScan = new IdleScan(runtime, shards, options.config.passivateAfterMs);
+    this.#stateLoader = unreadable && new StateLoader({ ...options, typeStore, remembered, unreadable });
+    this.#idleScan = new IdleScan(runtime, shards, config.passivateAfterMs);
     this.#unsubscribeFromGate = options.gate.onOpen(() => this.#startHeldWork());
   }
 

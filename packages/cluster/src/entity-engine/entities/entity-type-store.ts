@@ -151,19 +151,13 @@ export class EntityTypeStore {
     const isOfLibrary = hooks !== undefined;
     const { apply, migrate, stored } = actor.definition;
     const saves = 'isDurable' in actor ? 'transactions' : isOfLibrary ? undefined : 'explicit';
-    return this.#createFormat({
-      apply: apply as StateRules['apply'],
-      migrate,
-      stored,
-      saves,
-    });
+    return this.#createFormat({ apply: apply as StateRules['apply'], migrate, stored, saves });
   }
 
   /** Loads an entity's state. See {@link EntityState.load}. */
   loadState({ id, shard }: EntityLocation, options: EntityLoadOptions = {}): Promise<EntityState> {
     const { type, store, runtime } = this.#options;
     const { index } = this.#options.config;
-    const { holder, reminders, isNeeded, isBeingDeleted } = options;
     return this.#loadRecord(shard, {
       store,
       format: this.#stateFormat,
@@ -172,10 +166,7 @@ export class EntityTypeStore {
       shard,
       row: index && ((decoder) => new StateRow({ index, id, ...decoder })),
       missingFields: this.#missingFields,
-      holder,
-      reminders,
-      isNeeded,
-      isBeingDeleted,
+      ...options,
     });
   }
 
@@ -203,7 +194,7 @@ export class EntityTypeStore {
     return new DeletedKeys(await this.#loadShardList('deleted', shard));
   }
 
-  /** Resolves with false if the shard has no list of deleted keys. A store without `read` can't tell. */
+  /** Resolves with false if the shard has no list of deleted keys. Unlike a load, it writes nothing. A store without `read` can't tell. */
   async mayHaveDeletedKeys({ number }: Shard): Promise<boolean> {
     const { read } = this.store;
     if (read === undefined) return true;

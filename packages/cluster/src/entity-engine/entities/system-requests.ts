@@ -76,7 +76,7 @@ function reminderHandler(options: SystemRequestsOptions, call: ReminderCall): Re
           return;
         }
         localSystem.handled();
-        reply.reject(isActorError(error) ? error : storageError(error, 'storing a reminder'));
+        reply.reject(storageError(error, 'storing a reminder'));
       },
     );
     return true;
