@@ -24,6 +24,20 @@ import type { Backlog } from '../shedding/backlog.ts';
 import { readOnlyError, ReadOnlyMode } from './read-only-mode.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
+export interface ActivationOptions extends EntityLocation {
+  readonly nowMs: number;
+  readonly isInLeavingShard?: boolean;
+  /** True if the state must be loaded before the actor starts. */
+  readonly isPersistent: boolean;
+  /** True if a message triggered the activation. */
+  readonly isAwaited: boolean;
+  readonly isLoadedForCleanup?: boolean | undefined;
+  readonly isNotified?: boolean | undefined;
+  readonly reminders: EntityReminders | undefined;
+  readonly backlog: Backlog;
+  readonly work?: WorkMeter | undefined;
+}
+
 /** The host that an activation belongs to. */
 export interface ActivationHost {
   readonly context: TypeContext;
@@ -132,27 +146,12 @@ export class Activation implements Tenure, MailReceiver {
   /** True if the entity will stop as soon as its background work has ended, so that its shard can move. */
   #isStoppingAfterWork = false;
 
-  constructor(
-    host: ActivationHost,
-    options: EntityLocation & {
-      readonly nowMs: number;
-      readonly isInLeavingShard: boolean;
-      /** True if the state must be loaded before the actor starts. */
-      readonly isPersistent: boolean;
-      /** True if a message triggered the activation. */
-      readonly isAwaited: boolean;
-      readonly isLoadedForCleanup?: boolean | undefined;
-      readonly isNotified?: boolean | undefined;
-      readonly reminders: EntityReminders | undefined;
-      readonly backlog: Backlog;
-      readonly work?: WorkMeter | undefined;
-    },
-  ) {
+  constructor(host: ActivationHost, options: ActivationOptions) {
     this.#host = host;
     this.entityId = options.id;
     this.shard = options.shard;
     this.lastUsedMs = options.nowMs;
-    this.isInLeavingShard = options.isInLeavingShard;
+    this.isInLeavingShard = options.isInLeavingShard ?? false;
     this.reminders = options.reminders;
     this.backlog = options.backlog;
     this.work = options.work;
@@ -511,15 +510,6 @@ export class Activation implements Tenure, MailReceiver {
   /** The oldest waiting message. */
   get oldestWaitingMessage(): Envelope | undefined {
     return this.#waitingMessages?.keys().next().value;
-  }
-
-  /** Removes and returns the oldest waiting message if it matches the predicate. */
-  takeFirstWaitingIf(predicate: (envelope: Envelope) => boolean): Envelope | undefined {
-    const [first, timer] = this.#waitingMessages?.entries().next().value ?? [];
-    if (first === undefined || !predicate(first)) return undefined;
-    timer?.cancel();
-    this.#waitingMessages?.delete(first);
-    return first;
   }
 
   /** Returns whether any waiting message matches the predicate. */

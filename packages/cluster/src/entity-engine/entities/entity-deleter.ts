@@ -37,11 +37,11 @@ export class EntityDeleter {
    */
   async deleteIfRequested(activation: Activation, state: EntityState): Promise<boolean> {
     const { deletions } = this.#options;
-    const deleteRequest =
-      deletions &&
-      activation.takeFirstWaitingIf((first) => isDeletion(first.method) && !isExpiryCheck(first));
-    if (deleteRequest === undefined) return false;
-    await deletions?.handleDeleteCall(activation.entityId, deleteRequest, state);
+    const first = activation.oldestWaitingMessage;
+    if (deletions === undefined || first === undefined) return false;
+    if (!isDeletion(first.method) || isExpiryCheck(first)) return false;
+    activation.takeMatchingWaiting((envelope) => envelope === first);
+    await deletions.handleDeleteCall(activation.entityId, first, state);
     return true;
   }
 

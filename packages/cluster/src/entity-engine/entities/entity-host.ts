@@ -21,7 +21,7 @@ import {
   type WorkMeter,
 } from '@actor/core/internal';
 import { assert, pause } from '@actor/core/plugin';
-import { Activation, type ActivationHost } from './activation.ts';
+import { Activation, type ActivationHost, type ActivationOptions } from './activation.ts';
 import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import { recordArrival } from '../reminders/arrivals.ts';
 import type { Deletions } from './deletions.ts';
@@ -36,7 +36,6 @@ import { RememberedEntities } from './remembered-entities.ts';
 import type { Reminders } from '../reminders/reminders.ts';
 import type { Shard } from '../shards/shard.ts';
 import type { ShardSet } from '../shards/shard-set.ts';
-import type { Backlog } from '../shedding/backlog.ts';
 import type { LoadShedder } from '../shedding/load-shedder.ts';
 import { entityAddress } from '../context/entity-address.ts';
 import { IdleScan } from './idle-scan.ts';
@@ -216,9 +215,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
   notifyOfQueuedMessages(id: string, number: number, source: string): void {
     const shard = this.#shardForAutoActivation(number);
     if (shard === undefined) return;
-    const nowMs = this.#options.runtime.monotonicMs();
-    if (!shard.activations.has(id))
-      void this.#activate(id, { shard, nowMs, isInLeavingShard: false, isNotified: true });
+    if (!shard.activations.has(id)) void this.#activate(id, { shard, isNotified: true });
     this.find(id, number)?.notifyOfQueuedMessages(source);
   }
 
@@ -346,7 +343,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
         'This node does not own the entity. Check the "where" of its type.',
       );
     if (shard.activations.has(id)) return;
-    const loading = this.#activate(id, { shard, nowMs: runtime.monotonicMs(), isInLeavingShard: false });
+    const loading = this.#activate(id, { shard });
     const activation = this.find(id, number);
     await loading;
     // The actor starts in a later turn of the dispatcher.
@@ -434,15 +431,10 @@ export class EntityHost implements LocalEntities, ActivationHost {
   /** Activates an entity. Resolves when its actor has started or has failed to start. */
   async #activate(
     id: string,
-    options: Pick<Activation, 'shard' | 'isInLeavingShard'> & {
-      readonly nowMs: number;
-      readonly isLoadedForCleanup?: boolean;
-      readonly isNotified?: boolean;
-      readonly backlog?: Backlog;
-    },
+    options: Partial<ActivationOptions> & Pick<ActivationOptions, 'shard'>,
     first?: Envelope,
   ): Promise<void> {
-    const { shard } = options;
+    const { shard, nowMs = this.#options.runtime.monotonicMs() } = options;
     const loader = this.#stateLoader;
     const [isPersistent, isAwaited] = [loader !== undefined, first !== undefined];
     const reminders = this.#options.reminders?.forEntity(
@@ -456,13 +448,14 @@ export class EntityHost implements LocalEntities, ActivationHost {
     const activation: Activation = new Activation(this, {
       id,
       ...options,
+      nowMs,
       isPersistent,
       isAwaited,
       reminders,
       work,
       backlog: options.backlog ?? this.#options.shedder.createBacklog(isPersistent),
     });
-    if (options.isInLeavingShard) this.#handover.scheduleCheck();
+    if (activation.isInLeavingShard) this.#handover.scheduleCheck();
     shard.activations.set(id, activation);
     // Clear the shard's cached status, so that the next ownership check doesn't skip the shard and miss this
     // new activation. If the shard has a new epoch by now, clear the status of its newer `Shard` object,
@@ -513,8 +506,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
   /** Activates an entity without a message, unless it is active or the node may start no work. */
   async #ensureActive(id: string, shard: Shard): Promise<void> {
     if (!this.#options.gate.isOpen) return;
-    const nowMs = this.#options.runtime.monotonicMs();
-    if (!shard.activations.has(id)) await this.#activate(id, { shard, nowMs, isInLeavingShard: false });
+    if (!shard.activations.has(id)) await this.#activate(id, { shard });
   }
 
   /**
@@ -523,8 +515,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
    */
   #loadForCleanup({ entityId: id, shard }: Activation): void {
     if (this.#shardForAutoActivation(shard.number) !== shard || shard.activations.has(id)) return;
-    const nowMs = this.#options.runtime.monotonicMs();
-    void this.#activate(id, { shard, nowMs, isInLeavingShard: false, isLoadedForCleanup: true });
+    void this.#activate(id, { shard, isLoadedForCleanup: true });
   }
 
   #startActor(activation: Activation): void {
