@@ -97,15 +97,18 @@ test('an entity type without an owner leaves space in the buffer for the other t
       router.send({ type: kind, id: 'one' }, new Envelope(new Method('add', 'tell'), 1, undefined)),
     ).filter((result) => result === 'accepted').length;
   expect(fill('unhosted')).toBe(10_000);
-  expect(router.capacity()).toMatchObject([{ used: 10_000, max: 10_000 }]);
-  expect([router.isCongested('unhosted'), router.isCongested('cart')]).toEqual([true, false]);
+  expect(router.bufferQuota.capacity()).toMatchObject({ used: 10_000, max: 10_000 });
+  expect([router.bufferQuota.isCongested('unhosted'), router.bufferQuota.isCongested('cart')]).toEqual([
+    true,
+    false,
+  ]);
   ask('moving');
   expect(seen.refused).toBe(0);
 
   expect(['b', 'c', 'd', 'e', 'f'].map(fill)).toEqual([10_000, 10_000, 10_000, 9_999, 0]);
   assignOwner();
   expect(seen.taken).toContain('moving');
-  expect(router.capacity()).toMatchObject([{ used: 0 }]);
+  expect(router.bufferQuota.capacity()).toMatchObject({ used: 0 });
 });
 
 test('a stopped router delivers no message, even if the node owns the entity again', () => {

@@ -240,7 +240,7 @@ export class Entities implements OutboxReceivers {
   }
 
   capacity(): readonly CapacityUsage[] {
-    return [this.#router, ...this.#hosts.values()].flatMap((source) => source.capacity());
+    return [this.#router.bufferQuota, ...this.#hosts.values()].map((source) => source.capacity());
   }
 
   /**

@@ -122,7 +122,7 @@ export class EntityHostFactory {
       meter: config.balanceBy === 'count' ? undefined : load && ((shard) => load.meter(type, shard)),
       shedder: new LoadShedder(context, this.#runOverloads),
       outbox: typeStore && outbox.registerEntityType(context, typeStore.store, typeStore.payloadFormat),
-      isCongested: () => router.isCongested(type),
+      isCongested: () => router.bufferQuota.isCongested(type),
       requests: createSystemRequestHandlers({ ...context, reminders, answerQuery }),
       typeStore,
     });

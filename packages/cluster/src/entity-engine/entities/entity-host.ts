@@ -169,9 +169,9 @@ export class EntityHost implements LocalEntities, ActivationHost {
    * Reports the largest number of messages that wait for one entity while it starts, stops, or is being
    * checked for expiry.
    */
-  capacity(): readonly CapacityUsage[] {
+  capacity(): CapacityUsage {
     const used = this.#mostBackloggedActivation?.waiting ?? 0;
-    return [{ limit: 'entities.waitingForStart', scope: this.#options.type, used, max: waitingMessagesMax }];
+    return { limit: 'entities.waitingForStart', scope: this.#options.type, used, max: waitingMessagesMax };
   }
 
   /** The numbers of the shards that have at least one active entity on this node. */

@@ -33,7 +33,7 @@ export class EntityRecipient implements Recipient {
   }
 
   send(envelope: Envelope): SendResult {
-    return this.#router.receive(this.#name, envelope, this.#epoch);
+    return this.#router.send(this.#name, envelope, this.#epoch);
   }
 
   locate(): NodeId | undefined {

@@ -4,7 +4,6 @@
 import {
   ActorError,
   type ActorErrorCode,
-  type CapacityUsage,
   type NodeId,
   type Protocol,
   type DeadLetterReason,
@@ -127,10 +126,10 @@ interface BufferedMessage extends Pending {
 }
 
 export class EntityRouter {
+  readonly bufferQuota: BufferQuota = new BufferQuota();
   readonly #options: EntityRouterOptions;
   readonly #deadlines: Deadlines;
   #bufferedMessages = new Set<BufferedMessage>();
-  readonly #bufferQuota = new BufferQuota();
   /** The pending requests that this node has forwarded since it started to drain or leave. */
   #forwardedRequests: Set<ReplySink | StreamSink> | undefined;
   #tracksLocalRefs = false;
@@ -145,12 +144,17 @@ export class EntityRouter {
   }
 
   /**
-   * Routes a message to an entity.
+   * Routes a message to an entity. If the message has waited on another node, its age header is removed and its
+   * original arrival time is recorded.
    * @param epoch - the owner's epoch as the sender knew it; an owner with an older epoch must not get the
    * message
    */
   send(name: Destination, envelope: Envelope, epoch = 0): SendResult {
-    return this.#route(name, envelope, epoch, false);
+    const plain =
+      envelope.headers === undefined
+        ? envelope
+        : withoutAgeHeader(envelope, () => this.#options.runtime.monotonicMs());
+    return this.#route(name, plain, epoch, false);
   }
 
   /** Routes a message that a local entity has not handled, ahead of the messages that were buffered since. */
@@ -165,18 +169,6 @@ export class EntityRouter {
     return this.#tryDeliver(name, envelope, epoch, isResent)
       ? 'accepted'
       : this.#bufferMessage(name, withCopiedBytes(envelope), epoch, isResent);
-  }
-
-  /**
-   * Routes a message like `send`. If the message has waited on another node, its age header is removed and
-   * its original arrival time is recorded.
-   */
-  receive(name: Destination, envelope: Envelope, epoch: number | undefined): SendResult {
-    const plain =
-      envelope.headers === undefined
-        ? envelope
-        : withoutAgeHeader(envelope, () => this.#options.runtime.monotonicMs());
-    return this.send(name, plain, epoch);
   }
 
   /**
@@ -356,7 +348,7 @@ export class EntityRouter {
     }
     const outage = this.#reasonNotToBuffer(name, envelope);
     if (outage !== undefined) return this.#rejectMessage(name, envelope, 'no-route', outage);
-    if (!this.#bufferQuota.tryAcquire(name.type)) return this.#rejectMessage(name, envelope, 'queue-full');
+    if (!this.bufferQuota.tryAcquire(name.type)) return this.#rejectMessage(name, envelope, 'queue-full');
     const nowMs = runtime.monotonicMs();
     recordArrival(envelope, nowMs);
     const leftMs = (reply?.deadlineMs ?? Infinity) - nowMs;
@@ -402,16 +394,7 @@ export class EntityRouter {
   }
 
   #forget(buffered: BufferedMessage): void {
-    if (this.#bufferedMessages.delete(buffered)) this.#bufferQuota.release(buffered.name.type);
-  }
-
-  /** Returns true if the entity type's share of the buffer is at least half full. */
-  isCongested(type: string): boolean {
-    return this.#bufferQuota.isCongested(type);
-  }
-
-  capacity(): readonly CapacityUsage[] {
-    return [this.#bufferQuota.capacity()];
+    if (this.#bufferedMessages.delete(buffered)) this.bufferQuota.release(buffered.name.type);
   }
 
   /** Rejects a message because the owner could not activate its entity. */
