@@ -19,7 +19,6 @@ test('an interrupted reminder delivery is retried even if the clock was set back
     quietUntilMs: 0,
     all: () => (course === undefined ? [] : [['7', 'ring', reminder()]]),
     of: () => new Map([['ring', reminder()]]),
-    remindersSetAfter: () => [],
     subscribe() {},
     runMaintenance: async () => {},
     change: async (change: { course: ScheduleState }) => void (course = change.course),

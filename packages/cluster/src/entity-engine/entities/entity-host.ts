@@ -129,7 +129,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
   #startHeldWork(): void {
     this.#ensureSingleton();
     this.#rememberedEntities?.activateAll();
-    this.#options.reminders?.scheduleDueReminders();
+    this.#options.reminders?.scheduler.scheduleDueReminders();
   }
 
   /** Changes the idle timeout, also for entities that are already active. */
@@ -155,7 +155,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
 
   /** True if no entity is active and the outcomes of all reminder deliveries have been stored. */
   get hasNoWorkLeft(): boolean {
-    return this.size === 0 && this.#options.reminders?.hasUnstoredOutcome() !== true;
+    return this.size === 0 && this.#options.reminders?.dispatcher.hasAnyUnstoredOutcome !== true;
   }
 
   /** The number of active entities. */

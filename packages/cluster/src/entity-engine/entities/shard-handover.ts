@@ -77,8 +77,8 @@ export class ShardHandover {
       return;
     }
     const shard = shards.acquire(number, owner.epoch);
-    if (shard.isReleased || shard.activations.size > 0 || reminders?.hasUnstoredOutcome(number) === true)
-      return;
+    if (shard.isReleased || shard.activations.size > 0) return;
+    if (reminders?.dispatcher.hasUnstoredOutcome(number) === true) return;
     if (ownership.release(type, number, shard.epoch)) shard.isReleased = true;
   }
 

@@ -90,7 +90,7 @@ function reminderHandler(options: SystemRequestsOptions, call: ReminderCall): Re
 function withIdempotencyToken(envelope: Envelope, reminders: Reminders | undefined): Envelope {
   if (reminders === undefined) return envelope;
   const { method, payload, sender, reply, headers } = envelope;
-  const request = { ...reminders.createSetAttempt(), ...(payload as ReminderRequest) };
+  const request = { ...reminders.factory.createSetAttempt(), ...(payload as ReminderRequest) };
   return new Envelope(method, request, sender, reply, headers);
 }
 

@@ -4,7 +4,7 @@
 import { types } from 'node:util';
 
 import type { WakeOptions } from '@actor/core';
-import { invalidTimeError, readTime } from './schedule-state.ts';
+import { dateMaxMs, invalidTimeError, readTime } from './schedule-state.ts';
 
 const dayMs = 86_400_000;
 const yearMs = 365 * dayMs;
@@ -13,7 +13,6 @@ const yearMs = 365 * dayMs;
  * time in seconds.
  */
 const plausibleTimestampMinMs = 1e12;
-const dateMaxMs = 8.64e15;
 
 /**
  * Returns the deadline in milliseconds since 1970, null for never, or undefined if the options do not change it.

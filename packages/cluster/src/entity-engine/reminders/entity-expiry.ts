@@ -10,7 +10,8 @@ import { expiryReminder, occurrenceKeyOf } from './reminder.ts';
 import type { ReminderRecord } from './reminder-record.ts';
 import type { ReminderScheduler } from './scheduler.ts';
 
-export interface EntityExpiryContext extends Pick<DispatcherOptions, 'send'> {
+export interface EntityExpiryContext {
+  readonly options: Pick<DispatcherOptions, 'send' | 'config'>;
   readonly expiries: ExpiryChecker;
   readonly scheduler: ReminderScheduler;
 }
@@ -89,7 +90,7 @@ export class EntityExpiry {
     const reminder = storedSnapshot.reminders.get(expiryReminder.name);
     if (reminder === undefined) return undefined;
     const delivery = new Delivery(occurrenceKeyOf(reminder));
-    this.#context.send(id, reminder, delivery);
+    this.#context.options.send(id, reminder, delivery);
     return delivery.failure;
   }
 }

@@ -33,6 +33,7 @@ import type { ReminderStores } from './reminder-stores.ts';
 import type { ReminderFactory } from './reminder-factory.ts';
 import type { ClaimedState, ReminderRecord } from './reminder-record.ts';
 import { StagedReminders } from './staged-reminders.ts';
+import { toListedReminder } from './reminder-message.ts';
 
 export interface EntityRemindersContext extends EntityExpiryContext {
   readonly stores: ReminderStores;
@@ -124,9 +125,10 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
     this.#stagedChanges = undefined;
   }
 
-  list(): Promise<readonly Reminder[]> {
+  async list(): Promise<readonly Reminder[]> {
+    const { protocol } = this.#context.options.config.actor;
     const staged = (this.#stagedChanges?.changes ?? []).map((one) => this.#adjustIfSetByOwnHandler(one));
-    return this.#context.list(this.#location, staged);
+    return (await this.#context.list(this.#location, staged)).map((one) => toListedReminder(protocol, one));
   }
 
   expiresAt(): Promise<number | undefined> {

@@ -18,6 +18,7 @@ import {
   type ReminderRecord,
 } from './reminder-record.ts';
 import { farFutureMs } from './due-summary.ts';
+import { clockToleranceMs } from './schedule-state.ts';
 
 /** The part of {@link ReminderIndex} that the reminder store of one shard uses. */
 export interface SharedReminderIndex {
@@ -40,8 +41,6 @@ export interface SharedReminderIndex {
   hasMessage(message: string): boolean;
 }
 
-/** The largest clock difference that does not count as a clock change. */
-const clockToleranceMs = 1_000;
 const clockScanPageSize = 500;
 /** The maximum number of entities in one page of `allReminders()`. */
 const entitiesPerPageMax = 100;

@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import {
+  applyChange,
   type RemindersByName,
   type ReminderChange,
   type StoredReminder,
@@ -29,6 +30,13 @@ export function resolveReminderChange(
   const isOccurrenceDone =
     course === undefined || course.end !== undefined || course.lastMs === known.course.dueMs;
   return isOccurrenceDone ? { id, name, set: known.next } : change;
+}
+
+/** Returns a copy of the reminders with the changes applied. */
+export function remindersAfter(stored: RemindersByName, changes: readonly ReminderChange[]): RemindersByName {
+  const reminders = new Map(stored);
+  for (const change of changes) applyChange(reminders, resolveReminderChange(reminders, change));
+  return reminders;
 }
 
 function mergeReminder(

@@ -103,14 +103,6 @@ export class ReminderList implements ReminderStore {
     return this.#remindersByEntity.get(id) ?? new Map();
   }
 
-  /**
-   * Yields nothing. The scheduler uses this method to find reminders outside memory after a clock change, but
-   * a reminder list is entirely in memory.
-   */
-  remindersSetAfter(): Iterable<readonly ReminderEntry[]> {
-    return [];
-  }
-
   read(id: string): Promise<RemindersByName> {
     return Promise.resolve(this.of(id));
   }

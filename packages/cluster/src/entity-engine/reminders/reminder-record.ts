@@ -10,9 +10,8 @@ import { type WriteWithReminders, remindersMaxFraction } from '../persistence/co
 import { isOutcomeUnknown, retryStoreCall } from '../../primitives/store-calls.ts';
 import { unlessDiscarded } from '../persistence/fenced-writer.ts';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
-import { resolveReminderChange } from './occurrence.ts';
+import { remindersAfter } from './occurrence.ts';
 import {
-  applyChange,
   type RemindersByName,
   type ReminderChange,
   type StoredReminder,
@@ -210,7 +209,7 @@ export class ReminderRecord implements EntityLocation {
   checkChanges(earlier: readonly ReminderChange[], changes: readonly ReminderChange[]): boolean {
     if (!this.#areRemindersKnown) return false;
     if (changes.some(({ set }) => set !== undefined))
-      this.#requireSpace(changes, this.#remindersAfter([...earlier, ...changes]));
+      this.#requireSpace(changes, remindersAfter(this.#storedSnapshot.reminders, [...earlier, ...changes]));
     return true;
   }
 
@@ -221,12 +220,6 @@ export class ReminderRecord implements EntityLocation {
 
   get #areRemindersKnown(): boolean {
     return this.#isInSync && this.#storedSnapshot.fault === undefined;
-  }
-
-  #remindersAfter(changes: readonly ReminderChange[]): RemindersByName {
-    const reminders = new Map(this.#storedSnapshot.reminders);
-    for (const change of changes) applyChange(reminders, resolveReminderChange(reminders, change));
-    return reminders;
   }
 
   get #maxBytes(): number {
@@ -281,7 +274,7 @@ export class ReminderRecord implements EntityLocation {
   #applyChanges(changes: readonly ReminderChange[]): ReminderSnapshot | undefined {
     const { revision, fault, wake: before } = this.#storedSnapshot;
     if (fault !== undefined && changes[0]?.name !== undefined) throw fault.error;
-    const reminders = this.#remindersAfter(changes);
+    const reminders = remindersAfter(this.#storedSnapshot.reminders, changes);
     if (reminders.size === 0) return before && { revision: revision + 1, reminders, wake: undefined };
     if (isDeepStrictEqual(reminders, this.#storedSnapshot.reminders)) return undefined;
     const { store, runtime } = this.#host;

@@ -34,11 +34,10 @@ export interface ReminderStore {
   of(id: string): RemindersByName;
   /**
    * Yields, page by page, the reminders that are not in memory and appear to have been set after `nowMs`.
-   * They were set by a clock that was ahead, so their due times may need correcting.
+   * They were set by a clock that was ahead, so their due times may need correcting. A store that is entirely in
+   * memory doesn't have this method.
    */
-  remindersSetAfter(
-    nowMs: number,
-  ): AsyncIterable<readonly ReminderEntry[]> | Iterable<readonly ReminderEntry[]>;
+  remindersSetAfter?(nowMs: number): AsyncIterable<readonly ReminderEntry[]>;
   /** Resolves with one entity's stored reminders. */
   read(id: string): Promise<RemindersByName>;
   /** Resolves with a page of entities and all of their reminders. `last` is the cursor to pass as `after` for the next page. */

@@ -9,12 +9,11 @@ import type { EntityLocation, Shard } from '../shards/shard.ts';
 import { ReminderScheduler } from './scheduler.ts';
 import { Calendar } from './calendar.ts';
 import { Dispatcher, type DispatcherOptions } from './dispatcher.ts';
-import { ExpiryChecker, type ExpiryContext } from './expiry-checker.ts';
+import { ExpiryChecker, type ExpiryCheckerOptions } from './expiry-checker.ts';
 import { deadlineOf } from './expiry-rule.ts';
 import { EntityReminders, type EntityRemindersContext, type RemindedEntity } from './entity-reminders.ts';
-import { resolveReminderChange } from './occurrence.ts';
+import { remindersAfter } from './occurrence.ts';
 import {
-  applyChange,
   type ReminderChange,
   type RemindersByName,
   type ReminderCounts,
@@ -22,31 +21,30 @@ import {
 } from './reminder.ts';
 import { ReminderStores, type ReminderStoresOptions } from './reminder-stores.ts';
 import { ReminderFactory, type ReminderFactoryOptions, type SetReminderAttempt } from './reminder-factory.ts';
-import { toCurrentMessage, toListedReminder, whyUndeliverable } from './reminder-message.ts';
+import { toCurrentMessage, whyUndeliverable } from './reminder-message.ts';
 
 export interface RemindersOptions
   extends
     Omit<ReminderStoresOptions, 'hasMessage' | 'onOpened'>,
     Pick<DispatcherOptions, 'mayActivate' | 'send' | 'onOutcomeStored'>,
-    Pick<ReminderFactoryOptions, 'copy'> {
-  readonly expiry?: ExpiryContext | undefined;
-}
+    Pick<ExpiryCheckerOptions, 'expiry'>,
+    Pick<ReminderFactoryOptions, 'copy'> {}
 
 export interface PageRequest {
   /** The cursor from the previous page. */
   readonly after?: string | undefined;
 }
 
-export class Reminders {
-  readonly #options: RemindersOptions;
-  readonly #factory: ReminderFactory;
-  readonly #context: EntityRemindersContext;
-  readonly #stores: ReminderStores;
-  readonly #dispatcher: Dispatcher;
-  readonly #scheduler: ReminderScheduler;
+export class Reminders implements EntityRemindersContext {
+  readonly options: RemindersOptions;
+  readonly factory: ReminderFactory;
+  readonly stores: ReminderStores;
+  readonly expiries: ExpiryChecker;
+  readonly dispatcher: Dispatcher;
+  readonly scheduler: ReminderScheduler;
 
   constructor(options: RemindersOptions) {
-    this.#options = options;
+    this.options = options;
     const { protocol } = options.config.actor;
     const mayActivate = (shard: number): boolean => options.gate.isOpen && options.mayActivate(shard);
     const whyUnknown = (message: string): string | undefined =>
@@ -56,17 +54,17 @@ export class Reminders {
     const stores = new ReminderStores({
       ...options,
       hasMessage,
-      onOpened: (shard, store) => this.#scheduler.watchShard(shard, store),
+      onOpened: (shard, store) => this.scheduler.watchShard(shard, store),
     });
     const common = { ...options, stores, calendar, mayActivate };
-    this.#stores = stores;
-    const expiries = new ExpiryChecker(common);
-    this.#factory = new ReminderFactory({ ...common, deadlineBase: () => expiries.nowMs() });
-    this.#dispatcher = new Dispatcher({
+    this.stores = stores;
+    this.expiries = new ExpiryChecker(common);
+    this.factory = new ReminderFactory({ ...common, deadlineBase: () => this.expiries.nowMs() });
+    this.dispatcher = new Dispatcher({
       ...common,
       whyUnknown,
       hasExpired: ({ shard, id }) =>
-        expiries.decideExpiry(shard, stores.get(shard)?.of(id) ?? new Map()) === 'expired',
+        this.expiries.decideExpiry(shard, stores.get(shard)?.of(id) ?? new Map()) === 'expired',
       send: (id, reminder, delivery) => {
         // The handler gets a copy, because it may modify the payload and the reminder may be sent again.
         const stored = {
@@ -77,17 +75,7 @@ export class Reminders {
         options.send(id, { ...reminder, message, payload }, delivery);
       },
     });
-    this.#scheduler = new ReminderScheduler({ ...common, hasMessage, dispatcher: this.#dispatcher });
-    this.#context = {
-      stores,
-      expiries,
-      factory: this.#factory,
-      send: options.send,
-      scheduler: this.#scheduler,
-      list: async (entity, staged) =>
-        (await this.list(entity, staged)).map((one) => toListedReminder(protocol, one)),
-      expiresAt: (entity) => this.expiresAt(entity),
-    };
+    this.scheduler = new ReminderScheduler({ ...common, hasMessage, dispatcher: this.dispatcher });
   }
 
   /**
@@ -95,35 +83,20 @@ export class Reminders {
    * of ownership.
    */
   handleOwnerChange(shard: number): void {
-    this.#stores.handleOwnerChange(shard);
-    this.#context.expiries.handleOwnerChange(shard);
-    if (this.#stores.get(shard) === undefined) this.#dispatcher.abortQueuedDeliveries(shard);
-  }
-
-  /** Schedules the reminders that became due while the node could start no work. */
-  scheduleDueReminders(): void {
-    this.#scheduler.scheduleDueReminders();
-  }
-
-  /**
-   * Returns true if a reminder handler has started and its outcome is not stored yet.
-   * @param shard - the shard to check; all shards by default
-   */
-  hasUnstoredOutcome(shard?: number): boolean {
-    return shard === undefined
-      ? this.#dispatcher.hasAnyUnstoredOutcome
-      : this.#dispatcher.hasUnstoredOutcome(shard);
+    this.stores.handleOwnerChange(shard);
+    this.expiries.handleOwnerChange(shard);
+    if (this.stores.get(shard) === undefined) this.dispatcher.abortQueuedDeliveries(shard);
   }
 
   /** Returns the reminders of an entity that is being activated. The caller must release them when the entity stops. */
   forEntity(location: EntityLocation, entity?: RemindedEntity): EntityReminders {
-    return new EntityReminders(this.#context, location, entity);
+    return new EntityReminders(this, location, entity);
   }
 
   /** The numbers of reminders and of failed reminders on this node. */
   get counts(): ReminderCounts {
     let [reminders, failedReminders] = [0, 0];
-    for (const [, { counts }] of this.#stores.listOpenStores()) {
+    for (const [, { counts }] of this.stores.listOpenStores()) {
       reminders += counts.reminders;
       failedReminders += counts.failedReminders;
     }
@@ -135,17 +108,12 @@ export class Reminders {
    * {@link ReminderStore.renewalsOf}.
    */
   async renewalsOf({ id, shard }: EntityLocation): Promise<readonly string[]> {
-    return (await this.#stores.open(shard)).renewalsOf(id);
+    return (await this.stores.open(shard)).renewalsOf(id);
   }
 
   /** Removes the reminders of a deleted entity that have these tokens. See {@link ReminderStore.drop}. */
   async drop({ id, shard }: EntityLocation, renewals: readonly string[]): Promise<void> {
-    if (renewals.length > 0) await (await this.#stores.open(shard)).drop(id, new Set(renewals));
-  }
-
-  /** Returns a new token and the current time, which make a request to `set` idempotent. */
-  createSetAttempt(): SetReminderAttempt {
-    return this.#factory.createSetAttempt();
+    if (renewals.length > 0) await (await this.stores.open(shard)).drop(id, new Set(renewals));
   }
 
   /** Sets a reminder without activating the entity. */
@@ -154,16 +122,13 @@ export class Reminders {
     request: ReminderRequest & SetReminderAttempt,
     headers: Headers | undefined,
   ): Promise<void> {
-    await this.#stores.change(
-      shard,
-      this.#factory.createStoredSetChange(id, request, headers, false, request),
-    );
+    await this.stores.change(shard, this.factory.createStoredSetChange(id, request, headers, false, request));
   }
 
   /** Removes a reminder without activating the entity. */
   async forget({ id, shard }: EntityLocation, name: string): Promise<void> {
     requireText('name', name);
-    await this.#stores.change(shard, { id, name });
+    await this.stores.change(shard, { id, name });
   }
 
   /**
@@ -174,31 +139,30 @@ export class Reminders {
     { id, shard }: EntityLocation,
     staged: readonly ReminderChange[] = [],
   ): Promise<readonly Reminder[]> {
-    const reminders = new Map(await (await this.#stores.open(shard)).read(id));
-    for (const change of staged) applyChange(reminders, resolveReminderChange(reminders, change));
-    return this.#toPublicReminders(reminders);
+    const stored = await (await this.stores.open(shard)).read(id);
+    return this.#toPublicReminders(remindersAfter(stored, staged));
   }
 
   /** Resolves with the entity's `deleteAt`, or undefined if it has none. */
   async expiresAt({ id, shard }: EntityLocation): Promise<number | undefined> {
-    return deadlineOf(await (await this.#stores.open(shard)).read(id));
+    return deadlineOf(await (await this.stores.open(shard)).read(id));
   }
 
   /** Resolves with a page of the reminders of all entities in the shard. */
   async page(shard: Shard, { after }: PageRequest): Promise<ReminderPage> {
-    await yieldIfDue(this.#options.runtime);
-    const { entities, last } = await (await this.#stores.open(shard)).page(after);
+    await yieldIfDue(this.options.runtime);
+    const { entities, last } = await (await this.stores.open(shard)).page(after);
     const reminders = entities.flatMap(([id, stored]) =>
       this.#toPublicReminders(stored).map((one) => ({ id, ...one })),
     );
-    const { type, ownership } = this.#options;
+    const { type, ownership } = this.options;
     return { reminders, shards: ownership.shardsOf(type) ?? 1, last };
   }
 
   stop(): void {
-    this.#scheduler.stop();
-    this.#dispatcher.stop();
-    this.#stores.stop();
+    this.scheduler.stop();
+    this.dispatcher.stop();
+    this.stores.stop();
   }
 
   /** Converts stored reminders to their public form. */
@@ -207,12 +171,12 @@ export class Reminders {
     return own
       .map(([name, { token, message, payload, cron, timezone, course }]) => ({
         name,
-        message: { name: message, payload: payload && this.#options.copy(payload).copy },
+        message: { name: message, payload: payload && this.options.copy(payload).copy },
         dueMs: course.end === undefined ? course.dueMs : undefined,
         cron,
         timezone,
         failures: course.failures ?? 0,
-        failure: this.#scheduler.lastErrorOf(token)?.message ?? course.failure,
+        failure: this.scheduler.lastErrorOf(token)?.message ?? course.failure,
       }))
       .toSorted((a, b) => (a.dueMs ?? Infinity) - (b.dueMs ?? Infinity));
   }

@@ -58,9 +58,9 @@ const retryBackoff = { minMs: 5_000, maxMs: Infinity };
  */
 const clockSetBackMaxMs = 86_400_000;
 /** The largest time that a `Date` can represent. */
-const lastMs = 8.64e15;
+export const dateMaxMs = 8.64e15;
 /** The largest clock difference that does not count as a clock change. */
-const clockToleranceMs = 1_000;
+export const clockToleranceMs = 1_000;
 /**
  * One year after the Unix epoch. A smaller timestamp was probably given in seconds, unless the clock itself
  * is that early.
@@ -97,7 +97,7 @@ export function initialSchedule(time: ReminderTime, nowMs: number, calendar: Cal
     return { dueMs };
   }
   if (afterMs === undefined) return { dueMs: Math.ceil(readTime(at, nowMs, 'at')) };
-  const isTime = typeof afterMs === 'number' && afterMs >= 0 && nowMs + afterMs <= lastMs;
+  const isTime = typeof afterMs === 'number' && afterMs >= 0 && nowMs + afterMs <= dateMaxMs;
   if (!isTime)
     throw invalidTimeError(
       'afterMs',
@@ -113,7 +113,7 @@ export function initialSchedule(time: ReminderTime, nowMs: number, calendar: Cal
  */
 export function readTime(at: unknown, nowMs: number, path: string): number {
   const atMs = at === null ? NaN : Number(at);
-  if (!(Math.abs(atMs) <= lastMs))
+  if (!(Math.abs(atMs) <= dateMaxMs))
     throw invalidTimeError(
       path,
       at,

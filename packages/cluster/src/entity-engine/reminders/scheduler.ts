@@ -238,7 +238,7 @@ export class ReminderScheduler {
     this.#storesBeingScanned.add(store);
     try {
       await this.#correctEachSchedule(shard, store, store.all(), jumpMs);
-      for await (const page of store.remindersSetAfter(runtime.wallMs())) {
+      for await (const page of store.remindersSetAfter?.(runtime.wallMs()) ?? []) {
         if (this.#isStopped || stores.get(shard) !== store) return;
         await this.#correctEachSchedule(shard, store, page, jumpMs);
         await yieldIfDue(runtime);
