@@ -6,9 +6,7 @@
 import { ActorError, type Runtime, type StateStore } from '@actor/core';
 import { newMessageId } from '@actor/core/internal';
 import { queueNotEnabled, type StateQueue, type WriteChanges } from '@actor/core/plugin';
-import { findMethodWithoutTransform, findStoreWithTransformedValue } from './transform-check.ts';
-
-const probeValue = new TextEncoder().encode('[null]');
+import { findMethodWithoutTransform, findStoreWithTransformedValue, probeValue } from './transform-check.ts';
 
 export class OutboxSupportCheck {
   readonly #store: StateStore;
@@ -78,7 +76,7 @@ export class OutboxSupportCheck {
       { epoch: 1, version: 1 },
       { changes: { send: [message], consume: [], items: [] } },
     );
-    const wrapped = await findStoreWithTransformedValue(this.#wrappedStores, key, probeValue);
+    const wrapped = await findStoreWithTransformedValue(this.#wrappedStores, key);
     const consume = (await read()).map(({ sequence }) => ({ sequence, id }));
     await store.append(
       key,

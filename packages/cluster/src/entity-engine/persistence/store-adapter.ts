@@ -215,8 +215,7 @@ export class StoreAdapter implements StateStore {
   /** Undefined if the store has no identity. */
   get identify(): StateStore['identify'] {
     const store = this.#storeWith('identify');
-    const identify = this.scope === 'node' ? undefined : store?.identify?.bind(store);
-    return identify && (() => this.#startAndCall('identify', 'none', identify));
+    return this.scope === 'node' ? undefined : this.#adaptRead('identify', store?.identify?.bind(store));
   }
 
   /** Undefined if the store has no ping. A ping waits in no queue, and doesn't count in `progress`. */
@@ -243,13 +242,11 @@ export class StoreAdapter implements StateStore {
   }
 
   get eventsAfter(): StateStore['eventsAfter'] {
-    const read = this.#store.eventsAfter?.bind(this.#store);
-    return read && ((...query) => this.#startAndCall('eventsAfter', 'none', () => read(...query)));
+    return this.#adaptRead('eventsAfter', this.#store.eventsAfter?.bind(this.#store));
   }
 
   get eventsOf(): StateStore['eventsOf'] {
-    const read = this.#store.eventsOf?.bind(this.#store);
-    return read && ((...query) => this.#startAndCall('eventsOf', 'none', () => read(...query)));
+    return this.#adaptRead('eventsOf', this.#store.eventsOf?.bind(this.#store));
   }
 
   /** True if the store retains events for `events()` after a snapshot has replaced them. */
@@ -333,7 +330,7 @@ export class StoreAdapter implements StateStore {
           'load',
           'none',
           () => this.#store.load(key, epoch, rest),
-          this.#loadObserver(key),
+          this.monitor.loadObserver(key),
         );
         this.monitor.recordLoad(key, stored);
         return stored;
@@ -404,26 +401,25 @@ export class StoreAdapter implements StateStore {
   }
 
   #adaptIndex(index: StateIndex): StateIndex {
-    const countUnnamed = index.countUnnamed?.bind(index);
-    const tombstones = index.tombstones?.bind(index);
-    const countTombstones = index.countUnnamedTombstones?.bind(index);
-    const otherKinds = index.otherKinds?.bind(index);
-    const verify = index.verify?.bind(index);
     const hasAnyKey = this.isWrapped ? undefined : index.hasAnyKey?.bind(index);
     return {
       hasAnyKey:
         hasAnyKey &&
         ((keys) =>
-          this.#startAndCall('hasAnyKey', 'none', () => hasAnyKey(keys), this.#loadObserver(keys[0] ?? ''))),
-      verify: verify && ((after) => this.#startAndCall('verify', 'none', () => verify(after))),
-      otherKinds:
-        otherKinds && ((known) => this.#startAndCall('otherKinds', 'none', () => otherKinds(known))),
-      countUnnamedTombstones:
-        countTombstones &&
-        ((after) => this.#startAndCall('countUnnamedTombstones', 'none', () => countTombstones(after))),
-      tombstones:
-        tombstones && ((...all) => this.#startAndCall('tombstones', 'none', () => tombstones(...all))),
-      countUnnamed: countUnnamed && (() => this.#startAndCall('countUnnamed', 'none', countUnnamed)),
+          this.#startAndCall(
+            'hasAnyKey',
+            'none',
+            () => hasAnyKey(keys),
+            this.monitor.loadObserver(keys[0] ?? ''),
+          )),
+      verify: this.#adaptRead('verify', index.verify?.bind(index)),
+      otherKinds: this.#adaptRead('otherKinds', index.otherKinds?.bind(index)),
+      countUnnamedTombstones: this.#adaptRead(
+        'countUnnamedTombstones',
+        index.countUnnamedTombstones?.bind(index),
+      ),
+      tombstones: this.#adaptRead('tombstones', index.tombstones?.bind(index)),
+      countUnnamed: this.#adaptRead('countUnnamed', index.countUnnamed?.bind(index)),
       keys: (...all) => this.#startAndCall('keys', 'none', () => index.keys(...all)),
       find: (...all) => this.#startAndCall('find', 'none', () => index.find(...all)),
       count: (range) => this.#startAndCall('count', 'none', () => index.count(range)),
@@ -448,11 +444,9 @@ export class StoreAdapter implements StateStore {
     };
   }
 
-  #loadObserver(key: string): CallObserver {
-    return {
-      succeeded: () => this.monitor.recordLoadSuccess(),
-      failed: (error) => this.monitor.recordLoadFailure(key, error),
-    };
+  /** Adds the start and the timeout to an optional method that changes nothing. */
+  #adaptRead<A extends unknown[], T>(call: string, method?: (...args: A) => Promise<T>): typeof method {
+    return method && ((...args) => this.#startAndCall(call, 'none', () => method(...args)));
   }
 
   /** Starts the store if necessary, and then calls it with a timeout. */

@@ -4,6 +4,7 @@
 import { type CapacityUsage, isActorError, type Runtime, storeFailureOf } from '@actor/core';
 import { eventHeadBytes, kindOfKey, type StateTimes, type StoredState } from '@actor/core/plugin';
 import { remindersMaxFraction } from './contributors.ts';
+import type { CallObserver } from '../../primitives/store-calls.ts';
 
 /**
  * The fraction of the size limit from which a value's size is tracked. Ignoring smaller values keeps ordinary
@@ -78,13 +79,14 @@ export class StoreMonitor {
     this.#reminderSizes.set(key, bytes);
   }
 
-  recordLoadSuccess(): void {
-    this.#loadOutage = undefined;
-  }
-
-  recordLoadFailure(key: string, error: unknown): void {
-    const failure = storeFailureOf(error);
-    if (failure !== undefined) this.#loadOutage = this.#createFailure(key, failure, 'load');
+  loadObserver(key: string): CallObserver {
+    return {
+      succeeded: () => (this.#loadOutage = undefined),
+      failed: (error) => {
+        const failure = storeFailureOf(error);
+        if (failure !== undefined) this.#loadOutage = this.#createFailure(key, failure, 'load');
+      },
+    };
   }
 
   recordWriteSuccess(): void {

@@ -7,21 +7,20 @@ import type { Runtime, StateStore } from '@actor/core';
 import { newMessageId } from '@actor/core/internal';
 import type { NewMessage, StateQueue } from '@actor/core/plugin';
 
-const sample = new TextEncoder().encode('[null]');
+export const probeValue: Uint8Array = new TextEncoder().encode('[null]');
 const pageOptions = { limit: 10, maxBytes: 100_000 };
 
-const isSample = (bytes: Uint8Array | undefined): boolean =>
-  bytes !== undefined && Buffer.compare(bytes, sample) === 0;
+const isProbeValue = (bytes: Uint8Array | undefined): boolean =>
+  bytes !== undefined && Buffer.compare(bytes, probeValue) === 0;
 
-/** Returns the wrapped store that holds other bytes under the key than the value that was just saved through the wrapper. */
+/** Returns the wrapped store that holds other bytes under the key than `probeValue`, which was just saved through the wrapper. */
 export async function findStoreWithTransformedValue(
   wrappedStores: readonly StateStore[],
   key: string,
-  value: Uint8Array,
 ): Promise<StateStore | undefined> {
   for (const store of wrappedStores) {
     const stored = (await store.read?.(key))?.value;
-    if (stored !== undefined && Buffer.compare(stored, value) !== 0) return store;
+    if (stored !== undefined && !isProbeValue(stored)) return store;
   }
   return undefined;
 }
@@ -45,20 +44,20 @@ export async function findMethodWithoutTransform(
     receiver: key,
     sender: key,
     sentMs: Math.floor(runtime.wallMs()),
-    content: sample,
+    content: probeValue,
   });
   // Read the wrapped store, because a wrapper that fails the check may throw on a read.
   const storedMessages = async (): ReturnType<StateQueue['read']> =>
     (await wrapped.queue?.read(key, pageOptions)) ?? [];
   const isStoredUnchanged = async (): Promise<boolean> =>
-    (await storedMessages()).some(({ content }) => isSample(content)) ||
-    isSample((await wrapped.items?.get([name]))?.[0]);
+    (await storedMessages()).some(({ content }) => isProbeValue(content)) ||
+    isProbeValue((await wrapped.items?.get([name]))?.[0]);
   let version = 0;
   await wrapper.load(key, 1);
   try {
     for (const method of ['save', 'append'] as const) {
-      const changes = { send: [newMessage()], consume: [], items: [{ name, value: sample }] };
-      await wrapper[method](key, sample, { epoch: 1, version: version + 1 }, { changes });
+      const changes = { send: [newMessage()], consume: [], items: [{ name, value: probeValue }] };
+      await wrapper[method](key, probeValue, { epoch: 1, version: version + 1 }, { changes });
       version += 1;
       if (await isStoredUnchanged()) return `${method}()`;
     }
@@ -72,10 +71,10 @@ export async function findMethodWithoutTransform(
       })),
     );
     if (await isStoredUnchanged()) return 'queue.update()';
-    if (!(await queue.read(key, pageOptions)).every(({ content }) => isSample(content)))
+    if (!(await queue.read(key, pageOptions)).every(({ content }) => isProbeValue(content)))
       return 'queue.read()';
-    if (!isSample((await items.get([name]))[0])) return 'items.get()';
-    if (!isSample((await items.range(range, pageOptions)).items[0]?.value)) return 'items.range()';
+    if (!isProbeValue((await items.get([name]))[0])) return 'items.get()';
+    if (!isProbeValue((await items.range(range, pageOptions)).items[0]?.value)) return 'items.range()';
     return undefined;
   } finally {
     await queue.update(

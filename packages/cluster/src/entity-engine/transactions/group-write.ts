@@ -146,23 +146,11 @@ export class GroupWrite implements PendingWrite {
     const { staged, outcomes, reminderChanges, replies } = this.content;
     const { within } = this.#first;
     const usesOutbox = staged !== undefined || outcomes.length > 0 || replies.length > 0;
-    const {
-      changes: writeChanges,
-      token,
-      onStored,
-      onFailed,
-    } = usesOutbox ? ensureChanges().createCommit(staged, outcomes, receipts) : noChanges;
+    const { changes, token, onStored, onFailed } = usesOutbox
+      ? ensureChanges().createCommit(staged, outcomes, receipts)
+      : noChanges;
     const withReminders = reminders?.wrapperForChanges(reminderChanges, receipts, within !== undefined);
-    const commit = {
-      changes: writeChanges,
-      receipts,
-      token,
-      onStored,
-      onFailed,
-      withReminders,
-      history,
-      within,
-    };
+    const commit = { changes, receipts, token, onStored, onFailed, withReminders, history, within };
     return replies.length === 0 ? commit : withReplies(commit, ensureChanges().replies.planWrite(replies));
   }
 }
