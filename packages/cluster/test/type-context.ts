@@ -4,6 +4,8 @@ import { actor, type Protocol, silentLogger } from '@actor/core';
 import { expect } from 'vitest';
 import { createEntityType } from '../src/entity-engine/entities/entity-type.ts';
 import type { TypeContext } from '../src/entity-engine/context/type-context.ts';
+import { ownClockView } from '../src/entity-engine/reminders/clock-vote.ts';
+import type { ExpiryCheckerOptions } from '../src/entity-engine/reminders/expiry-checker.ts';
 
 /** Returns the context of a type with one shard. It lacks the node's services, so pass those that the part uses. */
 export function typeContext<A = unknown>(protocol: Protocol, given: Partial<TypeContext<A>>): TypeContext<A> {
@@ -22,3 +24,10 @@ export function typeContext<A = unknown>(protocol: Protocol, given: Partial<Type
   };
   return context as TypeContext<A>;
 }
+
+/** The option `expiry` of `Reminders`, for a node that has no peers. */
+export const expiryWithoutPeers: ExpiryCheckerOptions['expiry'] = {
+  clocks: { view: () => ownClockView, ownClockLagMs: 0 },
+  handovers: { nextRequestNumber: 1, hasOlderPeers: false, isDrained: () => true },
+  hasUnqueuedMessages: () => false,
+};

@@ -18,7 +18,7 @@ import { ReminderMigration } from '../../src/entity-engine/legacy/reminder-migra
 import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import type { ShardSet } from '../../src/entity-engine/shards/shard-set.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
-import { typeContext } from '../type-context.ts';
+import { expiryWithoutPeers, typeContext } from '../type-context.ts';
 
 let simulation: Simulation;
 let reminders: Reminders;
@@ -38,6 +38,7 @@ beforeEach(async () => {
   reminders = new Reminders({
     ...typeContext(protocol('bell', { ring: tell() }), { runtime: simulation.runtime('a'), shards }),
     soonMax: 40,
+    expiry: expiryWithoutPeers,
     onOutcomeStored: () => {},
     mayActivate: () => true,
     copy: (value) => ({ copy: value, bytes: 1 }),

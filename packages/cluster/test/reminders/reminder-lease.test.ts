@@ -5,7 +5,7 @@ import type { Delivery } from '../../src/entity-engine/reminders/delivery.ts';
 import { ReminderList } from '../../src/entity-engine/reminders/reminder-list.ts';
 import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
-import { typeContext } from '../type-context.ts';
+import { expiryWithoutPeers, typeContext } from '../type-context.ts';
 
 function setUp() {
   const simulation = new Simulation({ seed: 1 });
@@ -22,6 +22,7 @@ function setUp() {
   const reminders = new Reminders({
     ...typeContext(protocol('bell', { ring: tell() }), { runtime: simulation.runtime('a'), shards }),
     store: undefined,
+    expiry: expiryWithoutPeers,
     onOutcomeStored: () => {},
     mayActivate: () => ownership.isHeld,
     copy: (value) => ({ copy: value, bytes: 1 }),

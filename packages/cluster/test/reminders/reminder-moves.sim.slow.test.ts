@@ -7,7 +7,7 @@ import { createSystemRequestHandlers } from '../../src/entity-engine/entities/sy
 import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
 import { World } from '../world.ts';
-import { typeContext } from '../type-context.ts';
+import { expiryWithoutPeers, typeContext } from '../type-context.ts';
 
 let world: World;
 beforeEach(() => (world = new World()));
@@ -97,6 +97,7 @@ test('a remind request that arrives while the shard changes owner is routed agai
   ownership.epoch = 2;
   const reminders = new Reminders({
     ...typeContext(Bell, { runtime, shards }),
+    expiry: expiryWithoutPeers,
     onOutcomeStored: () => {},
     mayActivate: () => true,
     send: () => {},

@@ -3,7 +3,6 @@
 // messages.
 
 import { ShardKey } from '../shards/shard.ts';
-import { ownClockView } from './clock-vote.ts';
 import { type ExpiryVerdict, type HandoverStatus, handoverMaxMs, evaluateExpiry } from './expiry-rule.ts';
 import type { Handovers } from './handovers.ts';
 import type { PeerClocks } from './peer-clocks.ts';
@@ -12,7 +11,7 @@ import type { ReminderStores } from './reminder-stores.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
 /** The cluster state that expiry depends on. */
-export interface ExpiryContext {
+interface ExpiryContext {
   readonly clocks: Pick<PeerClocks, 'view' | 'ownClockLagMs'>;
   readonly handovers: Pick<Handovers, 'nextRequestNumber' | 'hasOlderPeers' | 'isDrained'>;
   /** Returns true if any message on this node is still waiting to be put into its entity's queue. */
@@ -21,8 +20,7 @@ export interface ExpiryContext {
 
 export interface ExpiryCheckerOptions extends TypeContext {
   readonly stores: ReminderStores;
-  /** The peers' clocks and the state of shard handovers. Undefined if the reminders run without a cluster. */
-  readonly expiry?: ExpiryContext | undefined;
+  readonly expiry: ExpiryContext;
 }
 
 /**
@@ -58,7 +56,7 @@ export class ExpiryChecker {
   handleOwnerChange(number: number): ShardTakeover | undefined {
     const { shards, expiry, runtime } = this.#options;
     const shard = shards.getIfOwned(number);
-    if (shard === undefined || expiry === undefined) {
+    if (shard === undefined) {
       shards.latest(number)?.delete(takeoverShardKey);
       return undefined;
     }
@@ -75,7 +73,7 @@ export class ExpiryChecker {
    */
   mayHavePassed(deadlineMs: number): boolean {
     const { runtime, expiry } = this.#options;
-    return runtime.wallMs() + (expiry?.clocks.ownClockLagMs ?? 0) >= deadlineMs;
+    return runtime.wallMs() + expiry.clocks.ownClockLagMs >= deadlineMs;
   }
 
   /**
@@ -84,7 +82,7 @@ export class ExpiryChecker {
    */
   wasBeforeDeadline(monotonicMs: number, deadlineMs: number): boolean {
     const { runtime, expiry } = this.#options;
-    const { status, earliestOffsetMs } = expiry?.clocks.view() ?? ownClockView;
+    const { status, earliestOffsetMs } = expiry.clocks.view();
     const nowMs = runtime.wallMs() + (status === 'unknown' ? 0 : earliestOffsetMs);
     return nowMs - (runtime.monotonicMs() - monotonicMs) < deadlineMs;
   }
@@ -95,14 +93,14 @@ export class ExpiryChecker {
    */
   nowMs(): number {
     const { runtime, expiry } = this.#options;
-    return runtime.wallMs() + (expiry?.clocks.view().latestOffsetMs ?? 0);
+    return runtime.wallMs() + expiry.clocks.view().latestOffsetMs;
   }
 
   decideExpiry(shard: number, reminders: RemindersByName): ExpiryVerdict {
     const { runtime, expiry, stores, gate } = this.#options;
     // During a pause an operator must be able to read the entity and move its deadline.
     if (gate.isPaused) return 'alive';
-    const clock = expiry?.clocks.view() ?? ownClockView;
+    const clock = expiry.clocks.view();
     const handover = (): HandoverStatus => this.#handoverStatus(shard);
     const verdict = evaluateExpiry({ reminders, wallMs: runtime.wallMs(), clock, handover });
     if (verdict !== 'expired' && verdict !== 'reminder-first') return verdict;
@@ -117,7 +115,6 @@ export class ExpiryChecker {
 
   #handoverStatus(shard: number): HandoverStatus {
     const { type, expiry, runtime } = this.#options;
-    if (expiry === undefined) return 'done';
     const takeover = this.handleOwnerChange(shard);
     if (takeover === undefined || expiry.hasUnqueuedMessages()) return 'running';
     const { handovers } = expiry;

@@ -110,10 +110,7 @@ export class ExpiryGate {
       this.#validExpiryChecks.get(reply) === expiry.deadlineMs &&
       expiry.decideExpiry() === 'expired';
     if (!isExpired()) return false;
-    if (
-      hasStash &&
-      (this.#stashGracePeriod === undefined || this.#stashGracePeriod.deadlineMs !== expiry.deadlineMs)
-    )
+    if (hasStash && !this.hasDelayedForStash)
       this.#stashGracePeriod = {
         deadlineMs: expiry.deadlineMs,
         untilMs: this.#entity.runtime.monotonicMs() + stashGracePeriodMs,

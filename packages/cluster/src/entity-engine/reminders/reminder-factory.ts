@@ -65,33 +65,26 @@ export class ReminderFactory {
     isStarting: boolean,
   ): ReminderChange {
     const message = toStoredMessage(this.#options.config.actor.protocol, request.message);
-    return this.createStoredSetChange(
-      id,
-      { ...request, message },
-      headers,
-      isStarting,
-      this.createSetAttempt(),
-    );
+    const stored = { ...request, message, ...this.createSetAttempt() };
+    return this.createStoredSetChange(id, stored, headers, isStarting);
   }
 
   /** Like `createSetChange`, for a message that already has its stored name, because any node may have sent it. */
   createStoredSetChange(
     id: string,
-    request: ReminderRequest,
+    { name, time, message, token, askedMs }: ReminderRequest & SetReminderAttempt,
     headers: Headers | undefined,
     isStarting: boolean,
-    attempt: SetReminderAttempt,
   ): ReminderChange {
     const { config, calendar } = this.#options;
-    const { name, time, message } = request;
     requireText('name', name);
     const method = requireMessage(config.actor.protocol, message);
-    const course = initialSchedule(time, attempt.askedMs, calendar);
+    const course = initialSchedule(time, askedMs, calendar);
     const { cron, timezone }: Recurrence = time;
     const { payload } = message;
     // Omit undefined fields, to keep the stored reminder small.
     const set = {
-      token: attempt.token,
+      token,
       message: method,
       ...(payload !== undefined && { payload }),
       ...(headers !== undefined && { headers }),
@@ -101,7 +94,7 @@ export class ReminderFactory {
       course,
     };
     const change = this.#copyChange({ id, name, set });
-    return { setting: { nowMs: attempt.askedMs, isStarting }, ...change };
+    return { setting: { nowMs: askedMs, isStarting }, ...change };
   }
 
   /**

@@ -122,7 +122,7 @@ export class Reminders implements EntityRemindersContext {
     request: ReminderRequest & SetReminderAttempt,
     headers: Headers | undefined,
   ): Promise<void> {
-    await this.stores.change(shard, this.factory.createStoredSetChange(id, request, headers, false, request));
+    await this.stores.change(shard, this.factory.createStoredSetChange(id, request, headers, false));
   }
 
   /** Removes a reminder without activating the entity. */
