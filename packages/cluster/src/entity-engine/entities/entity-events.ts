@@ -1,10 +1,11 @@
 // Streams the recorded events of an entity type, for projections such as reports, search indexes or another
 // team's tables.
 
-import { ActorError, type Logger, type PastEvent, type Runtime } from '@actor/core';
+import { ActorError, type PastEvent } from '@actor/core';
 import { optionRules as rules, OptionTable, pause } from '@actor/core/plugin';
 
 import type { EntityTypeStore } from './entity-type-store.ts';
+import type { TypeContext } from '../context/type-context.ts';
 
 /** An event that an entity has recorded. */
 export interface EntityEvent {
@@ -40,12 +41,9 @@ export interface EntityEventsOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface EntityEventsSource {
-  readonly type: string;
+export interface EntityEventsSource extends Pick<TypeContext, 'type' | 'runtime' | 'logger'> {
   /** The store of the entity type. Undefined if the type has no store on this node. */
   readonly typeStore: EntityTypeStore | undefined;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
 }
 
 const eventsOptions = new OptionTable<EntityEventsOptions, 'signal'>(

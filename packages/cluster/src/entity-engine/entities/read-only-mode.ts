@@ -14,24 +14,24 @@ export class ReadOnlyMode {
   /** The activation's `ctx.self`. No other activation has this object, so it identifies the messages that this one sends. */
   readonly self: ActorRef;
   hasRejectedWrite = false;
-  readonly #protocol: Protocol;
-  readonly #remember: boolean;
+  readonly #config: EntityTypeConfig;
 
-  constructor(self: ActorRef, { actor: { protocol }, remember }: EntityTypeConfig) {
+  constructor(self: ActorRef, config: EntityTypeConfig) {
     this.self = self;
-    this.#protocol = protocol;
-    this.#remember = remember;
+    this.#config = config;
   }
 
   /** Returns true if the message may create the entity. */
   isEndedBy(envelope: Envelope): boolean {
     const isIgnored = envelope.reply?.closed === true || isExpiryCheck(envelope);
-    return !isIgnored && envelope.sender !== this.self && !isViewRequest(envelope, this.#protocol);
+    return (
+      !isIgnored && envelope.sender !== this.self && !isViewRequest(envelope, this.#config.actor.protocol)
+    );
   }
 
   /** True if the activation has omitted a write, so that only a new one may handle messages. */
   get needsNewActivation(): boolean {
-    return this.hasRejectedWrite || this.#remember;
+    return this.hasRejectedWrite || this.#config.remember;
   }
 }
 

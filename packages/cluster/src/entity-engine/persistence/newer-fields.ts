@@ -94,5 +94,5 @@ const hasField = (root: unknown, path: readonly string[]): boolean =>
   Object.hasOwn(parentOf(root, path) ?? {}, path.at(-1) as string);
 
 /** Returns true for an object that is stored as its fields, unlike an array, a map or a date. */
-const isRecord = (value: unknown): value is Fields =>
+export const isRecord = (value: unknown): value is Fields =>
   Object.prototype.toString.call(value) === '[object Object]';

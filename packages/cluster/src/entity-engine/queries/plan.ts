@@ -22,6 +22,7 @@ import {
 } from '../indexes/index-definition.ts';
 import { type Bounds, nextSortKey, sortKeyRange } from '../indexes/sort-keys.ts';
 import type { AnyFields, CountQuery, FindQuery } from '../indexes/query.ts';
+import { isRecord } from '../persistence/newer-fields.ts';
 
 /** A query plan: the range of sort keys to read from one list (composite index) in the store. */
 export interface QueryPlan {
@@ -53,15 +54,12 @@ export interface Query {
 const pageSizeMax = 1_000;
 const cursorChecksumBytes = 9;
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  Object.prototype.toString.call(value) === '[object Object]';
-
 /**
  * Returns true if a value in `where` is a range, which means any plain object. A class instance, such as an
  * id with private fields, must not be mistaken for an unbounded range.
  */
 const isRange = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  isObject(value) && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
+  isRecord(value) && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
 
 const typeOf = (value: unknown): string => (isDate(value) ? 'date' : typeof value);
 
@@ -88,7 +86,7 @@ const rangeOptions = new OptionTable<Bounds, keyof Bounds>(
 );
 
 const where: OptionRule = (given, show) => {
-  if (!isObject(given)) return `must be a plain object, not ${show(given)}`;
+  if (!isRecord(given)) return `must be a plain object, not ${show(given)}`;
   const ranges = Object.keys(given).filter((name) => isRange(given[name]));
   if (ranges.length > 1) return `may have a range for only one field, not for ${ranges.join(' and ')}`;
   return Object.entries(given).flatMap(([name, value]) => {
@@ -150,17 +148,11 @@ export function parseCountQuery(given: CountQuery<AnyFields> | undefined): Query
 
 export class Planner {
   readonly #type: string;
-  /**
-   * The lists (composite indexes) of the entity type, those with the fewest fields first. Undefined if the
-   * type has no index.
-   */
-  readonly #compositeIndexes: readonly CompositeIndex[] | undefined;
-  readonly #sparseIndexNames: ReadonlySet<string> | undefined;
+  readonly #index: IndexDefinition | undefined;
 
   constructor(type: string, index: IndexDefinition | undefined) {
-    this.#sparseIndexNames = index?.sparseIndexNames;
     this.#type = type;
-    this.#compositeIndexes = index?.allCompositeIndexes;
+    this.#index = index;
   }
 
   /** Returns the query plans that can answer a `count`. Counting all entities needs no index. */
@@ -189,13 +181,13 @@ export class Planner {
     if (Object.hasOwn(fixed, 'id') || range?.field === 'id')
       throw invalidQueryError('where.id', 'is not an indexed field', 'use get(id) or exists(id)');
     const names = Object.keys(fixed);
-    const lists = (this.#compositeIndexes ?? []).filter(
+    const lists = (this.#index?.allCompositeIndexes ?? []).filter(
       (one) =>
         names.every((name) => one.slice(0, names.length).includes(name)) &&
         (orderBy === undefined || orderBy === (one[names.length] ?? 'id')),
     );
     const omitsMatches = (list: CompositeIndex): boolean =>
-      this.#sparseIndexNames?.has(compositeIndexName(list)) === true &&
+      this.#index?.sparseIndexNames.has(compositeIndexName(list)) === true &&
       (fixed[list[0] ?? ''] ?? null) === null;
     if (lists.length > 0 && lists.every(omitsMatches))
       throw invalidQueryError(
@@ -225,9 +217,8 @@ export class Planner {
 
   #missingIndexError(needed: CompositeIndex): ActorError {
     const text = (list: CompositeIndex): string => `[${list.map((name) => `'${name}'`).join(', ')}]`;
-    const has = this.#compositeIndexes?.slice(1).map(text).join(', ') || 'none';
-    const option =
-      this.#compositeIndexes === undefined ? 'give entities() an index with the list' : 'add the list';
+    const has = this.#index?.allCompositeIndexes.slice(1).map(text).join(', ') || 'none';
+    const option = this.#index === undefined ? 'give entities() an index with the list' : 'add the list';
     const hint =
       needed.length > fieldsPerCompositeIndexMax
         ? `a list has at most ${fieldsPerCompositeIndexMax} fields`

@@ -27,38 +27,24 @@ import {
   storageCorrupt,
 } from '@actor/core/plugin';
 
+interface FencedCommand {
+  readonly key: string;
+  readonly fence: Fence;
+  /** The proposer's limits. They are part of the command, so that replicas with different options reach the same decision. */
+  readonly limits: StateLimits;
+}
+
 export type StateCommand =
   | { readonly kind: 'claim'; readonly key: string; readonly epoch: number }
-  | {
-      readonly kind: 'write';
-      readonly key: string;
-      readonly write: StateWrite;
-      readonly fence: Fence;
-      /**
-       * The proposer's limits. They are part of the command, so that replicas with different options reach
-       * the same decision.
-       */
-      readonly limits: StateLimits;
-    }
+  | (FencedCommand & { readonly kind: 'write'; readonly write: StateWrite })
   /** A save whose value is given as a patch against the stored one. See value-patch.ts. */
-  | {
-      readonly kind: 'patch';
-      readonly key: string;
-      readonly patch: Uint8Array;
-      readonly fence: Fence;
-      readonly limits: StateLimits;
-    }
+  | (FencedCommand & { readonly kind: 'patch'; readonly patch: Uint8Array })
   /**
    * Updates only a key's index row (`row`) or its reminders (`times`), and not its state. This command is
    * wrapped in a `listed` command (see index-codec.ts), which holds the new data. An update of reminders
    * checks only the epoch in `fence`, not the version.
    */
-  | {
-      readonly kind: 'row' | 'times';
-      readonly key: string;
-      readonly fence: Fence;
-      readonly limits: StateLimits;
-    };
+  | (FencedCommand & { readonly kind: 'row' | 'times' });
 
 /**
  * The result of a command. `taken` means success. `unknown` means that this release doesn't support the
