@@ -1,6 +1,5 @@
-// The health warnings and gauges for stored entities that a node can't read, index or list.
+// The health warnings for stored entities that a node can't read, index or list.
 
-import type { Metrics } from '@actor/core';
 import { formatCount } from '../../primitives/format-count.ts';
 import type { EntitiesInspection } from '../../entity-engine/entities/entities-inspection.ts';
 
@@ -18,27 +17,4 @@ export function entityWarnings(entities: EntitiesInspection): string[] {
     unnamed > 0 &&
       `The store of "${kind}" doesn't know the ids of ${formatCount(unnamed, 'state', 'states')}, so it rejects queries. Send each of those entities any message, or set ignoreUnnamedStates if their entity type was removed.`,
   ].filter((warning) => warning !== false);
-}
-
-/**
- * Registers the gauges for unindexed entities and store upgrades, and returns a function that updates them.
- */
-export function registerIndexGauges(metrics: Metrics): (types: readonly EntitiesInspection[]) => void {
-  const unindexed = metrics.gauge('actor_entities_unindexed', 'Entities that this node has failed to index.');
-  const unnamed = metrics.gauge(
-    'actor_store_unnamed_states',
-    'States from an earlier release whose ids the store does not know.',
-  );
-  const needsUpgrade = metrics.gauge(
-    'actor_store_needs_upgrade',
-    '1 while the store is not upgraded, else 0.',
-  );
-  return (types) => {
-    for (const one of types) {
-      const labels = { entities: one.kind };
-      unindexed.set(one.unindexed ?? 0, labels);
-      unnamed.set(one.unnamed ?? 0, labels);
-      needsUpgrade.set(one.needsUpgrade === true ? 1 : 0, labels);
-    }
-  };
 }

@@ -1,30 +1,20 @@
 // The gauges that describe a node and its cluster. They are updated whenever the metrics are read.
 
-import type { CapacityUsage, Gauge, Labels, Member, MemberStatus, Metrics, Unsubscribe } from '@actor/core';
-import type {
-  EntitiesInspection,
-  ShardsInspection,
-} from '../../entity-engine/entities/entities-inspection.ts';
-import type { LinkInspection } from './inspection.ts';
-import { registerIndexGauges } from './entity-health.ts';
+import type { CapacityUsage, Gauge, Labels, MemberStatus, Metrics, Unsubscribe } from '@actor/core';
+import type { Inspection } from './inspection.ts';
 import type { OutboxInspection } from '../../entity-engine/outbox/outbox-inspection.ts';
 import { OutboxGauges } from './outbox-metrics.ts';
 
-export interface NodeMetricsSource {
-  members(): readonly Member[];
-  links(): readonly LinkInspection[];
-  entities(): readonly EntitiesInspection[];
-  shards(): readonly ShardsInspection[];
-  outbox(): readonly OutboxInspection[];
-  wallMs(): number;
-  load(): number | undefined;
-  isPaused(): boolean;
-  isWithdrawn(): boolean;
-  capacity(): readonly CapacityUsage[];
-  /** Returns the health warnings, except those about capacity limits. */
-  warnings(): readonly string[];
-  /** Returns the id of the leader, undefined if no leader is known, and null if no consensus is configured. */
-  leader(): string | undefined | null;
+export interface NodeReading extends Pick<Inspection, 'members' | 'links' | 'entities' | 'shards' | 'load'> {
+  readonly outbox: readonly OutboxInspection[];
+  readonly wallMs: number;
+  readonly isPaused: boolean;
+  readonly isWithdrawn: boolean;
+  readonly capacity: readonly CapacityUsage[];
+  /** The health warnings, except those about capacity limits. */
+  readonly warnings: readonly string[];
+  /** The id of the leader, undefined if no leader is known, and null if no consensus is configured. */
+  readonly leader: string | undefined | null;
 }
 
 const memberStatuses: readonly MemberStatus[] = ['alive', 'suspect', 'left', 'dead'];
@@ -33,9 +23,9 @@ const memberStatuses: readonly MemberStatus[] = ['alive', 'suspect', 'left', 'de
  * Registers the node's gauges, and returns a function that stops updating them. The gauges stay unset if `metrics` has no `beforeRead`
  * hook.
  */
-export function registerNodeMetrics(metrics: Metrics, node: NodeMetricsSource): Unsubscribe | undefined {
+export function registerNodeMetrics(metrics: Metrics, read: () => NodeReading): Unsubscribe | undefined {
   const members = metrics.gauge('actor_members', 'Number of cluster members known to this node, by status.');
-  const queues = new PeerGauge(
+  const queues = new ResettableGauge(
     metrics.gauge('actor_send_queue_bytes', 'Bytes of messages that a peer has not yet acknowledged.'),
   );
   const failedReminders = metrics.gauge(
@@ -56,7 +46,13 @@ export function registerNodeMetrics(metrics: Metrics, node: NodeMetricsSource): 
     'actor_raft_leader_known',
     '1 if this node knows the current leader, otherwise 0.',
   );
-  const capacity = new CapacityGauges(metrics);
+  const capacityUsed = new ResettableGauge(
+    metrics.gauge('actor_capacity_used', 'How much of a capacity limit is in use.'),
+  );
+  const capacityMax = metrics.gauge(
+    'actor_capacity_max',
+    'The capacity limit, in the unit of actor_capacity_used.',
+  );
   const warnings = metrics.gauge(
     'actor_health_warnings',
     'Number of health warnings, excluding capacity warnings.',
@@ -66,73 +62,63 @@ export function registerNodeMetrics(metrics: Metrics, node: NodeMetricsSource): 
     'actor_withdrawn',
     '1 if this node has given up its entities because it is impaired, otherwise 0.',
   );
-  const setIndexGauges = registerIndexGauges(metrics);
+  const unindexed = metrics.gauge('actor_entities_unindexed', 'Entities that this node has failed to index.');
+  const unnamed = metrics.gauge(
+    'actor_store_unnamed_states',
+    'States from an earlier release whose ids the store does not know.',
+  );
+  const needsUpgrade = metrics.gauge(
+    'actor_store_needs_upgrade',
+    '1 while the store is not upgraded, else 0.',
+  );
   const outbox = new OutboxGauges(metrics);
   return metrics.beforeRead?.(() => {
-    capacity.set(node.capacity());
-    paused.set(node.isPaused() ? 1 : 0);
-    withdrawn.set(node.isWithdrawn() ? 1 : 0);
-    warnings.set(node.warnings().length);
-    const currentMembers = node.members();
-    for (const status of memberStatuses)
-      members.set(currentMembers.filter((member) => member.status === status).length, { status });
-    queues.set(node.links());
-    for (const { kind, failedReminders: failed, unreadable: unreadableCount } of node.entities()) {
-      if (failed !== undefined) failedReminders.set(failed, { entities: kind });
-      if (unreadableCount !== undefined) unreadable.set(unreadableCount, { entities: kind });
+    const node = read();
+    capacityUsed.reset();
+    for (const { limit, scope = '', used, max } of node.capacity) {
+      capacityUsed.set(used, { limit, scope });
+      capacityMax.set(max, { limit, scope });
     }
-    setIndexGauges(node.entities());
-    outbox.set(node.outbox(), node.wallMs());
-    load.set(node.load() ?? 0);
-    for (const shards of node.shards()) {
+    paused.set(node.isPaused ? 1 : 0);
+    withdrawn.set(node.isWithdrawn ? 1 : 0);
+    warnings.set(node.warnings.length);
+    for (const status of memberStatuses)
+      members.set(node.members.filter((member) => member.status === status).length, { status });
+    queues.reset();
+    for (const { nodeId, queuedBytes } of node.links) queues.set(queuedBytes, { peer: nodeId });
+    for (const type of node.entities) {
+      const labels = { entities: type.kind };
+      if (type.failedReminders !== undefined) failedReminders.set(type.failedReminders, labels);
+      if (type.unreadable !== undefined) unreadable.set(type.unreadable, labels);
+      unindexed.set(type.unindexed ?? 0, labels);
+      unnamed.set(type.unnamed ?? 0, labels);
+      needsUpgrade.set(type.needsUpgrade === true ? 1 : 0, labels);
+    }
+    outbox.set(node.outbox, node.wallMs);
+    load.set(node.load ?? 0);
+    for (const shards of node.shards) {
       owned.set(shards.owned, { entities: shards.kind });
       typeLoad.set(shards.load ?? 0, { entities: shards.kind });
     }
-    const leader = node.leader();
-    if (leader !== null) leaderKnown.set(leader === undefined ? 0 : 1);
+    if (node.leader !== null) leaderKnown.set(node.leader === undefined ? 0 : 1);
   });
 }
 
-/**
- * The gauges for capacity limits. A metric series can't be removed, so the usage of a limit that is no longer
- * reported is set to 0.
- */
-class CapacityGauges {
-  readonly #usedGauge: Gauge;
-  readonly #maxGauge: Gauge;
-  #reportedLabels: readonly Labels[] = [];
-
-  constructor(metrics: Metrics) {
-    this.#usedGauge = metrics.gauge('actor_capacity_used', 'How much of a capacity limit is in use.');
-    this.#maxGauge = metrics.gauge(
-      'actor_capacity_max',
-      'The capacity limit, in the unit of actor_capacity_used.',
-    );
-  }
-
-  set(usages: readonly CapacityUsage[]): void {
-    for (const labels of this.#reportedLabels) this.#usedGauge.set(0, labels);
-    this.#reportedLabels = usages.map(({ limit, scope = '', used, max }) => {
-      const labels = { limit, scope };
-      this.#usedGauge.set(used, labels);
-      this.#maxGauge.set(max, labels);
-      return labels;
-    });
-  }
-}
-
-/** A gauge with one series for each peer. The series of a peer that has left is set to 0. */
-class PeerGauge {
+/** A metric series can't be removed, so the series of a peer or a limit that is no longer reported is reset to 0. */
+class ResettableGauge {
   readonly #gauge: Gauge;
-  #peers: readonly string[] = [];
+  readonly #reportedLabels: Labels[] = [];
 
   constructor(gauge: Gauge) {
     this.#gauge = gauge;
   }
 
-  set(links: readonly LinkInspection[]): void {
-    for (const peer of this.#peers) this.#gauge.set(0, { peer });
-    for (const { nodeId, queuedBytes } of links) this.#gauge.set(queuedBytes, { peer: nodeId });
-    this.#peers = links.map(({ nodeId }) => nodeId);
+  set(value: number, labels: Labels): void {
+    this.#gauge.set(value, labels);
+    this.#reportedLabels.push(labels);
+  }
+
+  reset(): void {
+    for (const labels of this.#reportedLabels.splice(0)) this.#gauge.set(0, labels);
   }
 }
