@@ -14,18 +14,19 @@ import {
   type Logger,
   silentLogger,
 } from '@actor/core';
+import type { PeerIdentity } from '@actor/core/plugin';
 import { type FaultNetwork, faultNetwork, type FaultNetworkOptions, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { limitsForTransport, type RemotingLimits } from '../../src/codec/limits.ts';
 import { msgpack } from '../../src/codec/msgpack.ts';
-import type { Peer, PeerEnd } from '../../src/clustering/remoting/peer.ts';
+import type { PeerEnd } from '../../src/clustering/remoting/peer.ts';
 import { Remoting } from '../../src/clustering/remoting/remoting.ts';
 
 export interface TestNode {
   readonly system: ActorSystem;
   readonly host: PluginHost;
   readonly remoting: Remoting;
-  readonly self: Peer;
+  readonly self: PeerIdentity;
   readonly letters: DeadLetter[];
   readonly warnings: string[];
   /** The errors that the node logged. No behaviour of a peer should cause any. */

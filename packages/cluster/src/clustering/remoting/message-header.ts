@@ -40,16 +40,12 @@ export class MessageHeaderWriter {
   readonly #writer: BatchWriter;
   readonly #strings: OutboundStringTable;
   readonly #origin: string;
-  readonly #takesGeneratedKeys: () => boolean;
-  readonly #keyAgeOf: KeyAgeOf | undefined;
-  readonly #takesAskIds: boolean;
+  readonly #options: MessageHeaderOptions;
   #lastSender: ActorRef | undefined;
   #lastSenderName = '';
 
   constructor(writer: BatchWriter, strings: OutboundStringTable, options: MessageHeaderOptions) {
-    this.#takesAskIds = options.takesAskIds ?? false;
-    this.#keyAgeOf = options.keyAgeOf;
-    this.#takesGeneratedKeys = options.takesGeneratedKeys ?? (() => false);
+    this.#options = options;
     this.#writer = writer;
     this.#strings = strings;
     this.#origin = `${options.origin}/`;
@@ -125,7 +121,7 @@ export class MessageHeaderWriter {
     }
     if (sink.kind === 'ask' && sink.key !== undefined) writer.text(sink.key);
     const generated = this.#generatedKeyOf(sink);
-    if (generated !== undefined) writeGeneratedKey(writer, generated, this.#keyAgeOf);
+    if (generated !== undefined) writeGeneratedKey(writer, generated, this.#options.keyAgeOf);
     const askId = this.#askIdOf(sink);
     if (askId !== undefined) writer.text(askId);
     if (sink.cause === undefined) return;
@@ -147,11 +143,11 @@ export class MessageHeaderWriter {
 
   #generatedKeyOf(request: ReplySink | StreamSink | undefined): ReplySink['generatedKey'] {
     const generated = request?.kind === 'ask' ? request.generatedKey : undefined;
-    return generated !== undefined && this.#takesGeneratedKeys() ? generated : undefined;
+    return generated !== undefined && this.#options.takesGeneratedKeys?.() === true ? generated : undefined;
   }
 
   #askIdOf(request: ReplySink | StreamSink | undefined): string | undefined {
-    return this.#takesAskIds && request?.kind === 'ask' ? request.askId : undefined;
+    return request?.kind === 'ask' && this.#options.takesAskIds === true ? request.askId : undefined;
   }
 
   #encodeSender(ref: ActorRef): string {

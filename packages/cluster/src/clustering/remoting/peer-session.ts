@@ -5,11 +5,11 @@
 import type { Buffer } from 'node:buffer';
 import { ActorError, type DeadLetterReason, isActorError, type Runtime } from '@actor/core';
 import { type Deadlines, type Envelope, Exchange } from '@actor/core/internal';
-import type { Progress } from '../../primitives/progress.ts';
+import type { PeerIdentity } from '@actor/core/plugin';
 import type { Batch } from './batch.ts';
 import { BatchDispatcher, type BatchDispatcherOptions } from './batch-dispatcher.ts';
 import { repliesMaxBytes, type FlowLimits, withFlowLimits } from '../../codec/limits.ts';
-import type { Peer, SessionEnd } from './peer.ts';
+import type { SessionEnd } from './peer.ts';
 import type { RecipientSession, RemoteRecipient } from './remote-recipient.ts';
 import { SessionDriver, type SessionDriverOptions } from './session-driver.ts';
 import { SessionLine, type SessionLineOptions } from './session-line.ts';
@@ -41,14 +41,15 @@ export interface PeerSessionOptions
 }
 
 export class PeerSession implements RecipientSession {
-  readonly peer: Peer;
+  readonly peer: PeerIdentity;
+  readonly number: number;
+  readonly driver: SessionDriver;
   /**
    * The session's open requests and watches. `moveTo` replaces it with that of the new session, so that refs
    * which still point at this session can cancel their watches.
    */
   exchange: Exchange<RemoteRecipient>;
   readonly #options: PeerSessionOptions;
-  readonly #driver: SessionDriver;
   readonly #dispatcher: BatchDispatcher;
   #peerSessionNumber: number;
   #isOpen = true;
@@ -56,10 +57,11 @@ export class PeerSession implements RecipientSession {
   constructor(options: PeerSessionOptions) {
     const { peer, channel, localSystem, limits } = options;
     this.peer = peer;
+    this.number = options.number;
     this.#options = options;
     this.#peerSessionNumber = options.peerNumberMin;
     const driver = new SessionDriver(options);
-    this.#driver = driver;
+    this.driver = driver;
     const exchange = new Exchange<RemoteRecipient>(new SessionLine(driver, options), {
       ...limits,
       answersMaxBytes: repliesMaxBytes(limits),
@@ -71,17 +73,13 @@ export class PeerSession implements RecipientSession {
     this.#dispatcher = new BatchDispatcher({ ...options, ownsBytes: channel.ownFrames, exchange });
   }
 
-  get number(): number {
-    return this.#options.number;
-  }
-
   /** The peer's session number. Before the handshake, it is the lowest number that will be accepted. */
   get peerSessionNumber(): number {
     return this.#peerSessionNumber;
   }
 
   get isEstablished(): boolean {
-    return this.#driver.isEstablished;
+    return this.driver.isEstablished;
   }
 
   get isOpen(): boolean {
@@ -90,33 +88,24 @@ export class PeerSession implements RecipientSession {
 
   /** True if everything sent has been acknowledged, or the session has ended. */
   get isIdle(): boolean {
-    return !this.#isOpen || this.#driver.isIdle;
-  }
-
-  /** The bytes that are queued for the peer or not yet acknowledged. */
-  get queuedBytes(): number {
-    return this.#driver.bytes;
-  }
-
-  get progress(): Progress {
-    return this.#driver.progress;
+    return !this.#isOpen || this.driver.isIdle;
   }
 
   setFlowLimits(flow: FlowLimits): void {
     const limits = withFlowLimits(this.#options.limits, flow);
-    this.#driver.setLimits(limits);
+    this.driver.setLimits(limits);
     this.exchange.serving.resize(limits.windowMaxBytes, repliesMaxBytes(limits));
   }
 
   linkUp(): void {
-    if (this.#isOpen) this.#driver.linkUp();
+    if (this.#isOpen) this.driver.linkUp();
   }
 
   /** Processes a frame from the peer's current incarnation. */
   receive(header: ActorMessage, frame: Buffer): void {
     const now = this.#options.runtime.monotonicMs();
     if (!this.isEstablished) this.#peerSessionNumber = header.session;
-    const batches = this.#driver.receive(header, frame, now);
+    const batches = this.driver.receive(header, frame, now);
     if (batches === undefined) {
       this.#options.onBadFrame('it acknowledges a frame that was never sent');
       return;
@@ -127,7 +116,7 @@ export class PeerSession implements RecipientSession {
     }
     if (!this.#dispatcher.mayRetainBytes) this.#options.channel.releaseFrame?.(frame);
     this.exchange.serving.resume();
-    this.#driver.scheduleFlush();
+    this.driver.scheduleFlush();
     if (this.isIdle) this.#options.onIdle();
   }
 
@@ -138,7 +127,7 @@ export class PeerSession implements RecipientSession {
   moveTo(next: PeerSession): void {
     this.#isOpen = false;
     this.exchange.asking.forget();
-    for (const { messages } of this.#driver.end().unsent) {
+    for (const { messages } of this.driver.end().unsent) {
       for (let i = 0; i < messages.length; i += 2) {
         const envelope = messages[i + 1] as Envelope;
         if (envelope.reply?.withdrawn === undefined)
@@ -153,8 +142,8 @@ export class PeerSession implements RecipientSession {
     if (!this.#isOpen) return;
     const { peer, localSystem, onIdle } = this.#options;
     this.#isOpen = false;
-    const { unsent, unknown } = this.#driver.end();
-    for (const [recipient, envelope] of this.#driver.sendQueue.end())
+    const { unsent, unknown } = this.driver.end();
+    for (const [recipient, envelope] of this.driver.sendQueue.end())
       localSystem.discard(envelope, recipient.address, 'no-route');
     for (const batch of unsent) this.#deadLetterBatch(batch, 'no-route');
     for (const batch of unknown) this.#deadLetterBatch(batch, 'link-lost');

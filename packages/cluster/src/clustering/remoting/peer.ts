@@ -1,12 +1,4 @@
-// A node that this node can exchange messages with: one incarnation of a member, at one address.
-
-import type { NodeAddress, NodeId } from '@actor/core';
-
-export interface Peer {
-  readonly nodeId: NodeId;
-  readonly incarnation: number;
-  readonly address: NodeAddress;
-}
+// The reasons why this node stops exchanging messages with a peer.
 
 /** The reason why a peer's incarnation has ended. */
 export type PeerEnd = 'left' | 'dead' | 'replaced' | 'stopped';

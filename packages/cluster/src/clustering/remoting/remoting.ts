@@ -39,7 +39,7 @@ import {
 import { payloadPartsFeature } from './payload-parts.ts';
 import { PeerSession, type PeerSessionOptions } from './peer-session.ts';
 import type { Progress } from '../../primitives/progress.ts';
-import type { Peer, PeerEnd, SessionEnd } from './peer.ts';
+import type { PeerEnd, SessionEnd } from './peer.ts';
 import { largeObjectsFeature } from '../../codec/msgpack-format.ts';
 import { RejectedFrames } from './rejected-frames.ts';
 import { RemoteRecipient, splitAddress } from './remote-recipient.ts';
@@ -151,7 +151,7 @@ export class Remoting implements Bridge {
    * Opens a session with a member. It ends any session with an older incarnation, or with another node at
    * that address, as `replaced`.
    */
-  peerUp(peer: Peer): void {
+  peerUp(peer: PeerIdentity): void {
     const known = this.#sessions.getByNode(peer.nodeId);
     if (
       this.#localSystem === undefined ||
@@ -194,19 +194,19 @@ export class Remoting implements Bridge {
 
   /** Returns the bytes that are queued for the node or not yet acknowledged by it. */
   queuedBytes(nodeId: NodeId): number {
-    return this.#sessions.getByNode(nodeId)?.queuedBytes ?? 0;
+    return this.#sessions.getByNode(nodeId)?.driver.bytes ?? 0;
   }
 
   /** Returns the batches that this node has sent to a peer, and those that the peer has acknowledged. */
   progressTo(nodeId: NodeId): Progress | undefined {
-    return this.#sessions.getByNode(nodeId)?.progress;
+    return this.#sessions.getByNode(nodeId)?.driver.progress;
   }
 
   /** Returns the usage of the limits for each peer. */
   capacity(): readonly CapacityUsage[] {
     const { windowMaxBytes, requestsMax, watchesMax } = this.#limits;
-    return this.#sessions.all.flatMap(({ queuedBytes, exchange: { asking, watched } }) => [
-      { limit: 'remoting.windowMaxBytes', used: queuedBytes, max: windowMaxBytes },
+    return this.#sessions.all.flatMap(({ driver, exchange: { asking, watched } }) => [
+      { limit: 'remoting.windowMaxBytes', used: driver.bytes, max: windowMaxBytes },
       { limit: 'remoting.requestsMax', used: asking.size, max: requestsMax },
       { limit: 'remoting.watchesMax', used: watched.size, max: watchesMax },
     ]);
@@ -358,8 +358,8 @@ export class Remoting implements Bridge {
     const own = this.#options.serializer.name;
     const number = Math.max(session.number, peerNumberMin);
     const fits = frameMaxBytes >= this.#limits.frameMaxBytes;
-    const hasLongAddresses = this.#options.features?.isKnownBy(peer.nodeId, longAddressesFeature) === true;
-    const takesAskIds = this.#options.features?.isKnownBy(peer.nodeId, askIdsFeature) === true;
+    const hasLongAddresses = this.#supports(peer, longAddressesFeature);
+    const takesAskIds = this.#supports(peer, askIdsFeature);
     const isCompatible =
       serializer === own && fits && hasLongAddresses && takesAskIds && number === session.number;
     if (isCompatible || this.#localSystem === undefined) return session;
@@ -399,7 +399,7 @@ export class Remoting implements Bridge {
     this.#resetSession(session, 'stalled', isEstablished ? peerSessionNumber + 1 : peerSessionNumber);
   }
 
-  #serializerMismatchError(peer: Peer, own: string, theirs: string): ActorError {
+  #serializerMismatchError(peer: PeerIdentity, own: string, theirs: string): ActorError {
     const { nodeId } = peer;
     const text = `Node ${nodeId} uses the serializer "${theirs}" and this node uses "${own}", so they can't exchange messages. Configure the same serializer on all nodes.`;
     if (this.#rejectedFrames.mayWarn()) this.#options.logger.error({ ...aboutPeer(peer), own, theirs }, text);
@@ -410,7 +410,7 @@ export class Remoting implements Bridge {
 
   #openSession(
     localSystem: BridgePort,
-    peer: Peer,
+    peer: PeerIdentity,
     choices: Pick<PeerSessionOptions, 'number' | 'peerNumberMin' | 'limits' | 'refusal'> &
       Partial<Pick<PeerSessionOptions, 'addressMaxBytes' | 'takesAskIds'>>,
   ): PeerSession {
@@ -433,15 +433,13 @@ export class Remoting implements Bridge {
       localSystem,
       origin: this.origin,
       handshake,
-      isLargeRead: () => this.#options.features?.isKnownBy(peer.nodeId, largeObjectsFeature) === true,
+      isLargeRead: () => this.#supports(peer, largeObjectsFeature),
       deadlines: this.#deadlines,
-      takesGeneratedKeys: () => this.#options.features?.isKnownBy(peer.nodeId, generatedKeysFeature) === true,
+      takesGeneratedKeys: () => this.#supports(peer, generatedKeysFeature),
       keyAgeOf: (firstSentMs) =>
-        this.#options.features?.isKnownBy(peer.nodeId, keyAgesFeature) === true
-          ? this.#options.runtime.wallMs() - firstSentMs
-          : undefined,
-      takesParts: () => this.#options.features?.isKnownBy(peer.nodeId, payloadPartsFeature) === true,
-      takesProbes: () => this.#options.features?.isKnownBy(peer.nodeId, lossProbesFeature) === true,
+        this.#supports(peer, keyAgesFeature) ? this.#options.runtime.wallMs() - firstSentMs : undefined,
+      takesParts: () => this.#supports(peer, payloadPartsFeature),
+      takesProbes: () => this.#supports(peer, lossProbesFeature),
       onStalled: () => this.#onStalled(session),
       onBadFrame: (text) => this.#rejectedFrames.add(peer, text),
       onUnreadable: (text) => {
@@ -452,6 +450,10 @@ export class Remoting implements Bridge {
     });
     this.#sessions.add(session);
     return session;
+  }
+
+  #supports({ nodeId }: PeerIdentity, feature: string): boolean {
+    return this.#options.features?.isKnownBy(nodeId, feature) === true;
   }
 
   #readHeader(from: PeerIdentity, frame: Buffer): ActorMessage | undefined {

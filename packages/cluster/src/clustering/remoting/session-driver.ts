@@ -5,20 +5,19 @@
 import { Buffer } from 'node:buffer';
 import type { Runtime, Timer } from '@actor/core';
 import { afterReactions, type OutboundFrame, Session } from '@actor/core/internal';
-import type { Channel } from '@actor/core/plugin';
+import type { Channel, PeerIdentity } from '@actor/core/plugin';
 import type { Progress } from '../../primitives/progress.ts';
 import type { Batch } from './batch.ts';
 import { backlogMaxBytes, type RemotingLimits } from '../../codec/limits.ts';
 import { SendQueue, type SendQueueOptions } from './send-queue.ts';
 import { partsInFlightMax } from './payload-parts.ts';
 import { type ActorMessage, frameHeaderBytes, writeHeader } from '../../codec/wire.ts';
-import type { Peer } from './peer.ts';
 
 export interface SessionDriverOptions extends Omit<SendQueueOptions, 'channelHeadBytes' | 'onWritten'> {
   readonly channel: Channel;
   readonly runtime: Runtime;
-  readonly peer: Peer;
-  readonly self: Peer;
+  readonly peer: PeerIdentity;
+  readonly self: PeerIdentity;
   readonly number: number;
   /** The encoded handshake, which follows the header in every frame without a batch. */
   readonly handshake: Uint8Array;

@@ -3,9 +3,8 @@
 
 import { ActorError, isActorError, type Logger, type Runtime } from '@actor/core';
 import type { AnsweredRequest, Envelope, Line, OpenRequest } from '@actor/core/internal';
-import { aboutPeer } from '@actor/core/plugin';
+import { aboutPeer, type PeerIdentity } from '@actor/core/plugin';
 import type { SendQueue } from './send-queue.ts';
-import type { Peer } from './peer.ts';
 import type { RemoteRecipient } from './remote-recipient.ts';
 import type { SessionDriver } from './session-driver.ts';
 import { envelopeKind } from '../../codec/wire.ts';
@@ -13,7 +12,7 @@ import { envelopeKind } from '../../codec/wire.ts';
 type Driver = Pick<SessionDriver, 'sendQueue' | 'hasRoom' | 'bytes' | 'onWritten'>;
 
 export interface SessionLineOptions {
-  readonly peer: Peer;
+  readonly peer: PeerIdentity;
   readonly runtime: Pick<Runtime, 'monotonicMs'>;
   readonly logger: Logger;
   /** The error with which every message is rejected. It is set if the peer is alive but incompatible. */

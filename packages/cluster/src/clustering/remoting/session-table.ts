@@ -12,13 +12,12 @@ import {
 import type { AddressBook, PeerIdentity } from '@actor/core/plugin';
 import type { HostNames } from './host-names.ts';
 import type { PeerSession } from './peer-session.ts';
-import type { Peer } from './peer.ts';
 import { splitAddress } from './remote-recipient.ts';
 
 export interface SessionTableOptions {
   /** The address book, which also knows nodes by the addresses at which they were dialled. */
   readonly addresses: Pick<AddressBook, 'nodeAt'>;
-  readonly self: Peer;
+  readonly self: PeerIdentity;
   /** The URL scheme of actor addresses, which is the transport's `kind`. */
   readonly scheme: string;
   readonly runtime: Runtime;
@@ -69,7 +68,7 @@ export class SessionTable {
     return this.all.every((session) => session.isIdle);
   }
 
-  originOf({ address }: Pick<Peer, 'address'>): string {
+  originOf({ address }: Pick<PeerIdentity, 'address'>): string {
     return `${this.#options.scheme}://${formatAddress(address)}`;
   }
 
@@ -207,7 +206,7 @@ export class SessionTable {
   }
 
   /** Returns the members for which the address could be an alias, which are those with the same port. */
-  #aliasCandidatesFor(address: NodeAddress): readonly Peer[] {
+  #aliasCandidatesFor(address: NodeAddress): readonly PeerIdentity[] {
     const { self, runtime } = this.#options;
     const members = [self, ...this.all.map(({ peer }) => peer)].filter(
       (member) => member.address.port === address.port,
