@@ -12,7 +12,7 @@ import {
   runShutdownSteps,
   type ShutdownStep,
 } from '../primitives/shutdown.ts';
-import { type StoppingNode, stepsAfterFailure, stepsToLeave, stepsToStop } from './shutdown-steps.ts';
+import { type StoppingNode, disconnectSteps, stepsToLeave, stepsToStop } from './shutdown-steps.ts';
 import type { Settings } from './settings.ts';
 
 export interface GracefulShutdownOptions extends StoppingNode {
@@ -79,7 +79,7 @@ export class GracefulShutdown {
 
   /** Releases the resources of a failed node. Its local actors keep running. Never rejects. */
   cleanUpAfterFailure(): Promise<void> {
-    return this.#runSteps(defaultDeadlineMs, stepsAfterFailure(this.#options));
+    return this.#runSteps(defaultDeadlineMs, disconnectSteps(this.#options));
   }
 
   /**

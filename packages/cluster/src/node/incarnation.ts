@@ -174,6 +174,11 @@ export class Incarnation {
     });
   }
 
+  /** Sends a request of the console, an export or an import to another node. */
+  askPeer(nodeId: NodeId, name: string, question: object, timeoutMs: number): Promise<unknown> {
+    return this.components.console.ask(nodeId, name, question, timeoutMs);
+  }
+
   /** See {@link ClusterManager.locate}. */
   locate(address: string): NodeId | undefined {
     const recipient = address.includes('://') ? this.components.localSystem?.resolve(address) : undefined;
@@ -194,10 +199,8 @@ export class Incarnation {
     const { runtime } = this.options.config;
     const { directorySync, entities, membership } = this.components;
     await Promise.all([
-      completesWithin(
-        runtime,
-        deadlineMs * serviceWithdrawalTimeFraction,
-        () => directorySync?.withdrawAllRegistrations() ?? Promise.resolve(),
+      completesWithin(runtime, deadlineMs * serviceWithdrawalTimeFraction, () =>
+        directorySync?.withdrawAllRegistrations(),
       ),
       entities?.leave(deadlineMs, membership?.members().length === 1),
     ]);

@@ -1,24 +1,13 @@
 // Searches for nodes that are not yet members, and joins them. It runs once when an incarnation starts, whenever discovery reports a new
 // address, and every `discoveryIntervalMs`.
 
-import {
-  ActorError,
-  formatAddress,
-  isActorError,
-  type Logger,
-  type NodeAddress,
-  type Runtime,
-  type Timer,
-} from '@actor/core';
+import { ActorError, formatAddress, isActorError, type NodeAddress, type Timer } from '@actor/core';
 import type { Incarnation } from './incarnation.ts';
 import type { Seeds } from './seeds.ts';
 
 export interface PeerSearchOptions {
   readonly incarnation: Incarnation;
   readonly seeds: Seeds;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
-  readonly intervalMs: () => number;
   /**
    * Whether to keep retrying when the seed nodes reject this node. It is true when the node rejoins after it
    * was declared dead. It is false for the first join, so that a rejection makes `start()` fail.
@@ -47,7 +36,8 @@ export class PeerSearch {
 
   /** Joins through any known address that responds. If none does, the node runs alone until a later round succeeds. */
   async joinInitially(): Promise<void> {
-    const { incarnation, logger, retriesRejections } = this.#options;
+    const { incarnation, retriesRejections } = this.#options;
+    const { logger } = incarnation.options.config;
     const { signal } = this.#stopController;
     try {
       const addresses = await this.#listAddresses();
@@ -84,9 +74,9 @@ export class PeerSearch {
   }
 
   #scheduleRound(): void {
-    const { runtime, intervalMs } = this.#options;
+    const { runtime, discoveryIntervalMs } = this.#options.incarnation.options.currentConfig();
     this.#timer?.cancel();
-    this.#timer = runtime.after(intervalMs() * (0.75 + runtime.random() / 2), () => {
+    this.#timer = runtime.after(discoveryIntervalMs * (0.75 + runtime.random() / 2), () => {
       this.#scheduleRound();
       this.#watchDiscovery();
       void this.#runRound();
@@ -139,11 +129,11 @@ export class PeerSearch {
     const { incarnation, seeds } = this.#options;
     const discovered = (await incarnation.components.discovery?.discoverAddresses()) ?? [];
     const except = incarnation.membership.members().map((member) => member.address);
-    return seeds.list({ discovered, except, ...(rememberedMax === undefined ? {} : { rememberedMax }) });
+    return seeds.list({ discovered, except, rememberedMax });
   }
 
   #logFailure(error: unknown): void {
-    const { logger } = this.#options;
+    const { logger } = this.#options.incarnation.options.config;
     if (!isRejection(error)) {
       logger.debug({ err: error }, 'found no additional nodes');
       return;

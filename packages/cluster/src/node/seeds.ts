@@ -15,7 +15,7 @@ export interface SeedListOptions {
    * The maximum number of remembered addresses to include.
    * @defaultValue all
    */
-  readonly rememberedMax?: number;
+  readonly rememberedMax?: number | undefined;
 }
 
 export class Seeds {

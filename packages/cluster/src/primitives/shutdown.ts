@@ -36,7 +36,8 @@ export interface ShutdownStep {
   readonly name: string;
   /** The fraction of the remaining time that the step may use, from 0 to 1. */
   readonly share: number;
-  run(deadlineMs: number): Promise<void>;
+  /** Returns undefined if the step has nothing to do. */
+  run(deadlineMs: number): Promise<void> | undefined;
 }
 
 /** How long a leaving node waits for the running handlers and background work of its entities. */
@@ -99,12 +100,12 @@ export async function runShutdownSteps(
 export async function completesWithin(
   runtime: Runtime,
   ms: number,
-  body: (signal: AbortSignal) => Promise<unknown>,
+  body: (signal: AbortSignal) => Promise<unknown> | undefined,
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<boolean> {
   options.signal?.throwIfAborted();
   const over = new AbortController();
-  const running = body(over.signal);
+  const running = body(over.signal) ?? Promise.resolve();
   try {
     const limits = { runtime, timeoutMs: ms, onTimeout: () => false, signals: [options.signal] };
     return await withTimeout(

@@ -46,12 +46,8 @@ import type { EntityTypeConfig } from '../../entity-engine/context/entity-option
 
 /** The parts of the current node incarnation that the console uses. */
 interface ConsoleIncarnation {
-  readonly components: {
-    readonly console: {
-      ask(nodeId: NodeId, name: string, question: object, timeoutMs: number): Promise<unknown>;
-    };
-  };
   readonly entities: Pick<Entities, 'queryTargets' | 'find' | 'storeOf' | 'outbox'>;
+  askPeer(nodeId: NodeId, name: string, question: object, timeoutMs: number): Promise<unknown>;
   members(): readonly Member[];
   locate(address: string): NodeId | undefined;
 }
@@ -128,12 +124,7 @@ export class NodeConsole {
       const incarnation = this.#options.incarnation();
       const owner = incarnation.locate(entityAddress({ type, id: '' }));
       if (owner === undefined) return undefined;
-      const reply = await incarnation.components.console.ask(
-        owner,
-        'kind',
-        { kind: type },
-        describeTimeoutMs,
-      );
+      const reply = await incarnation.askPeer(owner, 'kind', { kind: type }, describeTimeoutMs);
       return (reply as ConsoleReply<'kind'>).shows;
     } catch {
       return undefined;
@@ -168,16 +159,10 @@ export class NodeConsole {
           .entities.queryTargets(kind)
           .owners.queryableOwners()
           .find((nodeId) => nodeId !== owner);
-    if (fallbackNode === undefined)
-      return incarnation().components.console.ask(owner, name, question, replyTimeoutMs);
+    if (fallbackNode === undefined) return incarnation().askPeer(owner, name, question, replyTimeoutMs);
     const ownerTimeoutMs = route === undefined ? describeTimeoutMs : route.ownerTimeoutMs;
     try {
-      return await incarnation().components.console.ask(
-        owner,
-        name,
-        question,
-        ownerTimeoutMs ?? replyTimeoutMs,
-      );
+      return await incarnation().askPeer(owner, name, question, ownerTimeoutMs ?? replyTimeoutMs);
     } catch (error) {
       // If the entity's owner hangs or runs a release without console support, ask another node, which can
       // still read the stored state. A request with side effects is retried only if it certainly did not run.
@@ -186,7 +171,7 @@ export class NodeConsole {
       if (!isOwnerUnavailable || (ownerTimeoutMs === undefined && error.outcome !== 'none')) throw error;
       return fallbackNode === self
         ? this.answer(name, question)
-        : incarnation().components.console.ask(fallbackNode, name, question, replyTimeoutMs);
+        : incarnation().askPeer(fallbackNode, name, question, replyTimeoutMs);
     }
   }
 
@@ -237,7 +222,7 @@ export class NodeConsole {
       return this.#runWithinRequestLimit(() => listPostponedMessages(queue, this.#visibilityOf, request));
     const { type, nodeId = incarnation.locate(entityAddress({ type, id: '' })) } = parseSource(request.store);
     if (mayForward && nodeId !== undefined && nodeId !== this.#options.nodeId)
-      return incarnation.components.console.ask(nodeId, 'postponedMessages', question, replyTimeoutMs);
+      return incarnation.askPeer(nodeId, 'postponedMessages', question, replyTimeoutMs);
     throw new ActorError('ACTOR_NO_ROUTE', `No node has the queue of "${request.store}".`, {
       outcome: 'none',
     });
@@ -301,7 +286,7 @@ export class NodeConsole {
       this.answer('errors', question),
       ...others.map((nodeId) =>
         incarnation()
-          .components.console.ask(nodeId, 'errors', question, errorsTimeoutMs)
+          .askPeer(nodeId, 'errors', question, errorsTimeoutMs)
           .catch(() => void missing.push(nodeId)),
       ),
     ]);

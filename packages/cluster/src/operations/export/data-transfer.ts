@@ -22,13 +22,9 @@ import type { EntityTypeConfig } from '../../entity-engine/context/entity-option
 
 /** The parts of the current node incarnation that a transfer uses. */
 interface TransferIncarnation {
-  readonly components: {
-    readonly console: {
-      ask(nodeId: NodeId, name: string, question: object, timeoutMs: number): Promise<unknown>;
-    };
-    readonly maintenanceWatch: MaintenanceWatch | undefined;
-  };
+  readonly components: { readonly maintenanceWatch: MaintenanceWatch | undefined };
   readonly entities: Pick<Entities, 'storeOf' | 'shardCountOf' | 'ownerOf' | 'hostOf' | 'outbox'>;
+  askPeer(nodeId: NodeId, name: string, question: object, timeoutMs: number): Promise<unknown>;
   members(): readonly Member[];
   locate(address: string): NodeId | undefined;
 }
@@ -140,7 +136,7 @@ export class DataTransfer {
 
   async #askMember(nodeId: NodeId, name: string, request: object, timeoutMs: number): Promise<unknown> {
     try {
-      return await this.#options.incarnation().components.console.ask(nodeId, name, request, timeoutMs);
+      return await this.#options.incarnation().askPeer(nodeId, name, request, timeoutMs);
     } catch (error) {
       const isOld =
         isActorError(error, 'ACTOR_PROTOCOL_MISMATCH') ||

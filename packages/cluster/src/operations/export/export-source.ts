@@ -49,7 +49,7 @@ const snapshotRetryMaxMs = 100;
 const dataOf = (store: StoreAdapter): unknown => store.group ?? store;
 
 export async function openExportSource(options: ExportSourceOptions): Promise<ExportSource> {
-  const { scope, reports, request, untilMs } = options;
+  const { scope, reports, request, shardCountOf, untilMs } = options;
   const { runtime, isInMaintenance } = scope;
   // The check comes before the snapshot, which would lack a state that gets its id in between.
   const indexes = new Map<string, StateIndex>();
@@ -77,7 +77,8 @@ export async function openExportSource(options: ExportSourceOptions): Promise<Ex
       const index = indexes.get(type.name);
       return index === undefined ? [] : { ...type, index: type.typeStore.store.index ?? index };
     });
-    const { unhosted, warnings } = await findUnhostedTypes(request.type === undefined ? hosted : [], options);
+    const neighbors = request.type === undefined ? hosted : [];
+    const { unhosted, warnings } = await findUnhostedTypes(neighbors, request, shardCountOf);
     for (const type of [...hosted, ...unhosted])
       if ((await readKey(type, type.typeStore.importMarker.key)).value !== undefined)
         warnings.push(`An import of "${type.name}" is unfinished, so the store has only a part of its data.`);

@@ -3,6 +3,7 @@
 
 import { isRecord } from '@actor/core/internal';
 import { isEntityId } from '../../entity-engine/context/entity-address.ts';
+import type { EntityKey } from '../../entity-engine/context/entity-parts.ts';
 
 /** An application value: as tagged JSON, or as the bytes of a serializer if JSON can't hold it. */
 export interface ExportedValue {
@@ -20,12 +21,7 @@ export interface ExportedPart extends ExportedValue {
   readonly keys?: readonly string[] | undefined;
 }
 
-interface OfEntity {
-  readonly type: string;
-  readonly id: string;
-}
-
-export interface EntityRecord extends OfEntity {
+export interface EntityRecord extends EntityKey {
   readonly record: 'entity';
   readonly state?: ExportedPart | undefined;
   /** The events since the snapshot. */
@@ -44,11 +40,11 @@ export interface EntityRecord extends OfEntity {
 }
 
 /** An event that a snapshot has replaced, and that the store has retained. */
-export interface EventRecord extends OfEntity, ExportedPart {
+export interface EventRecord extends EntityKey, ExportedPart {
   readonly record: 'event';
 }
 
-export interface ItemRecord extends OfEntity, ExportedValue {
+export interface ItemRecord extends EntityKey, ExportedValue {
   readonly record: 'item';
   readonly collection: string;
   readonly key: string;
@@ -56,13 +52,13 @@ export interface ItemRecord extends OfEntity, ExportedValue {
 }
 
 /** An item of the archive of deduplication keys. See collections/item-names.ts. */
-export interface KeysRecord extends OfEntity {
+export interface KeysRecord extends EntityKey {
   readonly record: 'keys';
   readonly name: string;
   readonly hashes: string;
 }
 
-interface RememberedRecord extends OfEntity {
+interface RememberedRecord extends EntityKey {
   readonly record: 'remembered';
 }
 
@@ -88,7 +84,7 @@ export interface ReplyRecord extends ExportedValue {
 }
 
 /** An outbox message or a dead letter. `type` and `id` name the sender, or the receiver if the sender is no entity. */
-export interface MessageRecord extends OfEntity, ExportedValue {
+export interface MessageRecord extends EntityKey, ExportedValue {
   readonly record: 'message';
   readonly messageId: string;
   readonly sender: string;

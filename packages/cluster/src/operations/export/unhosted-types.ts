@@ -16,10 +16,8 @@ export const describeUnreadType = (name: string, why: string): string =>
 
 export async function findUnhostedTypes(
   hosted: readonly ListedType[],
-  {
-    request,
-    shardCountOf,
-  }: { readonly request: ExportRequest; readonly shardCountOf: (type: string) => number | undefined },
+  request: ExportRequest,
+  shardCountOf: (type: string) => number | undefined,
 ): Promise<{ readonly unhosted: readonly ListedType[]; readonly warnings: string[] }> {
   const known = hosted.map(({ name }) => name);
   const [unhosted, warnings] = [[] as ListedType[], [] as string[]];
