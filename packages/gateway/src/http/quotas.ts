@@ -16,6 +16,8 @@ export interface OpenRequest {
   readonly isView: boolean;
   readonly response: ServerResponse;
   readonly controller: AbortController;
+  /** Checks the user's permission again. It is set once an event stream has opened. */
+  checkPermission?: () => Promise<void>;
 }
 
 interface Quota {

@@ -55,6 +55,8 @@ export interface CallerSession {
   tryFitInBudget(bytes: number, isStreamItem: boolean): boolean;
   /** Sends the final frame of an ask or reliable tell, after the changes that it made to the client's views. */
   sendReply(reply: Reply): void;
+  /** Fails a call, and records the limit that caused the error, if any. Only refusals of `protocol` reach the client. */
+  sendError(id: number | null, error: unknown, protocol?: string): void;
   /** Called when a call has ended or subscriptions no longer delay calls, so that queued calls can start. */
   startQueuedCalls(): void;
 }

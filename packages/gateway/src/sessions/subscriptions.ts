@@ -4,7 +4,7 @@
 import type { Timer } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
 import type { ExposedTopic } from '../access/exposures.ts';
-import { toFailure, publicError } from '../access/failures.ts';
+import { publicError } from '../access/failures.ts';
 import { requireShortString } from '../access/authorizer.ts';
 import type { Broadcast, Broadcasts, BroadcastListener } from './broadcasts.ts';
 import type { CallerSession } from './calls.ts';
@@ -105,7 +105,7 @@ export class Subscriptions implements BroadcastListener {
       this.#writeItem(id, isReady ? since : { after: since });
       if (!broadcast.isReady) this.#delayCalls(call);
     } catch (error) {
-      if (!call.isCancelled) this.#sendError(id, error);
+      if (!call.isCancelled) this.#subscriber.sendError(id, error);
     }
   }
 
@@ -155,7 +155,7 @@ export class Subscriptions implements BroadcastListener {
         .catch((error: unknown) => {
           if (!this.#openSubscriptions.includes(subscription)) return;
           this.cancel(id);
-          this.#sendError(id, error);
+          this.#subscriber.sendError(id, error);
         });
     });
     await Promise.all(checks);
@@ -228,10 +228,5 @@ export class Subscriptions implements BroadcastListener {
     this.#pendingSubscriptionWait.timer.cancel();
     this.#pendingSubscriptionWait = undefined;
     this.#subscriber.startQueuedCalls();
-  }
-
-  #sendError(id: number, error: unknown): void {
-    this.#context.limits.recordHitFromError(error, { subject: this.#subscriber.user.subject });
-    this.#subscriber.sendQueue.write(JSON.stringify({ error: id, ...toFailure(error) }));
   }
 }
