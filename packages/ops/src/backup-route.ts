@@ -2,7 +2,7 @@
 
 import { type BackupOptions, isActorError } from '@actor/core';
 import type { RequestAudit } from './audit-log.ts';
-import { type AdminResponse, textResponse } from './response.ts';
+import { type AdminResponse, errorResponse, textResponse } from './response.ts';
 
 export interface BackupNode {
   streamBackup?(options: BackupOptions): AsyncIterable<Uint8Array>;
@@ -23,9 +23,8 @@ export async function handleBackup({ node, query, audit }: BackupRequest): Promi
     const first = await chunks.next();
     return { status: 200, type: 'application/octet-stream', body: '', stream: relay(first, chunks, audit) };
   } catch (error) {
-    if (!isActorError(error)) throw error;
-    audit.add({ code: error.code });
-    return textResponse(error.code === 'ACTOR_CONFIG_INVALID' ? 400 : 503, `${error.message}\n`);
+    if (isActorError(error)) audit.add({ code: error.code });
+    return errorResponse(error);
   }
 }
 

@@ -1,5 +1,7 @@
 // The HTTP responses of the admin endpoint, as plain data.
 
+import { isActorError } from '@actor/core';
+
 export interface AdminResponse {
   readonly status: number;
   readonly type: string;
@@ -21,3 +23,9 @@ export const textResponse = (status: number, body: string): AdminResponse => ({
   type: 'text/plain',
   body,
 });
+
+/** Returns the response for an `ActorError` of the node, and rethrows any other error. */
+export function errorResponse(error: unknown, hint = ''): AdminResponse {
+  if (!isActorError(error)) throw error;
+  return textResponse(error.code === 'ACTOR_CONFIG_INVALID' ? 400 : 503, `${error.message}${hint}\n`);
+}

@@ -4,7 +4,7 @@
 import type { ClusterInspection, Health } from '@actor/cluster';
 import type { AdminRight } from './access.ts';
 import { type BackupNode, handleBackup } from './backup-route.ts';
-import { handleResume, type ResumingNode } from './resume-route.ts';
+import { handleResume, handleUpgrade, type ResumingNode, type UpgradingNode } from './cluster-routes.ts';
 import { type AdminResponse, textResponse } from './response.ts';
 import { changeClusterSettings, changeNodeSettings, type ReconfigurableNode } from './settings-routes.ts';
 import {
@@ -17,7 +17,6 @@ import { type LeavingNode, handleLeave } from './leave-route.ts';
 import type { SnapshotCache } from './snapshot-cache.ts';
 import type { PrometheusMetrics } from './prometheus.ts';
 import { handleExport, handleImport, type TransferringNode } from './transfer-routes.ts';
-import { handleUpgrade, type UpgradingNode } from './upgrade-route.ts';
 
 /** The methods of a node that the admin endpoint uses. `ClusterManager` implements them. */
 export interface AdminNode

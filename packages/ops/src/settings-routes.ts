@@ -5,7 +5,7 @@ import type { IncomingMessage } from 'node:http';
 import type { ClusterChange, ClusterChangeOptions, NodeChanges } from '@actor/cluster';
 import { type AgreedSettings, isActorError } from '@actor/core';
 import type { RequestAudit } from './audit-log.ts';
-import { type AdminResponse, jsonResponse, textResponse } from './response.ts';
+import { type AdminResponse, errorResponse, jsonResponse, textResponse } from './response.ts';
 import { bodyMaxBytes, readJsonBody } from './json-body.ts';
 
 export interface ReconfigurableNode {
@@ -27,19 +27,15 @@ const notSupportedResponse = textResponse(501, 'This node does not support chang
  * Changes the settings of this node. The `node` query parameter must name this node, because a certificate
  * belongs to one node and a forwarded port may lead to another.
  */
-export async function changeNodeSettings({
-  node,
-  request,
-  query,
-  audit,
-}: SettingsRequest): Promise<AdminResponse> {
+export async function changeNodeSettings(call: SettingsRequest): Promise<AdminResponse> {
+  const { node, query } = call;
   const { nodeId } = node.inspect();
   const requestedNodeId = query.get('node');
   if (requestedNodeId === null)
     return textResponse(400, 'The "node" parameter is missing. Use POST /settings?node=NAME.\n');
   if (requestedNodeId !== nodeId)
     return textResponse(409, `This is node ${nodeId}, not ${requestedNodeId}.\n`);
-  return readAndApplyChanges(request, audit, (changes) => {
+  return readAndApplyChanges(call, (changes) => {
     if (node.reconfigure === undefined) return notSupportedResponse;
     node.reconfigure(changes);
     return textResponse(200, `${nodeId} applied the new settings. They last until its process exits.\n`);
@@ -50,14 +46,10 @@ export async function changeNodeSettings({
  * Changes cluster-wide settings. Responds with the {@link ClusterChange}, and with status 202 if some members
  * have not applied it yet.
  */
-export function changeClusterSettings({
-  node,
-  request,
-  query,
-  audit,
-}: SettingsRequest): Promise<AdminResponse> {
+export function changeClusterSettings(call: SettingsRequest): Promise<AdminResponse> {
+  const { node, query } = call;
   const timeoutMs = query.has('timeoutMs') ? Number(query.get('timeoutMs')) : undefined;
-  return readAndApplyChanges(request, audit, async (changes) => {
+  return readAndApplyChanges(call, async (changes) => {
     const change = await node.reconfigureCluster?.(changes, { timeoutMs });
     if (change === undefined) return notSupportedResponse;
     return jsonResponse(change.pending.length === 0 ? 200 : 202, change);
@@ -65,8 +57,7 @@ export function changeClusterSettings({
 }
 
 async function readAndApplyChanges(
-  request: IncomingMessage,
-  audit: RequestAudit,
+  { request, audit }: SettingsRequest,
   apply: (changes: object) => AdminResponse | Promise<AdminResponse>,
 ): Promise<AdminResponse> {
   // JSON can't represent Infinity, so accept the string "Infinity" for a duration setting.
@@ -82,12 +73,10 @@ async function readAndApplyChanges(
     if (response !== notSupportedResponse) audit.add({ changed: settingNames(changes) });
     return response;
   } catch (error) {
-    if (!isActorError(error)) throw error;
+    if (!isActorError(error) || error.outcome !== 'unknown') return errorResponse(error);
     // The names in an invalid change are not logged, because a mistyped command can turn a secret into a name.
-    if (error.outcome === 'unknown') audit.add({ maybeChanged: settingNames(changes) });
-    const retryHint =
-      error.outcome === 'unknown' ? ' The change may still be applied. It is safe to retry.' : '';
-    return textResponse(error.code === 'ACTOR_CONFIG_INVALID' ? 400 : 503, `${error.message}${retryHint}\n`);
+    audit.add({ maybeChanged: settingNames(changes) });
+    return errorResponse(error, ' The change may still be applied. It is safe to retry.');
   }
 }
 

@@ -2,10 +2,9 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { ClusterManager, ExportRequest, ImportRequest } from '@actor/cluster';
-import { isActorError } from '@actor/core';
 import type { RequestAudit } from './audit-log.ts';
 import { readJsonBody } from './json-body.ts';
-import { type AdminResponse, jsonResponse, textResponse } from './response.ts';
+import { type AdminResponse, errorResponse, jsonResponse, textResponse } from './response.ts';
 
 export type TransferringNode = Partial<
   Pick<ClusterManager, 'exportPage' | 'importBatch' | 'isInMaintenance'>
@@ -85,7 +84,6 @@ async function respond(answer: () => Promise<object | undefined>): Promise<Admin
     if (result !== undefined) return jsonResponse(200, result);
     return textResponse(501, 'This node does not support export and import. Upgrade its @actor/cluster.\n');
   } catch (error) {
-    if (!isActorError(error)) throw error;
-    return textResponse(error.code === 'ACTOR_CONFIG_INVALID' ? 400 : 503, `${error.message}\n`);
+    return errorResponse(error);
   }
 }
