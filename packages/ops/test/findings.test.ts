@@ -340,7 +340,8 @@ test('the summaries of two kinds of findings in one panel have different keys', 
   const summaryKeyOf = (kind: string) =>
     limitFindings(
       [1, 2, 3, 4, 5].map((id) => ({ key: `${kind}:${id}`, level: 'warning', panel: 'members', text: '' })),
-      String,
+      'node',
+      'have a problem',
     ).at(-1)?.key;
   expect(summaryKeyOf('ready')).not.toBe(summaryKeyOf('blocked'));
 });

@@ -20,31 +20,17 @@ export function actorFindings(now: Snapshot, before?: Snapshot): readonly Findin
   const { deadLetters, protocols } = computeTraffic(now, before);
   const mailboxes = backloggedMailboxes(now);
   return [
-    ...limitFindings(
-      cycles.map(deadlockFinding),
-      (rest) => `${pluralize(rest, 'more group')} of actors are deadlocked`,
-    ),
-    ...limitFindings(
-      blockers.flatMap(stuckActorFindings),
-      (rest) => `${pluralize(rest, 'more actor')} are not responding`,
-    ),
+    ...limitFindings(cycles.map(deadlockFinding), 'group', 'of actors are deadlocked'),
+    ...limitFindings(blockers.flatMap(stuckActorFindings), 'actor', 'are not responding'),
     ...deadLetters.flatMap((item) => droppedMessageFindings(item, mailboxes[0])),
-    ...limitFindings(
-      mailboxes.map(backlogFinding),
-      (rest) => `${pluralize(rest, 'more mailbox')} have a backlog`,
-    ),
+    ...limitFindings(mailboxes.map(backlogFinding), 'mailbox', 'have a backlog'),
     ...limitFindings(
       protocols.flatMap((item) => failureRateFindings(item, now)),
-      (rest) => `${pluralize(rest, 'more protocol')} have failing messages`,
+      'protocol',
+      'have failing messages',
     ),
-    ...limitFindings(
-      unreadableStateFindings(now),
-      (rest) => `${pluralize(rest, 'more entity type')} have unreadable stored states`,
-    ),
-    ...limitFindings(
-      failedReminderFindings(now),
-      (rest) => `${pluralize(rest, 'more entity type')} have failed reminders`,
-    ),
+    ...limitFindings(unreadableStateFindings(now), 'entity type', 'have unreadable stored states'),
+    ...limitFindings(failedReminderFindings(now), 'entity type', 'have failed reminders'),
     ...upgradeFindings(now),
   ];
 }

@@ -25,26 +25,14 @@ export function clusterFindings(now: Snapshot, before?: Snapshot): readonly Find
     ...unresponsiveNodeFindings(now, groups),
     ...(isLeaderless ? [] : unownedShardFindings(now, before)),
     ...partitionFindings(now, before),
-    ...limitFindings(brokenLinkFindings(nodes), (rest) => `${pluralize(rest, 'more link')} are down`),
+    ...limitFindings(brokenLinkFindings(nodes), 'link', 'are down'),
     // Omit "not ready" warnings while the cluster has no leader. No node is ready without a leader, and the
     // missing leader is already reported.
     ...readinessFindings(nodes).filter(({ level }) => level !== 'warning' || !isLeaderless),
-    ...limitFindings(
-      healthWarningFindings(nodes),
-      (rest) => `${pluralize(rest, 'more health warning')} not shown`,
-    ),
-    ...limitFindings(
-      nodes.flatMap(eventLoopFindings),
-      (rest) => `${pluralize(rest, 'more node')} had a blocked event loop`,
-    ),
-    ...limitFindings(
-      nodes.flatMap(sendQueueFindings),
-      (rest) => `${pluralize(rest, 'more node')} have a send queue backlog`,
-    ),
-    ...limitFindings(
-      groups.flatMap(raftLagFindings),
-      (rest) => `${pluralize(rest, 'more replica')} are lagging`,
-    ),
+    ...limitFindings(healthWarningFindings(nodes), 'health warning', 'not shown'),
+    ...limitFindings(nodes.flatMap(eventLoopFindings), 'node', 'had a blocked event loop'),
+    ...limitFindings(nodes.flatMap(sendQueueFindings), 'node', 'have a send queue backlog'),
+    ...limitFindings(groups.flatMap(raftLagFindings), 'replica', 'are lagging'),
     ...recentStartFindings(nodes),
     ...uninspectableNodeFindings(now),
   ];

@@ -1,5 +1,7 @@
 // A finding is one problem in the cluster, described for an on-call engineer.
 
+import { pluralize } from './format.ts';
+
 export type Severity = 'broken' | 'warning' | 'note';
 
 export type PanelId =
@@ -60,17 +62,18 @@ export const compareBySeverity = (a: HasSeverity, b: HasSeverity): number =>
  */
 const listedFindingsMax = 3;
 
+/** Replaces the surplus findings with a line of the form "4 more `noun`s `predicate`". */
 export function limitFindings(
   findings: readonly Finding[],
-  summarize: (count: number) => string,
+  noun: string,
+  predicate: string,
 ): readonly Finding[] {
   const [first, ...rest] = findings.slice(listedFindingsMax);
-  if (first === undefined) return findings;
-  if (rest.length === 0) return findings;
+  if (first === undefined || rest.length === 0) return findings;
   const summary = {
     ...first,
     key: `more:${first.key.split(':')[0]}`,
-    text: summarize(rest.length + 1),
+    text: `${pluralize(rest.length + 1, `more ${noun}`)} ${predicate}`,
     advice: undefined,
   };
   return [...findings.slice(0, listedFindingsMax), summary];

@@ -2,7 +2,7 @@
 // between two snapshots. This module is pure.
 
 import { compareBySeverity, type Finding, limitFindings } from './finding.ts';
-import { actorName, formatCount, formatDuration, pluralize } from './format.ts';
+import { actorName, formatCount, formatDuration } from './format.ts';
 import { linkTo } from './route.ts';
 import type { FailingHandler, Snapshot } from './snapshot.ts';
 import { thresholds } from './thresholds.ts';
@@ -39,8 +39,5 @@ export function handlerFindings({ nodes = [], atMs: nowMs = 0 }: Snapshot): read
         more: { href: linkTo({ view: 'errors' }), title: 'Errors' },
       };
     });
-  return limitFindings(
-    findings.sort(compareBySeverity),
-    (rest) => `${pluralize(rest, 'more failing handler')} not shown`,
-  );
+  return limitFindings(findings.sort(compareBySeverity), 'failing handler', 'not shown');
 }

@@ -68,10 +68,7 @@ export function outboxFindings(now: Snapshot): readonly Finding[] {
     advice: `Retry or delete them in the console, or start with "actor-ops outbox dead-letters ${store}".`,
     more: { href: linkTo({ view: 'undelivered', kind: store }), title: 'Outbox dead letters' },
   }));
-  return limitFindings(
-    [...deadLetters, ...backlogs],
-    (rest) => `${pluralize(rest, 'more outbox problem')} not shown`,
-  );
+  return limitFindings([...deadLetters, ...backlogs], 'outbox problem', 'not shown');
 }
 
 /** Returns the latest failure of an entity type. Late retries are too far apart to be reported as a failing handler. */

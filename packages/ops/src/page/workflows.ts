@@ -59,7 +59,7 @@ export function workflowFindings({ workflows = [] }: Snapshot): readonly Finding
           },
         ],
   );
-  return limitFindings(findings, (rest) => `${pluralize(rest, 'more workflow')} have stuck runs`);
+  return limitFindings(findings, 'workflow', 'have stuck runs');
 }
 
 /**
