@@ -1,7 +1,8 @@
 // Test fixtures: `/cluster.json` snapshots of healthy and failing clusters, as a function of the elapsed
 // seconds.
 
-import type { GroupSnapshot, NodeSnapshot, Snapshot } from '../src/page/snapshot.ts';
+import type { GroupInspection } from '@actor/core';
+import type { NodeSnapshot, Snapshot } from '../src/page/snapshot.ts';
 
 const startMs = Date.UTC(2026, 0, 5, 3, 12);
 
@@ -66,8 +67,8 @@ export function group(
   index: number,
   seconds: number,
   voters: readonly string[],
-  changes: Partial<GroupSnapshot> = {},
-): GroupSnapshot {
+  changes: Partial<GroupInspection> = {},
+): GroupInspection {
   const [leader = ''] = voters;
   const role = index === 0 ? 'leader' : 'follower';
   const applied = 9_000 + seconds;
@@ -129,7 +130,7 @@ export const partition: Scenario = (seconds) => {
 export const stuckHandler: Scenario = (seconds) => {
   const forMs = (48 + seconds) * 1_000;
   const ask = (from: string | undefined, age: number) => ({
-    ...(from === undefined ? {} : { from }),
+    from,
     to: 'entity://cart/ada',
     message: 'total',
     forMs: age,

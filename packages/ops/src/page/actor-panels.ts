@@ -1,9 +1,10 @@
 // The panels about actors: throughput, protocols, mailboxes, stuck handlers and dead letters.
 
+import type { WaitingAsk } from '@actor/core';
 import { compareInternalLast } from './internal-types.ts';
 import { hasBacklog, listMailboxes } from './mailboxes.ts';
 import { type Panel, type Row, numberColumn, textColumn, sortBySeverity } from './panel.ts';
-import type { Snapshot, WaitingAsk } from './snapshot.ts';
+import type { Snapshot } from './snapshot.ts';
 import { sumDefined, sumOrZero, type Traffic } from './traffic.ts';
 import { blockedForMs, blockerSeverity, analyzeWaits } from './wait-chains.ts';
 import { actorName, formatCount, pluralize, formatDuration, formatList, formatRate } from './format.ts';

@@ -1,11 +1,14 @@
 // Names the handlers that keep failing. A failure rate misses them: retries back off, so there is usually no failure
 // between two snapshots. This module is pure.
 
+import type { ProtocolInspection } from '@actor/core';
 import { compareBySeverity, type Finding, limitFindings } from './finding.ts';
 import { actorName, formatCount, formatDuration } from './format.ts';
 import { linkTo } from './route.ts';
-import type { FailingHandler, Snapshot } from './snapshot.ts';
+import type { Snapshot } from './snapshot.ts';
 import { thresholds } from './thresholds.ts';
+
+type FailingHandler = NonNullable<ProtocolInspection['failingHandlers']>[number];
 
 export function handlerFindings({ nodes = [], atMs: nowMs = 0 }: Snapshot): readonly Finding[] {
   const sums = new Map<string, FailingHandler & { readonly protocol: string }>();

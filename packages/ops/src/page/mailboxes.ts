@@ -1,9 +1,10 @@
 // Collects the mailbox statistics of all nodes.
 
+import type { MailboxInspection } from '@actor/core';
 import { thresholds } from './thresholds.ts';
-import type { MailboxSnapshot, Snapshot } from './snapshot.ts';
+import type { Snapshot } from './snapshot.ts';
 
-export interface Mailbox extends MailboxSnapshot {
+export interface Mailbox extends MailboxInspection {
   readonly nodeId: string;
 }
 

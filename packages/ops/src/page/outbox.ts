@@ -1,9 +1,10 @@
 // Combines the nodes' reports about outbox messages, and detects old backlogs and dead letters. This module is pure.
 
+import type { OutboxInspection } from '@actor/cluster';
 import { type Finding, limitFindings } from './finding.ts';
 import { actorName, formatDuration, pluralize } from './format.ts';
 import { linkTo } from './route.ts';
-import type { OutboxSnapshot, Snapshot } from './snapshot.ts';
+import type { Snapshot } from './snapshot.ts';
 import { thresholds } from './thresholds.ts';
 
 /** The messages that wait in one store for the entities of one type. */
@@ -14,7 +15,7 @@ export interface StoreBacklog {
   readonly oldestSentMs: number;
 }
 
-const listOutboxSnapshots = ({ nodes = [] }: Snapshot): readonly OutboxSnapshot[] =>
+const listOutboxSnapshots = ({ nodes = [] }: Snapshot): readonly OutboxInspection[] =>
   nodes.flatMap(({ outbox = [] }) => outbox);
 
 /** Returns the backlogs of the whole cluster, the oldest first. */

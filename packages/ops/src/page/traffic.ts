@@ -1,7 +1,8 @@
 // Computes message rates from the counters in two snapshots. A node gets no rate if it is missing from the
 // earlier snapshot or has restarted since. Otherwise its whole message count would look like a sudden burst.
 
-import type { NodeSnapshot, ProtocolSnapshot, Snapshot } from './snapshot.ts';
+import type { ProtocolInspection } from '@actor/core';
+import type { NodeSnapshot, Snapshot } from './snapshot.ts';
 
 export interface Traffic {
   readonly nodes: readonly NodeTraffic[];
@@ -17,7 +18,7 @@ interface NodeTraffic {
   readonly lost: number | undefined;
 }
 
-export interface ProtocolTraffic extends Pick<ProtocolSnapshot, 'protocol' | 'actors' | 'waiting'> {
+export interface ProtocolTraffic extends Pick<ProtocolInspection, 'protocol' | 'actors' | 'waiting'> {
   /** The 99th percentile latency on the slowest node. */
   readonly p99Ms: number | undefined;
   readonly handledPerSecond: number | undefined;

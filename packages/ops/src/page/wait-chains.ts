@@ -2,9 +2,11 @@
 // which in turn block their own callers. Only the actor at the end of such a wait chain is reported as the
 // cause.
 
+import type { LongRun } from '@actor/cluster';
+import type { WaitingAsk } from '@actor/core';
 import type { Severity } from './finding.ts';
 import { thresholds } from './thresholds.ts';
-import type { LongRunningHandler, Snapshot, WaitingAsk } from './snapshot.ts';
+import type { Snapshot } from './snapshot.ts';
 
 export interface WaitAnalysis {
   /**
@@ -15,7 +17,7 @@ export interface WaitAnalysis {
   readonly cycles: readonly (readonly RunningHandler[])[];
 }
 
-export interface RunningHandler extends LongRunningHandler {
+export interface RunningHandler extends LongRun {
   readonly nodeId: string;
 }
 
