@@ -3,7 +3,7 @@
 
 import type { Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import type { Receipt } from '../history/history.ts';
+import { emptyHistory, type Receipt } from '../history/history.ts';
 import { Replay, type ReplayInput } from './replay.ts';
 import { RunApi, type RoundOptions, type RunServices } from './run-api.ts';
 import type { ValueCodec } from '../history/values.ts';
@@ -45,9 +45,7 @@ export async function dryRun(options: DryRunOptions): Promise<Replay> {
     onReplayedAnswer: onReply,
     onProgress() {},
     onUnhandled() {},
-    childOutcomeOf: () => undefined,
-    childAddressOf: () => undefined,
-    isDetachedChild: () => false,
+    history: emptyHistory(),
     keyOf: () => '',
   });
   for (;;) {

@@ -19,10 +19,13 @@ import { WorkflowError } from '../contract/workflow-error.ts';
 import { requireProtocol, type Workflow } from '../contract/workflow.ts';
 import type { HistoryBounds } from '../history/bounds.ts';
 import type { Call } from '../history/calls.ts';
-import type { DetachedChild } from '../history/detached-children.ts';
+import { type DetachedChild, isDetachedChild } from '../history/detached-children.ts';
 import { type Ask, createEntityCalls } from './entity-calls.ts';
 import {
   childOutcomeMessageName,
+  findChildAddress,
+  findChildOutcome,
+  type History,
   type ParentRunAddress,
   type Receipt,
   type WorkflowRunRound,
@@ -31,7 +34,7 @@ import { MessagePromise } from './message-promise.ts';
 import type { Replay, Step, StepRequest, StepWork } from './replay.ts';
 import type { RunHooks } from './run-hooks.ts';
 import { CallPromise, RunPromise, type SettleCallback } from './run-promise.ts';
-import type { StepIdentity } from '../history/step-id.ts';
+import { type StepIdentity, stepIdOf } from '../history/step-id.ts';
 import {
   callOptions,
   childOptions,
@@ -88,15 +91,8 @@ export interface RunApiOptions extends RoundOptions {
   readonly answer: (receipt: Receipt) => void;
   /** Called instead of `answer` while the replay is catching up. */
   readonly onReplayedAnswer?: ((receipt: Receipt) => void) | undefined;
-  /**
-   * Returns the outcome that the child with this key has reported, even if the workflow function has not
-   * received it yet.
-   */
-  readonly childOutcomeOf: (key: string) => Serialized;
-  /** Returns true if the child with this key may have unfinished descendants although it is done. */
-  readonly isDetachedChild: (key: string) => boolean;
-  /** Returns the recorded address of a child that may have started. */
-  readonly childAddressOf: (step: StepIdentity) => ChildAddress | undefined;
+  /** The run's history, in which the steps of `run.child` look up what is recorded about their child. */
+  readonly history: History;
   /**
    * Returns the idempotency key of a step. Read it only when the step is about to start. Until then the key
    * can change, because the run may switch to keys that contain a hash of the step's name.
@@ -351,17 +347,18 @@ export class RunApi {
   child(name: string, protocol: Protocol, input: unknown, options?: ChildOptions<unknown>): Promise<unknown> {
     requireProtocol(protocol);
     const { id, undo } = childOptions.read(options);
-    const { services, workflow, round, childOutcomeOf, childAddressOf, isDetachedChild } = this.#options;
+    const { services, workflow, round, history } = this.#options;
     const { values } = services;
     const serialized = this.#serialize(input, `The input of "${name}"`);
     const child = { workflow: protocol.name, id };
+    const parent = { workflow: workflow.protocol.name, id: this.id };
     const childAt = (own: StepIdentity, key: string): Child =>
-      resolveChildRun(childAddressOf(own) ?? child, { workflow: workflow.protocol.name, id: this.id, key });
+      resolveChildRun(findChildAddress(history, stepIdOf(own)) ?? child, { ...parent, key });
     const cancel = async (own: StepIdentity, context: RunUndoContext): Promise<void> => {
       // Use the child's outcome if it has already reported one, because the child's entity may have been
       // deleted since.
-      const known = values.read(childOutcomeOf(context.key)) as ChildOutcome | undefined;
-      if (known !== undefined && isDetachedChild(context.key))
+      const known = values.read(findChildOutcome(history, context.key)) as ChildOutcome | undefined;
+      if (known !== undefined && isDetachedChild(history, context.key))
         await services.cancelChild(childAt(own, context.key), context.signal);
       const status = known ?? (await services.cancelChild(childAt(own, context.key), context.signal));
       const isDone = 'state' in status ? status.state === 'done' : status.cancelled === undefined;
@@ -370,7 +367,7 @@ export class RunApi {
     const start = async (own: StepIdentity, { key, signal }: StepContext): Promise<void> => {
       // A child that has reported its outcome may have been deleted since, and starting it would then run it
       // a second time.
-      if (childOutcomeOf(key) === undefined)
+      if (findChildOutcome(history, key) === undefined)
         await services.startChild(childAt(own, key), values.read(serialized), signal, {
           subject: round.startedBy,
           label: round.label,

@@ -14,16 +14,8 @@ import {
 } from '../history/calls.ts';
 import { buildCancellation, summarizeCancelledRun } from './cancellation.ts';
 import { detachCalls, type DetachedCallsUpdate } from './detached-calls.ts';
-import { isDetachedChild } from '../history/detached-children.ts';
 import { EndedFunction } from './ended-function.ts';
-import {
-  findChildAddress,
-  findChildOutcome,
-  findReceipt,
-  type Start,
-  type Summary,
-  type Wait,
-} from '../history/history.ts';
+import { findReceipt, type Start, type Summary, type Wait } from '../history/history.ts';
 import {
   isHashedKeysMarker,
   isStrict,
@@ -110,9 +102,7 @@ export class Scheduler {
         this.#unrecordedProgressValue = { value };
         options.onProgress?.();
       },
-      childOutcomeOf: (key) => findChildOutcome(history, key),
-      childAddressOf: (step) => findChildAddress(history, stepIdOf(step)),
-      isDetachedChild: (key) => isDetachedChild(history, key),
+      history,
       keyOf: (step) => buildIdempotencyKey(round.token, step, history.entries),
       onUnhandled: (error) => {
         options.onUnhandled(error);
