@@ -2,6 +2,7 @@
 // part of the replicated state, so eviction depends only on the log and never on a clock.
 
 import { ownedBytes } from '@actor/core/plugin';
+import { isCount, isObject } from '../checks.ts';
 
 interface Session {
   /**
@@ -27,14 +28,12 @@ export interface SessionRecord {
 }
 
 export function isSessionRecord(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  const { id, floor, answers } = value as Readonly<Record<keyof SessionRecord, unknown>>;
+  if (!isObject(value)) return false;
+  const { id, floor, answers } = value;
   const isCachedResult = (result: unknown): boolean =>
     Array.isArray(result) && isCount(result[0]) && typeof result[1] === 'string';
   return isCount(id) && isCount(floor) && Array.isArray(answers) && answers.every(isCachedResult);
 }
-
-const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;
 
 // The maximum number of sessions. This and the following limits are not configurable, because every node must
 // evict the same sessions and results.

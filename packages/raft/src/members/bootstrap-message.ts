@@ -4,6 +4,7 @@ import type { PeerId } from '../core/peer.ts';
 import { isNodeReport, type NodeReport } from './node-report.ts';
 import { isMemberAddress } from './member-address.ts';
 import { areWatermarks, type Watermark } from './watermarks.ts';
+import { isObject } from '../checks.ts';
 
 /**
  * The initial state of a cluster. The log of every member starts from it, even if the member joins much
@@ -135,9 +136,6 @@ export function isBootstrapMessage(value: unknown): value is BootstrapMessage {
     return isCandidate(candidate) && (accepted === undefined || isAcceptedValue(accepted));
   return kind === 'prepare' || kind === 'accept-reply';
 }
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const isIntegerAtLeast = (value: unknown, min: number): value is number =>
   Number.isSafeInteger(value) && (value as number) >= min;

@@ -3,6 +3,7 @@
 import type { NodeId } from '@actor/core';
 import type { PeerId } from '../core/peer.ts';
 import { areSoleVoterRuns, type SoleVoterRun } from './sole-voter-runs.ts';
+import { isCount, isObject } from '../checks.ts';
 
 /**
  * The priorities that decide which of two nodes keeps a member id that both have, from lowest to highest. A
@@ -44,32 +45,16 @@ export const reportedGroupsMax = 256;
 
 /** Validates a report that came from another node. */
 export function isNodeReport(value: unknown): value is NodeReport {
-  if (typeof value !== 'object' || value === null) return false;
-  const { id, claim, groups, runs } = value as Readonly<Record<string, unknown>>;
+  if (!isObject(value)) return false;
+  const { id, claim, groups, runs } = value;
   const areGroups =
     Array.isArray(groups) && groups.length <= reportedGroupsMax && groups.every(isGroupReport);
-  return (
-    isNonNegativeInteger(id) &&
-    idClaimsByPriority.includes(claim as IdClaim) &&
-    areGroups &&
-    areSoleVoterRuns(runs)
-  );
+  return isCount(id) && idClaimsByPriority.includes(claim as IdClaim) && areGroups && areSoleVoterRuns(runs);
 }
 
 function isGroupReport(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  const {
-    group,
-    commit,
-    voters,
-    soleSince = 0,
-    term = 0,
-    leader = '',
-  } = value as Readonly<Record<string, unknown>>;
-  const areVoters = Array.isArray(voters) && voters.every(isNonNegativeInteger);
-  return (
-    [group, commit, soleSince, term].every(isNonNegativeInteger) && areVoters && typeof leader === 'string'
-  );
+  if (!isObject(value)) return false;
+  const { group, commit, voters, soleSince = 0, term = 0, leader = '' } = value;
+  const areVoters = Array.isArray(voters) && voters.every(isCount);
+  return [group, commit, soleSince, term].every(isCount) && areVoters && typeof leader === 'string';
 }
-
-const isNonNegativeInteger = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;

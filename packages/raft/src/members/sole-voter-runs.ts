@@ -5,6 +5,8 @@
 // with the same index and term. Each start of such a voter, called a run, therefore gets a random id, which
 // its followers also store.
 
+import { isListOfCounts } from '../checks.ts';
+
 /**
  * One period from start to stop of a node that is its group's only voter. That process wrote the entries
  * after `index`, up to where the next such period begins.
@@ -78,10 +80,4 @@ function replaceSoleVoterRunsOfGroup(
 
 /** Returns whether an untrusted value from another node is a valid array of `SoleVoterRun` records. */
 export const areSoleVoterRuns = (value: unknown): value is readonly SoleVoterRun[] =>
-  Array.isArray(value) && value.length <= soleVoterRunsMax && value.every(isSoleVoterRun);
-
-function isSoleVoterRun(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  const { group, id, index } = value as Readonly<Record<string, unknown>>;
-  return [group, id, index].every((number) => Number.isSafeInteger(number) && Number(number) >= 0);
-}
+  isListOfCounts(value, soleVoterRunsMax, ['group', 'id', 'index']);

@@ -2,6 +2,7 @@
 // them. A disk that is behind its watermark was restored from an older image, and has lost votes and entries
 // that other nodes rely on.
 import type { PeerId } from '../core/peer.ts';
+import { isListOfCounts } from '../checks.ts';
 
 /** The term and the committed index that a member is known to have stored on its disk. */
 export interface Watermark {
@@ -51,10 +52,4 @@ export class Watermarks {
 
 /** Returns whether an untrusted value is a valid array of watermarks. */
 export const areWatermarks = (value: unknown): value is readonly Watermark[] =>
-  Array.isArray(value) && value.length <= watermarksMax && value.every(isWatermark);
-
-function isWatermark(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  const { id, group, term, index } = value as Readonly<Record<string, unknown>>;
-  return [id, group, term, index].every((number) => Number.isSafeInteger(number) && Number(number) >= 0);
-}
+  isListOfCounts(value, watermarksMax, ['id', 'group', 'term', 'index']);
