@@ -40,21 +40,13 @@ export class LiveOptions {
 }
 
 function pickTunables(options: ResolvedRaftOptions, { electionTimeoutMs }: TickTiming): Tunables {
-  const {
-    votersMax,
-    voterReplaceAfterMs,
-    proposalMaxBytes,
-    pendingMaxBytes,
-    snapshotAfterBytes,
-    keepEntries,
-  } = options;
   return {
-    votersMax,
-    voterReplaceAfterMs,
-    proposalMaxBytes,
-    pendingMaxBytes,
-    snapshotAfterBytes,
-    keepEntries,
+    votersMax: options.votersMax,
+    voterReplaceAfterMs: options.voterReplaceAfterMs,
+    proposalMaxBytes: options.proposalMaxBytes,
+    pendingMaxBytes: options.pendingMaxBytes,
+    snapshotAfterBytes: options.snapshotAfterBytes,
+    keepEntries: options.keepEntries,
     electionTimeoutMs,
     isForwarding: options.forwarding,
   };
