@@ -30,12 +30,7 @@ export interface ReplicaOptions {
 }
 
 /** The log position up to which the state machine has been applied. */
-export interface AppliedPosition {
-  readonly clusterId: string;
-  readonly floor: number;
-  readonly lastIndex: number;
-  readonly lastBatch: string;
-}
+export type AppliedPosition = Pick<LogHead, 'clusterId' | 'floor' | 'lastIndex' | 'lastBatch'>;
 
 /**
  * Returns whether the log has the same length but a different last batch, which means that its tail was lost
