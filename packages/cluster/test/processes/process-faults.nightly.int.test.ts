@@ -104,6 +104,8 @@ describe('a busy node is not declared dead', () => {
 test('messages to a suspended process are queued up to a limit, and the accepted ones arrive when it resumes', async () => {
   const fixture = await startPair({ stallTimeoutMs: 60_000 });
   fixture.child.process.kill('SIGSTOP');
+  // Other test files have used this process, so only the growth says anything about the queue.
+  const rssBefore = process.memoryUsage().rss;
   let accepted = 0;
   let last = '';
   // Send enough 1 kB messages to overflow both the send window and the socket buffers.
@@ -121,7 +123,7 @@ test('messages to a suspended process are queued up to a limit, and the accepted
   }
   expect(last).toBe('rejected');
   expect(accepted).toBeGreaterThan(1_000);
-  expect(process.memoryUsage().rss).toBeLessThan(1_000_000_000);
+  expect(process.memoryUsage().rss - rssBefore).toBeLessThan(500_000_000);
   fixture.child.process.kill('SIGCONT');
   let total: unknown;
   // The ask is rejected too while the queue is full, so retry it.
