@@ -117,6 +117,7 @@ export class ApplicationNode {
     this.#runtime = runtime;
     const run: Run = (body) => new Promise((resolve) => runtime.macrotask(() => resolve(body())));
     if (variation !== undefined) setStoreDelays(runtime, variation);
+    variation?.globals.guardRuntime(runtime);
     await run(async () => {
       const cluster = this.#createCluster(runtime);
       variation?.varyPlacement(cluster);

@@ -45,8 +45,9 @@ export interface TestClusterOptions<H> {
   readonly seed?: number | undefined;
   /**
    * Runs the test this many times, with consecutive seeds from `seed`, until one fails. Each run has its own delays of
-   * messages and store calls, clock skew, leases and placement of entities. The environment variable `ACTOR_TEST_SEEDS`
-   * raises the number, and `ACTOR_TEST_SEED` selects one seed.
+   * messages and store calls, clock skew, leases and placement of entities. In the nodes and the test, `Math.random()` and
+   * `crypto.randomUUID()` follow the seed. The environment variable `ACTOR_TEST_SEEDS` raises the number, and
+   * `ACTOR_TEST_SEED` selects one seed.
    * @defaultValue one run, without delays between the nodes or in the store
    */
   readonly seeds?: number | undefined;
@@ -111,7 +112,9 @@ export interface TestCluster<H> {
   readonly sleep: (ms: number) => Promise<void>;
   /**
    * Sets all clocks forward by `ms` at once, and then sleeps for 15 seconds. Use it for hours or days. Reminders and
-   * workflow timers that have become due fire late, as they do after an outage. For hundreds of calls, set `standalone`.
+   * workflow timers that have become due fire late, as they do after an outage. Other timers, such as those of a gateway, advance
+   * only by the 15 seconds. The jump ends the leases, which interrupts running handlers and steps. To avoid that, and for
+   * hundreds of calls, set `standalone`.
    */
   readonly skip: (ms: number) => Promise<void>;
   /**
@@ -264,18 +267,23 @@ class ClusterTestRun {
   }
 
   async run<H>(body: (test: TestCluster<H>) => unknown): Promise<void> {
+    const globals = this.#variation?.globals;
+    const runBody = (): unknown => body(this.#createHandle(this.#firstRelease));
+    const seeded = globals?.guardRuntime(this.#clock);
     const scenario = async (): Promise<void> => {
       await this.#store.memory.start();
       await Promise.all(this.#nodes.map((node) => node.start()));
       if (this.#variation !== undefined) await this.#awaitBalance();
-      await this.#testContext.run(true, () => body(this.#createHandle(this.#firstRelease)));
+      await this.#testContext.run(true, () => (seeded ? seeded(runBody) : runBody()));
       await this.#checkLeftovers();
       this.#outcome ??= 'passed';
     };
     const fail = (error: unknown): void => this.#fail(error);
     scenario().catch(fail);
     this.#watchTimeout();
-    await this.#simulation.runUntil(() => this.#outcome !== undefined, { withinMs: Infinity }).catch(fail);
+    const simulate = (): Promise<void> =>
+      this.#simulation.runUntil(() => this.#outcome !== undefined, { withinMs: Infinity });
+    await (globals?.runGuarded(simulate) ?? simulate()).catch(fail);
     if (typeof this.#outcome === 'object') throw this.#describeFailure(this.#outcome.error);
   }
 

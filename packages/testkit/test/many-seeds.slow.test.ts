@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { type ClusterManager, defineApp } from '@actor/cluster';
 import { ask, durable, protocol, reliable, tell } from '@actor/core';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -38,6 +39,31 @@ test('seeds find a race between two senders that one run misses, and the failure
   vi.stubEnv('ACTOR_TEST_SEED', `${seed}`);
   expect(await failureOf({ seed: 100, seeds: 20 })).toBe(failure);
   await testCluster({ host, seeds: 20 }, buyTwice('takeIfLeft'));
+});
+
+test('the random ids and numbers of handlers and of the test follow the seed, and no others do', async () => {
+  const draw = () => [crypto.randomUUID(), randomUUID(), String(Math.random())];
+  const dice = durable(protocol('dice', { roll: ask<void, string[]>() }), {
+    on: { roll: async () => await Promise.resolve().then(draw) },
+  });
+  const app = defineApp({ edition: 2027 }, (cluster) => cluster.entities(dice));
+  const drawAll = async (seed: number): Promise<string[]> => {
+    const drawn: string[] = [];
+    await testCluster({ host: app, standalone: true, seed, seeds: 1 }, async (cluster) => {
+      drawn.push(...(await cluster.app.get('one').ask.roll()), ...draw());
+      await cluster.crash();
+      drawn.push(...(await cluster.app.get('one').ask.roll()), ...draw());
+    });
+    return drawn;
+  };
+  const originals = [crypto.randomUUID, randomUUID, Math.random];
+  const running = Promise.all([drawAll(1), drawAll(1), drawAll(2)]);
+  const outside = draw();
+  const [first, repeated, other] = await running;
+  expect(repeated).toEqual(first);
+  expect(new Set([...first, ...other, ...outside]).size).toBe(27);
+  expect(first[0]).toMatch(/^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
+  expect([crypto.randomUUID, randomUUID, Math.random]).toEqual(originals);
 });
 
 test.each([

@@ -14,7 +14,7 @@ import {
   refuse,
   tell,
 } from '@actor/core';
-import { fakePostgres, rehearse } from '@actor/testkit';
+import { fakePostgres, rehearse, sleepOn } from '@actor/testkit';
 import { FinalError, type Run, workflow, workflows } from '@actor/workflow';
 import { expect, test } from 'vitest';
 import { createdAt, exportAfter, failureOf, writeExport } from './exports.int.ts';
@@ -116,6 +116,26 @@ test.each([
     rehearse({ host: app, file: writeExport([entity('ada'), entity('bob')]) }),
   );
   expect(causes).toMatchObject([{ kind: 'unreadable', version: 1, ids: ['ada', 'bob'], ...cause }]);
+});
+
+test('a field that a state may lack is no problem once it is listed', async () => {
+  const app = wallets({ state: () => ({ cents: 0, draft: '', visits: 0 }) });
+  const options = { host: app, file: writeExport([entity('ada')]), skipMs: 0 };
+  const { causes } = await failureOf(
+    rehearse({ ...options, optionalFields: ['wallet.draft', 'cart.visits'] }),
+  );
+  expect(causes).toMatchObject([{ at: 'visits', message: expect.stringContaining('"wallet.visits"') }]);
+  await rehearse({ ...options, optionalFields: ['wallet.draft', 'wallet.visits'] });
+});
+
+test('the report shows each different message of one cause', async () => {
+  const app = wallets({
+    onStart: ({ entityId }: { entityId: string }) => fail(entityId === 'ada' ? 'no name' : 'no order'),
+  });
+  const file = writeExport([entity('ada'), entity('bob'), entity('eve')]);
+  await expect(rehearse({ host: app, file, skipMs: 0 })).rejects.toThrow(
+    /no name\n {2}ids: ada, bob, eve\n {2}1 other message\(s\):\n {4}bob: .*no order\n/,
+  );
 });
 
 test('a failing index is reported for its entities and for the queries of their type', async () => {
@@ -273,6 +293,24 @@ test('a step that fails shortly before the end is reported, although it has atte
   );
   const { causes } = await failureOf(rehearse({ host: build(() => fail('later')), file }));
   expect(causes).toMatchObject([{ kind: 'error', steps: ['send'], ids: ['j'] }]);
+});
+
+test('a step whose fake is slow runs once, and is no problem', async () => {
+  const build = (send: () => unknown) =>
+    jobs(async (run) => {
+      await run.sleep('wait', 3_600_000);
+      await run.step('send', send);
+    });
+  const file = await exportAfter(
+    build(() => 1),
+    ({ app }) => app.get('j').start(1),
+  );
+  let starts = 0;
+  await rehearse({
+    host: (cluster, store) => build(() => ((starts += 1), sleepOn(cluster, 40_000)))(cluster, store),
+    file,
+  });
+  expect(starts).toBe(1);
 });
 
 test('runs that a final error or a jump past their deadline cancels are no problem', async () => {

@@ -18,12 +18,14 @@ export interface RehearsalCause {
   readonly code?: string | undefined;
   /** The error message of the first id. */
   readonly message: string;
+  /** The other error messages, each after the first id that had it. They don't divide a cause, because they may contain data. */
+  readonly otherMessages: readonly string[];
   readonly ids: readonly string[];
   /** The steps at which the runs have failed. They don't divide a cause, because a step's name may contain an id. */
   readonly steps: readonly string[];
 }
 
-export type Problem = Omit<RehearsalCause, 'ids' | 'steps'> & {
+export type Problem = Omit<RehearsalCause, 'otherMessages' | 'ids' | 'steps'> & {
   readonly id: string;
   readonly step?: string | undefined;
 };
@@ -71,16 +73,15 @@ export class Findings {
   report(): RehearsalReport {
     // The log repeats the other problems, such as with each attempt before a dead letter.
     for (const { type, id } of this.#problems) this.logged.delete(`${type}/${id}`);
-    const groups = new Map<string, Omit<Problem, 'id'> & { ids: Set<string>; steps: Set<string> }>();
-    for (const { id, step, ...cause } of [...this.#problems, ...this.logged.values()]) {
-      if (this.stuckBefore.has(`${cause.type}/${id}`)) continue;
-      const key = JSON.stringify([cause.kind, cause.type, cause.version, cause.at, cause.code]);
-      const group = groups.get(key) ?? { ...cause, ids: new Set(), steps: new Set() };
-      groups.set(key, group);
-      group.ids.add(id);
-      if (step !== undefined) group.steps.add(step);
+    const groups = new Map<string, [Problem, ...Problem[]]>();
+    for (const problem of [...this.#problems, ...this.logged.values()]) {
+      const { kind, type, version, at, code, id } = problem;
+      if (this.stuckBefore.has(`${type}/${id}`)) continue;
+      const key = JSON.stringify([kind, type, version, at, code]);
+      if (groups.has(key)) groups.get(key)?.push(problem);
+      else groups.set(key, [problem]);
     }
-    const causes = [...groups.values()].map((one) => ({ ...one, ids: [...one.ids], steps: [...one.steps] }));
+    const causes = Array.from(groups.values(), toCause);
     const notTried = Array.from(this.#skipped, ([what, count]) =>
       count ? `${what}: ${formatCount(count)}` : what,
     );
@@ -88,16 +89,29 @@ export class Findings {
   }
 }
 
-/** @param idsMax - how many ids to list for each cause */
+function toCause(problems: readonly [Problem, ...Problem[]]): RehearsalCause {
+  const { kind, type, version, at, code, message } = problems[0];
+  const linesByMessage = new Map<string, string>();
+  for (const one of problems)
+    if (one.message !== message && !linesByMessage.has(one.message))
+      linesByMessage.set(one.message, `${one.id}: ${one.message}`);
+  const ids = [...new Set(problems.map(({ id }) => id))];
+  const steps = [...new Set(problems.flatMap(({ step }) => step ?? []))];
+  return { kind, type, version, at, code, message, otherMessages: [...linesByMessage.values()], ids, steps };
+}
+
+/** @param idsMax - how many ids and other messages to list for each cause */
 export function formatReport({ tried, notTried, causes }: RehearsalReport, idsMax: number): string {
   const list = (all: readonly string[]): string =>
     `${all.slice(0, idsMax).join(', ')}${all.length > idsMax ? ', …' : ''}`;
   const lines: string[] = [];
-  for (const { kind, type, version, at, code, message, ids, steps } of causes) {
+  for (const { kind, type, version, at, code, message, otherMessages, ids, steps } of causes) {
     const cause = [type || 'the node', version && `version ${version}`, at && `at "${at}"`, code];
     lines.push(`${kind}: ${formatCount(ids.length)} of ${cause.filter(Boolean).join(', ')}`);
     lines.push(`  ${message}`, `  ids: ${list(ids)}`);
     if (steps.length > 0) lines.push(`  steps: ${list(steps)}`);
+    if (otherMessages.length > 0) lines.push(`  ${formatCount(otherMessages.length)} other message(s):`);
+    for (const other of otherMessages.slice(0, idsMax)) lines.push(`    ${other}`);
   }
   lines.push(
     `Tried ${formatCount(tried.entities)} entities, ${formatCount(tried.runs)} open runs and ${formatCount(tried.messages)} waiting messages.`,

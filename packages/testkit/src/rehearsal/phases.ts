@@ -12,6 +12,7 @@ import { describeError, type Findings, formatCount, type Problem } from './findi
 export interface Rehearsal extends ExportSample {
   readonly findings: Findings;
   readonly collections: readonly Collection<unknown>[];
+  readonly optionalFields: readonly string[];
   readonly skipMs: number;
   readonly config?: TestNodeConfig | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
@@ -52,7 +53,7 @@ export async function importSample(cluster: ClusterManager, rehearsal: Rehearsal
 }
 
 export async function checkEntities(cluster: ClusterManager, rehearsal: Rehearsal): Promise<void> {
-  const { header, findings, collections } = rehearsal;
+  const { header, findings, collections, optionalFields } = rehearsal;
   const check = async (entity: ExportedEntity): Promise<void> => {
     const { type, id, version } = entity;
     const result = await cluster.checkEntity({ type, id, collections });
@@ -70,8 +71,11 @@ export async function checkEntities(cluster: ClusterManager, rehearsal: Rehearsa
       const { step, why: message } = mismatch;
       findings.add({ kind: 'stuck', type, id, step, code: 'WORKFLOW_CHANGED', message });
     }
-    const advice = 'Add a migrate step that sets this field of the initial state.';
-    for (const at of missingFields) findings.add({ kind: 'missing-field', ...entity, at, message: advice });
+    for (const at of missingFields) {
+      if (optionalFields.includes(`${type}.${at}`)) continue;
+      const message = `Add a migrate step that sets this field of the initial state. If a state may lack it, add "${type}.${at}" to optionalFields.`;
+      findings.add({ kind: 'missing-field', ...entity, at, message });
+    }
   };
   for (const batch of inBatches(rehearsal.entities, 'Loading entities and runs', rehearsal))
     await Promise.all(
