@@ -62,15 +62,7 @@ export function registerNodeMetrics(metrics: Metrics, read: () => NodeReading): 
     'actor_withdrawn',
     '1 if this node has given up its entities because it is impaired, otherwise 0.',
   );
-  const unindexed = metrics.gauge('actor_entities_unindexed', 'Entities that this node has failed to index.');
-  const unnamed = metrics.gauge(
-    'actor_store_unnamed_states',
-    'States from an earlier release whose ids the store does not know.',
-  );
-  const needsUpgrade = metrics.gauge(
-    'actor_store_needs_upgrade',
-    '1 while the store is not upgraded, else 0.',
-  );
+  const setIndexGauges = registerIndexGauges(metrics);
   const outbox = new OutboxGauges(metrics);
   return metrics.beforeRead?.(() => {
     const node = read();
@@ -90,9 +82,7 @@ export function registerNodeMetrics(metrics: Metrics, read: () => NodeReading): 
       const labels = { entities: type.kind };
       if (type.failedReminders !== undefined) failedReminders.set(type.failedReminders, labels);
       if (type.unreadable !== undefined) unreadable.set(type.unreadable, labels);
-      unindexed.set(type.unindexed ?? 0, labels);
-      unnamed.set(type.unnamed ?? 0, labels);
-      needsUpgrade.set(type.needsUpgrade === true ? 1 : 0, labels);
+      setIndexGauges(type, labels);
     }
     outbox.set(node.outbox, node.wallMs);
     load.set(node.load ?? 0);
@@ -102,6 +92,24 @@ export function registerNodeMetrics(metrics: Metrics, read: () => NodeReading): 
     }
     if (node.leader !== null) leaderKnown.set(node.leader === undefined ? 0 : 1);
   });
+}
+
+/** Registers the gauges about an entity type's index, and returns a function that sets them. */
+function registerIndexGauges(metrics: Metrics) {
+  const unindexed = metrics.gauge('actor_entities_unindexed', 'Entities that this node has failed to index.');
+  const unnamed = metrics.gauge(
+    'actor_store_unnamed_states',
+    'States from an earlier release whose ids the store does not know.',
+  );
+  const needsUpgrade = metrics.gauge(
+    'actor_store_needs_upgrade',
+    '1 while the store is not upgraded, else 0.',
+  );
+  return (type: Inspection['entities'][number], labels: Labels): void => {
+    unindexed.set(type.unindexed ?? 0, labels);
+    unnamed.set(type.unnamed ?? 0, labels);
+    needsUpgrade.set(type.needsUpgrade === true ? 1 : 0, labels);
+  };
 }
 
 /** A metric series can't be removed, so the series of a peer or a limit that is no longer reported is reset to 0. */
