@@ -56,14 +56,15 @@ test('the random ids and numbers of handlers and of the test follow the seed, an
     });
     return drawn;
   };
-  const originals = [crypto.randomUUID, randomUUID, Math.random];
+  const readGlobals = () => [Reflect.get(crypto, 'randomUUID'), randomUUID, Math.random];
+  const originals = readGlobals();
   const running = Promise.all([drawAll(1), drawAll(1), drawAll(2)]);
   const outside = draw();
   const [first, repeated, other] = await running;
   expect(repeated).toEqual(first);
   expect(new Set([...first, ...other, ...outside]).size).toBe(27);
   expect(first[0]).toMatch(/^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
-  expect([crypto.randomUUID, randomUUID, Math.random]).toEqual(originals);
+  expect(readGlobals()).toEqual(originals);
 });
 
 test.each([
