@@ -38,9 +38,10 @@ test.skipIf(!hasPostgres)(
   async () => {
     const server = new PostgresServer();
     await server.start();
-    // The nodes' wall clock stops before the due time until all reminders are set.
-    let [limitMs, lagMs] = [Date.now() + 25_000, 0];
-    const wallMs = (): number => Math.min(Date.now() - lagMs, limitMs);
+    // The nodes' wall clock jumps towards the due time once all reminders are set. It must not stop meanwhile,
+    // because a node treats that as a clock that was set back, and gives up its lease.
+    let aheadMs = 0;
+    const wallMs = (): number => Date.now() + aheadMs;
     const fabric = memoryFabric();
     const nodes = ['a', 'b', 'c'].map((nodeName, at) => {
       const db = postgres({ connectionString: server.connectionString });
@@ -57,7 +58,7 @@ test.skipIf(!hasPostgres)(
     });
     await Promise.all(nodes.map(({ node }) => node.start()));
 
-    dueMs = wallMs() + 30_000;
+    dueMs = wallMs() + 3_600_000;
     const ids = Array.from({ length: count }, (_, number) => `${number}`);
     await Promise.all(
       ids.map((id, at) =>
@@ -68,7 +69,7 @@ test.skipIf(!hasPostgres)(
         ),
       ),
     );
-    [limitMs, lagMs] = [Infinity, Date.now() - wallMs()];
+    aheadMs = dueMs - 15_000 - Date.now();
 
     const client = new Client({ connectionString: server.connectionString });
     await client.connect();
