@@ -178,10 +178,10 @@ export class ApplicationNode {
     });
   }
 
-  /** Sets the machine's wall clock forward. */
-  jump(ms: number): void {
+  /** Sets the machine's wall clock forward. The process keeps its leases. */
+  skip(ms: number): void {
     this.#clockOffsetMs += ms;
-    this.#runtime?.jump(ms);
+    this.#runtime?.skip(ms);
   }
 
   /** Ends the process as `kill -9` does. */

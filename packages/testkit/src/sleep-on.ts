@@ -1,14 +1,10 @@
 // The timer with which a fake waits in simulated time.
 
 import type { ClusterManager } from '@actor/cluster';
-import type { Runtime } from '@actor/core';
 import { optionRules as rules, OptionTable, pause } from '@actor/core/plugin';
 
 export const sleepArguments: OptionTable<{ ms: number; signal?: AbortSignal | undefined }, 'signal'> =
   new OptionTable({ ms: { rule: rules.duration(0), required: true }, signal: { rule: rules.signal } });
-
-/** The number of pending calls of {@link sleepOn} in each process. */
-export const pendingSleeps: WeakMap<Runtime, number> = new WeakMap();
 
 /**
  * Waits for `ms` on the clock of a node, which {@link testCluster} simulates. It rejects with the reason of `signal` if
@@ -19,9 +15,6 @@ export const pendingSleeps: WeakMap<Runtime, number> = new WeakMap();
  */
 export async function sleepOn(cluster: ClusterManager, ms: number, signal?: AbortSignal): Promise<void> {
   sleepArguments.check({ ms, signal });
-  const { runtime } = cluster.system;
-  pendingSleeps.set(runtime, (pendingSleeps.get(runtime) ?? 0) + 1);
-  await pause(runtime, ms, signal);
-  pendingSleeps.set(runtime, (pendingSleeps.get(runtime) ?? 1) - 1);
+  await pause(cluster.system.runtime, ms, signal);
   signal?.throwIfAborted();
 }

@@ -113,8 +113,8 @@ export interface TestCluster<H> {
   /**
    * Sets all clocks forward by `ms` at once, and then sleeps for 15 seconds. Use it for hours or days. Reminders and
    * workflow timers that have become due fire late, as they do after an outage. Other timers, such as those of a gateway, advance
-   * only by the 15 seconds. The jump ends the leases, which interrupts running handlers and steps. To avoid that, and for
-   * hundreds of calls, set `standalone`.
+   * only by the 15 seconds. The nodes keep their leases, so running handlers and steps continue. For hundreds of
+   * calls, set `standalone`.
    */
   readonly skip: (ms: number) => Promise<void>;
   /**
@@ -342,7 +342,7 @@ class ClusterTestRun {
 
   async #skip(ms: number): Promise<void> {
     sleepArguments.check({ ms });
-    for (const clock of [this.#clock, ...this.#nodes]) clock.jump(ms);
+    for (const clock of [this.#clock, ...this.#nodes]) clock.skip(ms);
     await this.#sleep(catchUpMs);
   }
 

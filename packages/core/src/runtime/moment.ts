@@ -3,7 +3,7 @@
 
 import type { Runtime } from './runtime.ts';
 
-type Clocks = Pick<Runtime, 'monotonicMs' | 'wallMs'>;
+type Clocks = Pick<Runtime, 'monotonicMs' | 'wallMs' | 'skippedMs'>;
 
 /** A reading of both the monotonic clock and the wall clock. */
 export interface Moment {
@@ -11,9 +11,9 @@ export interface Moment {
   readonly wallMs: number;
 }
 
-/** Reads both clocks of a runtime. */
+/** Reads both clocks of a runtime. The wall clock excludes the time that a simulation has skipped. */
 export function momentOf(runtime: Clocks): Moment {
-  return { monotonicMs: runtime.monotonicMs(), wallMs: runtime.wallMs() };
+  return { monotonicMs: runtime.monotonicMs(), wallMs: runtime.wallMs() - (runtime.skippedMs?.() ?? 0) };
 }
 
 /**

@@ -30,6 +30,12 @@ export interface Runtime {
   monotonicMs(): number;
   /** Returns the milliseconds since the Unix epoch. The value may jump in either direction. */
   wallMs(): number;
+  /**
+   * Returns how much of `wallMs` a simulation has skipped for all of its processes at once. No node could take over
+   * a lease in that time, so leases don't count it. A runtime with a real clock must not have this method.
+   * @defaultValue 0
+   */
+  skippedMs?(): number;
   /** Calls `body` once, not before `ms` milliseconds have passed. Never calls it synchronously. */
   after(ms: number, body: () => void): Timer;
   /** Calls `body` after the current synchronous code, before timers and I/O. */

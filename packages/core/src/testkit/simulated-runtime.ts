@@ -73,6 +73,7 @@ export class SimulatedRuntime implements Runtime, Owner {
   readonly #random: RandomStream;
   readonly #epochMs: number;
   #wallClockOffsetMs: number;
+  #skippedMs = 0;
   #clockRate: number;
   // The reference point of the monotonic clock: at the simulation time
   // `#anchorSimulationTimeUs`, the clock read `#anchorMonotonicMs`.
@@ -235,6 +236,16 @@ export class SimulatedRuntime implements Runtime, Owner {
   /** Moves the wall clock, as an operator or NTP would. The monotonic clock is not affected. */
   jump(ms: number): void {
     this.#wallClockOffsetMs += ms;
+  }
+
+  /** Moves the wall clock as `jump` does, but ages no lease. Call it on all processes of the simulation at once. */
+  skip(ms: number): void {
+    this.jump(ms);
+    this.#skippedMs += ms;
+  }
+
+  skippedMs(): number {
+    return this.#skippedMs;
   }
 
   /** Sets the rate of the wall clock and the monotonic clock. */

@@ -6,7 +6,6 @@ import { ActorError, type Collection } from '@actor/core';
 import { ExportFileError } from '@actor/core/internal';
 import { isError, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { configByHost } from '../application-node.ts';
-import { pendingSleeps } from '../sleep-on.ts';
 import { type TestCluster, testCluster, type TestClusterOptions } from '../test-cluster.ts';
 import { readSample } from './export-sample.ts';
 import { Findings, formatReport, type RehearsalReport } from './findings.ts';
@@ -26,7 +25,6 @@ export interface RehearsalOptions<H> {
   /**
    * How far to skip ahead from the time of the export, in milliseconds. The clock jumps in steps that double, and a
    * recurring reminder fires about once for each. About five more hours follow, in which retries use up their attempts.
-   * Each jump first waits for the fakes that are in `sleepOn`, for up to five minutes.
    * @defaultValue 2_592_000_000
    */
   readonly skipMs?: number | undefined;
@@ -69,7 +67,6 @@ const firstSkipMs = 5_000;
 /** A failing message or reminder is retried nine times, after less than half an hour each. */
 const retrySkips = { count: 10, ms: 1_800_000 };
 const settleMs = 60_000;
-const fakeWaitMaxSeconds = 300;
 export const listedIdsMax = 20;
 
 /**
@@ -129,21 +126,14 @@ async function run<H>(
     await node.resume();
     await test.sleep(settleMs);
     await body?.(test);
-    const isFakeWaiting = (): boolean => (pendingSleeps.get(node.system.runtime) ?? 0) > 0;
-    // A jump ends the node's lease. That would interrupt a slow step each time, until its run is stuck.
-    const skip = async (ms: number): Promise<void> => {
-      for (let seconds = 0; isFakeWaiting() && seconds < fakeWaitMaxSeconds; seconds++)
-        await test.sleep(1_000);
-      await test.skip(ms);
-    };
     const endMs = createdMs + skipMs;
     for (let stepMs = firstSkipMs; test.now() < endMs; stepMs *= 2) {
       onProgress?.(
         `Skipping ahead: ${Math.floor((test.now() - createdMs) / 3_600_000)} of ${Math.ceil(skipMs / 3_600_000)} hours`,
       );
-      await skip(Math.min(stepMs, endMs - test.now()));
+      await test.skip(Math.min(stepMs, endMs - test.now()));
     }
-    for (let count = 0; count < retrySkips.count; count++) await skip(retrySkips.ms);
+    for (let count = 0; count < retrySkips.count; count++) await test.skip(retrySkips.ms);
     const lastSkipMs = test.now();
     await test.sleep(settleMs);
     await checkQueues(node, lastSkipMs, findings);

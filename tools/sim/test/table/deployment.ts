@@ -53,6 +53,15 @@ export class Deployment {
     configByHost.set(this.host, mode);
   }
 
+  /** Makes each lease older by `ms`, which `test.skip` doesn't. The wall clocks stay as they are. */
+  ageLeases(ms: number): void {
+    for (const { cluster } of this.#processes) {
+      const runtime = cluster.system.runtime as SimulatedRuntime;
+      runtime.jump(ms);
+      runtime.skip(-ms);
+    }
+  }
+
   /** Runs a request inside a random process that is ready, as a load balancer would. */
   request<T>(application: Application, handle: (service: Partial<Service>) => Promise<T>): Promise<T> {
     const process = this.#random.shuffle([...this.#processes]).find(isReady);

@@ -22,8 +22,6 @@ interface Operation {
 }
 
 export const dayMs = 86_400_000;
-/** A jump of the clocks ends the leases, and no run expires for this long after its node has gained the shard. */
-export const runExpiryDelayMs = 60_000;
 export const selectedUsers: readonly User[] = ['ada', 'bob'];
 
 export const operations: Readonly<Record<OperationName, Operation>> = {
@@ -56,10 +54,12 @@ export const operations: Readonly<Record<OperationName, Operation>> = {
     title: 'a store outage that outlasts the lease',
     interruptsCalls: true,
     expectedErrors: [/The database is down/],
-    async run({ test, deployment: { database }, random }) {
+    async run({ test, deployment, random }) {
+      const { database } = deployment;
       database.isDown = true;
       await test.sleep(random.below(8_000));
-      // The jump ends the leases, as the outage would if the store were also the consensus.
+      // The leases end, as they would if the store were also the consensus.
+      deployment.ageLeases(30_000);
       await test.skip(30_000);
       database.isDown = false;
     },
@@ -159,7 +159,6 @@ export const operations: Readonly<Record<OperationName, Operation>> = {
     async run(column) {
       await forEachCell(column, (cell) => cell.stopCalls());
       for (const days of [2, 38]) await column.test.skip(days * dayMs);
-      await column.test.sleep(runExpiryDelayMs);
       await forEachCell(column, async (cell) => {
         for (const user of users) await cell.repeatLate(cell.callsOf(user).at(-1)!);
         cell.startCalls();

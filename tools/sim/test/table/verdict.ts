@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { messageOf } from '@actor/core/plugin';
 import type { Cell } from './cell.ts';
-import { type Column, dayMs, operations, runExpiryDelayMs, selectedUsers } from './operations.ts';
+import { type Column, dayMs, operations, selectedUsers } from './operations.ts';
 
 const pollMs = 5_000;
 const recoveryMs = 120_000;
@@ -27,7 +27,6 @@ export async function judgeDaysLater(column: Column): Promise<void> {
 async function assertStoreStopsGrowing({ test, deployment }: Column): Promise<void> {
   const measureLater = async (): Promise<number> => {
     await test.skip(2 * dayMs);
-    await test.sleep(runExpiryDelayMs);
     return (await deployment.database.readRecords('without events')).join('').length;
   };
   // Keys and ended runs expire in the first jump, and what their deletion leaves expires in the second.
