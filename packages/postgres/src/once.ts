@@ -6,6 +6,7 @@ import { Buffer } from 'node:buffer';
 
 import { ActorError } from '@actor/core';
 import {
+  databaseLimits,
   messageOf,
   optionRules as rules,
   OptionTable,
@@ -38,7 +39,7 @@ const keyRules = new OptionTable<{ key: string }>({
   },
 });
 
-const resultMaxBytes = 1_000_000;
+const resultMaxBytes = databaseLimits.onceResultMaxBytes;
 /**
  * The maximum number of expired idempotency keys that one call deletes. Each call adds only one key, so
  * expired keys don't accumulate.

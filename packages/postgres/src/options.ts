@@ -1,6 +1,6 @@
 // The options of `postgres()`, with their defaults and validation.
 
-import { type OptionRule, optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { databaseLimits, type OptionRule, optionRules as rules, OptionTable } from '@actor/core/plugin';
 
 import type { Pool } from './connection/pool.ts';
 
@@ -118,7 +118,11 @@ export const postgresOptions: OptionTable<PostgresOptions, 'connectionString' | 
       default: 'actor',
       change: { never: "the cluster's data is stored in this schema" },
     },
-    valueMaxBytes: { rule: rules.whole(1, 268_435_456), default: 16_777_216, change: storeChange },
+    valueMaxBytes: {
+      rule: rules.whole(1, 268_435_456),
+      default: databaseLimits.valueMaxBytes,
+      change: storeChange,
+    },
     keepEvents: { rule: rules.flag, default: false, change: storeChange },
     keepDeletedEventsMs: {
       rule: rules.whole(0, 3_155_760_000_000),
