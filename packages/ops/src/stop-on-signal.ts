@@ -5,6 +5,7 @@
 
 import type { Server } from 'node:http';
 import type { Health, NodePart, NodeStopOptions } from '@actor/cluster';
+import { productionShutdown } from '@actor/core/internal';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { HttpServerComponent } from './http-server-component.ts';
 import { describeOpenResources } from './open-resources.ts';
@@ -43,8 +44,8 @@ export interface StopOnSignalOptions {
 
 const stopOnSignalOptions: OptionTable<StopOnSignalOptions, 'afterStop'> = new OptionTable(
   {
-    drainMs: { rule: rules.whole(0), default: 5_000 },
-    deadlineMs: { rule: rules.whole(0), default: 20_000 },
+    drainMs: { rule: rules.whole(0), default: productionShutdown.drainMs },
+    deadlineMs: { rule: rules.whole(0), default: productionShutdown.deadlineMs },
     leave: { rule: rules.flag, default: false },
     servers: { rule: rules.listOf(rules.has('close')), default: [] },
     afterStop: { rule: rules.callable },
