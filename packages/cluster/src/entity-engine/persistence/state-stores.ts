@@ -81,6 +81,10 @@ export class StateStores {
     return scope === 'node' && backends.some(({ durable }) => durable === false) ? 'memory' : scope;
   }
 
+  durabilities(): readonly ('memory' | 'node' | 'cluster')[] {
+    return [...this.#stores.keys()].map((factory) => this.durabilityOf(factory));
+  }
+
   /**
    * Joins a consensus group that replicates states, even if this node hosts none of its entities, so that the
    * group can reach a quorum.
