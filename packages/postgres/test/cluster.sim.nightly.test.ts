@@ -1,6 +1,6 @@
 import { type Fault, type FaultSchedule, RandomStream } from '@actor/core/testkit';
 import { gossip } from '@actor/gossip';
-import { mixedWorkload } from '@actor/testkit';
+import { mixedWorkload } from '@actor/testkit/plugin';
 import { describe, expect, test } from 'vitest';
 
 import { seeds } from '../../testkit/test/seeds.ts';

@@ -1,4 +1,4 @@
-import { mixedWorkload, simulate } from '@actor/testkit';
+import { mixedWorkload, simulate } from '@actor/testkit/plugin';
 import { describe, expect, test } from 'vitest';
 
 import { seeds } from '../../testkit/test/seeds.ts';

@@ -1,7 +1,7 @@
 // Starts a node twice and restarts it with a clock that is behind, under random faults on a simulated database.
 // `pnpm sim postgres --duplicates` does the same with real processes, and adds other nodes.
 
-import { checkOneOwner } from '@actor/testkit';
+import { checkOneOwner } from '@actor/testkit/plugin';
 import { expect, test } from 'vitest';
 import { seeds } from '../../testkit/test/seeds.ts';
 import { createWorld, holdsLease, leaseMs } from './same-address-world.ts';

@@ -1,6 +1,6 @@
 // Simulates five nodes that coordinate through a database.
 import { type Fault, RandomStream } from '@actor/core/testkit';
-import { checkMinorityStops, simulate, type SimulateOptions } from '@actor/testkit';
+import { checkMinorityStops, simulate, type SimulateOptions } from '@actor/testkit/plugin';
 
 import { type DatabaseFaults, SimulatedDatabase } from './simulated-database.ts';
 

@@ -1,17 +1,19 @@
 // Simulates a machine of `testCluster`, which has a simulated disk, and runs one process of the application at a time.
 
-import { type ClusterConfig, ClusterManager } from '@actor/cluster';
-import type { StateStore, StateStoreFactory } from '@actor/core';
+import { type ClusterConfig, ClusterManager, type EndOptions } from '@actor/cluster';
+import type { Actor, StateStore, StateStoreFactory } from '@actor/core';
+import { productionShutdown } from '@actor/core/internal';
 import { pause } from '@actor/core/plugin';
 import { SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
 import { fileStorage, raft } from '@actor/raft';
 import { memory, type MemoryFabric } from '@actor/transport-memory';
-import type { CrashingStore } from './crashing-store.ts';
+import type { CrashInjector } from './crash-points.ts';
 import type { ErrorLog } from './error-log.ts';
 import type { GatewayEndpoint, TestGateway } from './gateway-access.ts';
-import { recordOpenedStore, storesOpenedBy } from './opened-stores.ts';
+import { interceptStores, openStore, storesOpenedBy } from './opened-stores.ts';
+import type { SeededGlobals } from './seeded-globals.ts';
 import { addressOf } from './simulated-node.ts';
-import { setStoreDelays, withStoreDelays } from './store-delays.ts';
+import { delayRequests } from './store-delays.ts';
 import type { Variation } from './variation.ts';
 
 /** The application's code, and the `appVersion` under which it is deployed. */
@@ -27,18 +29,24 @@ export type TestNodeConfig = Pick<
   'askTimeoutMs' | 'interceptors' | 'metadata' | 'remoting' | 'serializer'
 >;
 
+/** The options of `serve`'s shutdown that a deploy uses. */
+export type TestShutdownOptions = Pick<EndOptions, 'drainMs' | 'deadlineMs'>;
+
 /** The simulation, network, store and log that all nodes of a test share. */
 export interface Environment {
   readonly simulation: Simulation;
   readonly fabric: MemoryFabric;
-  readonly store: CrashingStore;
+  readonly store: StateStore;
   readonly log: ErrorLog;
   readonly nodeNames: readonly string[];
   readonly standalone: boolean;
   readonly config?: TestNodeConfig | undefined;
   readonly variation?: Variation | undefined;
-  /** Called when a message is sent through a process that has ended. */
-  readonly onSendAfterExit: (nodeName: string) => void;
+  readonly globals?: SeededGlobals | undefined;
+  readonly injector?: CrashInjector | undefined;
+  readonly shutdown?: TestShutdownOptions | undefined;
+  /** Called when a message is sent through a process. If that process has ended, the message is dropped. */
+  readonly onSend: (nodeName: string, hasExited: boolean) => void;
 }
 
 /** The options with which a node runs a `host` of the testkit itself, such as maintenance mode for a rehearsal's import. */
@@ -56,10 +64,10 @@ const timing = {
 const raftTiming = { heartbeatIntervalMs: 1_000, electionTimeoutMs: 3_000 };
 /** Log segments are preallocated, which at their default size takes most of a test's time and memory. */
 const segmentBytes = 1_048_576;
-/** How long a stopping node still serves the calls that the test has already made. */
-const drainMs = 1_000;
-/** The default of `serve`, in which a gateway moves its clients to other nodes. */
-const gatewayDrainMs = 5_000;
+/** A standalone node has no peers to move its clients to, so it only serves the calls that the test has already made. */
+const standaloneDrainMs = 1_000;
+/** The end of a shutdown's deadline that running work can't use. */
+const finalStepsMs = 5_000;
 const readyPollMs = 100;
 
 export class ApplicationNode {
@@ -76,6 +84,8 @@ export class ApplicationNode {
   #runtime: SimulatedRuntime | undefined;
   #earlierStores = new Set<StateStore>();
   #clockOffsetMs: number;
+  /** The longest `stopTimeoutMs` of the process's entity types and workflows. */
+  #stopTimeoutMaxMs = 0;
 
   constructor(name: string, release: Release, environment: Environment) {
     this.name = name;
@@ -105,28 +115,36 @@ export class ApplicationNode {
   }
 
   /** True if the process also has an outbox in another store, which the test can't read. */
-  get hasOtherStore(): boolean {
+  get hasOtherOutbox(): boolean {
     return (this.#process?.cluster.inspect().outbox?.length ?? 0) > this.#currentStores.length;
+  }
+
+  /** Counts the process's stores that are not the testkit's. */
+  countOtherStores(): { readonly durable: number; readonly inMemory: number } {
+    const all = this.#process?.cluster.storeDurabilities() ?? [];
+    const inMemory = all.filter((durability) => durability === 'memory').length;
+    return { durable: all.length - inMemory - this.#currentStores.length, inMemory };
   }
 
   /** Starts a process, and resolves when it is ready. */
   async start(): Promise<void> {
-    const { simulation, store, variation } = this.#environment;
+    const { simulation, store, variation, globals, injector } = this.#environment;
     const runtime = simulation.runtime(this.name, { offsetMs: this.#clockOffsetMs });
     this.#earlierStores = new Set(this.stores);
     this.#runtime = runtime;
     const run: Run = (body) => new Promise((resolve) => runtime.macrotask(() => resolve(body())));
-    if (variation !== undefined) setStoreDelays(runtime, variation);
-    variation?.globals.guardRuntime(runtime);
+    const interceptors = [
+      injector?.interceptorOf(runtime),
+      variation && delayRequests(runtime, variation.storeDelayMs),
+    ].filter((one) => one !== undefined);
+    if (interceptors.length > 0) interceptStores(runtime, simulation, interceptors);
+    globals?.guardRuntime(runtime);
     await run(async () => {
       const cluster = this.#createCluster(runtime);
       variation?.varyPlacement(cluster);
+      this.#recordStopTimeouts(cluster);
       this.#process = { cluster, run };
-      const connection = store.connect(undefined, () => {});
-      const app = await this.release.host(cluster, () => {
-        recordOpenedStore(runtime, store.memory);
-        return withStoreDelays(runtime, connection);
-      });
+      const app = await this.release.host(cluster, () => openStore(runtime, store));
       const gateway = this.release.gateway?.(app as never);
       this.endpoint = gateway && { gateway, runtime, sockets: new Set() };
       if (gateway !== undefined) await cluster.open(gateway);
@@ -137,7 +155,7 @@ export class ApplicationNode {
   }
 
   #createCluster(runtime: SimulatedRuntime): ClusterManager {
-    const { fabric, log, nodeNames, standalone, config, variation, onSendAfterExit } = this.#environment;
+    const { fabric, log, nodeNames, standalone, config, variation, onSend } = this.#environment;
     const { askTimeoutMs, interceptors = [], metadata, remoting, serializer } = config ?? {};
     const hasShortLeases = variation?.hasShortLeases === true;
     const transport = memory({ fabric });
@@ -166,9 +184,8 @@ export class ApplicationNode {
       interceptors: [
         {
           send: (_, next) => {
-            if (!runtime.isDead) return next();
-            onSendAfterExit(this.name);
-            return 'dropped';
+            onSend(this.name, runtime.isDead);
+            return runtime.isDead ? 'dropped' : next();
           },
           hasContext: () => false,
         },
@@ -176,6 +193,16 @@ export class ApplicationNode {
       ],
       ...configByHost.get(this.release.host),
     });
+  }
+
+  #recordStopTimeouts(cluster: ClusterManager): void {
+    const entities = cluster.entities.bind(cluster) as (type: object, options?: object) => never;
+    this.#stopTimeoutMaxMs = 0;
+    cluster.entities = (type: object, options?: object) => {
+      const { stopTimeoutMs = 0 } = (type as Partial<Actor> | undefined)?.definition ?? {};
+      this.#stopTimeoutMaxMs = Math.max(this.#stopTimeoutMaxMs, stopTimeoutMs);
+      return entities(type, options);
+    };
   }
 
   /** Sets the machine's wall clock forward. The process keeps its leases. */
@@ -193,12 +220,25 @@ export class ApplicationNode {
     for (const socket of this.endpoint?.sockets ?? []) socket.reset();
   }
 
-  /** Shuts the process down gracefully. */
+  /** Shuts the process down gracefully, as `serve` does. */
   async stop(): Promise<void> {
+    const { simulation, standalone, shutdown, log } = this.#environment;
+    const drainMs = shutdown?.drainMs ?? (standalone ? standaloneDrainMs : productionShutdown.drainMs);
+    const deadlineMs = shutdown?.deadlineMs ?? productionShutdown.deadlineMs;
+    const workEndMs = simulation.nowMs + drainMs + deadlineMs - finalStepsMs;
+    // The application may give `serve` a longer deadline, which only a strict test must state.
+    const isExtended =
+      !log.isStrict &&
+      shutdown?.deadlineMs === undefined &&
+      this.#stopTimeoutMaxMs > deadlineMs - finalStepsMs;
+    const options = { drainMs, deadlineMs: isExtended ? undefined : deadlineMs, endsProcess: true };
     const process = this.#process;
     this.serving = undefined;
-    const movesClients = this.endpoint !== undefined && !this.#environment.standalone;
-    await process?.run(() => process.cluster.stop({ drainMs: movesClients ? gatewayDrainMs : drainMs }));
+    await process?.run(() => process.cluster.stop(options));
+    if (isExtended && simulation.nowMs > workEndMs)
+      log.addStrictError(
+        'a deploy waited for work that the default shutdown of serve cuts off; if you give serve a longer deadlineMs, pass the same shutdown to the test',
+      );
     this.kill();
   }
 }

@@ -1,24 +1,83 @@
 // Collects the warnings and errors that the nodes of a test log, so that the test can fail with them.
 
-import { isActorError, type Logger, silentLogger } from '@actor/core';
+import { type ActorErrorCode, isActorError, type Logger, silentLogger } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 
+/**
+ * Which failures end a test. `strict` means all. `default` tolerates those that a correct test may cause without listing
+ * them. `lenient` only collects them.
+ */
+export type Strictness = 'strict' | 'default' | 'lenient';
+
+type Fields = Readonly<Record<string, unknown>>;
+
 const linesMax = 5;
+const causesMax = 8;
+/** How long after a restart a call may still fail because of it. */
+const restartEffectMs = 60_000;
+/** The fields with which a log line names a handler, a hook, a view or a step. */
+const applicationFields = ['method', 'decision', 'view', 'step'];
+/** The codes with which a restart can end a call, although they are not retryable. */
+const restartCodes: readonly ActorErrorCode[] = [
+  'ACTOR_NODE_STOPPED',
+  'ACTOR_TERMINATED',
+  'ACTOR_SESSION_EXPIRED',
+  'ACTOR_HANDLER_TIMEOUT',
+];
+
+/** Returns true if a crash or a deploy can cause the error, or the error that it wraps, in a correct application. */
+export function isInterruption(error: unknown, causesLeft: number = causesMax): boolean {
+  if (!isActorError(error) || causesLeft === 0 || isRejectedWrite(error)) return false;
+  return error.retryable || restartCodes.includes(error.code) || isInterruption(error.cause, causesLeft - 1);
+}
+
+/** Returns true if a store has rejected a write for its size or for one of the application's statements. */
+const isRejectedWrite = (error: unknown): boolean =>
+  isActorError(error) &&
+  (error.details['isValueTooLarge'] === true || error.details['isApplicationError'] === true);
+
+/** Prints the failures that a passing test has tolerated. */
+export function printTolerated(lines: ReadonlySet<string>, advice: string): void {
+  if (lines.size === 0) return;
+  // oxlint-disable-next-line no-console -- every test runner shows the console
+  console.warn([`@actor/testkit: ${advice}`, ...[...lines].slice(0, linesMax)].join('\n  '));
+}
 
 export class ErrorLog {
   /** The first distinct unexpected errors. They include logged errors and errors thrown by application code. */
   readonly errors: Set<string> = new Set();
+  /** The first distinct failures that would be errors in a strict test. */
+  readonly tolerated: Set<string> = new Set();
   /** The latest warnings about the library's own errors, which crashes and deploys cause too. */
   readonly warnings: string[] = [];
+  readonly isStrict: boolean;
   readonly #expected: readonly RegExp[];
+  readonly #clock: { readonly nowMs: number };
+  #interruptedUntilMs = 0;
 
-  constructor(expected: readonly RegExp[]) {
+  constructor(expected: readonly RegExp[], strictness: Strictness, clock: { readonly nowMs: number }) {
     this.#expected = expected;
+    this.isStrict = strictness === 'strict';
+    this.#clock = clock;
   }
 
   addError(line: string): void {
-    if (this.errors.size < linesMax && !this.#expected.some((one) => line.search(one) >= 0))
-      this.errors.add(line);
+    this.#add(this.errors, line);
+  }
+
+  /** Adds an error to a strict test, and a printed warning to any other. */
+  addStrictError(line: string): void {
+    this.#add(this.isStrict ? this.errors : this.tolerated, line);
+  }
+
+  /** Excuses the interrupted calls of the application while `restart` runs, and shortly afterwards. */
+  async duringRestart(restart: () => Promise<void>): Promise<void> {
+    this.#interruptedUntilMs = Infinity;
+    try {
+      await restart();
+    } finally {
+      this.#interruptedUntilMs = this.#clock.nowMs + restartEffectMs;
+    }
   }
 
   addWarning(line: string): void {
@@ -27,19 +86,32 @@ export class ErrorLog {
 
   /** Returns a logger for one process. It ignores what the process logs once `isRunning` returns false. */
   logger(isRunning: () => boolean): Logger {
-    return failureLogger((level, { entities, entity, err }, message) => {
-      if (!isRunning()) return;
-      const subject = [entities, entity].filter((part) => typeof part === 'string').join('/');
-      const line = [subject, message, err === undefined ? '' : messageOf(err)].filter(Boolean).join(': ');
-      if (level === 'warn' && isActorError(err)) this.addWarning(line);
-      else this.addError(line);
+    return failureLogger((level, fields, message) => {
+      if (isRunning()) this.#judge(level, fields, message);
     });
+  }
+
+  #judge(level: 'warn' | 'error', fields: Fields, message: string): void {
+    const { entities, entity, err, isTell } = fields;
+    const subject = [entities, entity].filter((part) => typeof part === 'string').join('/');
+    const line = [subject, message, err === undefined ? '' : messageOf(err)].filter(Boolean).join(': ');
+    if (level === 'error' || !isActorError(err)) return this.addError(line);
+    const isOfApplication = applicationFields.some((name) => name in fields) || isRejectedWrite(err);
+    const mayPass = isInterruption(err);
+    if (!isOfApplication || (mayPass && this.#clock.nowMs < this.#interruptedUntilMs)) this.addWarning(line);
+    // A tell has no caller, so the test can't have asserted this failure. That of another handler has its own line.
+    else if (isTell === true && !mayPass && err.code !== 'ACTOR_REMOTE') this.addError(line);
+    else this.addStrictError(line);
+  }
+
+  #add(lines: Set<string>, line: string): void {
+    if (lines.size < linesMax && !this.#expected.some((one) => line.search(one) >= 0)) lines.add(line);
   }
 }
 
 /** Returns a logger that reports every error, and every warning that has an `err`. */
 export function failureLogger(
-  onFailure: (level: 'warn' | 'error', fields: Readonly<Record<string, unknown>>, message: string) => void,
+  onFailure: (level: 'warn' | 'error', fields: Fields, message: string) => void,
   bindings: object = {},
 ): Logger {
   const log = (level: string, fields: object | string, message = ''): void => {

@@ -18,6 +18,7 @@ import {
 } from '@actor/core';
 import {
   createTransactionOutbox,
+  databaseLimits,
   joinCommit,
   messageOf,
   optionRules as rules,
@@ -26,8 +27,7 @@ import {
   TaggedJson,
 } from '@actor/core/plugin';
 import { type FakeOutbox, type PendingMessage, QueueWriter } from './fake-outbox.ts';
-import { recordOpenedStore } from './opened-stores.ts';
-import { withStoreDelays } from './store-delays.ts';
+import { openStore } from './opened-stores.ts';
 
 export interface FakeStatement {
   readonly text: string;
@@ -44,6 +44,8 @@ export interface FakePostgresOptions {
     | ((statement: FakeStatement) => readonly object[] | void | Promise<readonly object[] | void>)
     | undefined;
 }
+
+const { valueMaxBytes, onceResultMaxBytes } = databaseLimits;
 
 const fakePostgresOptions: OptionTable<FakePostgresOptions, 'answer'> = new OptionTable({
   answer: { rule: rules.callable },
@@ -108,11 +110,8 @@ export class FakePostgres {
   /** Prefer the {@link fakePostgres} function, which takes the same options. */
   constructor(options: FakePostgresOptions) {
     this.#answerStatement = fakePostgresOptions.read(options).answer;
-    const store = createSharedStore(this);
-    this.state = (context) => {
-      recordOpenedStore(context?.runtime, store);
-      return withStoreDelays(context?.runtime, store);
-    };
+    const store = createStore(this, (transaction) => this.#commit(transaction));
+    this.state = (context) => openStore(context?.runtime, store);
     this.#queueWriter = new QueueWriter(store);
   }
 
@@ -190,7 +189,8 @@ export class FakePostgres {
   ): O {
     const transaction = this.#transactions.get(client);
     const receiver = `${protocol.name}/${id}`;
-    return createTransactionOutbox(protocol, options?.headers, async (content) => {
+    return createTransactionOutbox(protocol, options?.headers, async (content, name) => {
+      if (content.length > valueMaxBytes) throw messageTooLargeError(name, content.length);
       const message = { receiver, content };
       if (transaction === undefined) return this.#queueWriter.insert([message]);
       if (transaction.hasEnded) throw transactionEndedError();
@@ -198,9 +198,10 @@ export class FakePostgres {
     }) as O;
   }
 
+  /** Commits what the transaction hasn't committed yet. */
   async #commit({ statements, messages }: Transaction): Promise<void> {
-    this.#committedStatements.push(...statements);
-    if (messages.length > 0) await this.#queueWriter.insert(messages);
+    this.#committedStatements.push(...statements.splice(0));
+    if (messages.length > 0) await this.#queueWriter.insert(messages.splice(0));
   }
 
   /** Runs a transaction. A failed statement fails the transaction, even if `body` catches its error. */
@@ -233,9 +234,9 @@ export class FakePostgres {
 }
 
 /** Returns an in-memory store that survives node shutdowns, and accepts only transactions of `database`. */
-function createSharedStore(database: object): StateStore {
+function createStore(database: object, commit: (transaction: Transaction) => Promise<void>): StateStore {
   const memory: StateStore = memoryStateStore({
-    valueMaxBytes: 16 * 1024 * 1024,
+    valueMaxBytes,
     totalMaxBytes: Number.MAX_SAFE_INTEGER,
   })();
   const stop = (): Promise<void> => Promise.resolve();
@@ -246,8 +247,12 @@ function createSharedStore(database: object): StateStore {
     [Symbol.asyncDispose]: stop,
     saveWithin: async (given, ...write) => {
       const transaction = given as Transaction | undefined;
-      if (transaction?.database === database)
-        return requireSuccess(transaction).then(() => memory.save(...write));
+      if (transaction?.database === database) {
+        await requireSuccess(transaction);
+        await memory.save(...write);
+        // The caller may crash before it gets this reply, and no crash may separate a state from its statements.
+        return commit(transaction);
+      }
       const message =
         "store: the entity stores its state in a different database, so the state and the statements can't share a transaction";
       throw new ActorError('ACTOR_CONFIG_INVALID', message, { details: { path: 'store' } });
@@ -261,12 +266,21 @@ const decodeResult = <T>(bytes: Uint8Array): T => resultSerializer.decode(bytes)
 
 function encodeResult(result: unknown): Uint8Array {
   try {
-    return resultSerializer.encode(result);
+    const bytes = resultSerializer.encode(result);
+    if (bytes.length <= onceResultMaxBytes) return bytes;
+    throw new RangeError(`the result is larger than ${onceResultMaxBytes} bytes`);
   } catch (cause) {
     const message = `The result of db.once is not serializable, so nothing was committed: ${messageOf(cause)}`;
     throw new ActorError('ACTOR_NOT_SERIALIZABLE', message, { cause });
   }
 }
+
+const messageTooLargeError = (name: string, bytes: number): ActorError =>
+  new ActorError(
+    'ACTOR_STORAGE_FULL',
+    `The message "${name}" has ${bytes} bytes, but a queued message may have at most ${valueMaxBytes}. Send less.`,
+    { details: { bytes, limitBytes: valueMaxBytes, isValueTooLarge: true }, outcome: 'none' },
+  );
 
 const transactionEndedError = (): ActorError =>
   new ActorError(

@@ -4,7 +4,6 @@
 import type { ClusterManager } from '@actor/cluster';
 import type { TransportFactory } from '@actor/core';
 import { FaultNetwork, type RandomStream, type Simulation } from '@actor/core/testkit';
-import { SeededGlobals } from './seeded-globals.ts';
 
 const clockSkewMaxMs = 50;
 
@@ -14,7 +13,6 @@ export class Variation {
   /** These return the time that one message takes in one direction. */
   readonly storeDelayMs: () => number;
   readonly clientDelayMs: () => number;
-  readonly globals: SeededGlobals;
   readonly #random: RandomStream;
   readonly #shards: number;
   readonly #network: FaultNetwork;
@@ -24,7 +22,6 @@ export class Variation {
     const delaysAround = (meanMs: number) => () => random.exponential(meanMs);
     const conditions = { delayMeanMs: random.pick([0.1, 1, 5]) };
     this.#network = new FaultNetwork({ seed: simulation.seed, conditions });
-    this.globals = new SeededGlobals(simulation.random('globals'));
     this.#shards = 128 + random.below(128);
     this.hasShortLeases = random.chance(0.5);
     this.storeDelayMs = delaysAround(random.pick([0.2, 2, 10]));

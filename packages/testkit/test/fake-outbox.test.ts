@@ -1,5 +1,6 @@
 import { ClusterManager } from '@actor/cluster';
 import { ask, entity, protocol, silentLogger, tell } from '@actor/core';
+import { databaseLimits } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';
@@ -60,4 +61,16 @@ test('db.outbox rejects a payload that is not plain data, and a transaction that
   await expect(outbox.tell.send(() => {})).rejects.toMatchObject({ code: 'ACTOR_NOT_SERIALIZABLE' });
   await db.once('key', async (tx) => void (outbox = db.outbox(tx, Mail, 'bob')));
   await expect(outbox.tell.send('late')).rejects.toMatchObject({ code: 'ACTOR_TERMINATED' });
+});
+
+test('the fake rejects a message and a result of once that PostgreSQL would reject for their size', async () => {
+  const db = fakePostgres();
+  const send = db.outbox({}, Mail, 'bob').tell.send('x'.repeat(databaseLimits.valueMaxBytes));
+  await expect(send).rejects.toMatchObject({ code: 'ACTOR_STORAGE_FULL' });
+  const once = db.once('large', async (tx) => {
+    await tx.query('insert into mail values (1)');
+    return 'x'.repeat(databaseLimits.onceResultMaxBytes);
+  });
+  await expect(once).rejects.toMatchObject({ code: 'ACTOR_NOT_SERIALIZABLE' });
+  expect(db.committed).toEqual([]);
 });

@@ -18,7 +18,7 @@ import {
   type Fault,
   type Observation,
   type Recorded,
-} from '../src/index.ts';
+} from '../src/plugin/index.ts';
 import {
   asked,
   by,

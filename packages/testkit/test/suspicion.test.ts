@@ -1,6 +1,6 @@
 // Tests the check that a busy node is not declared dead.
 import { describe, expect, test } from 'vitest';
-import { checkSuspicion, type Fault } from '../src/index.ts';
+import { checkSuspicion, type Fault } from '../src/plugin/index.ts';
 import { history, process, texts } from './history-builders.ts';
 
 describe('checkSuspicion', () => {

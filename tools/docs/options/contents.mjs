@@ -145,8 +145,9 @@ export const contents = {
     'storage-lmdb/lmdb-state.ts lmdbStateOptions': '`lmdbStateStore()`',
 
     'testkit/test-cluster.ts testClusterOptions': '`testCluster()`',
-    'testkit/test-cluster.ts deployOptions': '`test.deploy()`',
-    'testkit/test-cluster.ts drainOutboxOptions': '`test.drainOutbox()`',
+    'testkit/test-handle.ts deployOptions': '`test.deploy()`',
+    'testkit/test-handle.ts drainOutboxOptions': '`test.drainOutbox()`',
+    'testkit/test-handle.ts withCrashesOptions': '`test.withCrashes()`',
     'testkit/client/test-client.ts testClientOptions': '`testClient()`',
     'testkit/test-crashes.ts testCrashesOptions': '`testCrashes()`',
     'testkit/rehearsal/rehearse.ts rehearsalOptions': '`rehearse()`',
@@ -190,7 +191,7 @@ export const contents = {
     'postgres/outbox.ts argumentRules',
     'workflow/testkit/test-node.ts sleepOptions',
     'testkit/sleep-on.ts sleepArguments',
-    'testkit/test-cluster.ts deployArguments',
+    'testkit/test-handle.ts deployArguments',
     // These tables are parts of others.
     'core/contract/call-options.ts runTagOptions',
     'cluster/config/config-check.ts presetOption',

@@ -104,3 +104,29 @@ test('a test without a gateway is told to add one', async () => {
     'the option gateway',
   );
 });
+
+describe('a client in a test with crashes', () => {
+  const withCrashes = (add: (member: ReturnType<typeof memberOf>) => Promise<unknown>) =>
+    testCluster({ ...standalone, crashes: true }, async (t) => {
+      const ada = memberOf(testClient(t, { token: 'ada' }));
+      await t.withCrashes(() => add(ada));
+      expect(await t.app.members.get('ada').ask.add(0)).toBe(2);
+    });
+
+  test('continues after each crash, and its reliable calls take effect once', () =>
+    withCrashes(async (ada) => {
+      await reliable(ada).ask.add(1);
+      await reliable(ada).ask.add(1);
+    }));
+
+  test('shows that a plain call can be lost', async () => {
+    await expect(withCrashes((ada) => ada.ask.add(2))).rejects.toThrow(
+      /crash before write 1 .*expected \+?0 to be 2/,
+    );
+  });
+
+  test('shows that the retry of a plain call can take effect twice', async () => {
+    const run = withCrashes((ada) => ada.ask.add(2).catch(() => reliable(ada).ask.add(2)));
+    await expect(run).rejects.toThrow(/crash after write 1 .*expected 4 to be 2/);
+  });
+});

@@ -143,6 +143,11 @@ export async function testWorkflow<M extends WorkflowMessages, A = void>(
   };
   const writes = await runScenario(0);
   if (!crashes) return { crashes: 0 };
+  if (writes === 0)
+    // oxlint-disable-next-line no-console -- every test runner shows the console
+    console.warn(
+      'testWorkflow: the test checked no crash, because no run made a write. Start a run, or remove crashes: true.',
+    );
   for (let crashAt = 1; crashAt <= writes; crashAt += 1) {
     await runScenario(crashAt).catch((cause: unknown) => {
       throw new Error(`With a crash at write ${crashAt} of ${writes}: ${messageOf(cause)}`, { cause });

@@ -5,7 +5,7 @@ import { type Fault, type FaultSchedule, planFaults, RandomStream } from '@actor
 import { gossip } from '@actor/gossip';
 import { fileStorage, raft } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';
-import { describeFailure, simulate, type SimulatedConfig, type Violation } from '@actor/testkit';
+import { describeFailure, simulate, type SimulatedConfig, type Violation } from '@actor/testkit/plugin';
 import { callSituations } from '../calls/fetch-clients.ts';
 import { type Job, type Outcome, replayCommand, type Size } from '../job.ts';
 import { ReplicaCheck } from '../replica-check.ts';

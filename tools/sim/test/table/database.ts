@@ -1,8 +1,8 @@
 // The store under the table, with what a database server adds to it: outages, backups, and a view of all its bytes.
 import { ActorError, type StateStore, type StateStoreFactory } from '@actor/core';
 import { type FakePostgres, fakePostgres, type FakeStatement } from '@actor/testkit';
-import { CrashingStore } from '../../../../packages/testkit/src/crashing-store.ts';
-import { withStoreDelays } from '../../../../packages/testkit/src/store-delays.ts';
+import { openStore } from '../../../../packages/testkit/src/opened-stores.ts';
+import { createSharedStore } from '../../../../packages/testkit/src/shared-store.ts';
 import { describeWaiting } from '../../../../packages/testkit/src/waiting-messages.ts';
 import type { World } from './row.ts';
 
@@ -62,13 +62,8 @@ export class Database {
       this.#store = this.factory(undefined as never);
     } else {
       // This is the store that `testCluster` passes to `host`. An import and a backup need a second one.
-      const store = new CrashingStore();
-      this.factory = ({ runtime }) =>
-        withStoreDelays(
-          runtime,
-          store.connect(undefined, () => {}),
-        );
-      this.#store = store.memory;
+      this.#store = createSharedStore();
+      this.factory = ({ runtime }) => openStore(runtime, this.#store);
     }
     for (const part of Object.keys(methods) as Part[])
       for (const method of [...methods[part].writes, ...methods[part].reads]) this.#intercept(part, method);

@@ -1,0 +1,32 @@
+// The entry point `@actor/testkit/plugin`, with which a plugin or the library itself is tested against the guarantees.
+// It contains only exports. An application's tests need none of them.
+export {
+  type Fault,
+  type FaultKind,
+  faultKinds,
+  type FaultPlan,
+  type FaultSchedule,
+  planFaults,
+  shrinkSchedule,
+} from '@actor/core/testkit';
+export type { ActorLife, History, Observation, ProcessId, Recorded } from '../history.ts';
+export { checkHistory } from '../check-history.ts';
+export { checkAccounted, checkCounters } from '../guarantees/accounted.ts';
+export { checkAnswers } from '../guarantees/linearizability.ts';
+export { checkAtMostOnce } from '../guarantees/at-most-once.ts';
+export { checkDeathWatch } from '../guarantees/death-watch.ts';
+export { checkHeals, type View } from '../guarantees/heals.ts';
+export { checkLocksEnd } from '../guarantees/lock-leaks.ts';
+export { checkMinorityStops } from '../guarantees/minority-stops.ts';
+export { checkOneOwner } from '../guarantees/one-owner.ts';
+export { checkOrder } from '../guarantees/order.ts';
+export { checkReliable } from '../guarantees/reliable.ts';
+export { checkSettles } from '../guarantees/settles.ts';
+export { checkSuspicion } from '../guarantees/suspicion.ts';
+export { type PromiseName, promiseNames, type Violation } from '../guarantees/violation.ts';
+export { describeFailure } from '../replay.ts';
+export { mixedWorkload, type MixedWorkloadOptions } from '../workload.ts';
+export { type CalmCluster, simulate, type SimulateOptions } from '../simulate.ts';
+export type { SimulatedConfig } from '../simulated-cluster.ts';
+export type { SimulatedProcess, Workload } from '../simulated-process.ts';
+export type { SimulationResult } from '../simulation-result.ts';
