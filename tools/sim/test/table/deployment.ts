@@ -1,4 +1,5 @@
 // Hosts the applications of all rows on the nodes of a `testCluster`, and knows which processes take requests.
+import assert from 'node:assert/strict';
 import { type ClusterConfig, type ClusterManager, defineApp } from '@actor/cluster';
 import type { RandomStream, SimulatedRuntime } from '@actor/core/testkit';
 import { configByHost } from '../../../../packages/testkit/src/application-node.ts';
@@ -53,12 +54,14 @@ export class Deployment {
     configByHost.set(this.host, mode);
   }
 
-  /** Makes each lease older by `ms`, which `test.skip` doesn't. The wall clocks stay as they are. */
-  ageLeases(ms: number): void {
+  /** Ends each lease by making it `ms` older, which `test.skip` doesn't. The wall clocks stay as they are. */
+  endLeases(ms: number): void {
+    this.#removeEndedProcesses();
     for (const { cluster } of this.#processes) {
       const runtime = cluster.system.runtime as SimulatedRuntime;
       runtime.jump(ms);
       runtime.skip(-ms);
+      assert.equal(cluster.inspect().ownership?.leaseLeftMs, 0);
     }
   }
 

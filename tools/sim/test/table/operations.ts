@@ -59,7 +59,7 @@ export const operations: Readonly<Record<OperationName, Operation>> = {
       database.isDown = true;
       await test.sleep(random.below(8_000));
       // The leases end, as they would if the store were also the consensus.
-      deployment.ageLeases(30_000);
+      deployment.endLeases(30_000);
       await test.skip(30_000);
       database.isDown = false;
     },

@@ -34,9 +34,8 @@ const moveIn =
 
 export const handover: Row = {
   feature: 'handover',
-  create({ operation, now }) {
+  create({ operation }) {
     const starts: Start[] = [];
-    let firstCheckMs: number | undefined;
     return {
       entityOf: ({ user }) => ({ type: 'match', id: user }),
       hostEarlier: (cluster) => ({
@@ -50,8 +49,7 @@ export const handover: Row = {
           erase: (user) => matches.delete(user),
           async check(user, calls) {
             assertTexts('the match', await matches.get(user).ask.read(), calls);
-            // The later jumps of the clocks end the leases, which loses the board as a crash does.
-            const mustKeep = operation === 'deploy' && now() < (firstCheckMs ??= now()) + 3_600_000;
+            const mustKeep = operation === 'deploy';
             for (const { lastMove = '', board } of starts)
               if (board !== '' || mustKeep)
                 assert(board === lastMove, `the board was "${board}" after "${lastMove}"`);
