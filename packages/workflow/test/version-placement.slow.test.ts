@@ -58,6 +58,16 @@ test.each([1, 2])(
     }),
 );
 
+test('an old node that restarts in a paused deploy shares the runs of its own version', () =>
+  testCluster({ host: hostOf(1) }, async (t) => {
+    const newer = await t.deploy(hostOf(1), { appVersion: '5', nodes: ['node-3'] });
+    await t.sleep(10_000);
+    const restarted = await t.deploy(hostOf(1), { appVersion: '1', nodes: ['node-2'] });
+    await t.sleep(10_000);
+    const runs = [t, restarted, newer].map(({ app }) => shardsOf(app.cluster)['runs']);
+    expect(runs).toEqual([1, 1, 4]);
+  }));
+
 test.each(['node-1', 'node-2', 'node-3'])(
   'items stay on newer code if one node has used them, and %s is rolled back',
   (node) =>

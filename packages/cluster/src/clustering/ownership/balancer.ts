@@ -22,7 +22,7 @@ import {
 } from '../load/rebalance-plan.ts';
 import type { ShardTable } from './shard-table.ts';
 import type { Move } from './table-command.ts';
-import { targetHosts } from './target-hosts.ts';
+import { preferredForShard, type TargetHosts, targetHosts } from './target-hosts.ts';
 
 export interface BalancerOptions {
   readonly table: Pick<ShardTable, 'hosts' | 'types' | 'shards'>;
@@ -236,20 +236,20 @@ export class Balancer implements LoadAdvisor {
     }
     if ([...measured.values()].every(({ low }) => low < rules.minLoad)) return [];
     const isAnySaturated = [...measured.values()].some(({ low }) => low > saturatedLoad);
-    const choice = isAnySaturated ? 'capable' : 'preferred';
-    const targetsByType = new Map<string, ReadonlySet<number>>();
+    const hostsByType = new Map<string, TargetHosts>();
     for (const { type: name, number, host, load } of this.#loads.shards) {
       const [spec, shard] = [table.types.get(name), table.shards(name)[number]];
       // Never move a singleton (an entity type with one shard) for load: applications rely on it staying on
       // its node.
       if (spec === undefined || spec.shards === 1 || shard?.owner !== host) continue;
       if (shard.next !== undefined || this.#isInCooldown(name, number)) continue;
-      const targets =
-        targetsByType.get(name) ??
-        new Set(
-          targetHosts(name, eligibleHosts(spec, hosts), this.areHostsSettled)[choice].map(({ id }) => id),
-        );
-      targetsByType.set(name, targets);
+      const byVersion =
+        hostsByType.get(name) ?? targetHosts(name, eligibleHosts(spec, hosts), this.areHostsSettled);
+      hostsByType.set(name, byVersion);
+      const allowed = isAnySaturated
+        ? byVersion.capable
+        : preferredForShard(name, byVersion.preferred, table.hosts.get(host));
+      const targets = new Set(allowed.map(({ id }) => id));
       measured.get(host)?.shards.push({ type: name, number, load, targets });
     }
     for (const { shards } of measured.values()) shards.sort((one, other) => other.load - one.load);

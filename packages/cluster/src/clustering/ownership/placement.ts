@@ -9,7 +9,7 @@ import { ShardTotals, countShardsByHost } from './shard-totals.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
 import { hostsEntityType, type Host, noStateVersion, stateVersionOf } from './host.ts';
 import type { Move } from './table-command.ts';
-import { type TargetHosts, targetHosts } from './target-hosts.ts';
+import { preferredForShard, type TargetHosts, targetHosts } from './target-hosts.ts';
 
 /** The maximum number of concurrent moves for one entity type. */
 export const concurrentMovesMax = 8;
@@ -81,6 +81,12 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     preferred.map(({ nodeId }) => nodeId),
   );
   const candidates = [...preferred.slice(firstIndex, firstIndex + 1), ...preferred.toSpliced(firstIndex, 1)];
+  const candidatesFor = (owner: number | undefined): readonly Host[] =>
+    preferredForShard(
+      spec.name,
+      candidates,
+      hosts.find(({ id }) => id === owner),
+    );
   const compare = (one: number, other: number): number =>
     countOf(one) - countOf(other) || totals.of(one) - totals.of(other);
   const withFewestShards = (among: readonly Host[]): number =>
@@ -106,7 +112,9 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     move(
       number,
       shard,
-      withFewestShards(forcedMoveTargets(input, number, { ...byVersion, preferred: candidates })),
+      withFewestShards(
+        forcedMoveTargets(input, number, { ...byVersion, preferred: candidatesFor(shard.owner) }),
+      ),
       'forced',
     );
   for (const [number, shard] of shards.entries()) if (shard.owner === undefined) force(number, shard);
@@ -133,7 +141,7 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
       if (moves.size >= limit) break;
       if (owner === undefined || next !== undefined || moves.has(number) || countOf(owner) <= keptCount)
         continue;
-      const targets = candidates.filter(
+      const targets = candidatesFor(owner).filter(
         ({ id }) =>
           improvesBalance(owner, id) &&
           loadAdvisor?.allowsCountBalancingMove(spec.name, number, owner, id) !== false,

@@ -11,8 +11,7 @@ export interface TargetHosts {
   readonly capable: readonly Host[];
   /**
    * The hosts after which no newer one has registered. An older version that registers last has been rolled back to, or
-   * has been restarted in a paused deploy, so it isn't waiting to be replaced. For a workflow, only the newest hosts
-   * are preferred, because newer code may have added steps without raising the workflow's version.
+   * has been restarted in a paused deploy, so it isn't waiting to be replaced.
    */
   readonly preferred: readonly Host[];
 }
@@ -26,13 +25,11 @@ export function targetHosts(type: string, eligible: readonly Host[], areHostsSet
   const stateReaders = eligible.filter((host) => stateVersionOf(host, type) >= required);
   const [capable, preferred] = [new Set<Host>(), new Set<Host>()];
   const newer: Host[] = [];
-  const outranks = ({ id, formatVersions }: Host, older: Host): boolean =>
-    formatVersions?.[type]?.['workflow'] !== undefined || (!areHostsSettled && id > older.id);
   for (const version of groupByVersion(type, stateReaders)) {
     if (newer.every((writer) => readsFormatsOf(writer, type, version)))
       for (const host of version) {
         capable.add(host);
-        if (!newer.some((other) => outranks(other, host))) preferred.add(host);
+        if (areHostsSettled || newer.every(({ id }) => id < host.id)) preferred.add(host);
       }
     newer.push(...version);
   }
@@ -41,6 +38,24 @@ export function targetHosts(type: string, eligible: readonly Host[], areHostsSet
     capable: stateReaders.filter((host) => capable.has(host)),
     preferred: stateReaders.filter((host) => preferred.has(host)),
   };
+}
+
+/**
+ * Returns the preferred hosts for one shard, in their order. A workflow's shard prefers no older application version
+ * than its owner's, because newer code may have added steps without raising the workflow's version. If the owner is
+ * unknown or newer than all of the hosts, the shard prefers the newest of them.
+ */
+export function preferredForShard(
+  type: string,
+  preferred: readonly Host[],
+  owner: Host | undefined,
+): readonly Host[] {
+  if (preferred.every(({ formatVersions }) => formatVersions?.[type]?.['workflow'] === undefined))
+    return preferred;
+  const isAsNewAs = (host: Host, other: Host | undefined): boolean =>
+    other !== undefined && compareVersions(host.appVersion, other.appVersion) >= 0;
+  const newest = preferred.reduce((best, host) => (isAsNewAs(best, host) ? best : host));
+  return preferred.filter((host) => isAsNewAs(host, owner) || isAsNewAs(host, newest));
 }
 
 /** Groups the hosts, newest first. If a deploy keeps the application version, the state version tells which are new. */
