@@ -89,17 +89,19 @@ export class HandshakeResponder {
 
   #refuseConnection({ socket }: IncomingHello, reason: RefusalReason, hello?: Hello): void {
     // A starting process asks for the placeholder link only to learn whether its id is taken.
-    if (reason !== 'no-such-link' || hello?.linkId !== placeholderLinkId)
+    const isIdCheck = reason === 'no-such-link' && hello?.linkId === placeholderLinkId;
+    if (!isIdCheck)
       this.#options.refusalLog.add(reason, {
         from: socket.remoteAddress ?? 'a closed socket',
         ...(hello && aboutPeer(hello.identity)),
         clusterName: hello?.clusterName,
       });
     const { lane = 'control', linkId = placeholderLinkId } = hello ?? {};
-    const { self, security, onForeignNode } = this.#options;
+    const { self, security, links, onForeignNode } = this.#options;
     const foreign = reason === 'foreign-cluster-id' ? hello?.identity : undefined;
     const claimMs =
       foreign && security.verifyIdentity(socket, foreign) ? onForeignNode?.(foreign) : undefined;
-    sendRefusal(socket, createHello(self, { kind: 'refusal', reason, lane, linkId, claimMs }));
+    const linkedAddress = isIdCheck ? links.forNode(hello.identity.nodeId)?.peer.address : undefined;
+    sendRefusal(socket, createHello(self, { kind: 'refusal', reason, lane, linkId, claimMs, linkedAddress }));
   }
 }

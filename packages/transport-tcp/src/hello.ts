@@ -42,6 +42,11 @@ export interface Hello extends LocalNode {
   readonly reason: RefusalReason;
   /** The claim that goes with a refusal. See `ClusterTraits.onForeignNode`. Earlier releases omit it. */
   readonly claimMs?: number | undefined;
+  /**
+   * In a refusal of an unknown link, the address of the node with the dialer's id to which the sender has a link.
+   * Earlier releases omit it.
+   */
+  readonly linkedAddress?: NodeAddress | undefined;
   readonly features: number;
   readonly lane: Lane;
   /**
@@ -70,7 +75,7 @@ export interface LocalNode {
 
 /** The fields that differ between the hellos of one node. */
 export type HelloFields = Pick<Hello, 'kind' | 'lane' | 'linkId'> &
-  Partial<Pick<Hello, 'reason' | 'isFresh' | 'claimMs'>>;
+  Partial<Pick<Hello, 'reason' | 'isFresh' | 'claimMs' | 'linkedAddress'>>;
 
 export function createHello(self: LocalNode, part: HelloFields): Hello {
   return {
@@ -131,14 +136,14 @@ export function isDialable(address: NodeAddress): boolean {
  */
 export function encodeHello(hello: Hello): Buffer {
   const { identity } = hello;
-  const { clusterName, clusterId, parts, claimMs } = hello;
-  const claim = claimMs === undefined ? [] : [String(claimMs)];
+  const { clusterName, clusterId, parts, claimMs, linkedAddress } = hello;
+  const optional = [parts, claimMs ?? '', linkedAddress?.host ?? '', linkedAddress?.port ?? ''].map(String);
   const strings = [
     clusterName,
     clusterId,
     identity.nodeId,
     identity.address.host,
-    ...(parts || claim.length > 0 ? [parts, ...claim] : []),
+    ...optional.slice(0, optional.findLastIndex((text) => text !== '') + 1),
   ].map((text) => Buffer.from(text));
   const size = preludeBytes + fixedFieldsBytes + strings.reduce((sum, text) => sum + 1 + text.length, 0);
   const bytes = Buffer.alloc(size);
@@ -192,13 +197,15 @@ function decodeBody(bytes: Buffer, versionMin: number, versionMax: number): Hell
   const reason = refusalReasons[bytes[11] as number] ?? 'malformed';
   const lane = laneOrder[bytes[16] as number];
   const incarnation = Number(bytes.readBigUInt64LE(30));
-  const strings = readStrings(bytes, preludeBytes + fixedFieldsBytes, 6);
-  const [clusterName, clusterId, nodeId, host, parts = '', claim = ''] = strings;
+  const strings = readStrings(bytes, preludeBytes + fixedFieldsBytes, 8);
+  const [clusterName, clusterId, nodeId, host, parts = '', claim = '', linkedHost = '', linkedPort = ''] =
+    strings;
   if (kind === undefined || lane === undefined || !Number.isSafeInteger(incarnation)) return undefined;
   if (clusterName === undefined || clusterId === undefined || nodeId === undefined || host === undefined) {
     return undefined;
   }
   const address = { host, port: bytes.readUInt16LE(38) };
+  const linkedAddress = { host: linkedHost, port: Number(linkedPort) };
   if (!isValidName(clusterName) || !isValidName(nodeId) || !isDialable(address)) return undefined;
   return {
     kind,
@@ -215,6 +222,7 @@ function decodeBody(bytes: Buffer, versionMin: number, versionMax: number): Hell
     parts,
     identity: { nodeId, incarnation, address },
     ...(/^\d{1,15}$/.test(claim) && { claimMs: Number(claim) }),
+    ...(isDialable(linkedAddress) && { linkedAddress }),
   };
 }
 

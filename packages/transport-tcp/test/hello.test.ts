@@ -133,6 +133,11 @@ test('commonVersion returns the highest shared version, or undefined', () => {
   expect(commonVersion({ versionMin: 0, versionMax: 0 })).toBeUndefined();
 });
 
+test('a refusal keeps its linked address, without parts or a claim', () => {
+  const hello: Hello = { ...sample, kind: 'refusal', parts: '', linkedAddress: { host: '::1', port: 8081 } };
+  expect(decodeHello(encodeHello(hello))).toEqual({ kind: 'complete', hello, bytes: expect.any(Number) });
+});
+
 test.for(['', 'consensus'])('a refusal keeps its claim if its parts are "%s"', (parts) => {
   const hello: Hello = { ...sample, kind: 'refusal', parts, claimMs: 1_800_000_000_000 };
   expect(decodeHello(encodeHello(hello))).toMatchObject({ kind: 'complete', hello });

@@ -9,7 +9,7 @@ import { exitWithError } from '../exit.ts';
 
 const answerTimeoutMs = 2_000;
 
-/** Asks the nodes that the discovery lists, and ends the process if one has this node's name. */
+/** Asks the nodes that the discovery lists, and ends the process if they or their peers have this node's name. */
 export async function requireUnusedName(
   config: NodeConfig & { readonly clusterName: string },
 ): Promise<void> {
@@ -19,9 +19,10 @@ export async function requireUnusedName(
   const { transport, context } = pluginHost({ clusterName, nodeId, listen, transport: config.transport });
   if (!(transport instanceof TcpTransport) || discovery === undefined) return;
   const checks = (await discoverOnce(discovery, context)).map(async ({ address }) => {
-    if (await transport.isIdTakenAt(address, answerTimeoutMs))
+    const taken = await transport.findNodeWithOwnId(address, answerTimeoutMs);
+    if (taken !== undefined)
       exitWithError(
-        `The running node at ${formatAddress(address)} is also named "${nodeId}". Set NODE_NAME to a different name on each node.`,
+        `The running node at ${formatAddress(taken)} is also named "${nodeId}". Set NODE_NAME to a different name on each node.`,
       );
   });
   await Promise.all(checks);
