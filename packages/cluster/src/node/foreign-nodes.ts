@@ -34,14 +34,14 @@ export interface ForeignNodesOptions {
 interface Sighting {
   readonly nodeId: NodeId;
   readonly address: NodeAddress;
-  /** The number of rounds in which the node has been dialed since it last responded. */
-  silentRounds: number;
+  /** When the node last responded, on the monotonic clock. */
+  readonly seenMs: number;
 }
 
 const sightingsMax = 64;
 const membersMax = 256;
-/** The rounds after which a silent node is forgotten. With the default `discoveryIntervalMs`, they take a minute. */
-const silentRoundsMax = 12;
+/** A node is forgotten once it has been silent for this many `discoveryIntervalMs`, which is a minute by default. */
+const silentIntervalsMax = 12;
 
 export class ForeignNodes {
   readonly #options: ForeignNodesOptions;
@@ -119,11 +119,10 @@ export class ForeignNodes {
     const key = formatAddress(address);
     const isNew = !this.#sightings.has(key);
     if (isNew && this.#sightings.size >= sightingsMax) return;
-    this.#sightings.set(key, { nodeId, address, silentRounds: 0 });
+    const { runtime, logger } = this.#options.config();
+    this.#sightings.set(key, { nodeId, address, seenMs: runtime.monotonicMs() });
     if (!isNew) return;
-    this.#options
-      .config()
-      .logger.warn({ peer: nodeId, address: key }, 'met a node of a second cluster with this name');
+    logger.warn({ peer: nodeId, address: key }, 'met a node of a second cluster with this name');
     this.#scheduleRound(0);
   }
 
@@ -135,10 +134,12 @@ export class ForeignNodes {
   /** Dials the foreign nodes, and also the members, which may have restarted into the other cluster. */
   #runRound(): void {
     const { config, connect } = this.#options;
-    for (const [key, sighting] of this.#sightings)
-      if ((sighting.silentRounds += 1) > silentRoundsMax) this.#sightings.delete(key);
+    const { runtime, discoveryIntervalMs } = config();
+    for (const [key, { seenMs }] of this.#sightings)
+      if (runtime.monotonicMs() - seenMs >= silentIntervalsMax * discoveryIntervalMs)
+        this.#sightings.delete(key);
     if (this.#sightings.size === 0) return;
-    this.#scheduleRound(config().discoveryIntervalMs);
+    this.#scheduleRound(discoveryIntervalMs);
     const sighted = Array.from(this.#sightings.values(), ({ address }) => address);
     for (const address of [...sighted, ...this.#members.values()])
       connect(address).then(
