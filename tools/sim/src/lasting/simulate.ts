@@ -14,6 +14,7 @@ import { type Call, Workload } from './workload.ts';
 /** The duration of the load before the fault, and again after the recovery. */
 const calmMs = 15_000;
 const sampleEveryMs = 500;
+const shardsReturnWithinMs = 900_000;
 const runMaxMs = 1_800_000;
 
 export async function simulateLasting(job: Job): Promise<Outcome> {
@@ -108,11 +109,18 @@ class LastingRun {
 
     const fault = await this.#holdFault();
     await deployment.sleep(recoveryMs);
-    // The shards that a saturated node has given up return only after ten minutes.
-    if (plan.fault !== 'saturating-handlers') this.#checkShares();
+    const hasMovedForLoad = plan.fault === 'saturating-handlers';
+    if (!hasMovedForLoad) this.#checkShares();
     await deployment.sleep(calmMs);
     workload.stop();
     await loading;
+    if (hasMovedForLoad) {
+      // The balancer waits ten minutes before it returns shards to a node that they have saturated.
+      const untilMs = simulation.nowMs + shardsReturnWithinMs;
+      while (deployment.imbalance() !== undefined && simulation.nowMs < untilMs)
+        await deployment.sleep(5_000);
+      this.#checkShares();
+    }
 
     const { calls, lockAborts, violations } = workload;
     const [startMs, faultMs, samples] = [this.#startMs, this.faultMs, this.#samples];
