@@ -3,7 +3,7 @@
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import type { Release } from './application-node.ts';
 import type { TestGateway } from './gateway-access.ts';
-import type { TestClusterOptions } from './test-cluster.ts';
+import type { TestClusterOptions } from './test-cluster-options.ts';
 
 /** The options of {@link TestCluster.deploy}. `H` is the result of the new `host`. */
 export interface DeployOptions<H = unknown> {

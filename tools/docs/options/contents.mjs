@@ -144,7 +144,7 @@ export const contents = {
     'storage-lmdb/lmdb-replica.ts lmdbReplicaOptions': '`lmdbReplica()`',
     'storage-lmdb/lmdb-state.ts lmdbStateOptions': '`lmdbStateStore()`',
 
-    'testkit/test-cluster.ts testClusterOptions': '`testCluster()`',
+    'testkit/test-cluster-options.ts testClusterOptions': '`testCluster()`',
     'testkit/test-handle.ts deployOptions': '`test.deploy()`',
     'testkit/test-handle.ts drainOutboxOptions': '`test.drainOutbox()`',
     'testkit/test-handle.ts withCrashesOptions': '`test.withCrashes()`',
