@@ -68,6 +68,12 @@ export interface DurableContext<M extends Messages, S, A, L = unknown, E = never
   /** The entity's state, which a handler may change or replace. If the definition has `apply`, only `apply` may. */
   state: S;
   /**
+   * The time at which an outbox message was sent, in whole milliseconds since the Unix epoch by its sender's clock.
+   * Redeliveries have the same time, but a retried dead letter has that of its retry. Undefined for a call through a ref,
+   * a reminder and a hook.
+   */
+  readonly sentMs?: number | undefined;
+  /**
    * Applies an event to the state at once, with the definition's `apply`, and stores it with the transaction (event
    * sourcing).
    * @example

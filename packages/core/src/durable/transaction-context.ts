@@ -41,6 +41,7 @@ export class TransactionContext
   extends BaseContext
   implements DurableContext<Messages, unknown, unknown, unknown, unknown>
 {
+  readonly sentMs: number | undefined;
   readonly #host: TransactionHost;
   readonly #context: CellContext;
   readonly #transaction: Transaction;
@@ -52,8 +53,9 @@ export class TransactionContext
     bindOnRead(this);
   }
 
-  constructor(host: TransactionHost, context: CellContext, transaction: Transaction, method: string) {
+  constructor(host: TransactionHost, context: CellContext, transaction: Transaction, method: string, sentMs: number | undefined) {
     super(context);
+    this.sentMs = sentMs;
     this.#method = method;
     this.#host = host;
     this.#context = context;
