@@ -16,7 +16,8 @@ export interface DebounceOptions<M extends WorkflowMessages = WorkflowMessages> 
   /**
    * Returns a number that is higher for a newer input, such as a document's revision. An input with a lower number than
    * an earlier one is discarded, unless its key has been idle for a day.
-   * @defaultValue the order of the calls of `add`. For concurrent calls on different nodes, their clocks decide.
+   * @defaultValue the order of the calls of `add`. Between different entities, and for concurrent calls on different
+   * nodes, the nodes' clocks decide.
    */
   readonly order?: ((input: InputOf<M>) => number) | undefined;
 }

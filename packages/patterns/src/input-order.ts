@@ -1,39 +1,57 @@
-// Decides which of two inputs of a debounce is newer. The sender stamps an input before its first attempt, because
-// retries arrive in any order.
+// Decides which of two inputs of a debounce is newer. Each input has a stamp from before its first attempt, because
+// retries and the outboxes of different entities deliver in any order.
 //
-// A node whose clock is behind must not lose its inputs. So before the entity discards one, the sender corrects the stamp.
+// A handle whose clock is behind must not lose its inputs. So before the entity discards one, the handle corrects the stamp.
 
+import { createHash } from 'node:crypto';
 import type { ClusterManager } from '@actor/cluster';
+import type { DurableContext, Messages } from '@actor/core';
 import { randomIdOn } from './hosting.ts';
 
 export interface Stamp {
   /** The result of the option `order`. */
   readonly order?: number | undefined;
   readonly sentMs: number;
-  readonly isCorrected?: boolean;
-  /** The sending process, and the number of the input in it. An input from an outbox has none. */
-  readonly sender?: { readonly id: string; readonly sequence: number } | undefined;
+  /** True if the sender waits for the reply, and has not corrected `sentMs` yet. */
+  readonly isCorrectable?: boolean;
+  /** Identifies the sending process or entity. A handle of an earlier release has none. */
+  readonly sender?: string | undefined;
+  /** The number of the input in its process. An entity needs none, because its inputs arrive in order. */
+  readonly sequence?: number;
 }
 
-const lastSends = new WeakMap<ClusterManager, Stamp['sender']>();
+const lastSends = new WeakMap<ClusterManager, { sender: string; sequence: number }>();
 
 export function createStamp(cluster: ClusterManager, order: number | undefined): Stamp {
-  const { id, sequence } = lastSends.get(cluster) ?? { id: randomIdOn(cluster), sequence: 0 };
-  const sender = { id, sequence: sequence + 1 };
-  lastSends.set(cluster, sender);
-  return { order, sentMs: cluster.system.runtime.wallMs(), sender };
+  const last = lastSends.get(cluster) ?? { sender: randomIdOn(cluster), sequence: 0 };
+  last.sequence += 1;
+  lastSends.set(cluster, last);
+  return { ...last, order, sentMs: Math.floor(cluster.system.runtime.wallMs()), isCorrectable: true };
 }
+
+/** Returns the stamp of an input from an outbox. The sender's address is hashed, because it can name a user. */
+export const outboxStampOf = (
+  { sentMs, sender }: Pick<DurableContext<Messages, unknown, unknown>, 'sentMs' | 'sender'>,
+  order: number | undefined,
+): Stamp => ({
+  order,
+  sentMs: sentMs ?? Infinity,
+  sender: sender && createHash('sha256').update(sender.address).digest('hex').slice(0, 16),
+});
 
 /** Returns the stamp of an input that was sent `ageMs` before the entity's clock showed `nowMs`. */
 export const correctStamp = (stamp: Stamp, nowMs: number, ageMs: number): Stamp => ({
   ...stamp,
-  sentMs: Math.max(stamp.sentMs, nowMs - ageMs),
-  isCorrected: true,
+  sentMs: Math.max(stamp.sentMs, Math.floor(nowMs - ageMs)),
+  isCorrectable: false,
 });
 
-export function isOlder(a: Stamp, b: Stamp, nowMs: number): boolean {
-  if (a.order !== undefined && b.order !== undefined && a.order !== b.order) return a.order < b.order;
-  if (a.sender !== undefined && a.sender.id === b.sender?.id) return a.sender.sequence < b.sender.sequence;
+/** Returns true if an input that arrives is older than the newest one so far. */
+export function isOlder(input: Stamp, newest: Stamp, nowMs: number): boolean {
+  if (input.order !== undefined && newest.order !== undefined && input.order !== newest.order)
+    return input.order < newest.order;
+  if (input.sender !== undefined && input.sender === newest.sender)
+    return (input.sequence ?? 0) < (newest.sequence ?? 0);
   // A time in the future comes from a wrong clock, and must not block later inputs.
-  return a.sentMs < b.sentMs && b.sentMs <= nowMs;
+  return input.sentMs < newest.sentMs && newest.sentMs <= nowMs;
 }

@@ -6,7 +6,7 @@
 // repeated every minute, so a deploy of a fix is enough to continue.
 
 import { durable, type Entity, refuse } from '@actor/core';
-import type { Stamp } from './input-order.ts';
+import { outboxStampOf, type Stamp } from './input-order.ts';
 import {
   type QueueMessages,
   queueProtocol,
@@ -60,7 +60,7 @@ export function queueEntity(
       },
       submit(ctx, value) {
         if (isFull(ctx)) throw refuse(Queue, 'full');
-        add(ctx, { value, version }, { order: ctx.args.order?.(value) }, Queue);
+        add(ctx, { value, version }, ctx.args.debounce ? outboxStampOf(ctx, ctx.args.order?.(value)) : {}, Queue);
       },
       cancel,
       erase: async (ctx, { owner, after }) => erase(ctx, owner, after),

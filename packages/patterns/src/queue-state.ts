@@ -77,10 +77,10 @@ export function add(
   Queue: Protocol<QueueMessages>,
 ): string {
   const { state, args } = ctx;
-  const nowMs = ctx.now();
+  const nowMs = Math.floor(ctx.now());
   const stamp = { ...sent, sentMs: Math.min(sent.sentMs ?? Infinity, nowMs) };
   if (args.debounce && state.newest && isOlder(stamp, state.newest, nowMs)) {
-    if (stamp.sender === undefined || stamp.isCorrected === true) return state.newest.runId;
+    if (stamp.isCorrectable !== true) return state.newest.runId;
     throw unstoredRefusal(Queue, ctx.self.address, 'older', { nowMs });
   }
   const runId = enqueue(ctx, { ...input, subject: ctx.headers?.['subject'] });

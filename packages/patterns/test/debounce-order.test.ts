@@ -1,6 +1,6 @@
 import { type ClusterManager, defineApp } from '@actor/cluster';
-import { ActorError, ask, protocol, type StateStoreFactory } from '@actor/core';
-import { testCluster } from '@actor/testkit';
+import { ActorError, ask, durable, protocol, type StateStoreFactory } from '@actor/core';
+import { sleepOn, testCluster } from '@actor/testkit';
 import { workflow, workflows } from '@actor/workflow';
 import { expect, test, vi } from 'vitest';
 import { debounce, type RunQueueHandle } from '../src/index.ts';
@@ -16,16 +16,26 @@ function setUp(order?: (revision: number) => number) {
     nodes: [] as ClusterManager[],
     log: [] as number[],
     handles: [] as RunQueueHandle<number>[],
+    /** Adds an input from an entity. The entity `slow` takes a second to commit it. */
+    edit: async (_editor: string, _revision: number): Promise<void> => {},
   };
   const app = defineApp({ edition: 2027 }, (cluster) => {
     const index = workflow(Index, (run, revision) => run.step('index', () => void world.log.push(revision)), {
       strict: true,
     });
     workflows(cluster, index, fewShards);
-    const edits = debounce('edits', { workflow: Index, by: () => 'doc', waitMs: 2_000, order }).host(
-      cluster,
-      fewShards,
-    );
+    const Edits = debounce('edits', { workflow: Index, by: () => 'doc', waitMs: 2_000, order });
+    const edits = Edits.host(cluster, fewShards);
+    const editor = durable(protocol('editor', { edit: ask<number>() }), {
+      on: {
+        async edit(ctx, revision) {
+          Edits.add(ctx, revision);
+          if (ctx.entityId === 'slow') await sleepOn(cluster, 1_000);
+        },
+      },
+    });
+    const editors = cluster.entities(editor, fewShards);
+    world.edit = (id, revision) => editors.get(id).ask.edit(revision);
     world.nodes.push(cluster);
     world.handles.push(edits);
     return edits;
@@ -61,6 +71,24 @@ test.each([1, 3])(
       await Promise.all(calls);
       await sleep(10_000);
       expect(world.log.at(-1)).toBe(6);
+    });
+  },
+);
+
+test.each(['another entity', 'a handle'])(
+  "an entity's edit that is delivered late doesn't replace the newer edit of %s",
+  (sender) => {
+    const { world, host } = setUp();
+    return testCluster({ host, standalone: true }, async ({ app, sleep }) => {
+      const late = world.edit('slow', 1);
+      await sleep(500);
+      await (sender === 'a handle' ? app.add(2) : world.edit('fast', 2));
+      await late;
+      await sleep(5_000);
+      await world.edit('slow', 3);
+      await sleep(5_000);
+      expect(world.log).toEqual([2, 3]);
+      expect((await world.nodes[0]!.exportPage({ type: 'edits' })).lines.join()).not.toContain('slow');
     });
   },
 );
@@ -117,7 +145,8 @@ test.each([[[]], [[2]]])('a restored debounce repeats no run, and runs the later
 });
 
 test('a clock that is set back discards no input', () => {
-  const first = { sentMs: 50, sender: { id: 'a', sequence: 1 } };
-  expect(isOlder({ sentMs: 10, sender: { id: 'a', sequence: 2 } }, first, 60)).toBe(false);
+  const first = { sentMs: 50, sender: 'process', sequence: 1 };
+  expect(isOlder({ sentMs: 10, sender: 'process', sequence: 2 }, first, 60)).toBe(false);
+  expect(isOlder({ sentMs: 10, sender: 'entity' }, { sentMs: 50, sender: 'entity' }, 60)).toBe(false);
   expect(isOlder({ sentMs: 10 }, first, 10)).toBe(false);
 });

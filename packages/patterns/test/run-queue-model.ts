@@ -9,10 +9,11 @@ import type { Faults } from './faults.ts';
 import { fewShards, failSometimes, retryStuckRuns, WorkLog } from './work-log.ts';
 
 type Input = { key: string; index: number };
-/** What the sender knows of an input. An entity learns neither its run nor when it was stored. */
+/** What the sender knows of an input. An entity doesn't learn its run. Its input's place in a debounce is set when it sends. */
 type Sent = Input & { sender: string; sentMs: number; storedMs?: number; runId?: string; isOptional?: true };
 
 const [waitingMax, waitMs, waitMaxMs] = [4, 1_500, 4_000];
+const isEntity = ({ sender }: Sent): boolean => sender.startsWith('entity');
 const precedes = (a: Sent, b: Sent): boolean =>
   a.sender === b.sender ? a.index < b.index : (a.storedMs ?? Infinity) < b.sentMs;
 
@@ -42,10 +43,12 @@ export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
       on: {
         post: (ctx, input): void =>
           ctx
-            .outbox(protocol(`${kind}-sender`, { send: tell<Input>() }), `relay-${input.key}`)
+            .outbox(protocol(`${kind}-sender`, { send: tell<Input>() }), `relay-${ctx.entityId}`)
             .tell.send(input),
         send(ctx, input) {
           Queue.add(ctx, input, { onFailure: 'refused' });
+          if (kind === 'debounce')
+            Object.assign(sent[input.index] as Sent, { sentMs: ctx.now(), storedMs: ctx.now() + 1 });
           failSometimes(random);
         },
         refused: (_, { payload }) => void refused.add(payload.index),
@@ -63,8 +66,8 @@ export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
     const input = { key, index: sent.length };
     const record: Sent = { ...input, sender: name, sentMs: now() };
     sent.push(record);
-    if (name === 'entity')
-      return call((app, id) => reliable(app.senders.get(key)).ask.post(input, { key: id }));
+    if (isEntity(record))
+      return call((app, id) => reliable(app.senders.get(`${name}-${key}`)).ask.post(input, { key: id }));
     try {
       record.runId = await call((app, id) => app.queue.add(input, { key: id }));
       record.storedMs = now();
@@ -111,17 +114,25 @@ export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
         merged.filter((one) => precedes(input, one)),
         'the newest input runs',
       ).toEqual([]);
-      const dueMs = Math.min(input.sentMs + waitMs, ...merged.map(({ sentMs }) => sentMs + waitMaxMs));
+      const previous = sent[runs[position - 1]?.index ?? -1];
+      const mayBeMerged = inputs.filter((one) => isEntity(one) && !(previous && precedes(one, previous)));
+      const sinceMs = Math.min(...[...merged, ...mayBeMerged].map(({ sentMs }) => sentMs));
+      const dueMs = Math.min(input.sentMs + waitMs, sinceMs + waitMaxMs);
       expect(run.startMs, 'a run waits for a pause').toBeGreaterThanOrEqual(dueMs);
     }
     const hasRun = (one: Sent) =>
-      runs.some((run) => (kind === 'fifo' ? run.index === one.index : run.runId === one.runId));
+      runs.some((run) => {
+        if (kind === 'fifo') return run.index === one.index;
+        return isEntity(one) ? !precedes(sent[run.index] as Sent, one) : run.runId === one.runId;
+      });
     const lost = inputs.filter((one) => !hasRun(one) && !one.isOptional && !cancelled.has(one.runId));
     expect(lost, 'no input is lost').toEqual([]);
   }
 
   async function useKey(sim: Sim, key: string): Promise<void> {
-    const names = kind === 'fifo' ? ['ada', 'bob', 'entity'] : ['ada', 'bob'];
+    // The model can't tell which inputs of entities the cancellation of a debounced run discards.
+    const entities = key === 'b' ? ['entity-1', 'entity-2'] : [];
+    const names = ['ada', 'bob', ...(kind === 'fifo' ? ['entity'] : entities)];
     await Promise.all(
       names.map(async (name) => {
         for (let count = 0; count < (kind === 'fifo' ? 4 : 8); count++) {
