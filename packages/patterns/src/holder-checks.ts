@@ -1,20 +1,21 @@
-// Checks the runs that hold a queue's key or a semaphore's slot. A holder normally reports its end. But that message is
-// gone if the entity is restored, and never comes if no node hosts the run, so the entity also asks the run every minute.
+// Asks the runs that hold a queue's key or a semaphore's slot whether they have ended. Only that answer frees what a run
+// has not released itself. The entities ask every minute, so they depend on no message that could be lost.
 //
 // A run that doesn't answer may still be working. It keeps what it holds until an operator releases that.
 
 import type { ClusterManager } from '@actor/cluster';
 import { ask, type AskSpec, isActorError, type Protocol, tell, type TellSpec } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
-import { type WorkflowMessages, type Workflows, workflows } from '@actor/workflow';
+import { type WaitOptions, type WorkflowMessages, type Workflows, workflows } from '@actor/workflow';
 import { checkingSchema } from './stored-value.ts';
-import { isTicketInUse } from './ticket-history.ts';
 
 export interface Holder {
   readonly workflow: string;
   readonly runId: string;
-  /** The ticket of a slot, which a step of the run has returned. */
+  /** The ticket of a slot, which a step of the run has returned. A run that starts over loses it. */
   readonly id?: string | undefined;
+  /** True if the run's start may still be in an outbox. Otherwise a run that doesn't exist was deleted. */
+  readonly mayBeStarting?: boolean;
   /** Why the run can't be checked. */
   unreachable?: string | undefined;
 }
@@ -72,12 +73,25 @@ export class HolderChecks {
     return [...this.#failures.values()].flatMap(({ warning }) => warning ?? []).slice(0, warningsMax);
   }
 
-  /** Checks the holder in the background, and sends the entity `checked`. */
+  /** Resolves with whether the holder has ended, and rejects if its run doesn't answer. */
+  async ask({ workflow, runId, id, mayBeStarting }: Holder, call: WaitOptions): Promise<Verdict> {
+    const run = this.#runs.get(workflow)?.get(runId);
+    if (run === undefined) return { unreachable: 'its workflow is not in the option "workflows"' };
+    const { state } = await run.status(call);
+    if (state === 'new' && mayBeStarting === true)
+      return { unreachable: 'it was deleted, or has not started yet' };
+    if (state === 'new' || state === 'done' || state === 'cancelled') return { hasEnded: true };
+    if (id === undefined) return {};
+    return { hasEnded: !(await run.history(call)).entries.some(({ value }) => value === JSON.stringify(id)) };
+  }
+
+  /** Asks the holder in the background, and sends the entity `checked`. */
   check(ctx: HeldContext, { ...holder }: Holder): void {
     const { entityId, stopping } = ctx;
     const { runId, id } = holder;
     ctx.afterCommit(async () => {
-      const verdict = await this.#ask(holder, stopping).catch((error: unknown): Verdict => ({
+      const call = { signal: stopping, timeoutMs: checkTimeoutMs };
+      const verdict = await this.ask(holder, call).catch((error: unknown): Verdict => ({
         unreachable: `it doesn't answer (${isActorError(error) ? error.code : messageOf(error).slice(0, 200)})`,
       }));
       if (stopping.aborted) return;
@@ -98,17 +112,6 @@ export class HolderChecks {
   /** Ends the warning about a holder. Returns true if its last check had failed. */
   forget(entityId: string, runId: string): boolean {
     return this.#failures.delete(JSON.stringify([entityId, runId]));
-  }
-
-  async #ask({ workflow, runId, id }: Holder, signal: AbortSignal): Promise<Verdict> {
-    const run = this.#runs.get(workflow)?.get(runId);
-    if (run === undefined) return { unreachable: 'its workflow is not in the option "workflows"' };
-    const call = { signal, timeoutMs: checkTimeoutMs };
-    const { state } = await run.status(call);
-    if (state === 'done' || state === 'cancelled') return { hasEnded: true };
-    if (id === undefined)
-      return state === 'new' ? { unreachable: 'it was deleted, or has not started yet' } : {};
-    return { hasEnded: !isTicketInUse((await run.history(call)).entries, id) };
   }
 
   #describe(entityId: string, { workflow, runId }: Holder, why: string): string {

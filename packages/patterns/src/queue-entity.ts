@@ -19,13 +19,12 @@ import {
   advance,
   type Args,
   cancel,
-  checkCurrent,
+  checkStarted,
   deleteCleared,
-  enqueue,
   erase,
+  holderOf,
   isFull,
   isRunning,
-  type Local,
   type QueueSettings,
   recordStartError,
   release,
@@ -42,10 +41,8 @@ export function queueEntity(
   const Queue = queueProtocol(name, { version, migrate });
   return durable(Queue, {
     state: (_: Args): State => ({ waiting: 0, last: 0, cursor: 0 }),
-    local: (): Local => ({}),
     views: { status: ({ state }) => statusOf(state) },
     async onStart(ctx) {
-      ctx.local.loadedRunId = ctx.state.delayed?.runId;
       // An earlier release has no reminder while a run is open.
       if (isRunning(ctx.state) && !(await ctx.reminders()).some((one) => one.name === 'retry'))
         setTimers(ctx);
@@ -60,7 +57,7 @@ export function queueEntity(
       },
       submit(ctx, value) {
         if (isFull(ctx)) throw refuse(Queue, 'full');
-        add(ctx, { value, version }, ctx.args.debounce ? outboxStampOf(ctx, ctx.args.order?.(value)) : {}, Queue);
+        add(ctx, { value, version }, outboxStampOf(ctx, ctx.args.order?.(value)), Queue);
       },
       cancel,
       erase: async (ctx, { owner, after }) => erase(ctx, owner, after),
@@ -73,11 +70,14 @@ export function queueEntity(
       },
       deleteCleared,
       async wake(ctx) {
-        if (ctx.state.current?.startError !== undefined) start(ctx, ctx.state.current.job);
-        else checkCurrent(ctx);
+        const { current } = ctx.state;
+        if (current?.startError !== undefined) start(ctx, current.job);
+        else if (current !== undefined)
+          ctx.args.checks.check(ctx, { ...holderOf(ctx, current.job.runId), mayBeStarting: true });
         await advance(ctx);
       },
-      ended: async (ctx, { id }) => void (await release(ctx, id)),
+      // The notice only brings the next check forward. The id may have a newer run by now.
+      ended: async (ctx, { id }) => checkStarted(ctx, id),
       async checked(ctx, { runId, hasEnded, unreachable }) {
         if (hasEnded === true) await release(ctx, runId);
         else if (ctx.state.current?.job.runId === runId) ctx.state.current.unreachable = unreachable;
@@ -87,11 +87,8 @@ export function queueEntity(
         const { current } = ctx.state;
         if (current?.job.runId !== to) return;
         // A restored queue has inputs whose runs have started since.
-        if (failure.reason === 'failed' && failure.code === 'WORKFLOW_ID_TAKEN') {
-          const isStillDue = current.job.hasLoadedId && !current.isCancelled && ctx.state.waiting === 0;
-          if (isStillDue === true) enqueue(ctx, ctx.copy(current.job));
-          checkCurrent(ctx);
-        } else if (current.isCancelled === true) ctx.state.current = undefined;
+        if (failure.reason === 'failed' && failure.code === 'WORKFLOW_ID_TAKEN') return checkStarted(ctx, to);
+        if (current.isCancelled === true) ctx.state.current = undefined;
         else recordStartError(ctx, current.job, failure.message);
         await advance(ctx);
       },

@@ -3,7 +3,7 @@
 import { collection, type DurableContext, message, type Protocol } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { WorkflowMessages } from '@actor/workflow';
-import type { HolderChecks } from './holder-checks.ts';
+import type { Holder, HolderChecks } from './holder-checks.ts';
 import { deletionsPerWriteMax, everyMinute, idleQueueKeepMs, itemKeyOf } from './hosting.ts';
 import { isOlder, type Stamp } from './input-order.ts';
 import type { Owner } from './owner.ts';
@@ -20,12 +20,7 @@ export interface QueueSettings extends Versioned<unknown> {
 }
 
 /** An input with its run. The id is `KEY/RANDOM-NUMBER`, because a deleted entity starts to count again. */
-type Job = StoredValue & {
-  readonly runId: string;
-  readonly subject: string | undefined;
-  /** True if the input has replaced one of an earlier activation. After a restore, that one's run may exist. */
-  readonly hasLoadedId?: boolean;
-};
+type Job = StoredValue & { readonly runId: string; readonly subject: string | undefined };
 
 export interface State {
   waiting: number;
@@ -51,10 +46,11 @@ export interface State {
 }
 
 export type Args = QueueSettings & { readonly checks: HolderChecks; randomId(): string };
-export type Local = { loadedRunId?: string | undefined };
-type Context = DurableContext<QueueMessages, State, Args, Local>;
+type Context = DurableContext<QueueMessages, State, Args>;
 
 const Waiting = collection<Job>('waiting');
+/** How long a handler waits for a run's answer, while the key's other messages wait for the handler. */
+const handlerWaitMaxMs = 5_000;
 
 export const statusOf = ({ waiting, current }: Readonly<State>): RunQueueStatus => ({
   waiting,
@@ -68,6 +64,16 @@ export const isRunning = ({ current }: State): boolean =>
   current !== undefined && current.startError === undefined;
 export const isIdle = ({ current, waiting }: Readonly<State>): boolean =>
   current === undefined && waiting === 0;
+
+/** Returns why the queue must not go back to an export, while its runs stay as they are. */
+export function refuseRestore(exported: unknown, stored: unknown): string | undefined {
+  const [before, now] = [exported, stored] as (State | undefined)[];
+  if (before?.delayed !== undefined)
+    return 'the waiting input in the export could run after a newer one. Add the newest input again instead';
+  const runId = now && isRunning(now) ? now.current?.job.runId : undefined;
+  if (runId === undefined || runId === before?.current?.job.runId) return undefined;
+  return `the next run would not wait for "${runId}". Let the queue finish first, or call clear and cancel`;
+}
 
 /** Adds an input. It reads no item, so that it stays synchronous and concurrent calls share a write. */
 export function add(
@@ -88,13 +94,13 @@ export function add(
   return runId;
 }
 
-export function enqueue(ctx: Context, input: Omit<Job, 'runId'>): string {
+function enqueue(ctx: Context, input: Omit<Job, 'runId'>): string {
   const { state, args } = ctx;
   const { waitMs = 0, waitMaxMs = 0 } = args.debounce ?? {};
   const replaced = args.debounce && state.delayed;
   const { runId = `${ctx.entityId}/${args.randomId()}-${++state.last}`, sinceMs = ctx.now() } =
     replaced ?? {};
-  const job = { ...input, runId, hasLoadedId: runId === ctx.local.loadedRunId };
+  const job = { ...input, runId };
   const wasRunning = isRunning(state);
   if (isIdle(state) && waitMs === 0) start(ctx, job);
   else {
@@ -148,17 +154,20 @@ export async function erase(
   return undefined;
 }
 
-export function checkCurrent(ctx: Context): void {
-  const {
-    state: { current },
-    args,
-  } = ctx;
-  if (current === undefined) return;
-  args.checks.check(ctx, {
-    workflow: args.workflow.name,
-    runId: current.job.runId,
-    unreachable: current.unreachable,
-  });
+export const holderOf = ({ state, args }: Context, runId: string): Holder => ({
+  workflow: args.workflow.name,
+  runId,
+  unreachable: state.current?.unreachable,
+});
+
+/**
+ * Checks a run that is known to have started, in this transaction, so that the same write starts the next run. If the run
+ * doesn't answer, the handler fails and its message is delivered again, maybe to an earlier release that depends on it.
+ */
+export async function checkStarted(ctx: Context, runId: string): Promise<void> {
+  if (ctx.state.current?.job.runId !== runId) return;
+  const { hasEnded } = await ctx.args.checks.ask(holderOf(ctx, runId), { timeoutMs: handlerWaitMaxMs });
+  if (hasEnded === true) await release(ctx, runId);
 }
 
 /** Frees the key, and resolves with true, if this run holds it. */

@@ -27,7 +27,7 @@ import { type Owner, parseOwner } from './owner.ts';
 import { forEachFound, oneCallOf } from './pages.ts';
 import { queueEntity } from './queue-entity.ts';
 import { type QueueMessages, repeatableHeader, type RunQueueStatus, stampHeader } from './queue-protocol.ts';
-import { isIdle, type QueueSettings, statusOf } from './queue-state.ts';
+import { isIdle, type QueueSettings, refuseRestore, statusOf } from './queue-state.ts';
 import { issueOf, type Versioned, versionRows } from './stored-value.ts';
 
 /** The options that {@link oneAtATime} and {@link debounce} share. */
@@ -205,7 +205,7 @@ export function createRunQueue(name: string, options: Settings): RunQueue<unknow
       cluster.entities(entity, {
         ...hosting,
         args: () => ({ ...options, checks, randomId: () => randomIdOn(cluster) }),
-        hooks: { warnings: () => checks.warnings() },
+        hooks: { warnings: () => checks.warnings(), refuseRestore },
         index: {
           fields: (state) => ({ waiting: state.waiting, isIdle: isIdle(state) }),
           lists: [['waiting']],

@@ -21,6 +21,7 @@ import { HolderChecks } from './holder-checks.ts';
 import { type HostOptions, workflowRule } from './hosting.ts';
 import { waitWorkflow } from './slot-wait.ts';
 import {
+  refuseRestore,
   type SemaphoreStatus,
   type SlotLimits,
   type SlotMessages,
@@ -29,7 +30,6 @@ import {
   type WaitInput,
   type WaitMessages,
 } from './slots.ts';
-import { holdSteps } from './ticket-history.ts';
 
 /** The options that {@link fairQueue} and {@link mutex} share. */
 export interface SemaphoreOptions {
@@ -141,7 +141,7 @@ export function createSemaphore(
       const entities = cluster.entities(slots, {
         ...hosting,
         args: () => checks,
-        hooks: { warnings: () => checks.warnings() },
+        hooks: { warnings: () => checks.warnings(), refuseRestore },
         refuseDelete: () => 'its holders would lose their slots. Cancel the runs, or call forceRelease().',
       });
       return {
@@ -162,11 +162,11 @@ async function holdSlot<T>(run: HoldingRun, request: SlotRequest, body: () => T)
       cause,
     });
   const { acquire, release } = run.entities(Slots).get(entityId).ask;
-  const id = await run.step(step + holdSteps.ticket, (context) => context.key);
+  const id = await run.step(`${step}: ticket`, (context) => context.key);
   const acquired = acquire(
     { id, tenant: key, runId: run.id },
     {
-      name: step + holdSteps.acquire,
+      name: `${step}: acquire`,
       retry: hasTimeout ? retryWithin(untilMs - run.now()) : retry,
       undo: (queued, { entities }) => entities(Slots).get(entityId).ask.release({ id, itemKey: queued }),
     },
@@ -174,7 +174,7 @@ async function holdSlot<T>(run: HoldingRun, request: SlotRequest, body: () => T)
   const itemKey = await (hasTimeout
     ? acquired.catch((error: unknown) => Promise.reject(timeoutError(error)))
     : acquired);
-  const releaseSlot = () => release({ id, itemKey }, { name: step + holdSteps.release, retry });
+  const releaseSlot = () => release({ id, itemKey }, { name: `${step}: release`, retry });
   let result: Awaited<T>;
   try {
     const input = hasTimeout ? { entityId, untilMs } : entityId;

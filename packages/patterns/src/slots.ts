@@ -45,7 +45,7 @@ export type SlotMessages = HolderMessages & {
   /** Replies with the key of the ticket's item if the ticket has to wait. */
   acquire: AskSpec<Omit<Ticket, 'workflow'>, string | undefined>;
   release: AskSpec<{ id: string; itemKey?: string | undefined }, void>;
-  /** Replies with false if the ticket neither waits nor holds a slot, as after a restore. */
+  /** Replies with false if the ticket neither waits nor holds a slot, as after the loss of a local store. */
   hasTicket: AskSpec<string, boolean>;
   check: TellSpec<void>;
   notGranted: TellSpec<unknown>;
@@ -140,6 +140,12 @@ export function slotsEntity(
       notGranted() {},
     },
   });
+}
+
+/** The runs know which slots they hold, and a restore of the entity doesn't change them. */
+export function refuseRestore(exported: unknown, stored: unknown): string | undefined {
+  if (![exported, stored].some((state) => (state as SlotState | undefined)?.holders.length)) return undefined;
+  return 'runs hold its slots, in the export or now, so a slot could get two holders or stay blocked. To free a slot, call forceRelease';
 }
 
 function acquire(ctx: Context, ticket: Ticket, limits: SlotLimits): string | undefined {

@@ -130,17 +130,20 @@ test('a later edit wins, although the clock of its node is behind', () => {
   });
 });
 
-test.each([[[]], [[2]]])('a restored debounce repeats no run, and runs the later edits %j', (later) => {
+test('a debounce refuses a restore that would bring an older edit back, and continues after any other', () => {
   const { world, host } = setUp();
   return testCluster({ host, standalone: true }, async ({ app, sleep }) => {
     await app.add(1);
-    await sleep(500);
-    const restore = await exportEntity(world.nodes[0]!, 'edits', 'doc');
+    const restoreWaiting = await exportEntity(world.nodes[0]!, 'edits', 'doc');
     await sleep(5_000);
-    await restore();
-    for (const revision of later) await app.add(revision);
-    await sleep(10_000);
-    expect(world.log).toEqual([1, ...later]);
+    const restoreIdle = await exportEntity(world.nodes[0]!, 'edits', 'doc');
+    await app.add(2);
+    await sleep(5_000);
+    await expect(restoreWaiting()).rejects.toThrow(/could run after a newer one/);
+    await restoreIdle();
+    await app.add(3);
+    await sleep(5_000);
+    expect(world.log).toEqual([1, 2, 3]);
   });
 });
 

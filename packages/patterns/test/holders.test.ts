@@ -1,13 +1,14 @@
 // Queues and locks whose runs are not where they last saw them.
 import { defineApp } from '@actor/cluster';
-import { ask, protocol } from '@actor/core';
+import { ask, protocol, reliable } from '@actor/core';
 import { type TestCluster, testCluster } from '@actor/testkit';
 import { workflow, workflows } from '@actor/workflow';
 import { expect, test } from 'vitest';
 import { mutex, oneAtATime } from '../src/index.ts';
+import { queueProtocol } from '../src/queue-protocol.ts';
 import { exportEntity } from './restore.ts';
 
-type Input = { name: string; ms?: number; timeoutMs?: number; againMs?: number };
+type Input = { name: string; ms?: number; timeoutMs?: number };
 const Job = protocol('job', { run: ask<Input>() });
 const Other = protocol('other', { run: ask<Input>() });
 
@@ -17,12 +18,11 @@ const hostWith = (log: string[], { listsOther = true, hostsOther = true } = {}) 
     const define = (Hosted: typeof Job) =>
       workflow(
         Hosted,
-        async (run, { name, ms = 5_000, timeoutMs, againMs }) => {
+        async (run, { name, ms = 5_000, timeoutMs }) => {
           const work = () => run.sleep('work', ms).then(() => run.step('log', () => log.push(name)));
           await Lock.hold(run, 'lock', 'db', work, { timeoutMs }).catch(({ code }: { code: string }) =>
             run.step('log', () => log.push(`${name} ${code}`)),
           );
-          if (againMs !== undefined) await Lock.hold(run, 'lock', 'db', () => run.sleep('again', againMs));
         },
         { strict: true },
       );
@@ -93,29 +93,71 @@ test.each([false, true])(
     }),
 );
 
-test('a run that a restored lock has forgotten asks for it again', () =>
-  simulate(async ({ app, sleep, skip }, log) => {
-    await app.jobs.get('a').start({ name: 'a' });
-    await sleep(1_000);
-    const restore = await exportEntity(app.cluster, 'lock', 'db');
-    await app.jobs.get('b').start({ name: 'b' });
-    await sleep(1_000);
+test('a queue refuses a restore while a later run is open', () =>
+  simulate(async ({ app: { cluster, queue }, sleep }, log) => {
+    for (const name of 'ab') await queue.add({ name });
+    const restore = await exportEntity(cluster, 'queue', "Ada's");
     await restore();
-    await skip(3_600_000);
-    await app.jobs.get('b').result();
+    await sleep(7_000);
+    await expect(restore()).rejects.toThrow(/the next run would not wait/);
+    await sleep(7_000);
     expect(log).toEqual([...'ab']);
   }));
 
-test('a restored lock frees a slot whose run has released it and is still open', () =>
+test('a lock refuses a restore if it is held, in the export or now', () =>
   simulate(async ({ app, sleep }) => {
-    await app.jobs.get('a').start({ name: 'a', againMs: 600_000 });
+    await app.jobs.get('a').start({ name: 'a' });
     await sleep(1_000);
-    const restore = await exportEntity(app.cluster, 'lock', 'db');
-    await sleep(70_000);
-    expect((await app.locks.status('db').get()).holders).toEqual(['a']);
-    await restore();
-    await sleep(70_000);
-    expect((await app.locks.status('db').get()).holders).toEqual([]);
+    const restoreHeld = await exportEntity(app.cluster, 'lock', 'db');
+    await app.jobs.get('a').result();
+    await expect(restoreHeld()).rejects.toThrow(/runs hold its slots/);
+    const restoreFree = await exportEntity(app.cluster, 'lock', 'db');
+    await restoreFree();
+    await app.jobs.get('b').start({ name: 'b' });
+    await sleep(1_000);
+    await expect(restoreFree()).rejects.toThrow(/runs hold its slots/);
+  }));
+
+test('a run asks again if its lock has lost the request', () =>
+  simulate(async ({ app: { cluster, jobs }, sleep, skip }, log) => {
+    for (const name of 'ab') {
+      await jobs.get(name).start({ name });
+      await sleep(1_000);
+    }
+    const [id, itemKey] = (await jobs.get('b').history()).entries.map(({ value = '0' }): unknown =>
+      JSON.parse(value),
+    );
+    await cluster
+      .entities(protocol('lock', { release: ask<object>() }))
+      .get('db')
+      .ask.release({ id, itemKey });
+    await sleep(20_000);
+    expect(log).toEqual(['a']);
+    await skip(3_600_000);
+    await jobs.get('b').result();
+    expect(log).toEqual([...'ab']);
+  }));
+
+test('a queue continues at once after a run that is deleted as it ends', () =>
+  simulate(async ({ app: { queue, jobs }, sleep }, log) => {
+    const runId = await queue.add({ name: 'a', ms: 600_000 });
+    await queue.add({ name: 'b' });
+    await sleep(1_000);
+    await jobs.get(runId).delete({ cancel: true });
+    await sleep(6_000);
+    expect(log).toEqual(['b']);
+  }));
+
+test('a notice of an end frees no key while the id has an open run', () =>
+  simulate(async ({ app: { cluster, queue }, sleep }) => {
+    const runId = await queue.add({ name: 'a' });
+    await sleep(1_000);
+    await reliable(cluster.entities(queueProtocol('queue', {})).get("Ada's")).tell.ended({
+      id: runId,
+      state: 'done',
+      result: undefined,
+    });
+    expect(await queue.status("Ada's").get()).toMatchObject({ runId });
   }));
 
 test("after its timeout, hold leaves the queue and doesn't call its body, also if the queue is full", () =>

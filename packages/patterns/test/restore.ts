@@ -1,8 +1,7 @@
 // Restores one entity, as the CLI's `export --id` and `import --id --replace` do.
 import type { ClusterManager } from '@actor/cluster';
-import { expect } from 'vitest';
 
-/** Exports an entity, and resolves with a function that restores it. */
+/** Exports an entity, and resolves with a function that restores it, or rejects with the import's problem. */
 export async function exportEntity(cluster: ClusterManager, type: string, id: string) {
   const texts: string[] = [];
   let cursor: string | undefined;
@@ -20,6 +19,6 @@ export async function exportEntity(cluster: ClusterManager, type: string, id: st
   return async (): Promise<void> => {
     const attempt = { exportId: 'export', digest: 'digest', attemptId: 'attempt', isCheck: false };
     const { problem } = await cluster.importBatch({ ...attempt, entity: { type, id }, replace: true, lines });
-    expect(problem).toBeUndefined();
+    if (problem !== undefined) throw new Error(JSON.stringify(problem));
   };
 }

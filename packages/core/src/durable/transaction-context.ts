@@ -53,7 +53,13 @@ export class TransactionContext
     bindOnRead(this);
   }
 
-  constructor(host: TransactionHost, context: CellContext, transaction: Transaction, method: string, sentMs: number | undefined) {
+  constructor(
+    host: TransactionHost,
+    context: CellContext,
+    transaction: Transaction,
+    method: string,
+    sentMs: number | undefined,
+  ) {
     super(context);
     this.sentMs = sentMs;
     this.#method = method;

@@ -23,6 +23,7 @@ function queueRow(
   const Queue = define(type, { workflow: Job, by: ({ user }) => user });
   return {
     feature,
+    restoreRefusal: /the next run would not wait|could run after a newer one/,
     create({ scale }) {
       const done = new Map<string, Pick<Call, 'user' | 'text'>>();
       const job = workflow(

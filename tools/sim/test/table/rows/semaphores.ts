@@ -18,8 +18,7 @@ function semaphoreRow(
   const Slots = define(type, { workflows: [Job] });
   return {
     feature,
-    // A run whose request is lost asks again after an hour.
-    recoveryHours: { restore: 3 },
+    restoreRefusal: /runs hold its slots/,
     create(world) {
       const [provider, ends] = [new Provider(world), new Provider(world)];
       const holdMs = 2_500 / world.scale;
