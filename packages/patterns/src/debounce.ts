@@ -15,7 +15,7 @@ export interface DebounceOptions<M extends WorkflowMessages = WorkflowMessages> 
   readonly waitMaxMs?: number | undefined;
   /**
    * Returns a number that is higher for a newer input, such as a document's revision. An input with a lower number than
-   * an earlier one is discarded, unless its key has been idle for a day.
+   * an earlier one is discarded, unless its key was cleared or has been idle for a day.
    * @defaultValue the order of the calls of `add`. Between different entities, and for concurrent calls on different
    * nodes, the nodes' clocks decide.
    */
