@@ -199,10 +199,11 @@ export async function advance(ctx: Context): Promise<void> {
 export function setTimers(ctx: Context): void {
   const { state } = ctx;
   ctx.deleteAfter(isIdle(state) ? idleQueueKeepMs : null);
-  if (isIdle(state)) return ctx.forget('retry');
-  ctx.remind('retry', everyMinute, message('wake'));
-  if (state.delayed !== undefined && !isRunning(state))
-    ctx.remind('due', { at: state.delayed.dueMs }, message('wake'));
+  if (isIdle(state)) ctx.forget('retry');
+  else ctx.remind('retry', everyMinute, message('wake'));
+  // A reminder stores the headers of the input that has set it, so it must not outlast an erased one.
+  if (state.delayed === undefined || isRunning(state)) ctx.forget('due');
+  else ctx.remind('due', { at: state.delayed.dueMs }, message('wake'));
 }
 
 export function start(ctx: Context, job: Job): void {

@@ -182,6 +182,13 @@ describe('debounce', () => {
     });
   });
 
+  test("erase() leaves nothing of a user's waiting input", () =>
+    testCluster(setUp(debounce('queue', { workflow: Job, by, waitMs: 600_000 })).options, async ({ app }) => {
+      await app.queue.add('asecret', { subject: 'ada' });
+      await app.queue.erase({ startedBy: 'ada' });
+      expect((await app.cluster.exportPage({ type: 'queue' })).lines.join()).not.toMatch(/secret|"ada"/);
+    }));
+
   test('inputs without a pause postpone a run only for waitMaxMs', async () => {
     const { log, options } = setUp(debounce('queue', { workflow: Job, by, waitMs: 2_000, waitMaxMs: 4_500 }));
     await testCluster(options, async ({ app, sleep }) => {
