@@ -171,3 +171,27 @@ test("after its timeout, hold leaves the queue and doesn't call its body, also i
     await app.jobs.get('d').run({ name: 'd', timeoutMs: 3_000 });
     expect(log).toEqual(['c HOLD_TIMEOUT', 'b HOLD_TIMEOUT', 'a', 'd']);
   }, /is full/));
+
+test('a queue continues after a deleted run, although no node hosted its workflow when the notice arrived', () => {
+  const log: string[] = [];
+  const Queue = oneAtATime('queue', { workflow: Job, by: () => 'key' });
+  const job = workflow(
+    Job,
+    (run, { name }) => run.sleep('work', 5_000).then(() => run.step('log', () => log.push(name))),
+    { strict: true },
+  );
+  const hostOf = (...parts: ('queue' | 'job')[]) =>
+    defineApp({ edition: 2027 }, (cluster) => {
+      if (parts.includes('job')) workflows(cluster, job, { keepMs: 0 });
+      return parts.includes('queue') ? Queue.host(cluster) : Queue.connect(cluster);
+    });
+  return testCluster({ host: hostOf('queue', 'job'), standalone: true }, async (sim) => {
+    for (const name of 'ab') await sim.app.add({ name });
+    await sim.sleep(1_000);
+    for (const host of [hostOf('job'), hostOf('queue'), hostOf('queue', 'job')]) {
+      await sim.deploy(host);
+      await sim.sleep(40_000);
+    }
+    expect(log).toEqual([...'ab']);
+  });
+});
