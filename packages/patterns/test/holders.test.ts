@@ -177,7 +177,7 @@ test('a queue continues after a deleted run, although no node hosted its workflo
   const Queue = oneAtATime('queue', { workflow: Job, by: () => 'key' });
   const job = workflow(
     Job,
-    (run, { name }) => run.sleep('work', 5_000).then(() => run.step('log', () => log.push(name))),
+    (run, { name }) => run.sleep('work', 5_000).then(() => run.step('log', () => void log.push(name))),
     { strict: true },
   );
   const hostOf = (...parts: ('queue' | 'job')[]) =>
