@@ -95,6 +95,8 @@ const databaseRuns: readonly Run[] = [
   ['cost', 'purchase-raft', 3, ['ours']],
   ['cost', 'purchase-postgres', 3, ['ours', 'floor', 'DBOS']],
   ['cost', 'crowd-postgres', 3, ['ours', 'DBOS']],
+  ['cost', 'oneNode-postgres', 3, ['ours']],
+  ['cost', 'processes-postgres-http', 3, ['ours']],
   ['cost', 'oneShow-http', 3, ['ours']],
   ['idle', '', 3, ['ours']],
   ['workflow', 'stepsOne', 4, ['ours', 'DBOS']],

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { freePorts } from '../../../testing/free-port.mjs';
 import { Child } from '../child.ts';
+import { Database } from '../postgres/database.ts';
 import { createHttpClient } from '../request/connections.ts';
 import type { HttpClient } from '../request/http-client.ts';
 import type { ServerRequest } from './server.ts';
@@ -20,13 +21,15 @@ async function buyFromRestate(post: Post, { buyer, showId, seat }: Order): Promi
   return post(`/purchase/${randomUUID()}/run`, { buyer, showId, seat });
 }
 
-export async function httpShop(isRestate: boolean, dir: string): Promise<Shop> {
+export async function httpShop(kind: 'raft' | 'postgres' | 'restate', dir: string): Promise<Shop> {
+  const isRestate = kind === 'restate';
+  const database = kind === 'postgres' ? await Database.start(dir) : undefined;
   const [clusterPorts, webPorts] = [await freePorts(3), await freePorts(3)];
   const servers = Array.from(
     { length: isRestate ? 1 : 3 },
     () => new Child<ServerRequest, number>(new URL('server.js', import.meta.url)),
   );
-  const options = { isRestate, dir, clusterPorts, webPorts };
+  const options = { kind, dir, clusterPorts, webPorts, connectionString: database?.connectionString };
   await Promise.all(
     servers.map((server, self) => server.ask({ kind: 'start', options: { ...options, self } })),
   );
@@ -43,11 +46,13 @@ export async function httpShop(isRestate: boolean, dir: string): Promise<Shop> {
       return (await buy(post, order)) === 'sold';
     },
     async walBytes() {
+      if (database !== undefined) return database.walBytes();
       const all = await Promise.all(servers.map((server) => server.ask({ kind: 'walBytes' })));
       return all.reduce((sum, bytes) => sum + bytes, 0);
     },
     async stop() {
       await Promise.all(servers.map((server) => server.stop()));
+      await database?.stop();
     },
   };
 }

@@ -10,11 +10,12 @@ borrowPackages();
 
 // A process loads only its own contender.
 async function openShop({ contender, workload }: Assignment, dir: string): Promise<Shop> {
-  if (workload.endsWith('http')) return (await import('./http.ts')).httpShop(contender === 'restate', dir);
+  const kind = workload.includes('postgres') ? 'postgres' : 'raft';
+  if (workload.endsWith('http'))
+    return (await import('./http.ts')).httpShop(contender === 'restate' ? contender : kind, dir);
   if (contender === 'sql') return (await import('./sql.ts')).sqlShop(dir);
   if (contender === 'dbos') return (await import('./dbos.ts')).dbosShop(dir);
-  const kind = workload.endsWith('postgres') ? 'postgres' : 'raft';
-  return (await import('./ours.ts')).ourShop(contender, kind, dir);
+  return (await import('./ours.ts')).ourShop(contender, kind, workload.startsWith('oneNode') ? 1 : 3, dir);
 }
 
 async function prepare(assignment: Assignment, dir: string): Promise<PreparedWorkload> {

@@ -1,4 +1,4 @@
-// Runs the tutorial's shop with TCP and real files: either three nodes in this process, or one with its gateway.
+// Runs the tutorial's shop with TCP and real files: either all nodes in this process, or one with its gateway.
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -55,7 +55,11 @@ async function startNode(options: PluginOptions) {
   const app = hostShop(cluster, { store });
   await cluster.start();
   const hasFairShare = (): boolean =>
-    cluster.inspect().shards.every(({ owned, total = Infinity }) => owned >= Math.floor(total / 3));
+    cluster
+      .inspect()
+      .shards.every(
+        ({ owned, total = Infinity }) => owned >= Math.floor(total / options.clusterPorts.length),
+      );
   await pollUntil('the shards to be spread', () => cluster.health().ready && hasFairShare());
   // Unlike a top-up, a refund has no limit.
   if (options.self === 0) for (const buyer of buyers) await app.wallets.get(buyer).ask.refund(walletCents);
@@ -80,19 +84,24 @@ export async function startWebNode(options: PluginOptions, webPort: number): Pro
   return { walBytes: () => Promise.resolve(logBytes), stop: () => Promise.resolve() };
 }
 
-export async function ourShop(name: string, kind: 'raft' | 'postgres', dir: string): Promise<Shop> {
+export async function ourShop(
+  name: string,
+  kind: 'raft' | 'postgres',
+  nodeCount: number,
+  dir: string,
+): Promise<Shop> {
   const operation = operations[name];
   if (operation === undefined) throw new Error(`Unknown contender "${name}".`);
   const database = kind === 'postgres' ? await Database.start(dir) : undefined;
   const options = {
     kind,
     dir,
-    clusterPorts: await freePorts(3),
+    clusterPorts: await freePorts(nodeCount),
     connectionString: database?.connectionString,
   };
   const nodes = await Promise.all(options.clusterPorts.map((_, self) => startNode({ ...options, self })));
   return {
-    serve: (order) => operation(nodes[order.node]?.app as App, order),
+    serve: (order) => operation(nodes[order.node % nodeCount]?.app as App, order),
     walBytes: async () => (await database?.walBytes()) ?? logBytes,
     async stop() {
       await Promise.all(nodes.map(({ cluster }) => cluster.stop()));

@@ -1,4 +1,4 @@
-// Defines the benchmarks of what the operations that the manual teaches cost on three nodes.
+// Defines the benchmarks of what the operations that the manual teaches cost, mostly on three nodes.
 import { offlinePeer } from '../offline.ts';
 import { restatePackage, restateSdkPackage } from '../request/peers/packages.ts';
 import { callerWorkload, type Column, costMeasures, type Section, type Workload } from '../section.ts';
@@ -58,6 +58,7 @@ export const purchaseCost: Section = {
   workloads: [
     purchases('purchase-raft', 'Raft', []),
     purchases('purchase-postgres', 'PostgreSQL', ['floor', 'DBOS'], { processorMs: { toPeer: 1.4 } }),
+    purchases('oneNode-postgres', 'One node, PostgreSQL', ['DBOS'], { processorMs: { toPeer: 0.9 } }),
     {
       ...purchases('crowd-postgres', '64 buyers, PostgreSQL', ['floor', 'DBOS'], {
         processorMs: { toPeer: 1 },
@@ -69,6 +70,7 @@ export const purchaseCost: Section = {
       processorMs: { toPeer: 0.4 },
       walBytes: { toPeer: 1 },
     }),
+    purchases('processes-postgres-http', 'PostgreSQL over HTTP', []),
     purchases('oneShow-postgres', 'One show, PostgreSQL', ['floor', 'DBOS']),
     purchases('oneShow-http', 'One show, Raft over HTTP', ['Restate']),
   ],

@@ -5,7 +5,8 @@ import { serve } from '../child.ts';
 import type { DatabaseServer } from '../workflow/costs.ts';
 
 interface Options {
-  readonly isRestate: boolean;
+  readonly kind: 'raft' | 'postgres' | 'restate';
+  readonly connectionString: string | undefined;
   readonly self: number;
   readonly dir: string;
   readonly clusterPorts: readonly number[];
@@ -16,10 +17,11 @@ export type ServerRequest =
   | { readonly kind: 'start'; readonly options: Options }
   | { readonly kind: 'walBytes' | 'stop' };
 
-async function start({ isRestate, self, dir, clusterPorts, webPorts }: Options): Promise<DatabaseServer> {
-  if (isRestate) return (await import('./restate.ts')).startRestateCluster(dir, clusterPorts, webPorts);
-  const options = { kind: 'raft', self, dir, clusterPorts, connectionString: undefined } as const;
-  return (await import('./ours.ts')).startWebNode(options, webPorts[self] ?? 0);
+async function start({ kind, webPorts, ...options }: Options): Promise<DatabaseServer> {
+  const { self, dir, clusterPorts } = options;
+  if (kind === 'restate')
+    return (await import('./restate.ts')).startRestateCluster(dir, clusterPorts, webPorts);
+  return (await import('./ours.ts')).startWebNode({ ...options, kind }, webPorts[self] ?? 0);
 }
 
 borrowPackages();

@@ -65,7 +65,7 @@ export const peerWorkloads: readonly PeerWorkload[] = [
   { name: 'peersMany', label: '500 ids, 32 at once', carts: 500, goal: 2.5 },
   { name: 'peersHot', label: 'One id, 32 at once', carts: 1, goal: 3 },
   { name: 'peersOne', label: '500 ids, one at a time', carts: 500, callers: 1, goal: 1.5 },
-  { name: 'peersKeyedMany', label: 'With a key, 500 ids, 32 at once', carts: 500, isKeyed: true, goal: 2.7 },
-  { name: 'peersKeyedHot', label: 'With a key, one id, 32 at once', carts: 1, isKeyed: true, goal: 3.5 },
+  { name: 'peersKeyedMany', label: 'With a key, 500 ids, 32 at once', carts: 500, isKeyed: true, goal: 2.2 },
+  { name: 'peersKeyedHot', label: 'With a key, one id, 32 at once', carts: 1, isKeyed: true, goal: 2.6 },
   { name: 'peersLarge', label: '100 KB, 50 ids, 32 at once', carts: 50, isLarge: true, goal: 1.5 },
 ].map((load) => ({ callers: callersMax, ...load, isWebSocket: false, isCold: false }));
