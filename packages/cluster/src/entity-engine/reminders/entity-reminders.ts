@@ -141,6 +141,11 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
     return loaded;
   }
 
+  /** Adopts the reminders of an import's write. Unlike a load, that write changes the shard's counts. */
+  replace(write: () => Promise<ClaimedState>): Promise<ClaimedState> {
+    return this.load(write).finally(() => this.#record?.markCountsStale());
+  }
+
   wrapperForSave(
     options: KeepOptions | undefined,
     receipts: Iterable<string | undefined>,

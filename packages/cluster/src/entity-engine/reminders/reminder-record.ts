@@ -129,6 +129,11 @@ export class ReminderRecord implements EntityLocation {
     });
   }
 
+  /** Makes the shard read its counts again, after a write that didn't go through this record. */
+  markCountsStale(): void {
+    this.#host.onUnknownOutcome(this);
+  }
+
   /**
    * Caches the reminders that a query for due reminders has returned. They may be stale, but the entity is
    * loaded before any delivery, which corrects them.
