@@ -1,8 +1,8 @@
 // An append-only log for each id, which readers follow from a position. The items are numbered without gaps,
 // so a reader either gets every item after its position, or a refusal.
 //
-// A position is `GENERATION-NUMBER`. The generation is random, so a position never fits a later feed with the
-// same id.
+// A position is `TOKEN-NUMBER`. Each item has a random token, so a position never fits an item that has got the same
+// number after a restore or a deletion. An item without a token, as df220638 stores it, has the feed's generation.
 
 import type { ClusterManager, FindableEntities } from '@actor/cluster';
 import {
@@ -79,7 +79,7 @@ export type FeedMessages<T, I = T> = {
   end: TellSpec<void>;
   /**
    * Yields the items after a position, or from the oldest retained one, and then each new item. It refuses
-   * with `expired` if an item that the reader needs has been deleted.
+   * with `expired` if an item that the reader needs has been deleted, or if a restore has removed the item of its position.
    */
   read: StreamSpec<string | undefined, FeedItem<T>, { expired: void }>;
   /** The position of the newest item. Read from there to get only new items. */
@@ -113,14 +113,18 @@ type State = {
   generation: string;
   first: number;
   last: number;
+  /** The newest item that has a token. */
+  newest?: { number: number; token: string };
   isClosed: boolean;
   trimAtMs?: number | undefined;
 };
 type AllMessages = FeedMessages<unknown> & { trim: TellSpec<void> };
 type Context = DurableContext<AllMessages, State, ClusterManager>;
+type ReadContext = DurableReadContext<AllMessages, State, ClusterManager>;
 type Settings = ReturnType<typeof feedOptions.read>;
 
-const Items = collection<StoredValue & { atMs: number }>('items');
+/** `previous` is the token of the item before, which may be deleted while a reader still has its position. */
+const Items = collection<StoredValue & { atMs: number; token?: string; previous?: string }>('items');
 /** The delay between an item's expiry and its deletion, which lets one write delete many items. */
 const trimDelayMs = 60_000;
 const positionSchema = checkingSchema<string | undefined>((position) =>
@@ -159,9 +163,9 @@ export function feed(name: string, given?: FeedOptions): DurableFeed<unknown> {
     state: (_: ClusterManager): State => ({ generation: '', first: 1, last: 0, isClosed: false }),
     streamsMax: options.readersMax,
     views: {
-      head: ({ state: { generation, last, isClosed } }) => ({
-        position: last === 0 ? undefined : `${generation}-${last}`,
-        isClosed,
+      head: ({ state }) => ({
+        position: state.last === 0 ? undefined : `${lastTokenOf(state)}-${state.last}`,
+        isClosed: state.isClosed,
       }),
     },
     on: {
@@ -194,25 +198,39 @@ function append(ctx: Context, value: unknown, Feed: Protocol<AllMessages>, optio
   const { state } = ctx;
   if (state.isClosed) throw refuse(Feed, 'closed');
   state.generation ||= randomIdOn(ctx.args);
-  ctx.collection(Items).put(itemKeyOf(++state.last), { value, version: options.version, atMs: ctx.now() });
+  const previous = lastTokenOf(state);
+  const token = ctx.args.allMembersSupport('feed-tokens') ? randomIdOn(ctx.args) : state.generation;
+  state.newest = { number: ++state.last, token };
+  ctx
+    .collection(Items)
+    .put(itemKeyOf(state.last), { value, version: options.version, atMs: ctx.now(), token, previous });
   const surplus = state.last - state.first + 1 - options.itemsMax;
   deleteOldest(ctx, Math.min(surplus, deletionsPerWriteMax));
   if (state.trimAtMs === undefined) scheduleTrim(ctx, ctx.now() + options.keepMs + trimDelayMs);
   // Set a long overdue reminder again, because it may have used up its attempts.
   else if (ctx.now() > state.trimAtMs + trimDelayMs) scheduleTrim(ctx, ctx.now());
-  return `${state.generation}-${state.last}`;
+  return `${token}-${state.last}`;
+}
+
+const lastTokenOf = ({ generation, last, newest }: Readonly<State>): string =>
+  newest?.number === last ? newest.token : generation;
+
+/** Returns the token of an item, or undefined if a reader can't continue after that item. */
+async function tokenOf(ctx: ReadContext, number: number): Promise<string | undefined> {
+  if (number >= ctx.state.last) return number === ctx.state.last ? lastTokenOf(ctx.state) : undefined;
+  const next = await ctx.collection(Items).get(itemKeyOf(number + 1));
+  return next && (next.previous ?? ctx.state.generation);
 }
 
 async function* read(
-  ctx: DurableReadContext<AllMessages, State, ClusterManager>,
+  ctx: ReadContext,
   after: string | undefined,
   Feed: Protocol<AllMessages>,
   options: Settings,
 ): AsyncIterable<FeedItem<unknown>> {
-  const [generation, number] = after?.split('-') ?? [];
+  const [token, number] = after?.split('-') ?? [];
   let last = number === undefined ? undefined : Number(number);
-  if (last !== undefined && (generation !== ctx.state.generation || last > ctx.state.last))
-    throw refuse(Feed, 'expired');
+  if (last !== undefined && token !== (await tokenOf(ctx, last))) throw refuse(Feed, 'expired');
   for await (const { isClosed } of live(ctx.self).head()) {
     while ((last ?? ctx.state.first - 1) < ctx.state.last) {
       const { items } = await ctx
@@ -222,7 +240,10 @@ async function* read(
       if (items.length === 0) break;
       for (const item of items) {
         last = Number(item.key);
-        yield { position: `${ctx.state.generation}-${last}`, value: readValue(item.value, options) };
+        yield {
+          position: `${item.value.token ?? ctx.state.generation}-${last}`,
+          value: readValue(item.value, options),
+        };
       }
     }
     if (isClosed) return;

@@ -3,6 +3,7 @@ import { ask, durable, live, protocol } from '@actor/core';
 import { testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import { feed, type FeedItem, type FeedOptions } from '../src/index.ts';
+import { exportEntity } from './restore.ts';
 
 const setUp = (options?: FeedOptions<number>) => ({
   host: defineApp({ edition: 2027 }, (cluster) => feed('numbers', options).host(cluster)),
@@ -55,6 +56,24 @@ test('a closed feed is deleted, and its positions do not fit the next feed with 
     await expect(collect(app.read('f', { after }))).rejects.toMatchObject(refusal('expired'));
     await expect(collect(app.read('f', { after: '1' }))).rejects.toThrow(/expected the position/);
   }));
+
+test.each([1, 2])('a reader of an item that a restore has removed is refused after %i new items', (count) => {
+  const host = defineApp({ edition: 2027 }, (cluster) => ({
+    cluster,
+    feeds: feed<number>('numbers').host(cluster),
+  }));
+  return testCluster({ host, standalone: true }, async ({ app: { cluster, feeds } }) => {
+    const retained = await feeds.get('f').ask.append(1);
+    const restore = await exportEntity(cluster, 'numbers', 'f');
+    const removed = await feeds.get('f').ask.append(2);
+    await restore();
+    const values = [3, 4].slice(0, count);
+    for (const value of values) await feeds.get('f').ask.append(value);
+    await feeds.get('f').ask.close();
+    await expect(collect(feeds.read('f', { after: removed }))).rejects.toMatchObject(refusal('expired'));
+    expect(await collect(feeds.read('f', { after: retained }))).toEqual(values);
+  });
+});
 
 test('the items of an earlier version are migrated', () =>
   testCluster(setUp(), async (sim) => {

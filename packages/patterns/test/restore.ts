@@ -1,8 +1,9 @@
 // Restores one entity, as the CLI's `export --id` and `import --id --replace` do.
 import type { ClusterManager } from '@actor/cluster';
 
-/** Exports an entity, and resolves with a function that restores it, or rejects with the import's problem. */
-export async function exportEntity(cluster: ClusterManager, type: string, id: string) {
+let attempts = 0;
+
+export async function exportLines(cluster: ClusterManager, type: string, id: string): Promise<string[]> {
   const texts: string[] = [];
   let cursor: string | undefined;
   do {
@@ -10,15 +11,26 @@ export async function exportEntity(cluster: ClusterManager, type: string, id: st
     texts.push(...page.lines);
     cursor = page.cursor;
   } while (cursor !== undefined);
+  return texts;
+}
+
+/** Exports an entity, and resolves with a function that restores it on a running node, or rejects with the problem. */
+export async function exportEntity(cluster: ClusterManager, type: string, id: string) {
+  const texts = await exportLines(cluster, type, id);
   const recordOf = (text: string) => (JSON.parse(text) as { record: string }).record;
   const isEntity = (text: string) => Number(recordOf(text) === 'entity');
   const lines = texts
     .filter((text) => recordOf(text) !== 'message')
     .toSorted((a, b) => isEntity(a) - isEntity(b))
     .map((text, at) => ({ number: at + 2, position: at + 1, text }));
-  return async (): Promise<void> => {
-    const attempt = { exportId: 'export', digest: 'digest', attemptId: 'attempt', isCheck: false };
-    const { problem } = await cluster.importBatch({ ...attempt, entity: { type, id }, replace: true, lines });
+  return async (node = cluster): Promise<void> => {
+    const attempt = {
+      exportId: 'export',
+      digest: 'digest',
+      attemptId: `attempt-${++attempts}`,
+      isCheck: false,
+    };
+    const { problem } = await node.importBatch({ ...attempt, entity: { type, id }, replace: true, lines });
     if (problem !== undefined) throw new Error(JSON.stringify(problem));
   };
 }

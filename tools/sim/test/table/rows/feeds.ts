@@ -35,9 +35,9 @@ export const feeds: Row = {
             const texts = await read(user);
             assertTexts('the feed', texts, calls);
             assertOrder('the feed', texts, calls);
-            for (const { id, text, reset } of calls.slice(-20)) {
-              // A restored feed reuses the positions that it has lost, so the guide has those readers start again.
-              if (!texts.includes(text) && (reset?.by === 'restore' || reset?.by === 'backup')) continue;
+            for (const { id, text } of calls.filter(
+              ({ outcome }, at) => outcome === 'lost' || at >= calls.length - 20,
+            )) {
               const rest = await read(user, positions.get(text)).catch((error: unknown) =>
                 assert(isRefusal(error, News, 'expired'), String(error)),
               );
