@@ -42,8 +42,8 @@ export interface Plan {
   readonly runId?: string;
   readonly startedBy?: string | undefined;
   readonly label?: string | undefined;
-  /** Set if the run recounts all entities. */
-  readonly recountId?: string | undefined;
+  /** True if the run recounts all entities. */
+  readonly isRecount?: boolean;
 }
 
 export type Outcome = BulkProgress & { readonly after?: string | undefined };

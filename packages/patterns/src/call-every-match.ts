@@ -157,6 +157,7 @@ export function callEveryMatch(
   const passes = new UndoPasses(name, runs, logs);
   const plan = { ...settings, keepMs, hasCheck: check !== undefined };
   const parts = {
+    cluster,
     plan,
     finder,
     totals: finder.totals,

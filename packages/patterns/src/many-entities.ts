@@ -12,7 +12,7 @@ import { optionsError } from '@actor/core/plugin';
 import { type Fields, withMatchCheck } from './match-check.ts';
 import { expiryOf } from './member-expiry.ts';
 import { groupEntity } from './total-group.ts';
-import { requireValidTotals, withReports, withTotalMessages } from './total-member.ts';
+import { type MemberMessages, requireValidTotals, withReports, withTotalMessages } from './total-member.ts';
 import type { AnyTotal, Total } from './total.ts';
 
 /** The entities that {@link manyEntities} hosts. */
@@ -54,7 +54,8 @@ export function manyEntities(cluster: ClusterManager, entity: Entity, given: obj
   requireValidTotals(entity, totals, options.args);
   const all = Object.values(totals);
   const fieldsOf = (state: unknown): Fields => options.index?.fields(state) ?? {};
-  const checked = withMatchCheck(withTotalMessages(entity), fieldsOf, (id) => entities.exists(id));
+  const exists = (id: string): Promise<boolean> => entities.exists(id);
+  const checked = withMatchCheck(withTotalMessages(entity, exists), fieldsOf, exists);
   const hosted = withReports(checked, all, cluster);
   const entities: FindableEntities<Protocol> = cluster.entities(hosted, {
     ...options,
@@ -64,12 +65,15 @@ export function manyEntities(cluster: ClusterManager, entity: Entity, given: obj
     }),
   });
   const { store, stateLoss, where } = options;
-  const groups = Object.entries(totals).map(
-    ([name, one]) => [name, cluster.entities(groupEntity(one), { store, stateLoss, where })] as const,
-  );
+  const members = entities as unknown as FindableEntities<Protocol<MemberMessages>>;
+  const groups = Object.entries(totals).map(([name, one]) => {
+    // The `onStart` of a deleted member could store it again.
+    const ledgerOf = async (id: string) =>
+      (await exists(id)) ? members.get(id).ask['totals-ledger'](one.name) : undefined;
+    return [name, cluster.entities(groupEntity(one, ledgerOf), { store, stateLoss, where })] as const;
+  });
   const handle = { ...entities, protocol: hosted.protocol, totals: Object.fromEntries(groups) };
   if (all.length === 0) return handle;
-  const members = entities as unknown as FindableEntities<Protocol<{ 'totals-delete': AskSpec<void, void> }>>;
   return {
     ...handle,
     async delete(id, call) {

@@ -4,7 +4,7 @@
 import { message, type Reminder, type ReminderTime } from '@actor/core';
 import type { AnyContext, Handler } from './extend-entity.ts';
 import { everyMinute } from './hosting.ts';
-import { measure, requireValid } from './membership.ts';
+import { measure, requireValid } from './measurement.ts';
 import { reportName } from './total-reporter.ts';
 import type { AnyTotal } from './total.ts';
 

@@ -1,13 +1,20 @@
 // Makes an entity a member of its totals, by letting their reporters observe each of its transactions.
 
 import type { ClusterManager } from '@actor/cluster';
-import { type ActorRef, ask, type Entity, tell } from '@actor/core';
+import { type ActorRef, ask, type AskSpec, type Entity, tell } from '@actor/core';
 import { assert, messageOf, optionsError } from '@actor/core/plugin';
 import { type AnyContext, extendEntity, type Handler, type Handlers, handlersOf } from './extend-entity.ts';
 import { expiryName, interceptDeletion, resumeExpiry, retryingExpiry } from './member-expiry.ts';
-import { measure } from './membership.ts';
-import { reportName, TotalReporter } from './total-reporter.ts';
+import { measure } from './measurement.ts';
+import type { Ledger } from './member-ledger.ts';
+import { Ledgers, reportName, TotalReporter } from './total-reporter.ts';
 import type { AnyTotal } from './total.ts';
+
+export type MemberMessages = {
+  'totals-delete': AskSpec<void, void>;
+  /** Replies with the entity's ledger for the total with this name. */
+  'totals-ledger': AskSpec<string, Ledger | undefined>;
+};
 
 /** The reporters of each activation, by its own ref. `ctx.local` belongs to the application. */
 const reportersByActivation = new WeakMap<ActorRef, readonly TotalReporter[]>();
@@ -18,24 +25,34 @@ function reportersOf(ctx: AnyContext): readonly TotalReporter[] {
   return reporters;
 }
 
-function reportAll(ctx: AnyContext): void {
-  for (const reporter of reportersOf(ctx)) reporter.report(ctx);
+function reportAll(ctx: AnyContext, isRecount: boolean): void {
+  for (const reporter of reportersOf(ctx)) reporter.report(ctx, isRecount);
 }
 
 const deleteMember: Handler = (ctx) => ctx.delete();
 
 /** Adds the messages even if there is no total, because the previous or the next deploy may have one. */
-export function withTotalMessages(entity: Entity): Entity {
+export function withTotalMessages(entity: Entity, exists: (id: string) => Promise<boolean>): Entity {
   const on: Record<string, Handler> = {
-    recount: reportAll,
+    async recount(ctx) {
+      // The ledger would store an entity that doesn't exist.
+      if (await exists(ctx.entityId)) reportAll(ctx, true);
+    },
     [reportName](ctx) {
       ctx.forget(reportName);
-      reportAll(ctx);
+      reportAll(ctx, false);
     },
     [expiryName]: deleteMember,
     'totals-delete': deleteMember,
+    'totals-ledger': async (ctx, name: string) => ctx.collection(Ledgers).get(name),
   };
-  const added = { recount: ask(), [reportName]: tell(), [expiryName]: tell(), 'totals-delete': ask() };
+  const added = {
+    recount: ask(),
+    [reportName]: tell(),
+    [expiryName]: tell(),
+    'totals-delete': ask(),
+    'totals-ledger': ask(),
+  };
   return extendEntity(entity, added, { on });
 }
 

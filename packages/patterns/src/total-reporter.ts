@@ -1,81 +1,90 @@
-// Sends the reports of one active entity to one total. A change sets a reminder for the next report. A membership that
-// ends sends its last report in that same transaction.
+// Sends the reports of one active entity to one total. A change sets a reminder for the next report. A move, a reset
+// and a deletion report in their own transaction.
 //
-// The membership is an item of the entity, so that it is written, exported and restored with the state. A synchronous
-// handler can't read items, so the reporter holds a copy.
+// The ledger is an item of the entity. A synchronous handler can't read items, so the reporter holds a copy.
+//
+// While a node of df220638 runs, the reporter sends that release's reports and leaves the ledger alone, as that release
+// does. The groups make up for the difference with the next report of a share.
 
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterManager } from '@actor/cluster';
-import { collection, message } from '@actor/core';
+import { type Collection, collection, message } from '@actor/core';
 import type { AnyContext } from './extend-entity.ts';
 import { randomIdOn } from './hosting.ts';
-import {
-  firstMembershipId,
-  measure,
-  type Measurement,
-  type Membership,
-  nextMembership,
-  requireValid,
-  missedMembership,
-} from './membership.ts';
-import type { AnyTotal } from './total.ts';
+import { baselineOf, hasReset, isAllZero, measure, type Measurement, requireValid } from './measurement.ts';
+import { advance, type Ledger, newLedger, settle, type Share } from './member-ledger.ts';
+import { type AnyTotal, keepMsOf, type Report, type ShareReport } from './total.ts';
 
 /** The name of both a reminder and its message. */
 export const reportName = 'totals-report';
 
-const Memberships = collection<Membership>('totals-memberships');
+export const Ledgers: Collection<Ledger> = collection('totals-ledgers');
+
+interface Change {
+  readonly before: Measurement;
+  readonly after: Measurement;
+  readonly isMovedOrReset: boolean;
+  /** True if the group must know the member's baseline before its next regular report. */
+  readonly isUrgent: boolean;
+  readonly isDeleted: boolean;
+}
 
 export class TotalReporter {
   readonly #total: AnyTotal;
   readonly #cluster: ClusterManager;
-  readonly #loaded: Membership | Pick<Membership, 'id'>;
-  /** The membership that was derived from the loaded one, until it is reported. */
-  #derived: Membership | undefined;
-  #membership: Membership | undefined;
-  /** The membership that the last transaction has started, unless that transaction was rolled back. */
-  #started: { readonly membership: Membership; readonly at: Measurement } | undefined;
+  #ledger: Ledger | undefined;
+  /** The ledger of the last transaction that has changed the measurement, which may have been rolled back. */
+  #pending: { readonly ledger: Ledger; readonly at: Measurement } | undefined;
 
-  private constructor(total: AnyTotal, cluster: ClusterManager, loaded: Membership | Pick<Membership, 'id'>) {
+  private constructor(total: AnyTotal, cluster: ClusterManager, ledger: Ledger | undefined) {
     this.#total = total;
     this.#cluster = cluster;
-    this.#loaded = loaded;
+    this.#ledger = ledger;
   }
 
   static async load(ctx: AnyContext, total: AnyTotal, cluster: ClusterManager): Promise<TotalReporter> {
-    const stored = await ctx.collection(Memberships).get(total.name);
-    if (stored !== undefined) return new TotalReporter(total, cluster, stored);
-    // A release without memberships has scheduled this report. The entity may be new, so it must not continue the
-    // membership of a deleted one.
-    const isScheduled = (await ctx.reminders()).some(({ name }) => name === reportName);
-    return new TotalReporter(total, cluster, { id: isScheduled ? undefined : firstMembershipId });
+    return new TotalReporter(total, cluster, await ctx.collection(Ledgers).get(total.name));
   }
 
-  report(ctx: AnyContext): void {
+  /** Reports the present values. A recount also repeats the former shares. */
+  report(ctx: AnyContext, isRecount: boolean): void {
     const now = measure(this.#total, ctx.state);
-    if (now.group === '') return;
-    const membership = this.#membershipAt(now);
-    this.#send(ctx, membership, now);
-    this.#store(ctx, { ...membership, reported: now.cumulative });
-    this.#derived = undefined;
+    if (!this.#sendsShares) return this.#sendReadings(ctx, now);
+    const ledger = this.#advance(ctx, this.#ledger ?? this.#createLedger(), now, false);
+    if (now.group !== '') requireValid(this.#total, now);
+    this.#send(ctx, ledger.open, { current: now.current });
+    if (isRecount) for (const share of ledger.former) this.#send(ctx, share, { isRepeat: true });
+    // Even after a rollback this copy fits the state, because the state hasn't changed.
+    this.#store(ctx, (this.#ledger = ledger));
   }
 
   /** Call this before a handler, and the result after it. */
   observe(ctx: AnyContext): (isDeleted: boolean) => void {
     const total = this.#total;
     const before = measure(total, ctx.state);
-    const membership = this.#membershipAt(before);
+    if (isDeepStrictEqual(this.#pending?.at, before)) this.#ledger = this.#pending?.ledger;
+    this.#pending = undefined;
+    const stateWithoutLedger = this.#ledger === undefined ? { state: ctx.copy(ctx.state) } : undefined;
     return (isDeleted) => {
       const after = measure(total, ctx.state);
-      const next = nextMembership(total, before, after, () => randomIdOn(this.#cluster));
-      if (next !== undefined) this.#send(ctx, membership, before, isDeleted ? 'deleted' : 'left');
-      if (isDeleted) return this.#send(ctx, next ?? membership, after, 'deleted');
-      if (isDeepStrictEqual(before, after)) return;
-      // Validate only the new values, so that a handler can still repair an invalid state.
-      requireValid(total, after);
-      if (next !== undefined) this.#start(ctx, next, before, after);
-      else if (membership === this.#derived) this.#store(ctx, membership);
-      if (after.group === '') return;
+      if (!isDeleted && isDeepStrictEqual(before, after)) {
+        // An export of an entity must have its ledger, even if the entity has yet to join a group.
+        if (stateWithoutLedger && !isDeepStrictEqual(stateWithoutLedger.state, ctx.copy(ctx.state)))
+          this.#store(ctx, (this.#ledger ??= this.#createLedger()));
+        return;
+      }
+      const isMovedOrReset =
+        before.group !== after.group || hasReset(total, before.cumulative, after.cumulative);
+      // Validate the old values only if they count, so that a handler can still repair an invalid state.
+      if (isMovedOrReset && (before.group || after.group)) requireValid(total, { ...before, current: {} });
+      if (!isDeleted) requireValid(total, after);
+      else if (after.group !== '') requireValid(total, { ...after, current: {} });
+      const isUrgent = isMovedOrReset && !isAllZero(before.cumulative);
+      const change = { before, after, isMovedOrReset, isUrgent, isDeleted };
+      if (this.#sendsShares) this.#recordChange(ctx, change);
+      else this.#sendChangedReadings(ctx, change);
+      if (isDeleted || after.group === '') return;
       // Use a recurring reminder, because setting it again doesn't postpone it, and it fires again after a
       // failure. Each member gets a fixed second, which spreads the reports over the minute.
       const second = hash('sha256', ctx.entityId, 'buffer').readUInt16BE() % 60;
@@ -83,47 +92,85 @@ export class TotalReporter {
     };
   }
 
-  #start(ctx: AnyContext, membership: Membership, before: Measurement, after: Measurement): void {
-    this.#started = { membership, at: after };
-    // After a reset, the group must keep counting the member. After a rollback, only the group knows the baseline.
-    const isUrgent =
-      Object.values(before.cumulative).some((value) => value !== 0) || before.group === after.group;
-    if (isUrgent) this.#send(ctx, membership, after);
-    this.#store(ctx, isUrgent ? { ...membership, reported: after.cumulative } : membership);
+  get #sendsShares(): boolean {
+    return this.#cluster.allMembersSupport('buffered-reports');
   }
 
-  /** A transaction that starts a membership changes the measurement, so the next one sees whether it was committed. */
-  #membershipAt(now: Measurement): Membership {
-    if (isDeepStrictEqual(this.#started?.at, now)) this.#membership = this.#started?.membership;
-    this.#started = undefined;
-    return (this.#membership ??= this.#resume(now));
+  #recordChange(ctx: AnyContext, { before, after, isMovedOrReset, isUrgent, isDeleted }: Change): void {
+    let ledger = this.#ledger ?? this.#createLedger();
+    // Code without the total may have reset a value, and this change may hide that.
+    const closesPeriod = isMovedOrReset || hasReset(this.#total, ledger.readings, before.cumulative);
+    const isReportDeferred = !isUrgent && !isDeleted && after.group !== '';
+    if (isReportDeferred && !closesPeriod && this.#ledger !== undefined) return;
+    if (closesPeriod || !isReportDeferred) ledger = this.#advance(ctx, ledger, before, false);
+    if (closesPeriod)
+      this.#send(ctx, ledger.open, before.group === after.group ? { current: after.current } : {});
+    // A share must not have amounts that its group lacks, because df220638 may report the same readings.
+    if (isMovedOrReset || !isReportDeferred)
+      ledger = this.#advance(
+        ctx,
+        ledger,
+        isReportDeferred ? { ...after, cumulative: before.cumulative } : after,
+        true,
+      );
+    if (isDeleted) {
+      this.#send(ctx, ledger.open, { isSettled: true });
+      for (const share of ledger.former) this.#send(ctx, share, { isSettled: true, isRepeat: true });
+      return;
+    }
+    if (isUrgent) this.#send(ctx, ledger.open, { current: after.current });
+    this.#store(ctx, ledger);
+    this.#pending = { ledger, at: after };
   }
 
-  /** This is not part of `load`, so that a total that throws doesn't keep the entity from starting. */
-  #resume(now: Measurement): Membership {
-    const loaded = this.#loaded;
-    if (!('group' in loaded)) return { id: loaded.id, group: now.group, baseline: {}, reported: {} };
-    this.#derived = missedMembership(this.#total, loaded, now);
-    return this.#derived ?? loaded;
+  /** Advances the ledger, and reports the shares that it has closed without a handler's move. */
+  #advance(ctx: AnyContext, from: Ledger, now: Measurement, isObserved: boolean): Ledger {
+    const nowMs = ctx.now();
+    if (!isObserved && from.open?.group !== now.group) this.#send(ctx, from.open, { isRepeat: true });
+    const advanced = advance(this.#total, from, now, { nowMs, isObserved });
+    const { ledger, settled } = settle(advanced, nowMs - keepMsOf(this.#total));
+    for (const share of settled) this.#send(ctx, share, { isSettled: true, isRepeat: true });
+    return ledger;
   }
 
-  #store(ctx: AnyContext, membership: Membership): void {
+  #createLedger(): Ledger {
+    return newLedger(randomIdOn(this.#cluster));
+  }
+
+  #store(ctx: AnyContext, ledger: Ledger): void {
+    ctx.collection(Ledgers).put(this.#total.name, ledger);
+  }
+
+  #send(ctx: AnyContext, share: Share | undefined, flags: Omit<ShareReport, 'member' | 'share'>): void {
+    if (share === undefined) return;
+    requireValid(this.#total, { group: share.group, current: {}, cumulative: share.amounts });
     ctx
-      .collection(Memberships)
-      .put(this.#total.name, { ...membership, id: membership.id ?? firstMembershipId });
+      .outbox(this.#total, share.group)
+      .tell.reportShare(
+        { member: ctx.entityId, share, ...flags },
+        { ignoreBacklog: flags.isSettled === true },
+      );
   }
 
-  #send(
+  #sendChangedReadings(
     ctx: AnyContext,
-    { id, baseline }: Membership,
-    measured: Measurement,
-    end?: 'left' | 'deleted',
+    { before, after, isMovedOrReset, isUrgent, isDeleted }: Change,
   ): void {
-    const { group, ...values } = end ? ({ ...measured, current: {}, hasLeft: true } as const) : measured;
+    const baseline = baselineOf(this.#total, before.cumulative, after.cumulative);
+    if (isMovedOrReset) this.#sendReadings(ctx, { ...before, current: {} }, { hasLeft: true });
+    if (isDeleted)
+      this.#sendReadings(
+        ctx,
+        { ...after, current: {} },
+        { ...(isMovedOrReset && { baseline }), hasLeft: true },
+      );
+    else if (isUrgent) this.#sendReadings(ctx, after, { baseline });
+  }
+
+  #sendReadings(ctx: AnyContext, measured: Measurement, more?: Pick<Report, 'baseline' | 'hasLeft'>): void {
+    const { group, ...values } = measured;
     if (group === '') return;
-    requireValid(this.#total, { group, ...values }, baseline);
-    const { report, bufferReport } = ctx.outbox(this.#total, group).tell;
-    const send = this.#cluster.allMembersSupport('buffered-reports') ? bufferReport : report;
-    send({ member: ctx.entityId, id, baseline, ...values }, { ignoreBacklog: end === 'deleted' });
+    requireValid(this.#total, measured, more?.baseline);
+    ctx.outbox(this.#total, group).tell.report({ member: ctx.entityId, ...values, ...more });
   }
 }

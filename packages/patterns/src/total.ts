@@ -1,5 +1,8 @@
-// Defines sums over the entities of a group. A member reports its values, not their changes, so any report makes up for
-// earlier ones that are missing. total-member.ts sends the reports, and total-group.ts adds them up.
+// Defines sums over the entities of a group. A group's `current` sums are those of the members' stored states. Its
+// `cumulative` sums are those of the shares that the members' ledgers have for it, and of the settled shares.
+//
+// A member reports its values, not their changes, so any report makes up for earlier ones that are missing.
+// total-reporter.ts sends the reports, and total-group.ts adds them up.
 
 import {
   type Actor,
@@ -14,6 +17,7 @@ import {
   type ViewSpec,
 } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import type { Share } from './member-ledger.ts';
 import { checkingSchema } from './stored-value.ts';
 
 /**
@@ -31,6 +35,7 @@ export interface TotalOptions<S = unknown, C extends string = string, U extends 
   /**
    * The values whose changes are added up permanently, such as a meter's reading. A change belongs to the
    * group that the entity has after the handler, and stays there when the entity moves or is deleted.
+   * To change a value's unit, rename the value. The new one starts with each member's whole reading.
    */
   readonly cumulative?: Readonly<Record<U, (state: S) => number>> | undefined;
   /**
@@ -40,7 +45,16 @@ export interface TotalOptions<S = unknown, C extends string = string, U extends 
    * @defaultValue 'zero'
    */
   readonly resetOn?: 'zero' | 'decrease' | undefined;
+  /**
+   * How long a restore can correct what an entity has added before it moved or was deleted, in milliseconds. An entity
+   * that is restored from an older export can count twice.
+   * @defaultValue 7_776_000_000
+   */
+  readonly keepMs?: number | undefined;
 }
+
+const defaultKeepMs = 90 * 86_400_000;
+export const keepMsOf = ({ options }: AnyTotal): number => options.keepMs ?? defaultKeepMs;
 
 const functionsRule = rules.that(
   (value) =>
@@ -56,6 +70,7 @@ const totalOptions: OptionTable<TotalOptions> = new OptionTable(
     current: { rule: functionsRule, default: {} },
     cumulative: { rule: functionsRule, default: {} },
     resetOn: { rule: rules.oneOf('zero', 'decrease'), default: 'zero' },
+    keepMs: { rule: rules.whole(1), default: defaultKeepMs },
   },
   {
     together({ current, cumulative }) {
@@ -82,23 +97,33 @@ export interface Total<S = never, N extends string = never> extends Protocol<Gro
 export type Values = Record<string, number>;
 export type Sums = { current: Values; cumulative: Values };
 
+export interface ShareReport {
+  readonly member: string;
+  readonly share: Share;
+  /** The member's current values, if it is in the group. */
+  readonly current?: Values;
+  /** Set if the member's ledger drops the share, or is deleted. */
+  readonly isSettled?: true;
+  /** Set if the member has left the group earlier. Such a report doesn't bring back a deleted group. */
+  readonly isRepeat?: true;
+}
+
+/** The report of df220638, whose cumulative values are the member's readings. */
 export interface Report extends Sums {
   readonly member: string;
-  /** The id of the membership. A report without one belongs to the membership that the group has. */
-  readonly id?: string | undefined;
   /** The cumulative values with which the member has joined. They are zero if no report says otherwise. */
   readonly baseline?: Values;
   readonly hasLeft?: true;
 }
 
+export type SweepPosition = { readonly of: 'shares' | 'members'; readonly after?: string | undefined };
+
 export type AllGroupMessages = GroupMessages<string> & {
   report: TellSpec<Report>;
-  /** A report that shares its write with others. */
-  bufferReport: TellSpec<Report>;
+  reportShare: TellSpec<ShareReport>;
   applyBuffer: TellSpec<void>;
-  startRecount: AskSpec<string, void>;
-  finishRecount: AskSpec<string, void>;
-  sweep: TellSpec<{ recountId: string; after?: string | undefined }>;
+  finishRecount: AskSpec<void, void>;
+  sweep: TellSpec<SweepPosition>;
 };
 
 export type AnyTotal = Protocol<AllGroupMessages> & { readonly options: TotalOptions };
@@ -125,11 +150,10 @@ export function total<M extends Messages, S, A, C extends string = never, U exte
   const Group = protocol<AllGroupMessages>(name, {
     totals: view(undefined, totalsSchema),
     report: tell<Report>(),
-    bufferReport: tell<Report>(),
+    reportShare: tell<ShareReport>(),
     applyBuffer: tell(),
-    startRecount: ask<string>(),
-    finishRecount: ask<string>(),
-    sweep: tell<{ recountId: string; after?: string | undefined }>(),
+    finishRecount: ask(),
+    sweep: tell<SweepPosition>(),
   });
   return { ...Group, options: totalOptions.read(options as TotalOptions) };
 }

@@ -3,7 +3,7 @@
 // A run forgets its undos when it starts over. So a run that can be undone never does: it leaves the waves to children,
 // which store their undos in an undo log, and its own undo starts a pass over that log. All are runs of one workflow.
 
-import type { EntityFinder } from '@actor/cluster';
+import type { ClusterManager, EntityFinder } from '@actor/cluster';
 import { isActorError, type Protocol } from '@actor/core';
 import { FinalError, type Run, type RunUndoContext } from '@actor/workflow';
 import {
@@ -20,13 +20,14 @@ import {
 } from './bulk-plan.ts';
 import { findMatches, withoutRanges } from './find-matches.ts';
 import { type AddressedCall, type Fields, type MatchMessages, type MatchReply } from './match-check.ts';
-import { askAllGroups, type Groups } from './total-group.ts';
+import { type Groups, sweepAllGroups } from './total-sweep.ts';
 import { splitIntoPages, type UndoLogMessages } from './undo-log.ts';
 import { undoLogStep, type UndoPasses } from './undo-pass.ts';
 
 type WaveRun = Run<WaveMessages>;
 
 export interface Parts {
+  readonly cluster: ClusterManager;
   readonly plan: Plan;
   readonly finder: EntityFinder<Fields>;
   readonly totals: Groups;
@@ -55,12 +56,14 @@ export async function runWaves(run: WaveRun, input: Input, parts: Parts): Promis
   const { id: runId, startedBy, label } = run;
   const { plan, total } = await run.step(
     'count',
-    async ({ key, signal }) => {
+    async ({ signal }) => {
       await parts.finder.find({ where: withoutRanges(input.where), orderBy: 'id', limit: 1 }, { signal });
       const isRecount = parts.plan.call === 'recount' && Object.keys(input.where).length === 0;
-      if (isRecount) await askAllGroups(parts.totals, 'startRecount', key, signal);
+      // The sweep would remove the members that report in the earlier format.
+      if (isRecount && !parts.cluster.allMembersSupport('buffered-reports'))
+        throw new Error("A recount can't start while a node runs an earlier release. Finish the deploy.");
       return {
-        plan: { ...parts.plan, runId, startedBy, label, recountId: isRecount ? key : undefined },
+        plan: { ...parts.plan, runId, startedBy, label, isRecount },
         total: await parts.finder.count({ where: input.where }, { signal }),
       };
     },
@@ -112,13 +115,8 @@ async function runCallPass(run: WaveRun, pass: CallPass, parts: Parts): Promise<
       `${progress.refused} entities refused "${plan.call}", but refusalsMax is ${plan.refusalsMax}. ${refusal?.message}`,
       { cause: refusal },
     );
-  const { recountId } = plan;
-  if (next === undefined && recountId !== undefined)
-    await run.step(
-      'sweep',
-      ({ signal }) => askAllGroups(parts.totals, 'finishRecount', recountId, signal),
-      scan,
-    );
+  if (next === undefined && plan.isRecount === true)
+    await run.step('sweep', ({ signal }) => sweepAllGroups(parts.totals, signal), scan);
   if (next === undefined) return progress;
   const rest = { ...pass, progress: { ...progress, after: next }, wavesLeft: pass.wavesLeft - 1 };
   return rest.wavesLeft === 0 ? rest.progress : run.again({ callPass: rest });

@@ -2,6 +2,7 @@ import { test } from 'vitest';
 import { seeds } from '../../testkit/test/seeds.ts';
 import { checkBulkCall, endings } from './bulk-model.ts';
 import { checkTotal } from './total-model.ts';
+import { checkRepairs } from './total-repair-model.ts';
 
 const range = { first: 1, count: 18, always: 1 };
 
@@ -12,4 +13,9 @@ test.each(seeds(range))(
 
 test.each(seeds(range))('a total is exact through moves, deletions and faults (seed %i)', (seed) =>
   checkTotal({ seed, size: 8, changes: 12 }),
+);
+
+test.each(seeds({ first: 1, count: 40, always: 2 }))(
+  'a recount makes a total exact after restores, resets and rollbacks (seed %i)',
+  (seed) => checkRepairs(seed),
 );

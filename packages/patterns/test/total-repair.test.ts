@@ -5,7 +5,7 @@ import { type TestCluster, testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import { callEveryMatch, manyEntities, total } from '../src/index.ts';
 import { device, index, Usage } from './fleet.ts';
-import { exportEntity } from './restore.ts';
+import { exportEntity, exportLines } from './restore.ts';
 
 const hostWith = (options?: Partial<typeof Usage.options>) =>
   defineApp({ edition: 2027 }, (cluster) => {
@@ -30,6 +30,9 @@ async function recount({ app, sleep }: Sim, where = {}) {
   return totals.map(({ count, wh }) => `${count}: ${wh} Wh`).join(', ');
 }
 
+const exportOf = async ({ app }: Sim, type: string, id: string) =>
+  (await exportLines(app.cluster, type, id)).join('\n');
+
 test.each<[string, (app: Sim['app']) => Promise<void>]>([
   ['deleted', ({ meter }) => meter.erase()],
   ['moved', ({ meter }) => meter.change({ tenant: 'b' })],
@@ -46,6 +49,109 @@ test.each<[string, (app: Sim['app']) => Promise<void>]>([
     expect(await recount(sim)).toBe('1: 1005 Wh, 0: 0 Wh');
   }),
 );
+
+test.each<[string, (app: Sim['app']) => Promise<unknown>, string]>([
+  ['does nothing', async () => {}, '1: 100 Wh, 0: 0 Wh'],
+  ['repeats the move', ({ meter }) => meter.record({ tenant: 'b', wh: 50 }), '0: 100 Wh, 1: 50 Wh'],
+])('a meter that has moved and recorded is restored, and %s', (_, next, expected) =>
+  simulate(async (sim) => {
+    await sim.app.meter.record({ tenant: 'a', wh: 100 });
+    const restore = await exportEntity(sim.app.cluster, 'device', 'm');
+    await sim.app.meter.record({ tenant: 'b', wh: 50 });
+    await recount(sim);
+    await restore();
+    await next(sim.app);
+    expect(await recount(sim)).toBe(expected);
+  }),
+);
+
+test('a meter that is restored to a time before its first group counts once', () =>
+  simulate(async (sim) => {
+    await sim.app.meter.change({ amps: 6 });
+    const restore = await exportEntity(sim.app.cluster, 'device', 'm');
+    for (const _ of [1, 2]) {
+      await sim.app.meter.record({ tenant: 'a', wh: 50 });
+      expect(await recount(sim)).toBe('1: 50 Wh, 0: 0 Wh');
+      await restore();
+    }
+  }));
+
+test("a restored meter's reminders are counted, so that its shard keeps looking for due ones", () =>
+  simulate(async ({ app: { cluster, meter }, sleep }) => {
+    await meter.endsIn(3_600_000);
+    const restore = await exportEntity(cluster, 'device', 'm');
+    await meter.endsIn(null);
+    await restore();
+    await sleep(11_000);
+    expect(cluster.inspect().entities.find(({ kind }) => kind === 'device')?.reminders).toBe(1);
+  }));
+
+test('a restore takes back a false reset', () =>
+  simulate(
+    async (sim) => {
+      await sim.app.meter.record({ tenant: 'a', wh: 100 });
+      const restore = await exportEntity(sim.app.cluster, 'device', 'm');
+      await sim.app.meter.change({ wh: 99 });
+      expect(await recount(sim)).toBe('1: 199 Wh, 0: 0 Wh');
+      await restore();
+      expect(await recount(sim)).toBe('1: 100 Wh, 0: 0 Wh');
+    },
+    hostWith({ resetOn: 'decrease' }),
+  ));
+
+test('a meter that is older than the total, and is recreated by code without it, adds to its predecessor', () =>
+  simulate(async (sim) => {
+    for (const wh of [100, 20]) {
+      const { app } = await sim.deploy(withoutTotals);
+      await app.delete('m');
+      await app.get('m').ask.record({ tenant: 'a', wh });
+      await sim.deploy(hostWith());
+      expect(await recount(sim)).toBe(`1: ${wh === 100 ? 100 : 120} Wh, 0: 0 Wh`);
+    }
+  }));
+
+test("a recount repairs a restored group's former members, and doesn't bring back an erased group", () =>
+  simulate(async (sim) => {
+    const { cluster, meter, meters } = sim.app;
+    await meter.record({ tenant: 'a', wh: 100 });
+    await recount(sim);
+    const restore = await exportEntity(cluster, 'usage', 'a');
+    await meter.record({ tenant: 'a', wh: 10 });
+    await meter.record({ tenant: 'b', wh: 7 });
+    await recount(sim);
+    await restore();
+    expect(await recount(sim)).toBe('0: 110 Wh, 1: 7 Wh');
+    await meters.totals.usage.delete('a');
+    expect(await recount(sim)).toBe('0: 0 Wh, 1: 7 Wh');
+    await sim.skip(2 * 86_400_000);
+    await sim.sleep(61_000);
+    expect(await meters.totals.usage.exists('a')).toBe(false);
+  }));
+
+test('a meter that returns to a group after 30 others keeps both shares there, and lists only 20', () =>
+  simulate(async (sim) => {
+    const others = Array.from({ length: 30 }, (_, at) => `other-${at}`);
+    for (const tenant of ['a', ...others, 'a']) await sim.app.meter.record({ tenant, wh: 5 });
+    expect(await recount(sim)).toBe('1: 10 Wh, 0: 0 Wh');
+    expect((await exportOf(sim, 'device', 'm')).match(/other-/g)).toHaveLength(20);
+  }));
+
+test('a group retains nothing that names a deleted meter, and only the shares of about `keepMs`', () =>
+  simulate(
+    async (sim) => {
+      for (let round = 0; round < 30; round++) {
+        await sim.app.meters.get(`ada-${round}`).ask.record({ tenant: 'a', wh: 1 });
+        await sim.app.meters.delete(`ada-${round}`);
+        await sim.sleep(2_000);
+      }
+      const stored = await exportOf(sim, 'usage', 'a');
+      expect(stored).not.toMatch(/ada-|"members"/);
+      expect(stored.match(/"collection":"shares"/g)?.length).toBeLessThan(5);
+      expect(await recount(sim)).toBe('0: 30 Wh, 0: 0 Wh');
+      expect(await exportOf(sim, 'usage', 'a')).not.toMatch(/"collection"/);
+    },
+    hostWith({ keepMs: 1_000 }),
+  ));
 
 test.each(['restored', 'deleted'])(
   "a recount rebuilds a %s group, without a previous tenant's readings",
@@ -104,7 +210,7 @@ test.each([
   }, hostWith({ resetOn })),
 );
 
-test('a move that is rolled back after its handler starts no membership', () =>
+test('a move that is rolled back after its handler starts no share', () =>
   simulate(
     async (sim) => {
       await sim.app.meter.record({ tenant: 'a', wh: 100 });
@@ -115,14 +221,16 @@ test('a move that is rolled back after its handler starts no membership', () =>
     /amps/,
   ));
 
-test('a report that would make a sum inexact delays no other', () =>
+test('reading a sum that is too large to be exact fails, until the sum is small enough again', () =>
   simulate(
     async (sim) => {
       await sim.app.meter.record({ tenant: 'a', wh: 5 });
       await recount(sim);
       await sim.app.meters.get('huge').ask.record({ tenant: 'a', wh: Number.MAX_SAFE_INTEGER });
       await sim.app.meter.record({ tenant: 'a', wh: 5 });
-      expect(await recount(sim)).toBe('1: 10 Wh, 0: 0 Wh');
+      await expect(recount(sim)).rejects.toThrow(/usage.wh is 9007199254741001, which is too large/);
+      await sim.app.meters.get('huge').ask.change({ wh: 1 });
+      expect(await recount(sim)).toBe('2: 11 Wh, 0: 0 Wh');
     },
     hostWith(),
     /too large/,

@@ -18,7 +18,8 @@ const usage = total('usage', charger, {
   cumulative: { readings: ({ readings }) => readings.length },
 });
 
-const tenantOf = ({ user, number }: Call): string => `${user}-${user === 'bob' ? 0 : (number >> 1) % 2}`;
+const tenantsOf = (user: string): string[] => Array.from({ length: 6 }, (_, at) => `${user}-${at}`);
+const tenantOf = ({ user, number }: Call): string => `${user}-${user === 'bob' ? 0 : (number >> 1) % 6}`;
 const record = (meter: ActorRef<typeof Charger>, call: Call) =>
   reliable(meter).ask.record({ tenant: tenantOf(call), text: call.text }, { key: call.id });
 
@@ -39,7 +40,7 @@ export const totals: Row = {
         remove: ({ user }) => (user === 'bob' ? groups.delete('bob-0') : chargers.delete(user)),
         async erase(user) {
           await chargers.delete(user);
-          for (const at of [0, 1]) await groups.delete(`${user}-${at}`);
+          for (const tenant of tenantsOf(user)) await groups.delete(tenant);
         },
         async check(user, calls) {
           // The guide asks for a recount after these. Otherwise one report only saves the wait for the next.
@@ -54,7 +55,7 @@ export const totals: Row = {
             user === 'bob' ? timesStoredElsewhere : timesStored,
           );
           let sum = 0;
-          for (const tenant of [`${user}-0`, `${user}-1`]) {
+          for (const tenant of tenantsOf(user)) {
             const { count, readings } = await live(groups.get(tenant)).totals().get();
             assert.equal(count, Number(stored.at(-1)?.tenant === tenant), `${tenant} counts ${count} meters`);
             sum += readings;
@@ -62,13 +63,9 @@ export const totals: Row = {
             if (operation === 'rollback') continue;
             const inMeter = stored.filter((one) => one.tenant === tenant).length;
             const sent = calls.filter((call) => tenantOf(call) === tenant).length;
-            // A tenant keeps the readings of a deleted meter, and those of a stay that a restore has skipped.
-            const min = operation === 'removal' ? sent : inMeter;
-            const max = operation === 'restore' ? sent : min;
-            assert(
-              readings >= min && readings <= max,
-              `${tenant} has ${readings} readings, not ${min} to ${max}`,
-            );
+            // A tenant keeps the readings of a deleted meter.
+            const expected = operation === 'removal' ? sent : inMeter;
+            assert.equal(readings, expected, `${tenant} has ${readings} readings, not ${expected}`);
           }
           if (operation === 'rollback')
             assert.equal(
