@@ -28,14 +28,10 @@ export function baselineOf({ options }: AnyTotal, before: Values, after: Values)
 export const hasReset = (total: AnyTotal, before: Values, after: Values): boolean =>
   Object.entries(baselineOf(total, before, after)).some(([name, from]) => from === 0 && before[name] !== 0);
 
-export function requireValid(
-  { name }: AnyTotal,
-  { group, current, cumulative }: Measurement,
-  more: Values = {},
-): void {
+export function requireValid({ name }: AnyTotal, { group, current, cumulative }: Measurement): void {
   if (typeof group !== 'string' || !/^\P{Surrogate}{0,256}$/u.test(group))
     throw new RangeError(`${name}.by must return up to 256 Unicode characters, not ${shown(group)}.`);
-  for (const [field, value] of [current, cumulative, more].flatMap((values) => Object.entries(values)))
+  for (const [field, value] of [current, cumulative].flatMap((values) => Object.entries(values)))
     if (!Number.isSafeInteger(value))
       throw new RangeError(
         `${name}.${field} must be an integer, not ${shown(value)}. Round it, or use a smaller unit.`,
