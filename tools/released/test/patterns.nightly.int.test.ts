@@ -58,6 +58,7 @@ function host({ core, patterns, workflow }: Packages, cluster: ClusterManager, l
     meters,
     record: (id: string, tenant: string, wh: number) => reliable(meters.get(id)).ask.record({ tenant, wh }),
     totals: (tenant: string) => live(meters.totals.usage.get(tenant)).totals().get(),
+    rounds: patterns.feed<number>('rounds').host(cluster, few),
     queue: patterns.oneAtATime('queue', queue).host(cluster, few),
     edits: patterns.debounce('edits', { ...queue, waitMs: 5_000 }).host(cluster, few),
     raises: patterns.callEveryMatch(cluster, meters, {
@@ -101,7 +102,7 @@ function createNodes(simulation: Simulation, log: string[]) {
 }
 
 test.each(seeds({ first: 1, count: 2, always: 1 }))(
-  'totals, queues, locks and undo logs stay right (seed %i)',
+  'totals, feeds, queues, locks and undo logs stay right (seed %i)',
   { timeout: 900_000 },
   async (seed) => {
     const [simulation, random, log] = [new Simulation({ seed }), new RandomStream(seed), [] as string[]];
@@ -112,9 +113,26 @@ test.each(seeds({ first: 1, count: 2, always: 1 }))(
     const [tenants, wh] = [new Map<string, string>(), { x: 0, y: 0 }];
     let round = 0;
 
+    let [after, isRolledBack] = [undefined as string | undefined, false];
+
+    /** Appends the round to a feed, and reads it from the position of the previous one. */
+    async function followFeed({ rounds }: ReturnType<typeof host>): Promise<void> {
+      const [previous, position] = [after, await rounds.get('f').ask.append(round)];
+      after = position;
+      try {
+        for await (const item of rounds.read('f', { after: previous }))
+          return expect(item).toEqual({ position, value: round });
+      } catch (error) {
+        // df220638 refuses the position of an item that has its own token.
+        if (!isRolledBack) throw error;
+        expect(error).toMatchObject({ refusal: { name: 'expired' } });
+      }
+    }
+
     async function use(): Promise<void> {
       if (round > 1) await call((app) => app.raises.undo(`r${round - 1}`));
       round += 1;
+      await call(followFeed);
       await call((app) => app.raises.get(`r${round}`).start({ where: { tenant: 'fixed' } }));
       for (const key of 'pq') await call((app) => app.queue.add(`${key}${round}`));
       await call((app) => app.edits.add(`e${round}`));
@@ -142,6 +160,7 @@ test.each(seeds({ first: 1, count: 2, always: 1 }))(
     for (const id of 'fghij') await call((app) => app.record(id, 'fixed', 0));
     await use();
     for (const packages of [current, released, current]) {
+      isRolledBack = packages === released;
       for (const node of nodes) {
         await simulation.settle(node.app.cluster.stop());
         node.app = node.create(packages);
