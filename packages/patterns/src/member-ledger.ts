@@ -3,20 +3,7 @@
 // This module is pure.
 
 import { baselineOf, isAllZero, type Measurement } from './measurement.ts';
-import type { AnyTotal, Values } from './total.ts';
-
-/** What a member has added to one group, over all of its stays there. */
-export interface Share {
-  readonly id: string;
-  readonly group: string;
-  /** The number of the member's move that started its latest stay. */
-  readonly move: number;
-  readonly amounts: Values;
-  /** The member's last cumulative values in the group. */
-  readonly readings: Values;
-  /** Set if the ledger hasn't seen the member join, so that the group may have counted it without a share. */
-  readonly isInferred?: true;
-}
+import type { AnyTotal, Share, Values } from './total.ts';
 
 export interface Ledger {
   /** Random, so that it differs from that of a deleted entity with the same id, and says nothing about the entity. */

@@ -2,8 +2,8 @@
 // that were not reported, because a node of df220638 may report the same readings. This module is pure.
 
 import { baselineOf, hasReset, isAllZero, type Measurement, requireValid } from './measurement.ts';
-import { advance, type Ledger, settle, type Share } from './member-ledger.ts';
-import { type AnyTotal, keepMsOf, type Report, type ShareReport } from './total.ts';
+import { advance, type Ledger, settle } from './member-ledger.ts';
+import { type AnyTotal, keepMsOf, type Report, type Share, type ShareReport } from './total.ts';
 
 /** What one transaction has done to a member. */
 export interface Change {

@@ -17,7 +17,6 @@ import {
   type ViewSpec,
 } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import type { Share } from './member-ledger.ts';
 import { checkingSchema } from './stored-value.ts';
 
 /**
@@ -96,6 +95,19 @@ export interface Total<S = never, N extends string = never> extends Protocol<Gro
 
 export type Values = Record<string, number>;
 export type Sums = { current: Values; cumulative: Values };
+
+/** What a member has added to one group, over all of its stays there. */
+export interface Share {
+  readonly id: string;
+  readonly group: string;
+  /** The number of the member's move that started its latest stay. */
+  readonly move: number;
+  readonly amounts: Values;
+  /** The member's last cumulative values in the group. */
+  readonly readings: Values;
+  /** Set if the ledger hasn't seen the member join, so that the group may have counted it without a share. */
+  readonly isInferred?: true;
+}
 
 export interface ShareReport {
   readonly member: string;
