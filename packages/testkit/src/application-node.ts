@@ -47,6 +47,9 @@ export const configByHost: WeakMap<
   Pick<ClusterConfig, 'logger' | 'maintenance' | 'startPaused'>
 > = new WeakMap();
 
+/** Prepares the runtime of each process that runs a `host` of the testkit itself, before any of its code runs. */
+export const setupByHost: WeakMap<object, (runtime: SimulatedRuntime) => void> = new WeakMap();
+
 /** An idle cluster spends its time on heartbeats and lease renewals, so the test makes them less frequent. */
 const timing = {
   heartbeatIntervalMs: 2_000,
@@ -118,6 +121,7 @@ export class ApplicationNode {
     const run: Run = (body) => new Promise((resolve) => runtime.macrotask(() => resolve(body())));
     if (variation !== undefined) setStoreDelays(runtime, variation);
     variation?.globals.guardRuntime(runtime);
+    setupByHost.get(this.release.host)?.(runtime);
     await run(async () => {
       const cluster = this.#createCluster(runtime);
       variation?.varyPlacement(cluster);

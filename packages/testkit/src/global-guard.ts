@@ -10,7 +10,7 @@ export interface GlobalPatch {
   readonly owner: object;
   readonly key: string;
   /** Returns the result of a call, or undefined to call the original function. */
-  readonly intercept: (called: GlobalFunction) => unknown;
+  readonly intercept: (called: GlobalFunction, self: unknown, args: readonly unknown[]) => unknown;
 }
 
 /** The property that a patched global replaces, and the patches that share it, because simulations may run concurrently. */
@@ -56,7 +56,7 @@ function install({ owner, key }: GlobalPatch): PatchInfo {
   const info: PatchInfo = { before: Object.getOwnPropertyDescriptor(owner, key), patches: new Map() };
   const call: GlobalFunction = function (...args) {
     const [patch] = [...info.patches].find(([, contexts]) => contexts.some((one) => one.get())) ?? [];
-    return patch?.intercept(call) ?? Reflect.apply(original, this, args);
+    return patch?.intercept(call, this, args) ?? Reflect.apply(original, this, args);
   };
   Object.defineProperties(call, Object.getOwnPropertyDescriptors(original));
   Object.defineProperty(call, patchInfoKey, { value: info });

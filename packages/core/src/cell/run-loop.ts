@@ -10,6 +10,7 @@ import { RingBuffer } from '../ring-buffer.ts';
 import { isGracefulStop, type SystemCommand } from './system-command.ts';
 import { TreeNode } from './tree-node.ts';
 import { type ActorTimer, type TimerSpec, Timers } from './timers.ts';
+import type { TriedView } from '../kernel/bridge.ts';
 
 type Phase = 'new' | 'starting' | 'running' | 'restarting' | 'stopping' | 'stopped';
 
@@ -62,6 +63,10 @@ export abstract class RunLoop extends TreeNode implements Runnable {
 
   get isStarting(): boolean {
     return this.phase === 'starting';
+  }
+
+  tryViews(): readonly TriedView[] {
+    return this.lazyFields?.views?.tryAll() ?? [];
   }
 
   get isHandling(): boolean {

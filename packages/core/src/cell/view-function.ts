@@ -78,6 +78,14 @@ export class ViewFunction {
   }
 
   /**
+   * True if the view loads data for a request, or may have parameters that no schema describes. Types are erased, so
+   * without a schema, only a function that declares the context and nothing else is known to take none.
+   */
+  get mayNeedRequest(): boolean {
+    return this.prepare !== undefined || (this.method.payload === undefined && this.#compute.length !== 1);
+  }
+
+  /**
    * Returns a copy of the view's value, in the form that `toWire` returns.
    * @throws what the function throws, or an {@link ActorError} that says which rule it has broken.
    */

@@ -19,7 +19,8 @@ import type { ReplySink, StreamSink } from '../contract/reply.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { afterWritesHeader, viewMethodsOf, type ViewPosition } from '../contract/view-frame.ts';
 import { toWire } from '../values/wire-value.ts';
-import type { ActorError } from '../errors.ts';
+import { type ActorError, isActorError } from '../errors.ts';
+import type { TriedView } from '../kernel/bridge.ts';
 import { outcomeOf } from '../kernel/counts.ts';
 import { RingBuffer } from '../ring-buffer.ts';
 import { messageOf } from '../thrown.ts';
@@ -87,6 +88,25 @@ export class Views {
 
   takeWaiting(): readonly Envelope[] {
     return this.#waiting.splice(0);
+  }
+
+  /** Computes each view that needs nothing from a reader. */
+  tryAll(): readonly TriedView[] {
+    const types = [...(this.#blueprint.viewRequests?.values() ?? [])];
+    return types
+      .filter(({ view, method }) => method === view.method)
+      .map((type): TriedView => {
+        const { name } = type.method;
+        const query = parseQuery(type, new Envelope(type.method, undefined, undefined, undefined, undefined));
+        if ('why' in query || type.view.mayNeedRequest || !this.#isServing)
+          return { name, outcome: 'skipped' };
+        const { series, release } = this.values.acquire(query);
+        release();
+        const { failure } = series;
+        return failure === undefined || isActorError(failure.error, 'ACTOR_REFUSED')
+          ? { name, outcome: 'computed' }
+          : { name, outcome: 'failed', error: failure.error };
+      });
   }
 
   #typeOf({ method, reply }: Envelope): ViewRequestType | undefined {

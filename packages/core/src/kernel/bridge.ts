@@ -111,6 +111,8 @@ export interface Tenant extends Pick<Recipient, 'send' | 'watch' | 'unwatch'> {
   /** True while `onStart` is running. */
   readonly isStarting?: boolean;
   readonly writeRepeater?: WriteRepeater | undefined;
+  /** Computes each view that needs neither parameters nor a user, without interceptors. The actor must have started. */
+  tryViews?(): readonly TriedView[];
   /**
    * Stops the entity after its current message, and returns the queued messages to the cluster through
    * `Tenure.inherit`. An entity that is passivated or moves first finishes its pending work, unless `stop` is
@@ -219,3 +221,11 @@ export type Gateway = Bridge;
 
 /** @deprecated Use {@link BridgePort}, which has more methods. */
 export type GatewayPort = Omit<BridgePort, 'resolve' | 'register' | 'discard' | 'onDeadLetter'>;
+
+/** The result of one view of an actor. @experimental */
+export interface TriedView {
+  readonly name: string;
+  /** `skipped` if only a reader can supply what the view needs. A refusal counts as `computed`. */
+  readonly outcome: 'computed' | 'failed' | 'skipped';
+  readonly error?: unknown;
+}

@@ -4,6 +4,16 @@
 import { LogThrottle } from '../async/log-throttle.ts';
 import type { Logger } from '../runtime/logger.ts';
 import type { Runtime, Timer } from '../runtime/runtime.ts';
+import { workObservers } from './work-observer.ts';
+
+interface FailureFields {
+  readonly entities?: string | undefined;
+  readonly entity?: string | undefined;
+  readonly method?: string | undefined;
+  readonly view?: string | undefined;
+  readonly decision?: string | undefined;
+  readonly err: unknown;
+}
 
 /** The failures since the last line. */
 interface Suppressed {
@@ -29,7 +39,9 @@ export class FailureLog {
   }
 
   /** @param source - identifies the code, such as a protocol's handler. It must come from a fixed set. */
-  report(source: string, fields: object, text: string, level: 'warn' | 'error' = 'warn'): void {
+  report(source: string, fields: FailureFields, text: string, level: 'warn' | 'error' = 'warn'): void {
+    const { entities: type, entity: id, method, view, err: error } = fields;
+    workObservers.get(this.#runtime)?.onFailure({ type, id, at: method ?? view, error });
     const key = `${source}: ${text}`;
     const suppressed = this.#takeCount(key);
     let isLogged = false;

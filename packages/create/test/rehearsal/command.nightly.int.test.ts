@@ -3,10 +3,11 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fakePostgres } from '@actor/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { GeneratedApps } from '../generated-apps.int.ts';
 import { linkWorkspace } from '../installs.int.ts';
-import { createdAt, writeExport } from './exports.int.ts';
+import { createdAt, exportAfter, writeExport } from './exports.int.ts';
 
 const apps = new GeneratedApps(
   { plain: [], workflow: ['workflow'], postgres: ['postgres', 'workflow'] },
@@ -62,6 +63,33 @@ test.each(['workflow', 'postgres'])(
     });
   },
 );
+
+test.each(['plain', 'workflow', 'postgres'])('the project "%s" passes on its own export', async (name) => {
+  const load = (file: string) => import(join(apps.folderOf(name), 'src', file));
+  const [{ app }, payments] = await Promise.all([
+    load('app.ts'),
+    name === 'plain' ? {} : load('payments.ts'),
+  ]);
+  const db = fakePostgres();
+  type Carts = { get(id: string): { ask: { add(item: object): unknown; checkOut(): unknown } } };
+  const file = await exportAfter<{ carts: Carts }>(
+    (cluster) => app(cluster, db.state, { db, ...payments }),
+    async ({ app: { carts } }) => {
+      for (const id of ['ada', 'bob']) await carts.get(id).ask.add({ product: 'tea' });
+      await carts.get('ada').ask.checkOut();
+    },
+  );
+  const { status, stdout } = rehearse(name, file);
+  expect([status, stdout]).toEqual([0, expect.stringMatching(/cart: \d fired.*found no problem\.\n$/s)]);
+  expect(stdout.includes('order: 1 cancelled: not shipped in time')).toBe(name !== 'plain');
+});
+
+test.each(['plain', 'workflow', 'postgres'])('the project "%s" has the strict checks', (name) => {
+  expect(rehearse(name, exportProducts({ cents: '5', soldCount: 1 }))).toMatchObject({
+    status: 1,
+    stdout: expect.stringMatching(/^changed-type/),
+  });
+});
 
 test('a problem gives the exit code 1, and a pipe gets every id', () => {
   expect(rehearse('plain', exportProducts({ cents: 5 }))).toMatchObject({

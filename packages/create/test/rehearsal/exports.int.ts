@@ -1,6 +1,6 @@
 // Writes export files: of a simulated cluster, or from given records.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ClusterManager } from '@actor/cluster';
@@ -33,6 +33,13 @@ export function writeExport(records: readonly object[], header: object = {}, end
   const file = createPath();
   writeFileSync(file, all.map((record) => `${JSON.stringify(record)}\n`).join(''));
   return file;
+}
+
+/** Returns a copy of an export that has further records. */
+export function withRecords(file: string, more: readonly object[]): string {
+  const lines = readFileSync(file, 'utf8').trimEnd().split('\n');
+  const [header, ...records] = lines.slice(0, -1).map((line) => JSON.parse(line) as object);
+  return writeExport([...records, ...more], header);
 }
 
 export async function exportAfter<H>(

@@ -1,17 +1,17 @@
 // Runs a rehearsal as a command, so that an application's script has only its fakes.
 
 import { isActorError } from '@actor/core';
-import { formatReport, type RehearsalReport } from './findings.ts';
-import { listedIdsMax, type RehearsalOptions, rehearse } from './rehearse.ts';
+import { createReport, type RehearsalOptions } from './rehearse.ts';
+import { formatReport, listedIdsMax } from './report.ts';
 
 const progressIntervalMs = 2_000;
 
 /**
  * Runs {@link rehearse} on the file that is the process's only argument, and prints the progress and the report. On a
- * terminal, the report lists 20 ids for each cause. The exit code is 1 for a problem, and 2 for an invalid argument or file.
+ * terminal, the report lists 20 ids for each cause. The exit code is 1 for a problem, and 2 for an invalid argument, file or store.
  *
  * @example
- * await rehearseCommand({ host: app });
+ * await rehearseCommand({ host: app, strict: true });
  */
 export async function rehearseCommand<H>(
   options: Omit<RehearsalOptions<H>, 'file' | 'onProgress'>,
@@ -30,9 +30,9 @@ export async function rehearseCommand<H>(
     printedMs = performance.now();
     stderr.write(`${text}\n`);
   };
-  const report = await rehearse({ ...options, file, onProgress }).catch((error: unknown) => {
+  const report = await createReport({ ...options, file, onProgress }).catch((error: unknown) => {
     if (!isActorError(error)) throw error;
-    return (error.details['report'] as RehearsalReport | undefined) ?? refuse(error.message);
+    refuse(error.message);
   });
   if (report === undefined) return;
   stdout.write(`${formatReport(report, stdout.isTTY ? listedIdsMax : Infinity)}\n`);

@@ -6,11 +6,16 @@ import { lineError } from '@actor/core/internal';
 import type { TestNodeConfig } from '../application-node.ts';
 import { storesOpenedBy } from '../opened-stores.ts';
 import { findWaiting } from '../waiting-messages.ts';
-import type { ExportedEntity, ExportSample } from './export-sample.ts';
-import { describeError, type Findings, formatCount, type Problem } from './findings.ts';
+import { checkEntity } from './entity-checks.ts';
+import type { ExportSample } from './export-sample.ts';
+import type { Findings, Problem } from './findings.ts';
+import type { Outcomes } from './outcomes.ts';
+import { formatCount } from './report.ts';
 
 export interface Rehearsal extends ExportSample {
   readonly findings: Findings;
+  readonly outcomes: Outcomes;
+  readonly allowedHosts: readonly string[];
   readonly collections: readonly Collection<unknown>[];
   readonly optionalFields: readonly string[];
   readonly skipMs: number;
@@ -19,7 +24,6 @@ export interface Rehearsal extends ExportSample {
 }
 
 const batchSize = 200;
-const openStates: readonly unknown[] = ['running', 'queued', 'waiting', 'sleeping'];
 
 function* inBatches<T>(all: readonly T[], what: string, { onProgress }: Rehearsal): Iterable<readonly T[]> {
   for (let at = 0; at < all.length; at += batchSize) {
@@ -53,49 +57,8 @@ export async function importSample(cluster: ClusterManager, rehearsal: Rehearsal
 }
 
 export async function checkEntities(cluster: ClusterManager, rehearsal: Rehearsal): Promise<void> {
-  const { header, findings, collections, optionalFields } = rehearsal;
-  const check = async (entity: ExportedEntity): Promise<void> => {
-    const { type, id, version } = entity;
-    const result = await cluster.checkEntity({ type, id, collections });
-    if (result === undefined && header.unhosted?.includes(type) === true)
-      return findings.skip(`entities of ${type}, which the exporting cluster did not host either`, 1);
-    if (result === undefined) throw new Error('The application does not host this type with a store.');
-    const { hasState, missingFields = [], runState, mismatch } = result;
-    if (!hasState && version !== undefined) throw new Error('The store has lost the imported state.');
-    if (runState === 'stuck') {
-      findings.stuckBefore.add(`${type}/${id}`);
-      return findings.skip(`runs of ${type} that were already stuck`, 1);
-    }
-    findings.tried[openStates.includes(runState) ? 'runs' : 'entities'] += 1;
-    if (mismatch !== undefined) {
-      const { step, why: message } = mismatch;
-      findings.add({ kind: 'stuck', type, id, step, code: 'WORKFLOW_CHANGED', message });
-    }
-    for (const at of missingFields) {
-      if (optionalFields.includes(`${type}.${at}`)) continue;
-      const message = `Add a migrate step that sets this field of the initial state. If a state may lack it, add "${type}.${at}" to optionalFields.`;
-      findings.add({ kind: 'missing-field', ...entity, at, message });
-    }
-  };
   for (const batch of inBatches(rehearsal.entities, 'Loading entities and runs', rehearsal))
-    await Promise.all(
-      batch.map((entity) =>
-        check(entity).catch((error: unknown) => {
-          findings.tried.entities += 1;
-          findings.add({ kind: 'unreadable', ...entity, ...describeError(error) });
-        }),
-      ),
-    );
-}
-
-/** Reports a logged failure as `stuck` if that is the stored state of its run. Any other stays an `error`. */
-export async function findStuckRuns(cluster: ClusterManager, rehearsal: Rehearsal): Promise<void> {
-  const check = async (problem: Problem): Promise<void> => {
-    const result = await cluster.checkEntity({ type: problem.type, id: problem.id, collections: [] });
-    if (result?.runState === 'stuck') rehearsal.findings.add({ ...problem, kind: 'stuck' });
-  };
-  for (const batch of inBatches([...rehearsal.findings.logged.values()], 'Checking failures', rehearsal))
-    await Promise.allSettled(batch.map(check));
+    await Promise.all(batch.map((entity) => checkEntity(cluster, entity, rehearsal)));
 }
 
 /** Reports the dead letters, and the messages from before `sentBeforeMs` that still wait. */

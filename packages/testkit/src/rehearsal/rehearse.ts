@@ -3,19 +3,24 @@
 
 import type { ClusterManager } from '@actor/cluster';
 import { ActorError, type Collection } from '@actor/core';
-import { ExportFileError } from '@actor/core/internal';
+import { ExportFileError, workObservers } from '@actor/core/internal';
 import { isError, optionRules as rules, OptionTable } from '@actor/core/plugin';
-import { configByHost } from '../application-node.ts';
+import { configByHost, setupByHost } from '../application-node.ts';
+import { GlobalGuard } from '../global-guard.ts';
 import { type TestCluster, testCluster, type TestClusterOptions } from '../test-cluster.ts';
 import { readSample } from './export-sample.ts';
-import { Findings, formatReport, type RehearsalReport } from './findings.ts';
-import { checkEntities, checkQueues, findStuckRuns, importSample, type Rehearsal } from './phases.ts';
+import { Findings } from './findings.ts';
+import { NetworkGuard } from './network-guard.ts';
+import { ForeignStoreError, NodeObserver } from './node-observer.ts';
+import { Outcomes } from './outcomes.ts';
+import { checkEntities, checkQueues, importSample, type Rehearsal } from './phases.ts';
+import { formatReport, formatWarnings, listedIdsMax, type RehearsalReport } from './report.ts';
 
 /** The options of {@link rehearse}. */
 export interface RehearsalOptions<H> {
   /**
    * The new code with its fakes, as for {@link testCluster}. It must use the given store, which has the default size
-   * limits, or for larger data a new `fakePostgres()`.
+   * limits, or for larger data a new `fakePostgres()`. Any other store is refused before the node starts.
    */
   readonly host: TestClusterOptions<H>['host'];
   /** The node's options, as for {@link testCluster}. Its `metadata` must match the `where` of every type. */
@@ -40,11 +45,30 @@ export interface RehearsalOptions<H> {
    */
   readonly collections?: readonly Collection<unknown>[] | undefined;
   /**
-   * The fields of an initial state that a stored state may lack, such as `mail.text` for the entity type `mail`. Any other
-   * missing field counts as a forgotten migration.
+   * The fields that may be missing, undefined or of another type than in the initial state, such as `mail.text` for the
+   * entity type `mail`. An entry also covers everything inside that field. The report names the entry to add.
    * @defaultValue []
    */
   readonly optionalFields?: readonly string[] | undefined;
+  /**
+   * Also fails for what a correct application can have, and is otherwise a warning: a missing nested field, a changed
+   * type, a new `undefined` where the initial state has no value, an unexpected cancellation, an unread message that the
+   * protocol lacks, and a refused connection that made no handler or step fail.
+   * @defaultValue false
+   */
+  readonly strict?: boolean | undefined;
+  /**
+   * The cancellations that are no problem: a workflow's name, a dot, and the code of the failure or else the reason, such
+   * as `order.declined`. A name alone accepts all. A run's deadline and the timeout of its last wait need no entry.
+   * @defaultValue []
+   */
+  readonly expectedCancellations?: readonly string[] | undefined;
+  /**
+   * The hosts that the code may really connect to, such as `localhost` or `localhost:5432`, and the paths of Unix sockets.
+   * While such a connection is open, the clock runs at real speed, which can add ten minutes.
+   * @defaultValue []
+   */
+  readonly allowedHosts?: readonly string[] | undefined;
   /** Called often, with a line such as `Importing records: 200 of 9,000`. */
   readonly onProgress?: ((text: string) => void) | undefined;
 }
@@ -60,6 +84,9 @@ const rehearsalOptions: OptionTable<RehearsalOptions<unknown>, 'config' | 'onPro
     default: [],
   },
   optionalFields: { rule: rules.listOf(rules.text()), default: [] },
+  strict: { rule: rules.flag, default: false },
+  expectedCancellations: { rule: rules.listOf(rules.text()), default: [] },
+  allowedHosts: { rule: rules.listOf(rules.text()), default: [] },
   onProgress: { rule: rules.callable },
 });
 
@@ -67,76 +94,111 @@ const firstSkipMs = 5_000;
 /** A failing message or reminder is retried nine times, after less than half an hour each. */
 const retrySkips = { count: 10, ms: 1_800_000 };
 const settleMs = 60_000;
-export const listedIdsMax = 20;
 
 /**
  * Tries new code on the data of an export, in a {@link testCluster} of one node whose clock starts at the export's time.
  * It loads every entity, replays every open run, delivers the waiting messages, runs `body`, and skips ahead.
- * **Handlers and steps really run**, so pass fakes, and keep real credentials out of the process.
+ * **Handlers and steps really run**, so pass fakes. Their connections are refused, but not their files or child processes.
+ * `Date.now()` follows the simulated clock. The report's warnings also go to `process.emitWarning`.
  * @throws {@link ActorError} ACTOR_ASSERTION if it finds a problem, with the {@link RehearsalReport} as `details.report`;
- * ACTOR_CONFIG_INVALID for an invalid option or file.
+ * ACTOR_CONFIG_INVALID for an invalid option, file or store.
  *
  * @example
- * const { notTried } = await rehearse({ host: app, file: 'shop.jsonl' });
+ * const { notTried } = await rehearse({ host: app, file: 'shop.jsonl', strict: true });
  */
 export async function rehearse<H>(
   options: RehearsalOptions<H>,
   body?: (test: Omit<TestCluster<H>, 'deploy'>) => unknown,
 ): Promise<RehearsalReport> {
+  const report = await createReport(options, body);
+  if (report.causes.length > 0)
+    throw new ActorError('ACTOR_ASSERTION', formatReport(report, listedIdsMax), { details: { report } });
+  if (report.warnings !== undefined) process.emitWarning(formatWarnings(report.warnings), 'RehearsalWarning');
+  return report;
+}
+
+/** Runs a rehearsal, and resolves with its report even if that has problems. */
+export async function createReport<H>(
+  options: RehearsalOptions<H>,
+  body?: (test: TestCluster<H>) => unknown,
+): Promise<RehearsalReport> {
   const settings = rehearsalOptions.read(options);
-  const { file, sampleMaxBytes, onProgress } = settings;
-  const findings = new Findings();
+  const { file, sampleMaxBytes, strict, expectedCancellations, onProgress } = settings;
+  const [findings, outcomes] = [new Findings(strict), new Outcomes()];
   try {
     onProgress?.(`Reading ${file}`);
     const sample = await readSample(file, sampleMaxBytes, findings);
-    await run({ ...settings, ...sample, findings }, options.host, body);
+    const endMs = await runGuarded({ ...settings, ...sample, findings, outcomes }, options.host, body);
+    for (const problem of outcomes.findUnexplainedCancellations(expectedCancellations))
+      findings.suspect(problem);
+    return { ...findings.report(), ...outcomes.report(endMs) };
   } catch (error) {
+    if (isError(error) && error.cause instanceof ForeignStoreError) throw error.cause;
     const cause = isError(error) && error.cause instanceof ExportFileError ? error.cause : error;
     if (!(cause instanceof ExportFileError || (isError(cause) && 'syscall' in cause))) throw error;
     throw new ActorError('ACTOR_CONFIG_INVALID', `Can't rehearse with ${file}. ${cause.message}`, { cause });
   }
-  const report = findings.report();
-  if (report.causes.length === 0) return report;
-  throw new ActorError('ACTOR_ASSERTION', formatReport(report, listedIdsMax), { details: { report } });
 }
 
-async function run<H>(
+/** Runs the phases on a guarded and observed node. Resolves with the simulated time at the end. */
+async function runGuarded<H>(
   rehearsal: Rehearsal,
   hostApp: TestClusterOptions<H>['host'],
   body: ((test: TestCluster<H>) => unknown) | undefined,
-): Promise<void> {
-  const { createdMs, entities, findings, onProgress, config, skipMs } = rehearsal;
-  // The start of an entity can take simulated time.
-  const timeoutMs = 900_000 + 1_000 * entities.length;
-  const { logger } = findings;
+): Promise<number> {
+  const { createdMs, entities, findings, onProgress, allowedHosts } = rehearsal;
+  const network = new NetworkGuard(allowedHosts, findings);
   let node!: ClusterManager;
+  let nowMs!: () => number;
+  let withinGuard!: <R>(run: () => R) => R;
+  const guard = new GlobalGuard([...network.patches, { owner: Date, key: 'now', intercept: () => nowMs() }]);
+  let phase: 'import' | 'check' | 'run' = 'import';
   const host: typeof hostApp = (cluster, store) => hostApp((node = cluster), store);
-  configByHost.set(host, { maintenance: true });
-  // The findings replace the checks of `testCluster`.
-  await testCluster({ host, config, timeoutMs, nodes: 1, expectedErrors: [/^/] }, async (test) => {
+  setupByHost.set(host, (runtime) => {
+    const observer = new NodeObserver(runtime, rehearsal, network, phase !== 'import');
+    const logger = observer.createLogger();
+    workObservers.set(runtime, observer);
+    configByHost.set(host, { logger, maintenance: phase === 'import', startPaused: phase === 'check' });
+    nowMs = () => runtime.wallMs();
+    withinGuard = guard.guardRuntime(runtime);
+    network.follow(runtime);
+  });
+  const runPhases = async (test: TestCluster<H>): Promise<void> => {
     await test.skip(Math.max(0, createdMs - test.now()));
-    // This throws if the application has a real store, to which the import must not write.
-    test.storedBytes();
     await importSample(node, rehearsal);
-    configByHost.set(host, { logger, startPaused: true });
+    phase = 'check';
     await test.deploy(host);
     await checkEntities(node, rehearsal);
-    configByHost.set(host, { logger });
+    phase = 'run';
     onProgress?.('Delivering messages');
     await node.resume();
     await test.sleep(settleMs);
     await body?.(test);
-    const endMs = createdMs + skipMs;
-    for (let stepMs = firstSkipMs; test.now() < endMs; stepMs *= 2) {
-      onProgress?.(
-        `Skipping ahead: ${Math.floor((test.now() - createdMs) / 3_600_000)} of ${Math.ceil(skipMs / 3_600_000)} hours`,
-      );
-      await test.skip(Math.min(stepMs, endMs - test.now()));
-    }
-    for (let count = 0; count < retrySkips.count; count++) await test.skip(retrySkips.ms);
+    await skipAhead(test, rehearsal);
     const lastSkipMs = test.now();
     await test.sleep(settleMs);
     await checkQueues(node, lastSkipMs, findings);
-    await findStuckRuns(node, rehearsal);
-  });
+  };
+  const interceptors = [network.interceptor, ...(rehearsal.config?.interceptors ?? [])];
+  const config = { ...rehearsal.config, interceptors };
+  // The start of an entity can take simulated time.
+  const timeoutMs = 900_000 + 1_000 * entities.length;
+  // The findings replace the checks of `testCluster`.
+  const options = { host, config, timeoutMs, nodes: 1, expectedErrors: [/^/] };
+  await guard.runGuarded(() => testCluster(options, (test) => withinGuard(() => runPhases(test))));
+  return nowMs();
+}
+
+async function skipAhead(
+  test: TestCluster<unknown>,
+  { createdMs, skipMs, onProgress }: Rehearsal,
+): Promise<void> {
+  const endMs = createdMs + skipMs;
+  for (let stepMs = firstSkipMs; test.now() < endMs; stepMs *= 2) {
+    onProgress?.(
+      `Skipping ahead: ${Math.floor((test.now() - createdMs) / 3_600_000)} of ${Math.ceil(skipMs / 3_600_000)} hours`,
+    );
+    await test.skip(Math.min(stepMs, endMs - test.now()));
+  }
+  for (let count = 0; count < retrySkips.count; count++) await test.skip(retrySkips.ms);
 }

@@ -7,6 +7,8 @@ import { type Change, hasEnded, type History, type WorkflowRunRound } from './hi
 import { timeMaxMs } from './step-options.ts';
 import { writeShortError } from './values.ts';
 
+export const deadlineCode = 'WORKFLOW_DEADLINE';
+
 /** Returns the field to store for a run that begins at this time, or undefined if the workflow has no deadline. */
 export const buildDeadline = (
   { deadlineMs }: Workflow,
@@ -22,5 +24,5 @@ export const getPendingDeadlineMs = ({ first, round, summary, cancellation }: Hi
 
 export function buildDeadlineCancellation(): Change {
   const why = 'its deadline has passed';
-  return { is: 'cancel', why, failure: writeShortError(new FinalError(why, { code: 'WORKFLOW_DEADLINE' })) };
+  return { is: 'cancel', why, failure: writeShortError(new FinalError(why, { code: deadlineCode })) };
 }

@@ -7,6 +7,7 @@ import {
 } from '../replay/detached-calls.ts';
 import { restoreError } from '../history/values.ts';
 import type { LoadedRun } from './journal.ts';
+import { logFailure } from '../worker/observed-run.ts';
 
 const failedCallsMax = 20;
 
@@ -36,7 +37,8 @@ export function updateDetachedCalls(run: LoadedRun, update: DetachedCallsUpdate)
   });
   for (const call of unsent) journal.sendWithPendingChanges(call.id, call);
   for (const { name: step, error } of failures)
-    run.log.warn(
+    logFailure(
+      run,
       { err: restoreError(error), step },
       'a call that the workflow function did not await has failed; status() lists it in failedCalls',
     );

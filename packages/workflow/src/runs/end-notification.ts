@@ -6,6 +6,7 @@ import type { RunStatus } from '../contract/status.ts';
 import { Attempt } from '../steps/attempt.ts';
 import { abandonChildren, type ParentRun } from './children.ts';
 import { sendTimeoutMs } from '../worker/workflow-node.ts';
+import { logFailure } from '../worker/observed-run.ts';
 
 interface EndedRun extends ParentRun {
   status(): RunStatus;
@@ -45,7 +46,8 @@ export class EndNotifier {
     const outcome = await this.#attempt.outcome;
     this.#attempt = undefined;
     if (this.#isClosed) return;
-    if ('error' in outcome) run.log.warn({ err: outcome.error }, `${name} failed and will be retried later`);
+    if ('error' in outcome)
+      logFailure(run, { err: outcome.error }, `${name} failed and will be retried later`);
     else if (outcome.value !== true && run.journal.history.summary === summary)
       run.journal.applyChange({ is: 'told' });
     this.#onAttemptEnded();

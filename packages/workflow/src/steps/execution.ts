@@ -3,11 +3,11 @@
 // limit, if any, has granted it a slot. Until then it can be withdrawn without any effect.
 
 import { isActorError, type Timer } from '@actor/core';
-import { catchUnhandledErrors, keyedCallHandler } from '@actor/core/internal';
+import { catchUnhandledErrors, keyedCallHandler, workObservers } from '@actor/core/internal';
 import { pause } from '@actor/core/plugin';
 import { FinalError } from '../contract/final-error.ts';
 import type { Scheduler } from '../replay/scheduler.ts';
-import type { Task } from '../replay/scheduler-types.ts';
+import { type Task, type Outcome } from '../replay/scheduler-types.ts';
 import type { History, Start, Wait } from '../history/history.ts';
 import { isStrict } from '../history/keys.ts';
 import type { StepReply } from '../history/records.ts';
@@ -27,6 +27,7 @@ import { UnawaitedCalls } from './unawaited-calls.ts';
 import { reportEndOfUndo } from './undo-reports.ts';
 import { UndoTimer } from './undo-timer.ts';
 import { UnhandledErrors } from './unhandled-errors.ts';
+import { logFailure } from '../worker/observed-run.ts';
 
 /** After this many crashes in a row, a step is suspected of crashing its process. */
 const crashesBeforeStepIsolation = 3;
@@ -382,7 +383,7 @@ export class StepExecution {
     if (this.#isDropped) return;
     if ('error' in outcome) errorStacks.cacheStack({ token, step: name }, outcome.error);
     const retryMs = this.#scheduler.finishTask(
-      host.node.worker.stepRestarts.allowRetryIfLeaving(this.#task, outcome, attempt),
+      this.#withRetryRules(outcome, attempt),
       outcome,
       Math.floor(runtime.wallMs()),
       runtime.random(),
@@ -394,6 +395,18 @@ export class StepExecution {
       host.reportAttempt('ok');
       if (work.calls !== undefined) reportEndOfUndo(this.#owner, name, work.calls, this.#stepState?.calls);
     }
+  }
+
+  /** Returns the task with the `retry` option that applies to this outcome. */
+  #withRetryRules(outcome: Outcome, attempt: number): Task {
+    const { id, host } = this.#owner;
+    const task = this.#task;
+    if (
+      'error' in outcome &&
+      workObservers.get(host.node.runtime)?.mayRetry(host.workflow.protocol.name, id) === false
+    )
+      return { ...task, work: { ...task.work, retry: { max: 0, when: () => true, exhausted: 'stuck' } } };
+    return host.node.worker.stepRestarts.allowRetryIfLeaving(task, outcome, attempt);
   }
 
   #recordReplies(replies: readonly StepReply[]): void {
@@ -466,7 +479,7 @@ export class StepExecution {
     else if (isActorError(error, 'ACTOR_REFUSED') && retryMs === undefined)
       log.info({ step, refusal: error.refusal?.name }, 'a step was refused');
     else {
-      log.warn({ err: error, step, attempt, retryMs }, 'a step failed');
+      logFailure(this.#owner, { err: error, step, attempt, retryMs }, 'a step failed');
       return host.reportAttempt({
         entity: host.node.getRunRef(host.workflow.protocol.name, id).address,
         error,

@@ -10,6 +10,7 @@ import { StrictRules } from '../replay/strict-rules.ts';
 // oxlint-disable-next-line no-restricted-imports -- chooses the rules of a run
 import { LegacyRules } from '../legacy/legacy-rules.ts';
 import type { StepOwner } from './step-owner.ts';
+import { logFailure } from '../worker/observed-run.ts';
 
 const createRules: RunRulesFactory = (options, apiOptions) =>
   new (isStrict(options.history) ? StrictRules : LegacyRules)(options, apiOptions);
@@ -48,7 +49,7 @@ export function startScheduler(
           { step },
           "retry() reuses the result of a step that ran after the failure, which may be out of date; check it, and set the workflow's option strict: true to rule this out",
         ),
-      onUnhandled: (err) => owner.log.warn({ err }, 'unhandled rejection in a workflow function'),
+      onUnhandled: (err) => logFailure(owner, { err }, 'unhandled rejection in a workflow function'),
     },
     createRules,
   );

@@ -8,6 +8,7 @@ import type { UndoAttempt } from '../replay/undo-attempt.ts';
 import type { AttemptSignals } from './attempt.ts';
 import type { StepOwner } from './step-owner.ts';
 import type { UnhandledErrors } from './unhandled-errors.ts';
+import { logFailure } from '../worker/observed-run.ts';
 
 export class UnawaitedCalls {
   readonly #owner: StepOwner;
@@ -70,6 +71,6 @@ export class UnawaitedCalls {
 
   /** Logs the error even if it counts as handled, because a settled `Promise.all` or `Promise.race` would discard it. */
   #logLateFailure(err: unknown): void {
-    this.#owner.log.warn({ err, step: this.#step }, 'a call failed after its step or undo had returned');
+    logFailure(this.#owner, { err, step: this.#step }, 'a call failed after its step or undo had returned');
   }
 }

@@ -2,12 +2,13 @@
 // error either fails the attempt or is logged. It can fail the attempt only with proof that it is the attempt's own: see
 // system-rejections.ts in core. A rejection counts only when the code has ended, because the code may still await it.
 
-import type { Logger } from '@actor/core';
 import type { UnhandledErrorListener } from '@actor/core/internal';
 import type { Attempt } from './attempt.ts';
+import type { StepOwner } from './step-owner.ts';
+import { logFailure } from '../worker/observed-run.ts';
 
 export class UnhandledErrors implements UnhandledErrorListener {
-  readonly #owner: { readonly log: Logger };
+  readonly #owner: StepOwner;
   readonly #attempt: Attempt;
   readonly #step: string;
   readonly #isStrict: boolean;
@@ -15,7 +16,7 @@ export class UnhandledErrors implements UnhandledErrorListener {
   #reasons: Map<unknown, unknown> | undefined;
 
   /** @param isStrict - False to only log the errors, so that a run from an earlier release keeps its step's outcome. */
-  constructor(owner: { readonly log: Logger }, attempt: Attempt, step: string, isStrict: boolean) {
+  constructor(owner: StepOwner, attempt: Attempt, step: string, isStrict: boolean) {
     this.#owner = owner;
     this.#attempt = attempt;
     this.#step = step;
@@ -40,7 +41,8 @@ export class UnhandledErrors implements UnhandledErrorListener {
 
   onUnproven(err: unknown): boolean {
     if (this.#attempt.isAbortError(err)) return false;
-    this.#owner.log.warn(
+    logFailure(
+      this.#owner,
       { err, step: this.#step },
       'unhandled error in a callback or background work that a step or an undo has started; it may belong to other code, so it fails no attempt',
     );
@@ -63,6 +65,6 @@ export class UnhandledErrors implements UnhandledErrorListener {
 
   #log(err: unknown): void {
     if (this.#attempt.isAbortError(err)) return;
-    this.#owner.log.warn({ err, step: this.#step }, 'unhandled error in a step or an undo');
+    logFailure(this.#owner, { err, step: this.#step }, 'unhandled error in a step or an undo');
   }
 }

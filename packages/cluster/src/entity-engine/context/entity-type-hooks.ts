@@ -1,7 +1,7 @@
 // Lets a package that builds on entities, such as `@actor/workflow`, tell the node how to treat its entity types.
 
 import type { ActorError } from '@actor/core';
-import type { QueueEstimate } from '@actor/core/internal';
+import type { ObservedRun, QueueEstimate } from '@actor/core/internal';
 
 /** The entity option `hooks`. @experimental */
 export interface EntityTypeHooks {
@@ -35,6 +35,8 @@ export interface EntityTypeHooks {
   readonly outlineRun?: ((state: unknown, id: string) => RunOutline) | undefined;
   /** Returns why an import of one entity must not replace its state, if so. A state that is absent is undefined. */
   readonly refuseRestore?: ((exported: unknown, stored: unknown) => string | undefined) | undefined;
+  /** Describes the run that has this stored state, for a rehearsal. */
+  readonly observeRun?: ((state: unknown, id: string) => ObservedRun) | undefined;
   /** Replays the run that has this stored state without executing a step. Resolves with the mismatch, if there is one. */
   readonly replayRun?:
     | ((state: unknown, id: string) => Promise<{ readonly step: string; readonly why: string } | undefined>)

@@ -19,6 +19,7 @@ import {
   receiptOf,
   type Tenant,
   type WorkMeter,
+  type TriedView,
 } from '@actor/core/internal';
 import { assert, pause } from '@actor/core/plugin';
 import { Activation, type ActivationHost, type ActivationOptions } from './activation.ts';
@@ -333,8 +334,11 @@ export class EntityHost implements LocalEntities, ActivationHost {
     for (const activation of this.activations()) activation.forceStop();
   }
 
-  /** Starts an entity that is not active, and stops it again unless it is remembered. Rejects if it can't start. */
-  async tryStart(id: string, number: number): Promise<void> {
+  /**
+   * Starts an entity and computes its views. It stops the entity again, unless that was active or is remembered.
+   * Rejects if the entity can't start.
+   */
+  async tryStart(id: string, number: number): Promise<readonly TriedView[]> {
     const { runtime, config } = this.#options;
     const shard = this.#shardForAutoActivation(number);
     if (shard === undefined)
@@ -342,8 +346,8 @@ export class EntityHost implements LocalEntities, ActivationHost {
         'ACTOR_NO_ROUTE',
         'This node does not own the entity. Check the "where" of its type.',
       );
-    if (shard.activations.has(id)) return;
-    const loading = this.#activate(id, { shard });
+    const wasActive = shard.activations.has(id);
+    const loading = wasActive ? undefined : this.#activate(id, { shard });
     const activation = this.find(id, number);
     await loading;
     // The actor starts in a later turn of the dispatcher.
@@ -355,7 +359,9 @@ export class EntityHost implements LocalEntities, ActivationHost {
       await pause(runtime, waitMs);
     }
     if (activation?.startFailure !== undefined) throw activation.startFailure.error;
-    if (!config.remember) activation?.end({ kind: 'passivated' });
+    const views = activation?.actor?.tryViews?.() ?? [];
+    if (!config.remember && !wasActive) activation?.end({ kind: 'passivated' });
+    return views;
   }
 
   /** Kills the entities that are still running. Their waiting messages are routed again. */

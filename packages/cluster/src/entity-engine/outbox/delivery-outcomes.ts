@@ -2,6 +2,7 @@
 // or postponed for a retry, or has failed permanently.
 
 import { ActorError, isActorError } from '@actor/core';
+import { workObservers } from '@actor/core/internal';
 import { messageOf } from '@actor/core/plugin';
 import type { EntityTypeHooks } from '../context/entity-type-hooks.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
@@ -161,11 +162,10 @@ export class DeliveryOutcomes {
     }
     finalErrors.delete(id);
     this.hasMadeProgress = true;
-    if (error !== undefined && error.code !== 'ACTOR_REFUSED' && !delivery.isAsk)
-      logger.error(
-        { err: error, entity: parseEntityKey(receiver).id, receiver, sender },
-        'gave up on an outbox message',
-      );
+    if (error === undefined || error.code === 'ACTOR_REFUSED' || delivery.isAsk) return true;
+    const entity = parseEntityKey(receiver);
+    workObservers.get(this.#context.runtime)?.onFailure({ ...entity, error });
+    logger.error({ err: error, entity: entity.id, receiver, sender }, 'gave up on an outbox message');
     return true;
   }
 

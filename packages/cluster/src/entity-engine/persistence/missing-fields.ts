@@ -35,10 +35,6 @@ export class MissingFieldCheck {
   }
 }
 
-/** Returns the fields of the initial state that a stored state lacks. */
-export const findMissingFields = (stored: unknown, initial: () => unknown): readonly string[] =>
-  isPlainObject(stored) ? fieldsOf(initial).filter((name) => !Object.hasOwn(stored, name)) : [];
-
 function fieldsOf(initial: () => unknown): readonly string[] {
   try {
     const state = initial();

@@ -10,6 +10,7 @@ import {
   type StateStoreFactory,
   type StopOptions,
 } from '@actor/core';
+import { workObservers } from '@actor/core/internal';
 import { checkPlugin, type StateStoreContext } from '@actor/core/plugin';
 
 import { DiskStateMachine } from '../replicated-store/disk-machine.ts';
@@ -156,6 +157,7 @@ export class StateStores {
       onCreated: (created) => void inner.push(created),
     });
     checkPlugin('store', store, context.logger);
+    workObservers.get(context.runtime)?.onStoreCreated(inner);
     return new StoreAdapter(store, context.runtime, context.logger, inner);
   }
 

@@ -4,6 +4,7 @@
 // one only waits, to continue if that node stops.
 
 import { isActorError } from '@actor/core';
+import { workObservers } from '@actor/core/internal';
 import { type IndexRow, isRowStamp, pause, type StateIndex } from '@actor/core/plugin';
 import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import { BuildConflicts } from './build-conflicts.ts';
@@ -138,8 +139,11 @@ export class IndexBuilder {
       await this.#writeBatch(first.slice(at, at + keysPerBatch));
     await this.#rewriteStaleRows();
     const unindexed = rows.unindexedKeys.size - rows.newerVersionCount;
-    if (unindexed > this.#loggedUnindexedCount)
+    if (unindexed > this.#loggedUnindexedCount) {
+      const { runtime, type } = this.#options;
+      workObservers.get(runtime)?.onFailure({ type, id: undefined, error: rows.lastFailure });
       logger.warn({ err: rows.lastFailure, unindexed }, 'failed to index some entities');
+    }
     this.#loggedUnindexedCount = unindexed;
   }
 

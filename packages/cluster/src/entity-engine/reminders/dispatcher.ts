@@ -1,6 +1,7 @@
 // Sends due reminders to their entities with limited concurrency, and stores the outcome of each.
 
 import { ActorError, isActorError } from '@actor/core';
+import { workObservers } from '@actor/core/internal';
 import { backoffMs, pause, storageError } from '@actor/core/plugin';
 import type { Alarm } from './alarm.ts';
 import type { Calendar } from './calendar.ts';
@@ -128,6 +129,7 @@ export class Dispatcher {
       const releasePermit = this.#releasePermitAfterTimeout(alarm, done);
       const failure = await this.#deliver(alarm, reminder);
       const isMissed = failure !== undefined && (isUndelivered(failure) || hasMetOutage(failure));
+      this.#observe(alarm, reminder, failure, isMissed);
       // Store the outcome before releasing the delivery permit. That limits the number of reminders that have
       // been handled but are not yet recorded as done. After a crash, all of those are sent again, and an
       // entity remembers only a limited number of deduplication keys to recognize them.
@@ -234,6 +236,23 @@ export class Dispatcher {
       delivery.reject(storageError(error, 'reading a reminder'));
     }
     return delivery.failure;
+  }
+
+  /** Reports a delivery to a rehearsal. One that has missed its entity counts only if that keeps happening. */
+  #observe(
+    alarm: Alarm,
+    { message }: StoredReminder,
+    error: ActorError | undefined,
+    isMissed: boolean,
+  ): void {
+    const { runtime, type, config } = this.#options;
+    const { id, name, delivery, failedDeliveries } = alarm;
+    const observer = workObservers.get(runtime);
+    if (observer === undefined || delivery?.withdrawn !== undefined) return;
+    if (isMissed && failedDeliveries + 1 < warnAfterFailedDeliveries) return;
+    const hasFailed = error !== undefined && error.code !== 'ACTOR_REFUSED';
+    if (hasFailed) observer.onFailure({ type, id, at: message, error });
+    if (config.hooks?.isWorkflow !== true) observer.onReminder({ type, id, name, message, hasFailed });
   }
 
   /** Stops tracking a delivery whose outcome is stored, or that will be sent again. */

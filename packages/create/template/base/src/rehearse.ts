@@ -4,7 +4,11 @@ import { app } from './app.ts';
 import { payments } from './payments.ts'; // #if workflow
 
 // #if workflow
-await rehearseCommand({ host: (cluster, store) => app(cluster, store, { payments }) });
+await rehearseCommand({
+  host: (cluster, store) => app(cluster, store, { payments }),
+  strict: true,
+  expectedCancellations: ['order.declined'],
+});
 // #else
-await rehearseCommand({ host: app });
+await rehearseCommand({ host: app, strict: true });
 // #end

@@ -5,7 +5,11 @@ import { payments } from './payments.ts'; // #if workflow
 
 const db = fakePostgres();
 // #if workflow
-await rehearseCommand({ host: (cluster) => app(cluster, db.state, { db, payments }) });
+await rehearseCommand({
+  host: (cluster) => app(cluster, db.state, { db, payments }),
+  strict: true,
+  expectedCancellations: ['order.declined'],
+});
 // #else
-await rehearseCommand({ host: (cluster) => app(cluster, db.state, { db }) });
+await rehearseCommand({ host: (cluster) => app(cluster, db.state, { db }), strict: true });
 // #end

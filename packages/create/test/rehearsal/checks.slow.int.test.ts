@@ -1,0 +1,226 @@
+// Tests which findings fail a rehearsal always, and which only with `strict`, and that its report accounts for every run.
+
+import { defineApp } from '@actor/cluster';
+import {
+  ask,
+  collection,
+  durable,
+  type Logger,
+  message,
+  protocol,
+  refuse,
+  tell,
+  userView,
+  view,
+} from '@actor/core';
+import { rehearse, type RehearsalReport } from '@actor/testkit';
+import { FinalError, type Run, workflow, workflows } from '@actor/workflow';
+import { beforeEach, expect, test, vi } from 'vitest';
+import { formatReport } from '../../../testkit/src/rehearsal/report.ts';
+import { exportAfter, failureOf, writeExport } from './exports.int.ts';
+
+const dayMs = 86_400_000;
+const emitWarning = vi.spyOn(process, 'emitWarning');
+beforeEach(() => void emitWarning.mockReset().mockImplementation(() => {}));
+
+const notes = (definition: object, messages: object = {}) =>
+  defineApp({ edition: 2027 }, (cluster) =>
+    cluster.entities(durable(protocol('note', { ...messages }), { on: {}, ...definition })),
+  );
+const note = (value: unknown) => ({ record: 'entity', type: 'note', id: 'n', state: { value } });
+const list = (causes: RehearsalReport['warnings'] = []) => causes.map(({ kind, at }) => `${kind} ${at}`);
+
+test('what an optional field or a union would explain is a warning, unless the rehearsal is strict', async () => {
+  const host = notes({
+    state: () => ({ meta: { tag: '' }, size: 0, items: [] }),
+    migrate: { 1: { state: (old: object) => ({ ...old, items: [{ price: undefined }] }) } },
+  });
+  const options = { host, file: writeExport([note({ meta: {}, size: 'large', items: [] })]), skipMs: 0 };
+  const found = ['missing-field meta.tag', 'changed-type size', 'lost-value items[].price'];
+  expect(list((await rehearse(options)).warnings)).toEqual(found);
+  expect(emitWarning).toHaveBeenCalledWith(expect.stringContaining('"note.meta.tag"'), 'RehearsalWarning');
+  expect(list((await failureOf(rehearse({ ...options, strict: true }))).causes)).toEqual(found);
+  const optionalFields = ['note.meta', 'note.size', 'note.items[].price'];
+  expect((await rehearse({ ...options, strict: true, optionalFields })).warnings).toBeUndefined();
+});
+
+test('NaN from the migration of a state, an event or an item always fails', async () => {
+  const host = notes({
+    state: () => ({ debts: {} }),
+    apply() {},
+    migrate: {
+      1: { state: () => ({ debts: { ada: NaN, bob: NaN } }), event: () => ({ at: new Date(NaN) }) },
+    },
+  });
+  const file = writeExport([
+    { ...note({ debts: {} }), events: [{ value: {} }], items: {} },
+    { record: 'item', type: 'note', id: 'n', collection: 'lines', key: '1', value: 1 },
+  ]);
+  const collections = [collection('lines', { version: 2, migrate: () => ({ cents: NaN }) })];
+  const { causes } = await failureOf(rehearse({ host, file, collections, skipMs: 0 }));
+  expect(list(causes)).toEqual(['lost-value debts.*', 'lost-value $event.at', 'lost-value lines[].cents']);
+});
+
+test('an undefined value that a migration only passes on is no problem', async () => {
+  const Note = { clear: ask() };
+  const definition = {
+    state: () => ({ text: '' }),
+    on: { clear: (ctx: { state: object }) => void (ctx.state = { text: undefined }) },
+  };
+  const file = await exportAfter(notes(definition, Note), ({ app }) =>
+    Reflect.get(app.get('n').ask, 'clear')(),
+  );
+  const host = notes({ ...definition, migrate: { 1: { state: (old: object) => ({ ...old }) } } }, Note);
+  expect((await rehearse({ host, file, strict: true, skipMs: 0 })).tried.entities).toBe(1);
+});
+
+test('views are computed after onStart and without interceptors, and those that need a reader are listed', async () => {
+  const schema = (validate: (value: unknown) => object) =>
+    ({ '~standard': { version: 1, vendor: 'test', validate } }) as never;
+  const Note = {
+    ...{
+      started: view(),
+      refused: view<void, void, { empty: void }>(),
+      byKey: view<string>(),
+      mine: userView(),
+    },
+    page: view(schema((value = 1) => ({ value }))),
+    invalid: view(
+      undefined,
+      schema(() => ({ issues: [{ message: 'is no text' }] })),
+    ),
+  };
+  const pages: unknown[] = [];
+  type Context = { local: { text?: string } };
+  const definition = {
+    local: () => ({}),
+    onStart: ({ local }: Context) => void (local.text = ''),
+    interceptors: [{ handle: () => expect.unreachable() }],
+    views: {
+      started: ({ local }: Context) => local.text!.trim(),
+      refused(_: Context) {
+        throw refuse(protocol('note', Note), 'empty');
+      },
+      byKey: (_: Context, key: string) => key.trim(),
+      mine: (_: Context) => expect.unreachable(),
+      page: (_: Context, page: unknown) => void pages.push(page),
+      invalid: (_: Context) => 1,
+    },
+  };
+  const { causes, notTried } = await failureOf(
+    rehearse({ host: notes(definition, Note), file: writeExport([note({})]), skipMs: 0 }),
+  );
+  expect(causes).toMatchObject([
+    { kind: 'view', at: 'invalid', message: expect.stringContaining('is no text') },
+  ]);
+  expect(notTried).toEqual([expect.stringContaining('"byKey"'), expect.stringContaining('"mine"')]);
+  expect(pages).toContain(1);
+});
+
+test('the payload of a reminder is migrated and validated, however late it is due', async () => {
+  const build = (renew: object) => notes({ on: { renew() {} } }, { renew });
+  const file = await exportAfter(build(tell()), ({ app }) =>
+    app.remind('n', 'yearly', { afterMs: 365 * dayMs }, message('renew', 1) as never),
+  );
+  const validate = (value: unknown) =>
+    value === 'one' ? { value } : { issues: [{ message: 'is no word' }] };
+  const word = { '~standard': { version: 1, vendor: 'test', validate } } as const;
+  const { causes } = await failureOf(rehearse({ host: build(tell(word)), file, skipMs: 0 }));
+  expect(causes).toMatchObject([
+    { kind: 'reminder', message: expect.stringMatching(/"yearly".*is no word/) },
+  ]);
+  await rehearse({ host: build(tell(word, { version: 2, migrate: () => 'one' })), file, skipMs: 0 });
+});
+
+test("a log line's fields don't decide what it is about", async () => {
+  const fields = { entities: 'other', entity: 'x', step: 'pay', method: 'add', suppressedLevel: 'error' };
+  const onStart = ({ log }: { log: Logger }): void => {
+    log.debug(fields, 'a detail');
+    log.warn({ ...fields, err: new Error('slow') }, 'a hint');
+    log.error(fields, 'no account');
+  };
+  const report = await failureOf(
+    rehearse({ host: notes({ onStart }), file: writeExport([note({})]), skipMs: 0 }),
+  );
+  expect(report.causes).toMatchObject([
+    { type: 'note', ids: ['n'], at: undefined, steps: [], message: 'no account' },
+  ]);
+  expect(report.warnings).toMatchObject([
+    { kind: 'logged', type: 'note', ids: ['n'], message: 'a hint: slow' },
+  ]);
+});
+
+const Job = protocol('job', { run: ask<string, unknown>(), go: tell() });
+const jobs = (
+  body: (run: Run<typeof Job.messages>, input: string) => Promise<unknown>,
+  options: object = {},
+) =>
+  defineApp({ edition: 2027 }, (cluster) =>
+    workflows(cluster, workflow(Job, body, { strict: true, ...options }), { keepMs: 0 }),
+  );
+
+test('every run is counted although it is deleted, and only an unexplained cancellation is reported', async () => {
+  const host = jobs(async (run, plan) => {
+    if (plan === 'child') return run.until('go');
+    await run.sleep('first', dayMs);
+    if (plan === 'declined')
+      await run.step('pay', () => Promise.reject(new FinalError('No.', { code: plan })));
+    if (plan === 'refused') throw run.cancel('not wanted');
+    if (plan === 'waits') await run.until('go');
+    if (plan !== 'late') return;
+    await run.start('helper', Job, 'child');
+    await run.until('go', { timeoutMs: dayMs });
+    throw run.cancel('too late');
+  });
+  const file = await exportAfter(host, ({ app }) =>
+    Promise.all(['done', 'declined', 'refused', 'waits', 'late'].map((plan) => app.get(plan).start(plan))),
+  );
+  const report = await rehearse({ host, file });
+  expect(report.runs).toMatchObject([
+    { outcome: 'done', count: 1 },
+    { outcome: 'cancelled', count: 4, details: { 'No.': 1, 'not wanted': 1, 'too late': 1 } },
+    { outcome: 'open', count: 1 },
+  ]);
+  expect(report.warnings?.flatMap(({ ids }) => ids).sort()).toEqual(['declined', 'refused']);
+  expect(formatReport(report, 20)).toMatch(
+    /Runs: 1 done, 4 cancelled, 0 stuck, 1 still open\.\n.*waiting at "go".*Reminders: 0 fired.*later steps.*no problem, but has 2 warning/s,
+  );
+  const strict = { host, file, strict: true };
+  const { causes } = await failureOf(rehearse({ ...strict, expectedCancellations: ['job.declined'] }));
+  expect(causes).toMatchObject([{ ids: ['refused'], message: expect.stringContaining('"job.not wanted"') }]);
+  await rehearse({ ...strict, expectedCancellations: ['job'] });
+});
+
+test("a run's deadline explains its cancellation", async () => {
+  const host = jobs((run) => run.until('go'), { deadlineMs: dayMs });
+  const file = await exportAfter(host, ({ app }) => app.get('j').start(''));
+  const { runs } = await rehearse({ host, file, strict: true });
+  expect(runs).toMatchObject([{ outcome: 'cancelled', details: { 'its deadline has passed': 1 } }]);
+});
+
+test('each run of a batch is counted once', async () => {
+  const host = jobs(async (run, plan) =>
+    plan === 'long' ? run.sleep('wait', dayMs) : run.step('work', () => 1),
+  );
+  const file = await exportAfter(host, async ({ app }) => {
+    await app.startAll(['short', 'short', 'long'], { afterMs: dayMs });
+    await app.startAll(['short', 'short'], { afterMs: 90 * dayMs });
+  });
+  const { runs } = await rehearse({ host, file, strict: true });
+  expect(runs).toMatchObject([
+    { outcome: 'done', count: 3 },
+    { outcome: 'open', count: 2 },
+  ]);
+});
+
+test('an unread message of a run is checked against the protocol', async () => {
+  const body = (run: Pick<Run<typeof Job.messages>, 'sleep'>) => run.sleep('wait', 90 * dayMs);
+  const file = await exportAfter(jobs(body), async ({ app }) => {
+    await app.get('j').start('');
+    await app.get('j').tell.go();
+  });
+  const renamed = workflow(protocol('job', { run: Job.messages.run }), body, { strict: true });
+  const host = defineApp({ edition: 2027 }, (cluster) => workflows(cluster, renamed));
+  const { causes } = await failureOf(rehearse({ host, file, strict: true, skipMs: 0 }));
+  expect(causes).toMatchObject([{ kind: 'unread-message', at: 'go', ids: ['j'] }]);
+});

@@ -1,0 +1,182 @@
+// Tests that a rehearsal touches no server and no store but its own. Each server here is the test's own, on loopback.
+
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { createServer, get } from 'node:http';
+import { type AddressInfo, connect } from 'node:net';
+import { defineApp } from '@actor/cluster';
+import {
+  ask,
+  type ContextOf,
+  durable,
+  memoryStateStore,
+  message,
+  protocol,
+  type StateStore,
+  tell,
+} from '@actor/core';
+import { rehearse } from '@actor/testkit';
+import { workflow, workflows } from '@actor/workflow';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { createdAt, exportAfter, failureOf, writeExport } from './exports.int.ts';
+
+const dayMs = 86_400_000;
+
+async function startServer(replyAfterMs = 0) {
+  const seen = { connections: 0, requests: 0 };
+  const server = createServer((_, response) => {
+    seen.requests += 1;
+    setTimeout(() => response.setHeader('connection', 'close').end('sent'), replyAfterMs);
+  });
+  server.on('connection', () => (seen.connections += 1));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close().closeAllConnections());
+  const { port } = server.address() as AddressInfo;
+  return { seen, port, address: `127.0.0.1:${port}`, url: `http://127.0.0.1:${port}/` };
+}
+
+async function rehearseStep(send: () => unknown, options: object = {}) {
+  const mail = workflow(
+    protocol('mail', { run: ask() }),
+    async (run) => {
+      await run.sleep('later', 3_600_000);
+      await run.step('send', send);
+    },
+    { strict: true },
+  );
+  const host = defineApp({ edition: 2027 }, (cluster) => workflows(cluster, mail));
+  const file = await exportAfter(host, ({ app }) =>
+    Promise.all(['ada', 'bob'].map((id) => app.get(id).start())),
+  );
+  return rehearse({ host, file, skipMs: dayMs, ...options });
+}
+
+type Server = Awaited<ReturnType<typeof startServer>>;
+
+test.each([
+  ['fetch', ({ url }: Server) => fetch(url)],
+  ['node:http', ({ url }: Server) => once(get(url), 'response')],
+  ['node:net', ({ port }: Server) => once(connect(port, '127.0.0.1'), 'connect')],
+  [
+    'a client that hides the error',
+    ({ url }: Server) => fetch(url).catch(() => Promise.reject(new Error('down'))),
+  ],
+])('a step that uses %s is refused, named and not retried', async (_, send) => {
+  const server = await startServer();
+  let attempts = 0;
+  const { causes } = await failureOf(rehearseStep(() => ((attempts += 1), send(server))));
+  expect(causes).toMatchObject([
+    { kind: 'network', type: 'mail', steps: ['send'], message: expect.stringContaining(server.address) },
+  ]);
+  expect([causes[0]?.ids.toSorted(), attempts, server.seen.connections]).toEqual([['ada', 'bob'], 2, 0]);
+});
+
+test('a connection from before the rehearsal sends nothing', async () => {
+  const { port, seen } = await startServer();
+  const socket = connect(port, '127.0.0.1').on('error', () => {});
+  await once(socket, 'connect');
+  const send = () =>
+    new Promise((resolve, reject) =>
+      socket.write('GET / HTTP/1.0\r\n\r\n', (error) => (error ? reject(error) : resolve(undefined))),
+    );
+  expect((await failureOf(rehearseStep(send))).causes[0]).toMatchObject({ kind: 'network' });
+  expect([socket.destroyed, seen.requests]).toEqual([true, 0]);
+});
+
+test('a datagram is not sent, which fails only a strict rehearsal if the code carries on', async () => {
+  using _ = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const [server, client] = [createSocket('udp4'), createSocket('udp4')];
+  onTestFinished(() => [server, client].forEach((socket) => socket.close()));
+  await once(server.bind(0, '127.0.0.1'), 'listening');
+  const first = once(server, 'message');
+  const send = (text: string) => client.send(text, server.address().port, '127.0.0.1');
+  expect((await rehearseStep(() => send('inside'))).warnings).toMatchObject([
+    { kind: 'network', steps: ['send'] },
+  ]);
+  await failureOf(rehearseStep(() => send('inside'), { strict: true }));
+  send('outside');
+  expect(String((await first)[0])).toBe('outside');
+});
+
+test('an allowed host gets each request once, although it is slow, and another port is still refused', async () => {
+  const [allowed, other] = [await startServer(200), await startServer()];
+  const options = { allowedHosts: [allowed.address], strict: true };
+  const { runs } = await rehearseStep(() => fetch(allowed.url).then((reply) => reply.text()), options);
+  expect([runs, allowed.seen.requests]).toMatchObject([[{ outcome: 'done', count: 2 }], 2]);
+  await failureOf(rehearseStep(() => fetch(other.url), options));
+  expect(other.seen.connections).toBe(0);
+});
+
+test('a fake in place of fetch works, and so do the connections of other code in the process', async () => {
+  const { url } = await startServer();
+  const realFetch = fetch;
+  using _ = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response());
+  const started = vi.fn();
+  const rehearsal = rehearseStep(() => fetch(url).then(({ ok }) => ok), {
+    strict: true,
+    onProgress: started,
+  });
+  await vi.waitUntil(() => started.mock.calls.length > 1, { interval: 1 });
+  expect(await (await realFetch(url)).text()).toBe('sent');
+  expect((await rehearsal).runs).toMatchObject([{ outcome: 'done', count: 2 }]);
+});
+
+const Plan = protocol('plan', { renew: tell() });
+const plans = (renew: (ctx: ContextOf<typeof Plan>) => unknown, options = {}) =>
+  defineApp({ edition: 2027 }, (cluster) =>
+    cluster.entities(durable(Plan, { on: { renew: async (ctx) => void (await renew(ctx)) } }), options),
+  );
+const exportPlan = () =>
+  writeExport([
+    { record: 'entity', type: 'plan', id: 'ada', state: { value: {} } },
+    {
+      ...{ record: 'message', type: 'plan', id: 'ada', sender: 'plan/ada', receiver: 'plan/ada' },
+      ...{ messageId: 'm1', sentMs: Date.parse(createdAt), value: { name: 'renew' } },
+    },
+  ]);
+
+test('a refusal in a handler names its message', async () => {
+  const { url, seen } = await startServer();
+  const { causes } = await failureOf(
+    rehearse({ host: plans(() => fetch(url)), file: exportPlan(), skipMs: 0 }),
+  );
+  expect([causes, seen.connections]).toMatchObject([
+    [{ kind: 'network', type: 'plan', at: 'renew', ids: ['ada'] }],
+    0,
+  ]);
+});
+
+test('Date.now() follows the clock of the rehearsal, and only there', async () => {
+  const offsets: number[] = [];
+  const host = plans((ctx) => {
+    if (offsets.push(Date.now() - ctx.now()) < 100)
+      ctx.remind('next', { at: Date.now() + dayMs }, message('renew'));
+  });
+  await rehearse({ host, file: exportPlan() });
+  expect([new Set(offsets), offsets.length < 30]).toEqual([new Set([0]), true]);
+  expect(Math.abs(Date.now() - new Date().getTime())).toBeLessThan(1_000);
+});
+
+test('a foreign store is refused before it starts, even without a queue, but a wrapper of the given one works', async () => {
+  const memory = memoryStateStore()();
+  const start = vi.spyOn(memory, 'start');
+  const wrap = (store: StateStore, hidden: readonly unknown[]): StateStore =>
+    new Proxy(store, {
+      get(target, name) {
+        const member: unknown = hidden.includes(name) ? undefined : Reflect.get(target, name);
+        return typeof member === 'function' ? member.bind(target) : member;
+      },
+    });
+  const foreign = plans(() => {}, { store: () => wrap(memory, ['queue', 'items']), stateLoss: 'accepted' });
+  await expect(rehearse({ host: foreign, file: exportPlan() })).rejects.toMatchObject({
+    code: 'ACTOR_CONFIG_INVALID',
+    message: expect.stringContaining('Use the store that'),
+  });
+  expect(start).not.toHaveBeenCalled();
+  const { tried } = await rehearse({
+    host: (cluster, store) => plans(() => {})(cluster, (context) => wrap(store(context), [])),
+    file: exportPlan(),
+    skipMs: 0,
+  });
+  expect(tried.messages).toBe(1);
+});

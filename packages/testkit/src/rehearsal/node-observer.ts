@@ -1,0 +1,88 @@
+// Receives what the application's code does on the node of a rehearsal. The library reports each failure explicitly. Of
+// a log line, only the level and the logger decide what it means, because the application can log any fields.
+
+import { ActorError, type Logger, type Runtime, silentLogger, type StateStore } from '@actor/core';
+import type { ObservedFailure, ObservedReminder, ObservedRun, WorkObserver } from '@actor/core/internal';
+import { messageOf } from '@actor/core/plugin';
+import { storesOpenedBy } from '../opened-stores.ts';
+import { describeError, keyOf } from './findings.ts';
+import type { NetworkGuard } from './network-guard.ts';
+import type { Rehearsal } from './phases.ts';
+
+/** The error for a store that a rehearsal must not use. */
+export class ForeignStoreError extends ActorError {
+  constructor() {
+    super(
+      'ACTOR_CONFIG_INVALID',
+      "A rehearsal can't use one of the application's stores. Use the store that host() receives, or that of fakePostgres().",
+    );
+  }
+}
+
+/** Observes one process. */
+export class NodeObserver implements WorkObserver {
+  readonly #runtime: Runtime;
+  readonly #rehearsal: Rehearsal;
+  readonly #guard: NetworkGuard;
+  /** The errors that the library has reported. It also logs them. */
+  readonly #reported = new WeakSet<object>();
+  #storeCount = 0;
+  /** False during the import, whose node runs none of the application's work. */
+  readonly #isRecording: boolean;
+
+  constructor(runtime: Runtime, rehearsal: Rehearsal, guard: NetworkGuard, isRecording: boolean) {
+    this.#runtime = runtime;
+    this.#rehearsal = rehearsal;
+    this.#guard = guard;
+    this.#isRecording = isRecording;
+  }
+
+  /** Each factory must open a store of the testkit, which it may wrap. Those report no backend. */
+  onStoreCreated(backends: readonly StateStore[]): void {
+    const before = this.#storeCount;
+    this.#storeCount = storesOpenedBy(this.#runtime).length;
+    if (this.#storeCount === before || backends.length > 0) throw new ForeignStoreError();
+  }
+
+  onFailure({ type = '', id = '', at, step, error }: ObservedFailure): void {
+    if (!this.#isRecording) return;
+    if (error instanceof Object) this.#reported.add(error);
+    this.#rehearsal.findings.addFailure({ type, id, at, step, ...describeError(error) });
+  }
+
+  onReminder(reminder: ObservedReminder): void {
+    this.#rehearsal.outcomes.updateReminder(reminder);
+  }
+
+  onRun(run: ObservedRun): void {
+    const { findings, outcomes } = this.#rehearsal;
+    const { type, id, state, step, error = { message: 'The run is stuck.' } } = run;
+    outcomes.updateRun(run);
+    if (state === 'stuck') findings.add({ kind: 'stuck', type, id, step, ...error });
+  }
+
+  mayRetry(type: string, id: string): boolean {
+    return !this.#guard.hasRefused(keyOf({ type, id }));
+  }
+
+  /** @param bindings - those of `child`, which name the entity of a `ctx.log` */
+  createLogger(bindings: Readonly<Record<string, unknown>> = {}): Logger {
+    const { findings } = this.#rehearsal;
+    const [type = '', id] = [bindings['entities'], bindings['entity']] as (string | undefined)[];
+    const log = (level: 'warn' | 'error', fields: unknown, text?: string): void => {
+      const { err } = Object(fields) as { readonly err?: object };
+      if (!this.#isRecording || (err !== undefined && this.#reported.has(err))) return;
+      const said = typeof fields === 'string' ? fields : text;
+      const message = [said, err && messageOf(err)].filter(Boolean).join(': ');
+      if (level === 'error')
+        findings.addFailure({ type, id: id ?? '', code: describeError(err).code, message });
+      else if (id !== undefined) findings.warn({ kind: 'logged', type, id, message });
+    };
+    return {
+      ...silentLogger,
+      warn: log.bind(undefined, 'warn'),
+      error: log.bind(undefined, 'error'),
+      child: (more) => this.createLogger({ ...bindings, ...more }),
+    };
+  }
+}

@@ -1,0 +1,142 @@
+// The report of a rehearsal, and its text.
+
+/** The entities or runs that have the same problem. */
+export interface RehearsalCause {
+  /**
+   * - `unreadable`: the entity can't be loaded or started.
+   * - `missing-field`, `changed-type`: the state differs from the initial state.
+   * - `lost-value`: a migration has produced `undefined`, `NaN` or an invalid date.
+   * - `view`: a view throws, or its value doesn't match its schema.
+   * - `reminder`, `unread-message`: the protocol doesn't accept a stored reminder, or a message that a run has yet to read.
+   * - `dead-letter`, `undelivered`: an outbox message has failed, or still waits.
+   * - `stuck`, `cancelled`: the state of a run.
+   * - `network`: the code has tried to use the network.
+   * - `error`: any other failure of the application's code, or a logged error.
+   * - `logged`: a warning in an entity's log. It is never a problem.
+   */
+  readonly kind:
+    | 'unreadable'
+    | 'missing-field'
+    | 'changed-type'
+    | 'lost-value'
+    | 'view'
+    | 'reminder'
+    | 'unread-message'
+    | 'dead-letter'
+    | 'undelivered'
+    | 'stuck'
+    | 'cancelled'
+    | 'network'
+    | 'error'
+    | 'logged';
+  /** The entity type or workflow. For a message, `type` and `ids` name the receivers. */
+  readonly type: string;
+  /** The version in which the state is stored. */
+  readonly version?: number | undefined;
+  /** The name of the message, view or field. */
+  readonly at?: string | undefined;
+  /** The error's code, or else its name. */
+  readonly code?: string | undefined;
+  /** The error message of the first id. */
+  readonly message: string;
+  /** The other error messages, each after the first id that had it. They don't divide a cause, because they may contain data. */
+  readonly otherMessages: readonly string[];
+  readonly ids: readonly string[];
+  /** The steps at which the runs have failed. They don't divide a cause, because a step's name may contain an id. */
+  readonly steps: readonly string[];
+}
+
+/** The runs or reminders of one type that had the same outcome at the end of a rehearsal. */
+export interface RehearsalOutcome<O extends string = string> {
+  readonly type: string;
+  readonly outcome: O;
+  readonly count: number;
+  /** The counts for each reason of a cancellation, each step at which a run stands, or each message of a reminder. */
+  readonly details: Readonly<Record<string, number>>;
+}
+
+export const runOutcomes = ['done', 'cancelled', 'stuck', 'open'] as const;
+export const reminderOutcomes = ['fired', 'failed', 'not-due', 'not-fired'] as const;
+
+/** The result of {@link rehearse}. */
+export interface RehearsalReport {
+  /** The numbers of entities that were loaded, of open runs that were replayed, and of messages that were waiting. */
+  readonly tried: { readonly entities: number; readonly runs: number; readonly messages: number };
+  /** The runs that were open in the export, or have started since. Absent if there are none. */
+  readonly runs?: readonly RehearsalOutcome<'done' | 'cancelled' | 'stuck' | 'open'>[] | undefined;
+  /**
+   * The reminders of the export, and later ones that became due. `not-fired` is one whose time passed without a
+   * delivery, usually because a handler removed or replaced it. Absent if there are none.
+   */
+  readonly reminders?: readonly RehearsalOutcome<'fired' | 'failed' | 'not-due' | 'not-fired'>[] | undefined;
+  /** Says what the rehearsal has left out. */
+  readonly notTried: readonly string[];
+  /** The problems, which fail the rehearsal. */
+  readonly causes: readonly RehearsalCause[];
+  /** What would be a problem with `strict`, and the warnings that entities have logged. Absent if there are none. */
+  readonly warnings?: readonly RehearsalCause[] | undefined;
+}
+
+export const listedIdsMax = 20;
+
+export const formatCount = (count: number): string => count.toLocaleString('en-US');
+
+const outcomeLabels: Readonly<Record<string, string>> = {
+  open: 'still open',
+  'not-due': 'not yet due',
+  'not-fired': 'removed or not delivered',
+};
+
+const formatList = (all: readonly string[], countMax: number): string =>
+  `${all.slice(0, countMax).join(', ')}${all.length > countMax ? ', …' : ''}`;
+
+/** Ids and messages come from the application's users, and must not control the terminal. */
+const toText = (lines: readonly string[]): string =>
+  lines.map((line) => line.replaceAll(/\p{Cc}/gu, ' ')).join('\n');
+
+function* causeLines(causes: readonly RehearsalCause[], prefix: string, idsMax: number): Iterable<string> {
+  for (const { kind, type, version, at, code, message, otherMessages, ids, steps } of causes) {
+    const cause = [type || 'the node', version && `version ${version}`, at && `at "${at}"`, code];
+    yield `${prefix}${kind}: ${formatCount(ids.length)} of ${cause.filter(Boolean).join(', ')}`;
+    yield* [`  ${message}`, `  ids: ${formatList(ids, idsMax)}`];
+    if (steps.length > 0) yield `  steps: ${formatList(steps, idsMax)}`;
+    if (otherMessages.length > 0) yield `  ${formatCount(otherMessages.length)} other message(s):`;
+    for (const other of otherMessages.slice(0, idsMax)) yield `    ${other}`;
+  }
+}
+
+function* outcomeLines(
+  title: string,
+  outcomes: readonly string[],
+  groups: readonly RehearsalOutcome[] = [],
+): Iterable<string> {
+  const describe = (outcome: string, count: number): string =>
+    `${formatCount(count)} ${outcomeLabels[outcome] ?? outcome}`;
+  const totalOf = (outcome: string): number =>
+    groups.reduce((sum, group) => sum + (group.outcome === outcome ? group.count : 0), 0);
+  yield `${title}: ${outcomes.map((outcome) => describe(outcome, totalOf(outcome))).join(', ')}.`;
+  for (const { type, outcome, count, details } of groups) {
+    const parts = Object.entries(details).map(([detail, share]) => `${detail} (${formatCount(share)})`);
+    yield `  ${type}: ${describe(outcome, count)}${parts.length > 0 ? ': ' : ''}${formatList(parts, listedIdsMax)}`;
+  }
+}
+
+export const formatWarnings = (warnings: readonly RehearsalCause[]): string =>
+  toText([...causeLines(warnings, '', listedIdsMax)]);
+
+/** @param idsMax - how many ids and other messages to list for each cause */
+export function formatReport(report: RehearsalReport, idsMax: number): string {
+  const { tried, runs, reminders, notTried, causes, warnings = [] } = report;
+  const hasOpenRuns = runs?.some(({ outcome }) => outcome === 'open') === true;
+  const doubts = warnings.length === 0 ? '' : `, but has ${formatCount(warnings.length)} warning(s)`;
+  return toText([
+    ...causeLines(causes, '', idsMax),
+    ...causeLines(warnings, 'warning: ', idsMax),
+    `Tried ${formatCount(tried.entities)} entities, ${formatCount(tried.runs)} open runs and ${formatCount(tried.messages)} waiting messages.`,
+    ...outcomeLines('Runs', runOutcomes, runs),
+    ...outcomeLines('Reminders', reminderOutcomes, reminders),
+    ...(hasOpenRuns ? ['Left out the later steps of the runs that are still open'] : []),
+    ...notTried.map((what) => `Left out ${what}`),
+    causes.length === 0 ? `The rehearsal found no problem${doubts}.` : 'The rehearsal failed.',
+  ]);
+}
