@@ -11,8 +11,8 @@ interface FailureFields {
   readonly entity?: string | undefined;
   readonly method?: string | undefined;
   readonly view?: string | undefined;
-  readonly decision?: string | undefined;
   readonly err: unknown;
+  readonly [name: string]: unknown;
 }
 
 /** The failures since the last line. */

@@ -125,7 +125,7 @@ test.each([
   ['a step is inserted', { kind: 'stuck', code: 'WORKFLOW_CHANGED', ids: ['o1'] }],
   ['the code cancels old runs', { kind: 'cancelled', steps: ['pack'], ids: ['o1'] }],
   ['a workflow is removed', { type: 'order', message: expect.stringContaining('workflow'), ids: ['o1'] }],
-  ['the index throws', { kind: 'unreadable', code: 'TypeError', ids: both }],
+  ['the index throws', { kind: 'unreadable', message: expect.stringContaining('trim'), ids: both }],
 ])('the rehearsal fails if %s', async (bug, cause) => {
   expect((await failureOf(rehearseWith(bug))).causes[0]).toMatchObject(cause);
 });

@@ -61,17 +61,22 @@ test('NaN from the migration of a state, an event or an item always fails', asyn
   expect(list(causes)).toEqual(['lost-value debts.*', 'lost-value $event.at', 'lost-value lines[].cents']);
 });
 
-test('an undefined value that a migration only passes on is no problem', async () => {
-  const Note = { clear: ask() };
-  const definition = {
-    state: () => ({ text: '' }),
-    on: { clear: (ctx: { state: object }) => void (ctx.state = { text: undefined }) },
-  };
-  const file = await exportAfter(notes(definition, Note), ({ app }) =>
-    Reflect.get(app.get('n').ask, 'clear')(),
+test('NaN that a migration only passes on is no problem', async () => {
+  const definition = { state: () => ({ mean: 0 }) };
+  const old = notes(
+    { ...definition, on: { clear: (ctx: { state: object }) => void (ctx.state = { mean: NaN }) } },
+    { clear: tell() },
   );
-  const host = notes({ ...definition, migrate: { 1: { state: (old: object) => ({ ...old }) } } }, Note);
-  expect((await rehearse({ host, file, strict: true, skipMs: 0 })).tried.entities).toBe(1);
+  const file = await exportAfter(old, ({ app }) =>
+    app.remind('n', 'now', { afterMs: 0 }, message('clear') as never),
+  );
+  const seen: object[] = [];
+  const host = notes({
+    ...definition,
+    migrate: { 1: { state: (state: object) => (seen.push(state), { ...state }) } },
+  });
+  await rehearse({ host, file, strict: true, skipMs: 0 });
+  expect(seen[0]).toEqual({ mean: NaN });
 });
 
 test('views are computed after onStart and without interceptors, and those that need a reader are listed', async () => {
@@ -168,7 +173,7 @@ test('every run is counted although it is deleted, and only an unexplained cance
     if (plan === 'refused') throw run.cancel('not wanted');
     if (plan === 'waits') await run.until('go');
     if (plan !== 'late') return;
-    await run.start('helper', Job, 'child');
+    void run.child('helper', Job, 'child');
     await run.until('go', { timeoutMs: dayMs });
     throw run.cancel('too late');
   });

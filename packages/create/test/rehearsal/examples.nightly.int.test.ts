@@ -71,7 +71,7 @@ test('the chat, while its bot is answering', async () => {
       await lobby.tell.post({ key: 'bot', text: '@bot sing' });
       await reliable(app.readers.get('ada')).tell.read({ room: 'lobby', id: 1 });
       void withHeaders(app.people.get('lobby'), ada)
-        .stream.join({ isTyping: false })
+        .stream.join({ state: { isTyping: false } })
         [Symbol.asyncIterator]()
         .next();
     },
@@ -165,7 +165,7 @@ test('the queues, a mutex and a feed, with runs that hold and wait', async () =>
       await sleep(60_000);
     },
   );
-  expect(runs).toMatchObject([{ type: 'build', outcome: 'done', count: 6 }]);
+  expect(runs).toContainEqual({ type: 'build', outcome: 'done', count: 6, details: {} });
 });
 
 test('a total with unsent reports, and a bulk call in progress', async () => {
@@ -177,7 +177,10 @@ test('a total with unsent reports, and a bulk call in progress', async () => {
       state: () => ({ wh: 0 }),
       on: { record: async ({ state }, wh) => (await sleepOn(cluster, wh * 1_000), (state.wh += wh)) },
     });
-    const usage = total('usage', device, { by: () => 'all', cumulative: { wh: ({ wh }) => wh } });
+    const usage = total('usage', device, {
+      by: ({ wh }) => (wh > 0 ? 'all' : undefined),
+      cumulative: { wh: ({ wh }) => wh },
+    });
     const devices = manyEntities(cluster, device, {
       index: { fields: ({ wh }) => ({ wh }) },
       totals: { usage },

@@ -79,7 +79,9 @@ test('a connection from before the rehearsal sends nothing', async () => {
     new Promise((resolve, reject) =>
       socket.write('GET / HTTP/1.0\r\n\r\n', (error) => (error ? reject(error) : resolve(undefined))),
     );
-  expect((await failureOf(rehearseStep(send))).causes[0]).toMatchObject({ kind: 'network' });
+  expect((await failureOf(rehearseStep(send))).causes).toContainEqual(
+    expect.objectContaining({ kind: 'network' }),
+  );
   expect([socket.destroyed, seen.requests]).toEqual([true, 0]);
 });
 

@@ -394,6 +394,7 @@ test("nothing is imported into a store of the application's own", async () => {
   await expect(rehearse({ host: app, file: writeExport([entity('ada')]) })).rejects.toThrow(
     'Use the store that',
   );
+  await store.start();
   expect((await store.read('wallet/ada')).value).toBeUndefined();
 });
 
