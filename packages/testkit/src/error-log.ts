@@ -110,7 +110,7 @@ export class ErrorLog {
 }
 
 /** Returns a logger that reports every error, and every warning that has an `err`. */
-export function failureLogger(
+function failureLogger(
   onFailure: (level: 'warn' | 'error', fields: Fields, message: string) => void,
   bindings: object = {},
 ): Logger {

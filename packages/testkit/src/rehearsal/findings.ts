@@ -69,18 +69,15 @@ export class Findings {
 
   report(): Pick<RehearsalReport, 'tried' | 'notTried' | 'causes' | 'warnings'> {
     const { all: suspicions } = this.#suspicions;
-    // If an entity has failed after the network was refused, the refusal is the cause to report.
-    const refused = new Set(suspicions.filter(({ kind }) => kind === 'network').map(keyOf));
-    const isProblem = (one: Problem): boolean =>
-      this.#isStrict || (one.kind === 'network' && this.#failures.has(keyOf(one)));
-    const problems = [...this.#problems.all, ...suspicions.filter(isProblem)].filter(
-      (one) =>
-        !(
-          ['stuck', 'dead-letter'].includes(one.kind) &&
-          refused.has(keyOf(one)) &&
-          this.#failures.has(keyOf(one))
-        ),
+    // If an entity that was refused the network has failed, the refusal is the cause to report, and not its effects.
+    const refusals = new Set(
+      suspicions.filter((one) => one.kind === 'network' && this.#failures.has(keyOf(one))),
     );
+    const refused = new Set(Array.from(refusals, keyOf));
+    const isEffect = (one: Problem): boolean =>
+      ['stuck', 'dead-letter'].includes(one.kind) && refused.has(keyOf(one));
+    const isProblem = (one: Problem): boolean => this.#isStrict || refusals.has(one);
+    const problems = [...this.#problems.all.filter((one) => !isEffect(one)), ...suspicions.filter(isProblem)];
     const explained = new Set(problems.map(keyOf));
     const failures = [...this.#failures.values()].filter((one) => !explained.has(keyOf(one)));
     const causes = this.#group([...problems, ...failures]);

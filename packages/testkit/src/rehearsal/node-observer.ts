@@ -46,7 +46,7 @@ export class NodeObserver implements WorkObserver {
 
   onFailure({ type = '', id = '', at, step, error }: ObservedFailure): void {
     if (!this.#isRecording) return;
-    if (error instanceof Object) this.#reported.add(error);
+    if (typeof error === 'object' && error !== null) this.#reported.add(error);
     this.#rehearsal.findings.addFailure({ type, id, at, step, ...describeError(error) });
   }
 
