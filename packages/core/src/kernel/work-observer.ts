@@ -2,7 +2,6 @@
 // application can log any fields too. A process in production has no observer.
 
 import type { Runtime } from '../runtime/runtime.ts';
-import type { StateStore } from '../storage/state-store.ts';
 
 /** An error of the application's code. `type` and `id` name its entity or run, as far as it has one. */
 export interface ObservedFailure {
@@ -58,7 +57,7 @@ export interface WorkObserver {
    * Called when a store's factory has returned, before the store starts. It may throw to reject the store.
    * @param backends - the stores that the factory has reported through `onCreated`
    */
-  onStoreCreated(backends: readonly StateStore[]): void;
+  onStoreCreated(backends: readonly object[]): void;
   onFailure(failure: ObservedFailure): void;
   onReminder(reminder: ObservedReminder): void;
   /** Called whenever the state of a run changes. */

@@ -30,7 +30,7 @@ async function startServer(replyAfterMs = 0) {
   });
   server.on('connection', () => (seen.connections += 1));
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   const { port } = server.address() as AddressInfo;
   return { seen, port, address: `127.0.0.1:${port}`, url: `http://127.0.0.1:${port}/` };
 }

@@ -4,7 +4,7 @@ import type { ClusterManager, EntityCheck } from '@actor/cluster';
 import type { ExportedEntity } from './export-sample.ts';
 import { describeError, keyOf } from './findings.ts';
 import { openStates } from './outcomes.ts';
-import type { Rehearsal } from './phases.ts';
+import type { Rehearsal } from './context.ts';
 
 export async function checkEntity(
   cluster: ClusterManager,

@@ -80,7 +80,8 @@ export class NetworkGuard {
     const target = readConnectTarget(args);
     if (this.#isAllowed(target)) {
       socket.once('connect', () => this.#allowedAddresses.add(formatTarget(remoteOf(socket))));
-      return void this.#track(socket);
+      this.#track(socket);
+      return undefined;
     }
     // A failed connection reports its error later too, when the caller has added its listeners.
     const error = this.#refuse(target);
@@ -94,8 +95,10 @@ export class NetworkGuard {
     if (socket.remoteAddress === undefined) return undefined;
     const remote = remoteOf(socket);
     const named = { ...remote, host: (Reflect.get(socket, '_host') as string | null) ?? remote.host };
-    if (this.#isAllowed(named) || this.#allowedAddresses.has(formatTarget(remote)))
-      return void this.#track(socket);
+    if (this.#isAllowed(named) || this.#allowedAddresses.has(formatTarget(remote))) {
+      this.#track(socket);
+      return undefined;
+    }
     fail(this.#refuse(named));
     return true;
   }
@@ -158,7 +161,7 @@ function readConnectTarget(args: readonly unknown[]): Target {
     };
     return path ? { host: path } : { host: host || 'localhost', port };
   }
-  if (Number.isNaN(Number(first))) return { host: String(first) };
+  if (typeof first === 'string' && Number.isNaN(Number(first))) return { host: first };
   return { host: typeof second === 'string' ? second : 'localhost', port: first };
 }
 

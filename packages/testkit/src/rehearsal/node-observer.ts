@@ -1,13 +1,13 @@
 // Receives what the application's code does on the node of a rehearsal. The library reports each failure explicitly. Of
 // a log line, only the level and the logger decide what it means, because the application can log any fields.
 
-import { ActorError, type Logger, type Runtime, silentLogger, type StateStore } from '@actor/core';
+import { ActorError, type Logger, type Runtime, silentLogger } from '@actor/core';
 import type { ObservedFailure, ObservedReminder, ObservedRun, WorkObserver } from '@actor/core/internal';
 import { messageOf } from '@actor/core/plugin';
 import { storesOpenedBy } from '../opened-stores.ts';
 import { describeError, keyOf } from './findings.ts';
 import type { NetworkGuard } from './network-guard.ts';
-import type { Rehearsal } from './phases.ts';
+import type { Rehearsal } from './context.ts';
 
 /** The error for a store that a rehearsal must not use. */
 export class ForeignStoreError extends ActorError {
@@ -38,7 +38,7 @@ export class NodeObserver implements WorkObserver {
   }
 
   /** Each factory must open a store of the testkit, which it may wrap. Those report no backend. */
-  onStoreCreated(backends: readonly StateStore[]): void {
+  onStoreCreated(backends: readonly object[]): void {
     const before = this.#storeCount;
     this.#storeCount = storesOpenedBy(this.#runtime).length;
     if (this.#storeCount === before || backends.length > 0) throw new ForeignStoreError();

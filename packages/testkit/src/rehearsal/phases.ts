@@ -1,27 +1,13 @@
 // The phases of a rehearsal that talk to its node: the import, the check of each entity, and the final checks.
 
 import type { ClusterManager, OutboxMessagePage } from '@actor/cluster';
-import type { Collection } from '@actor/core';
 import { lineError } from '@actor/core/internal';
-import type { TestNodeConfig } from '../application-node.ts';
 import { storesOpenedBy } from '../opened-stores.ts';
 import { findWaiting } from '../waiting-messages.ts';
+import type { Rehearsal } from './context.ts';
 import { checkEntity } from './entity-checks.ts';
-import type { ExportSample } from './export-sample.ts';
 import type { Findings, Problem } from './findings.ts';
-import type { Outcomes } from './outcomes.ts';
 import { formatCount } from './report.ts';
-
-export interface Rehearsal extends ExportSample {
-  readonly findings: Findings;
-  readonly outcomes: Outcomes;
-  readonly allowedHosts: readonly string[];
-  readonly collections: readonly Collection<unknown>[];
-  readonly optionalFields: readonly string[];
-  readonly skipMs: number;
-  readonly config?: TestNodeConfig | undefined;
-  readonly onProgress?: ((text: string) => void) | undefined;
-}
 
 const batchSize = 200;
 

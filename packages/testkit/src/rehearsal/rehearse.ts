@@ -8,12 +8,13 @@ import { isError, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { configByHost, setupByHost } from '../application-node.ts';
 import { GlobalGuard } from '../global-guard.ts';
 import { type TestCluster, testCluster, type TestClusterOptions } from '../test-cluster.ts';
+import type { Rehearsal } from './context.ts';
 import { readSample } from './export-sample.ts';
 import { Findings } from './findings.ts';
 import { NetworkGuard } from './network-guard.ts';
 import { ForeignStoreError, NodeObserver } from './node-observer.ts';
 import { Outcomes } from './outcomes.ts';
-import { checkEntities, checkQueues, importSample, type Rehearsal } from './phases.ts';
+import { checkEntities, checkQueues, importSample } from './phases.ts';
 import { formatReport, formatWarnings, listedIdsMax, type RehearsalReport } from './report.ts';
 
 /** The options of {@link rehearse}. */

@@ -6,12 +6,21 @@ import type { LateMessage } from '../history/late-messages.ts';
 import { listOldSteps, stepsAfterFailure } from '../history/retry.ts';
 import type { ValueCodec } from '../history/values.ts';
 import type { RunError, RunStatus, UnreadMessage } from '../contract/status.ts';
+import { type HostedRun, reportRun } from '../worker/observed-run.ts';
 
 /** Returns the messages that a finished run has accepted and never consumed. */
 const listUnreadMessages = ({ summary, inbox }: Readonly<History>): History['inbox'] =>
   hasEnded(summary) ? inbox.filter(({ name }) => name !== childOutcomeMessageName) : [];
 
-export function logUnreadMessages(run: { readonly log: Logger }, history: Readonly<History>): void {
+/** Reports a run's new summary to the log and to a rehearsal. `err` is the error that has made the run stuck. */
+export function reportSummary(
+  run: HostedRun & { readonly log: Logger },
+  history: Readonly<History>,
+  err: unknown,
+): void {
+  const { state, step } = history.summary;
+  reportRun(run, history);
+  if (state === 'stuck') run.log.error({ err, step }, 'a run is stuck');
   const unread = listUnreadMessages(history).map(({ name }) => name);
   if (unread.length > 0)
     run.log.warn(
