@@ -151,9 +151,6 @@ const outdatedTests = {
     'using (ctx.state|a part of the state) after its handler has ended throws',
     'logs its errors, which include a change of the state, and the caller gets its reply',
   ],
-  'a rehearsal starts a foreign store before it refuses it': [
-    "nothing is imported into a store of the application's own",
-  ],
   'a workflow history is limited to 500,000 bytes': [
     'a run with more than 500 kB is stuck, and the error says why',
     'a run with large inputs, messages and results reaches its own bound, and not that of the store',
