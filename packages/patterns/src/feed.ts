@@ -75,8 +75,11 @@ export type FeedMessages<T, I = T> = {
   publish: TellSpec<I, { closed: void }, T>;
   /** Ends the feed. Each reader finishes after the last item. */
   close: AskSpec<void, void>;
-  /** Closes the feed through the outbox, after the values that the sender has published. */
-  end: TellSpec<void>;
+  /**
+   * Closes the feed through the outbox, after the values that the sender has published. With `keepMs`, the
+   * feed is deleted after that time instead of the one in its options.
+   */
+  end: TellSpec<{ keepMs: number } | void>;
   /**
    * Yields the items after a position, or from the oldest retained one, and then each new item. It refuses
    * with `expired` if an item that the reader needs has been deleted.
@@ -168,7 +171,10 @@ export function feed(name: string, given?: FeedOptions): DurableFeed<unknown> {
       append: (ctx, value) => append(ctx, value, Feed, options),
       publish: (ctx, value) => void append(ctx, value, Feed, options),
       close,
-      end: close,
+      end(ctx, retention) {
+        close(ctx);
+        if (retention) ctx.deleteAfter(retention.keepMs);
+      },
       async *read(ctx, after) {
         yield* read(ctx, after, Feed, options);
       },
