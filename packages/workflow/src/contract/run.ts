@@ -317,6 +317,11 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
    */
   readonly usage: number;
   /**
+   * How many steps, calls and waits have delivered their outcome to the function. At each line outside a step, the
+   * value is the same in every replay, so a library can tell which of its output a replay repeats.
+   */
+  readonly outcomeCount?: number | undefined;
+  /**
    * Sets the `progress` that `status()` returns and a watch shows. The value does not grow the history, and a step may set it
    * too.
    * @throws WORKFLOW_TOO_LARGE for more than 10,000 bytes; ACTOR_NOT_SERIALIZABLE

@@ -110,6 +110,8 @@ export class Replay {
   endedAt: number = Infinity;
   /** The number of entries delivered to the workflow function so far. */
   deliveredEntryCount = 0;
+  /** How many of those entries were the outcome of a step. */
+  outcomeCount = 0;
   /** The value of `deliveredEntryCount` when the workflow function most recently requested a step. */
   askedAt = 0;
   readonly #history: ReplayInput;
@@ -330,6 +332,7 @@ export class Replay {
     else {
       this.pendingSteps.delete(step.id);
       step.settledAt = at;
+      this.outcomeCount += 1;
       this.#lastSettledStep = step;
       if (at < (cancellation?.after ?? Infinity)) step.settle(entry, at);
     }

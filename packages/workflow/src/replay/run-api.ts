@@ -214,6 +214,10 @@ export class RunApi {
     return this.#options.round.scheduledMs;
   }
 
+  get outcomeCount(): number {
+    return this.#options.replay.outcomeCount;
+  }
+
   get usage(): number {
     return this.#options.replay.historyUsageFraction;
   }
