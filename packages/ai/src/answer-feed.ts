@@ -1,120 +1,124 @@
-// Writes an answer to its feed, and reads it back.
+// Reads an answer from its feed, to which each execution of the run has written.
 //
-// The SDK's own chunks are final: they follow from stored steps, so a replay writes the same ones at the same
-// offsets. A draft is the text of one attempt of a model call, written while it arrives. A reader shows the
-// latest draft until final chunks replace it, so neither a repeated call nor a late write can corrupt the
-// answer.
+// A chunk's position is the number of stored outcomes that the workflow function had received when it produced the
+// chunk. A replay reaches the same positions, but its chunks may differ, so the first item with a position supplies
+// all chunks of that position. A chunk that a running step produces has no position, and always counts.
+//
+// A draft is the text of one attempt of a model call, written while it arrives. A reader shows the latest draft until
+// final chunks replace it, so neither a repeated call nor a late write can corrupt the answer.
 
-import { Buffer } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
-import { live, type Runtime } from '@actor/core';
-import { pause } from '@actor/core/plugin';
-import type { DurableFeed, FeedItem, Feeds } from '@actor/patterns';
-import { FinalError, type RunStepContext } from '@actor/workflow';
+import { live } from '@actor/core';
+import type { FeedItem, Feeds } from '@actor/patterns';
 import type { UIMessageChunk } from 'ai';
-import { isTextPart, type Observer, pushMerged } from './durable-model.ts';
+import { pushMerged } from './durable-model.ts';
 import type { LateResult } from './transcript.ts';
 
-/**
- * An item of the feed, stored as JSON. `offset` is the number of final chunks before these. `draft`
- * identifies the attempt.
- */
-type AnswerItem = { offset: number; draft?: number; chunks: UIMessageChunk[] };
-
-/** The size limits of a chat. Their sum must fit into an entity's state. */
-export const maxBytes = { transcript: 500_000, answer: 400_000 } as const;
-const draftIntervalMs = 100;
-
-export const sizeOf = (value: unknown): number => Buffer.byteLength(JSON.stringify([value]));
-
-export class AnswerWriter {
-  /** The final chunks so far. Only a step may write, so they wait here for the next one. */
-  readonly chunks: UIMessageChunk[] = [];
-  /** False if the application makes the UI message stream itself, which may hide reasoning and results. */
-  showsAll = false;
-  readonly addLateResult: (result: LateResult) => Promise<void>;
-  #writtenCount = 0;
-  readonly #runtime: Runtime;
-  readonly #append: (step: RunStepContext, item: AnswerItem) => Promise<unknown>;
-
-  constructor(Feed: DurableFeed<string>, id: string, runtime: Runtime, feeds?: Feeds<string>) {
-    this.#runtime = runtime;
-    this.#append = ({ entities }, item) =>
-      entities(Feed).get(id).ask.append(JSON.stringify(item), { timeoutMs: 60_000 });
-    // An aborted step can't use its own `entities`. If this write fails, the outcome stays unknown.
-    this.addLateResult = async (result) => {
-      if (this.showsAll)
-        await feeds
-          ?.get(id)
-          .ask.append(JSON.stringify(result))
-          .catch(() => {});
-    };
-  }
-
-  async flush(step: RunStepContext): Promise<void> {
-    // The chunks that precede this step may still be passing through the SDK's streams.
-    await new Promise<void>((resolve) => this.#runtime.macrotask(resolve));
-    const [offset, count] = [this.#writtenCount, this.chunks.length];
-    requireAnswerSize(sizeOf(this.chunks));
-    if (count > offset) await this.#append(step, { offset, chunks: this.chunks.slice(offset) });
-    this.#writtenCount = Math.max(this.#writtenCount, count);
-  }
-
-  readonly draft: Observer = (step) => {
-    const [offset, draft, ended] = [this.#writtenCount, this.#runtime.random(), new AbortController()];
-    const pending: UIMessageChunk[] = [];
-    let bytes = sizeOf(this.chunks);
-    let writing = Promise.resolve();
-    const write = async (): Promise<void> => {
-      await this.#append(step, { offset, draft, chunks: pending.splice(0) });
-      await pause(this.#runtime, draftIntervalMs, step.signal, ended.signal);
-    };
-    return {
-      add: (part) => {
-        if (!isTextPart(part) || !(this.showsAll || part.type.startsWith('text'))) return;
-        requireAnswerSize(
-          (bytes +=
-            'delta' in part ? Buffer.byteLength(JSON.stringify(part.delta).slice(1, -1)) : sizeOf(part)),
-        );
-        // After a failed write the draft ends, and readers wait for the final chunks.
-        if (pending.length === 0) (writing = writing.then(write)).catch(() => {});
-        pushMerged(pending, part);
-      },
-      end: () => (ended.abort(), writing.catch(() => {})),
-    };
-  };
+/** An item of the feed, stored as JSON. df220638 writes and reads only `offset`, `chunks` and `draft`. */
+export interface AnswerItem {
+  /** The number of final chunks that the same execution has produced before these. */
+  offset: number;
+  chunks: UIMessageChunk[];
+  /** Identifies the execution that has written final chunks. */
+  writer?: number;
+  positions?: (number | null)[];
+  /** Says who executes the tool calls among the chunks, if their tools have passed through `turn.tools`. */
+  calls?: { toolCallId: string; isPageTool: boolean }[];
+  /** Identifies the attempt of a model call, which has started at `position`. */
+  draft?: number;
+  position?: number;
+  /** Preliminary results of tools. The page shows them, but they are not part of the stored answer. */
+  preliminary?: UIMessageChunk[];
 }
 
-function requireAnswerSize(bytes: number): void {
-  if (bytes > maxBytes.answer) throw new FinalError(`The answer is larger than ${maxBytes.answer} bytes.`);
+export const isPreliminary = (
+  chunk: UIMessageChunk,
+): chunk is Extract<UIMessageChunk, { type: 'tool-output-available' }> & { preliminary: true } =>
+  chunk.type === 'tool-output-available' && chunk.preliminary === true;
+
+const isData = ({ type }: UIMessageChunk): boolean => type.startsWith('data-');
+
+/** Selects the final chunks that no earlier item has supplied. */
+class FinalChunks {
+  readonly #accepted: UIMessageChunk[] = [];
+  readonly #readCounts = new Map<number, number>();
+  #position = -1;
+  /** The chunks that a writer without positions has supplied, and that a later writer has not yet repeated. */
+  #unmatched: UIMessageChunk[] = [];
+
+  isCurrent({ offset, position }: AnswerItem): boolean {
+    return position === undefined ? offset === this.#accepted.length : position >= this.#position;
+  }
+
+  hasOutputOf(call: UIMessageChunk): boolean {
+    const id = 'toolCallId' in call && call.toolCallId;
+    return this.#accepted.some(
+      (one) => one.type.startsWith('tool-output') && 'toolCallId' in one && one.toolCallId === id,
+    );
+  }
+
+  take({ offset, chunks, writer, positions = [] }: AnswerItem): UIMessageChunk[] {
+    if (writer === undefined) return this.#takeByOffset(offset, chunks);
+    const [readCount, known] = [this.#readCounts.get(writer) ?? 0, this.#position];
+    this.#readCounts.set(writer, Math.max(readCount, offset + chunks.length));
+    const added = chunks.filter((chunk, index) => {
+      const position = positions[index] ?? null;
+      if (offset + index < readCount || (position !== null && position <= known)) return false;
+      this.#position = position ?? this.#position;
+      return position === null || !this.#isRepeated(chunk);
+    });
+    for (const chunk of added) this.#accepted.push(chunk);
+    return added;
+  }
+
+  #takeByOffset(offset: number, chunks: UIMessageChunk[]): UIMessageChunk[] {
+    const added = offset > this.#accepted.length ? [] : chunks.slice(this.#accepted.length - offset);
+    if (added.length === 0) return added;
+    for (const chunk of added) this.#accepted.push(chunk);
+    [this.#position, this.#unmatched] = [-1, [...this.#accepted]];
+    return added;
+  }
+
+  /** Matches a replay with the chunks of df220638, among which the data parts of tools have no counterpart. */
+  #isRepeated(chunk: UIMessageChunk): boolean {
+    const next = this.#unmatched.findIndex((one) => !isData(one));
+    if (isData(chunk)) return next >= 0 || this.#unmatched.some((one) => isDeepStrictEqual(one, chunk));
+    this.#unmatched.splice(0, next < 0 ? Infinity : next + 1);
+    return next >= 0;
+  }
 }
 
 /** Converts a feed to a UI message stream. The SDK's `reset-step` chunk removes a draft from the page. */
 export async function* readAnswer(
   items: AsyncIterable<FeedItem<string>>,
-  onLateResult?: (result: LateResult) => void,
-): AsyncIterable<{ position: string; chunks: UIMessageChunk[] }> {
-  const drafts = new Map<number, UIMessageChunk[]>();
+): AsyncIterable<{ position: string; chunks: UIMessageChunk[]; item: AnswerItem | LateResult }> {
+  const finals = new FinalChunks();
+  /** The chunks of each draft, or null once final chunks have followed it. */
+  const drafts = new Map<number, UIMessageChunk[] | null>();
   let shown: UIMessageChunk[] | undefined;
-  let count = 0;
+
+  function chunksOf(item: AnswerItem): UIMessageChunk[] {
+    if (item.preliminary) return item.preliminary.filter((chunk) => !finals.hasOutputOf(chunk));
+    if (item.draft === undefined) {
+      const added = finals.take(item);
+      if (added.length === 0) return added;
+      const chunks = shown === undefined ? added : replaceDraft(shown, added);
+      shown = undefined;
+      for (const id of drafts.keys()) drafts.set(id, null);
+      return chunks;
+    }
+    if (!drafts.has(item.draft)) drafts.set(item.draft, finals.isCurrent(item) ? [] : null);
+    const draft = drafts.get(item.draft);
+    if (!draft) return [];
+    for (const chunk of item.chunks) pushMerged(draft, chunk);
+    if (draft === shown) return item.chunks;
+    const type = shown ? 'reset-step' : 'start-step';
+    return [{ type }, ...(shown = draft)];
+  }
+
   for await (const { position, value } of items) {
     const item = JSON.parse(value) as AnswerItem | LateResult;
-    let chunks: UIMessageChunk[] = [];
-    if ('toolCallId' in item) onLateResult?.(item);
-    else if (item.draft === undefined && item.offset <= count && item.offset + item.chunks.length > count) {
-      const added = item.chunks.slice(count - item.offset);
-      chunks = shown === undefined ? added : replaceDraft(shown, added);
-      count += added.length;
-      shown = undefined;
-      drafts.clear();
-    } else if (item.draft !== undefined && item.offset === count) {
-      const draft = drafts.get(item.draft) ?? [];
-      drafts.set(item.draft, draft);
-      for (const chunk of item.chunks) pushMerged(draft, chunk);
-      chunks = draft === shown ? item.chunks : [{ type: shown ? 'reset-step' : 'start-step' }, ...draft];
-      shown = draft;
-    }
-    yield { position, chunks };
+    yield { position, item, chunks: 'toolCallId' in item ? [] : chunksOf(item) };
   }
 }
 

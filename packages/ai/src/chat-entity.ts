@@ -2,148 +2,97 @@
 // to the transcript when the run has ended. An answer's run and feed have the same id.
 
 import { Buffer } from 'node:buffer';
+import { unescape } from 'node:querystring';
+import type { ClusterManager, IndexOptions } from '@actor/cluster';
+import { durable, type DurableContext, type Entity, live, message, type Protocol, refuse } from '@actor/core';
+import type { DurableFeed, Feeds } from '@actor/patterns';
+import type { ResultOf, Workflows } from '@actor/workflow';
+import { followAnswer } from './answer-feed.ts';
+import { labelOf } from './chat-deletion.ts';
+import type { AllMessages } from './chat-protocol.ts';
+import { removedBy, withRequest } from './chat-request.ts';
+import { buildAnswer, readWritten } from './ended-answer.ts';
 import {
-  ask,
-  durable,
-  type DurableContext,
-  type Entity,
-  live,
-  message,
-  type Protocol,
-  protocol,
-  refuse,
-  type RunEnded,
-  type StandardSchema,
-  stream,
-  tell,
-  type TellSpec,
-  type Undelivered,
-  view,
-} from '@actor/core';
-import { messageOf } from '@actor/core/plugin';
-import type { Feeds } from '@actor/patterns';
-import type { ResultOf } from '@actor/workflow';
-import { readUIMessageStream, type UIMessage, type UIMessageChunk } from 'ai';
-import { z } from 'zod/v4';
-import { followAnswer, maxBytes, readAnswer, sizeOf } from './answer-feed.ts';
-import { pushMerged } from './durable-model.ts';
-import {
-  type ChatMessages,
-  type ChatRequest,
-  interrupted,
-  type LateResult,
-  type Transcript,
-  withRequest,
-} from './transcript.ts';
-import { failureText, sliceBytes, type SliceMessages, type TurnMessages } from './turn.ts';
+  type MessagesState,
+  newestMaxBytes,
+  newestOf,
+  Older,
+  readOlder,
+  StoredMessages,
+  writeMaxBytes,
+} from './stored-messages.ts';
+import type { ChatRequest } from './transcript.ts';
+import { failureText, sliceBytes, type TurnMessages } from './turn.ts';
 
-type Messages = ChatMessages &
-  SliceMessages & {
-    ended: TellSpec<RunEnded<ResultOf<TurnMessages>>>;
-    notStarted: TellSpec<Undelivered<unknown>>;
-    deleteFeed: TellSpec<string>;
-  };
-/**
- * The messages are JSON, so that every store preserves the order of their keys. `answer` is the revision of
- * the latest answer, and `ending` its last chunk if it has failed or was stopped.
- */
-type State = { json: string; revision: number; answer?: number; ending?: Ending | undefined };
+/** df220638 knows `json`, `revision`, `answer` and `ending`, and preserves the other fields. */
+type State = MessagesState & {
+  revision: number;
+  /** The revision of the latest answer, and its last chunk if it has failed or was stopped. */
+  answer?: number;
+  ending?: Ending | undefined;
+  /** A page that has seen only an earlier revision may lack messages, even if it has asked for the latest answer. */
+  seenMin?: number;
+  removalRevision?: number;
+  /** The calls of the latest answer that are known to be the page's. */
+  pageCalls?: string[];
+  user?: string;
+};
 type Ending = { type: 'error'; errorText: string } | { type: 'finish'; finishReason: 'interrupted' };
-type Args = { feeds: Feeds<string>; Turn: Protocol<TurnMessages>; keepMs: number };
+type Args = {
+  cluster: ClusterManager;
+  feeds: Feeds<string>;
+  runs: Workflows<TurnMessages>;
+  Feed: DurableFeed<string>;
+  Turn: Protocol<TurnMessages>;
+  keepMs: number;
+};
+type Context = DurableContext<AllMessages, State, Args>;
 
-/** A feed is deleted this long after its answer has ended. Readers may start during the first half. */
+/** A feed is deleted this long after its answer has been stored. Readers may start during the first half. */
 const feedKeepMs = 120_000;
+const runCheckMs = 30_000;
 
-/** Declares that a client may see all of a value. A gateway warns about a value without a schema. */
-const whole = <T>() => z.unknown() as StandardSchema<T>;
-const toolCallId = z.string();
-const body = z.unknown().optional();
-// Only `data:` URLs are allowed, because the SDK would download any other URL on the server.
-const file = z.object({
-  type: z.literal('file'),
-  mediaType: z.string(),
-  filename: z.string().optional(),
-  url: z.string().startsWith('data:'),
-});
-const parts = z
-  .array(z.discriminatedUnion('type', [z.object({ type: z.literal('text'), text: z.string() }), file]))
-  .min(1);
-const response = z.discriminatedUnion('state', [
-  z.object({
-    toolCallId,
-    state: z.literal('approval-responded'),
-    approved: z.boolean(),
-    reason: z.string().optional(),
-  }),
-  z.object({ toolCallId, state: z.literal('output-available'), output: body }),
-  z.object({ toolCallId, state: z.literal('output-error'), errorText: z.string() }),
-]);
-const request = z.object({
-  message: z.object({ id: z.string().min(1), role: z.literal('user'), parts, metadata: body }).optional(),
-  responses: z.array(response).optional(),
-  body,
-});
+export const chatIndex: IndexOptions<State, { user: string | undefined; updatedAt: Date }> = {
+  fields: ({ user, revision }) => ({ user, updatedAt: new Date(revision) }),
+  lists: [['user', 'updatedAt']],
+};
 
-export const chatProtocol = (name: string): Protocol<Messages> =>
-  protocol<Messages>(name, {
-    send: ask(request as StandardSchema<ChatRequest>, z.int()),
-    stop: ask(z.int(), z.void()),
-    follow: stream(
-      z.object({ revision: z.int(), after: z.int().optional() }),
-      whole<{ count: number; chunks: UIMessageChunk[] }>(),
-    ),
-    transcript: view(undefined, whole<Transcript>()),
-    slice: view<number, Uint8Array>(),
-    ended: tell<RunEnded<ResultOf<TurnMessages>>>(),
-    notStarted: tell<Undelivered<unknown>>(),
-    deleteFeed: tell<string>(),
-  });
-
-const messagesOf = ({ json }: State) => JSON.parse(json) as UIMessage[];
-const isAnswering = ({ answer, revision }: State) => answer === revision;
-const answerId = (ctx: { entityId: string; state: State }) => `${ctx.entityId}/${ctx.state.answer}`;
+const isAnswering = ({ answer, revision }: Pick<State, 'answer' | 'revision'>) => answer === revision;
+const answerId = (ctx: { entityId: string; state: Pick<State, 'answer'> }) =>
+  `${ctx.entityId}/${ctx.state.answer}`;
+const userOf = (chatId: string) => unescape(chatId.split('/')[0] ?? '');
+const messagesOf = (ctx: Context) => new StoredMessages(ctx.state, ctx.collection(Older));
 
 /** A revision is a time, so a chat that is deleted and used again doesn't repeat the id of a run. */
-function store(ctx: DurableContext<Messages, State, Args>, messages: UIMessage[]): void {
-  ctx.state.json = JSON.stringify(messages);
-  ctx.state.revision = Math.max(ctx.state.revision + 1, Math.floor(ctx.now()));
+function save(ctx: Context, messages: StoredMessages, maxBytes: number): boolean {
+  const { state, args } = ctx;
+  state.revision = Math.max(state.revision + 1, Math.floor(ctx.now()));
+  state.user = userOf(ctx.entityId);
+  return messages.save(maxBytes, args.cluster.allMembersSupport('chat-items'));
 }
 
-export const chatEntity = (Chat: Protocol<Messages>): Entity<Messages, State, Args> =>
+export const chatEntity = (Chat: Protocol<AllMessages>): Entity<AllMessages, State, Args> =>
   durable(Chat, {
     state: (_: Args): State => ({ json: '[]', revision: 0 }),
     views: {
       transcript: ({ state }) => ({
         revision: state.revision,
         isAnswering: isAnswering(state),
-        messages: messagesOf(state),
+        messages: newestOf(state),
+        ...(state.ending?.type === 'error' && { error: state.ending.errorText }),
+        ...(state.offset && { before: state.offset }),
+        ...(state.removalRevision && { removalRevision: state.removalRevision }),
       }),
       slice: ({ state }, from) => new TextEncoder().encode(state.json).slice(from, from + sliceBytes),
     },
+    onStart(ctx) {
+      const { state } = ctx;
+      if (state.revision > 0) state.user ??= userOf(ctx.entityId);
+      if (isAnswering(state))
+        ctx.after(runCheckMs, message('checkRun', { answer: state.revision, wasMissing: false }));
+    },
     on: {
-      send(ctx, request) {
-        const { state, entityId: chatId } = ctx;
-        if (isAnswering(state)) throw refuse(Chat, 'busy');
-        const messages = withRequest(messagesOf(state), request);
-        if (messages === undefined) throw refuse(Chat, 'mismatch');
-        store(ctx, messages);
-        const bytes = Buffer.byteLength(state.json);
-        if (bytes > maxBytes.transcript) throw refuse(Chat, 'full');
-        state.answer = state.revision;
-        state.ending = undefined;
-        const input = {
-          chatId,
-          bytes,
-          body: request.body,
-          messageId: request.message && `answer-${state.answer}`,
-        };
-        const subject = ctx.headers?.['subject'];
-        ctx
-          .outbox(ctx.args.Turn, answerId(ctx))
-          .start(input, { subject, onEnd: 'ended', onFailure: 'notStarted' });
-        ctx.deleteAfter(null);
-        return state.answer;
-      },
+      send: async (ctx, request) => startAnswer(ctx, Chat, request),
       stop(ctx, revision) {
         if (!isAnswering(ctx.state) || revision !== ctx.state.answer || ctx.state.ending) return;
         // This reason keeps `sendAutomaticallyWhen` from continuing the answer in another tab.
@@ -152,12 +101,25 @@ export const chatEntity = (Chat: Protocol<Messages>): Entity<Messages, State, Ar
       },
       async *follow(ctx, { revision, after = 0 }) {
         if (revision !== ctx.state.answer) return;
-        if (isAnswering(ctx.state) || ctx.now() < ctx.state.revision + feedKeepMs / 2)
+        // After an edit, the revision doesn't say when the answer has ended, and its feed may be gone.
+        const isEdited = ctx.state.seenMin === ctx.state.revision;
+        if (isAnswering(ctx.state) || (!isEdited && ctx.now() < ctx.state.revision + feedKeepMs / 2))
           yield* followAnswer(ctx.args.feeds, answerId(ctx), after, ctx.signal);
         for await (const transcript of live(ctx.self).transcript())
           if (transcript.revision !== revision) break;
         if (revision === ctx.state.answer && ctx.state.ending)
           yield { count: Number.MAX_SAFE_INTEGER, chunks: [{ ...ctx.state.ending }] };
+      },
+      older: async (ctx, { before }) => readOlder(ctx.collection(Older), before),
+      append: async (ctx, added) =>
+        edit(ctx, Chat, ({ newest }) => {
+          ctx.state.ending = undefined;
+          for (const one of added) newest.push(one);
+          return new Set(newest.map(({ id }) => id)).size === newest.length;
+        }),
+      async trim(ctx, { keepFrom, summary }) {
+        await edit(ctx, Chat, (messages) => messages.trim(keepFrom, summary ? [summary] : []));
+        ctx.state.removalRevision = ctx.state.revision;
       },
       ended: async (ctx, end) =>
         endAnswer(
@@ -167,36 +129,96 @@ export const chatEntity = (Chat: Protocol<Messages>): Entity<Messages, State, Ar
         ),
       notStarted: async (ctx, { to, failure }) =>
         endAnswer(ctx, to, { text: failureText, cause: failure.message }),
+      checkRun: async (ctx, { answer, wasMissing }) => checkRun(ctx, answer, wasMissing),
       deleteFeed: async (ctx, id) => ctx.args.feeds.delete(id),
     },
   });
 
-async function endAnswer(
-  ctx: DurableContext<Messages, State, Args>,
-  id: string,
-  failure: ResultOf<TurnMessages>,
-): Promise<void> {
-  const { state, args, signal } = ctx;
-  await args.feeds.get(id).ask.close();
-  ctx.remind(`feed ${id.split('/').at(-1)}`, { afterMs: feedKeepMs }, message('deleteFeed', id));
-  if (id !== answerId(ctx)) return;
-  const chunks: UIMessageChunk[] = [];
-  const results: LateResult[] = [];
-  for await (const added of readAnswer(args.feeds.read(id, { signal }), (result) => results.push(result)))
-    for (const chunk of added.chunks) pushMerged(chunks, chunk);
+async function startAnswer(ctx: Context, Chat: Protocol<AllMessages>, request: ChatRequest): Promise<number> {
+  const { state, entityId: chatId } = ctx;
+  const { seen, removed = [], body } = request;
+  if (isAnswering(state)) throw refuse(Chat, 'busy');
+  const hasSeen = (min = 0) => seen !== undefined && seen >= min && seen <= state.revision;
+  const isCurrent = hasSeen(state.answer) && hasSeen(state.seenMin);
+  const isLateContinuation = request.message === undefined && seen !== undefined && !hasSeen(state.answer);
+  if (isLateContinuation || (removed.length > 0 && !isCurrent)) throw refuse(Chat, 'stale');
 
-  const messages = messagesOf(state);
-  let answer = messages.at(-1)?.role === 'assistant' ? messages.pop() : undefined;
-  const onError = (error: unknown) => (failure ??= { text: failureText, cause: messageOf(error) });
-  for await (answer of readUIMessageStream({
-    ...(answer && { message: answer }),
-    stream: ReadableStream.from(chunks),
-    onError,
-  }));
-  if (answer && failure)
-    answer = interrupted(answer, sizeOf([chunks, results]) <= maxBytes.answer ? results : []);
-  if (answer?.parts.some(({ type }) => type !== 'step-start')) messages.push(answer);
-  store(ctx, messages);
+  const messages = messagesOf(ctx);
+  const selected = removedBy(await messages.loadSince(removed[0]?.[0]), request);
+  if (selected === undefined) throw refuse(Chat, 'mismatch');
+  if (selected.size > 0 && seen !== undefined && !isCurrent) throw refuse(Chat, 'stale');
+  if (selected.size > 0) await messages.remove(selected);
+  const prompt = withRequest(messages.newest, request, state.pageCalls ?? []);
+  if (prompt === undefined) throw refuse(Chat, 'mismatch');
+  const isContinued = prompt.at(-1)?.role === 'assistant';
+  messages.newest = prompt;
+  if (!save(ctx, messages, newestMaxBytes)) throw refuse(Chat, 'full');
+
+  const answer = (state.answer = state.revision);
+  state.ending = undefined;
+  if (!isContinued) state.pageCalls = [];
+  if (selected.size > 0) state.removalRevision = answer;
+  if (seen !== undefined && !isCurrent) state.seenMin = answer + 1;
+  const messageId = isContinued ? undefined : `answer-${answer}`;
+  ctx
+    .outbox(ctx.args.Turn, answerId(ctx))
+    .start(
+      { chatId, bytes: Buffer.byteLength(state.json), body, messageId },
+      { subject: ctx.headers?.['subject'], label: labelOf(chatId), onEnd: 'ended', onFailure: 'notStarted' },
+    );
+  ctx.deleteAfter(null);
+  return answer;
+}
+
+/** Applies a change of the application's, which returns false if it doesn't fit the messages. */
+async function edit(
+  ctx: Context,
+  Chat: Protocol<AllMessages>,
+  change: (messages: StoredMessages) => boolean | Promise<boolean>,
+): Promise<void> {
+  const { state, args } = ctx;
+  if (isAnswering(state)) throw refuse(Chat, 'busy');
+  const messages = messagesOf(ctx);
+  if (!(await change(messages))) throw refuse(Chat, 'mismatch');
+  if (!save(ctx, messages, newestMaxBytes)) throw refuse(Chat, 'full');
+  state.seenMin = state.revision;
+  if (args.keepMs < Infinity) ctx.deleteAfter(args.keepMs);
+}
+
+/** Ends an answer whose `ended` message will never come, as in a chat that was restored from an export. */
+async function checkRun(ctx: Context, answer: number, wasMissing: boolean): Promise<void> {
+  if (!isAnswering(ctx.state) || answer !== ctx.state.answer) return;
+  const id = answerId(ctx);
+  const status = await ctx.args.runs
+    .get(id)
+    .status({ signal: ctx.signal, timeoutMs: 2_000 })
+    .catch(() => undefined);
+  if (status === undefined || (status.state === 'new' && !wasMissing))
+    return void ctx.after(runCheckMs, message('checkRun', { answer, wasMissing: status !== undefined }));
+  if (status.state === 'done') return endAnswer(ctx, id, status.result);
+  if (status.state !== 'new' && status.state !== 'cancelled') return;
+  // A start that is still in the outbox must not run for an answer that has ended.
+  ctx.outbox(ctx.args.Turn, id).cancel('The answer has ended.');
+  await endAnswer(ctx, id, { text: failureText, cause: status.cancelled ?? 'The run no longer exists.' });
+}
+
+async function endAnswer(ctx: Context, id: string, result: ResultOf<TurnMessages>): Promise<void> {
+  const { state, args } = ctx;
+  ctx.outbox(args.Feed, id).tell.end({ keepMs: feedKeepMs });
+  // The end of a run must not create a deleted chat again.
+  if (state.revision === 0) return ctx.delete();
+  if (id !== answerId(ctx) || !isAnswering(state)) return;
+
+  const written = await readWritten(args.feeds, id, ctx.signal);
+  for (const toolCallId of state.pageCalls ?? []) written.isPageCall.set(toolCallId, true);
+  state.pageCalls = [...written.isPageCall].flatMap(([toolCallId, isPage]) => (isPage ? toolCallId : []));
+  const messages = messagesOf(ctx);
+  const continued = messages.newest.at(-1)?.role === 'assistant' ? messages.newest.pop() : undefined;
+  const { answer, failure } = await buildAnswer(written, continued, result);
+  if (answer?.parts.some(({ type }) => type !== 'step-start'))
+    messages.newest.push(failure ? { ...answer, ending: state.ending ? 'stopped' : 'failed' } : answer);
+  // The limits of the newest messages and of an answer add up to less than a write holds.
+  save(ctx, messages, writeMaxBytes);
   if (args.keepMs < Infinity) ctx.deleteAfter(args.keepMs);
   if (failure === undefined || state.ending) return;
   state.ending = { type: 'error', errorText: failure.text };

@@ -15,8 +15,10 @@ import {
   type Workflows,
   workflows,
 } from '@actor/workflow';
-import { AnswerWriter } from './answer-feed.ts';
-import { chatEntity, chatProtocol } from './chat-entity.ts';
+import { AnswerWriter } from './answer-writer.ts';
+import { deleteChat } from './chat-deletion.ts';
+import { chatEntity, chatIndex } from './chat-entity.ts';
+import { chatProtocol } from './chat-protocol.ts';
 import type { ChatMessages } from './transcript.ts';
 import { type Answer, runTurn, type Turn, type TurnMessages } from './turn.ts';
 
@@ -50,8 +52,16 @@ const chatOptions: OptionTable<ChatOptions> = new OptionTable({
 
 const runDefaults = { stepsMax: 1_000, deployGapMs: 0, resultMaxBytes: 500_000, keepMs: 600_000 };
 
-/** The chats of all users. */
-export interface Chats extends FindableEntities<Protocol<ChatMessages>> {
+/**
+ * The chats of all users. `delete` also deletes a chat's runs and feeds. A chat's `user` is the decoded part of its id
+ * before the first slash.
+ * @example
+ * await chats.find({ where: { user: 'ada' }, orderBy: 'updatedAt', descending: true });
+ */
+export interface Chats extends FindableEntities<
+  Protocol<ChatMessages>,
+  { user: string | undefined; updatedAt: Date }
+> {
   /** The runs that write the answers. */
   readonly runs: Workflows<TurnMessages>;
   /** Pass this to a gateway's `expose`. A user then reaches only the ids `SUBJECT/KEY`, with the subject percent-encoded. */
@@ -93,13 +103,13 @@ export function chat<D = void>(
   const Turn = protocol<TurnMessages>(`${name}-turn`, {
     run: ask<InputOf<TurnMessages>, ResultOf<TurnMessages>>(),
   });
-  // The chat deletes each feed, and the size of an answer limits its items.
+  // The chat shortens `keepMs` once it has stored the answer, and the size of an answer limits its items.
   const Feed = feed<string>(`${name}-feed`, { keepMs: deadlineMs + 86_400_000, itemsMax: 1_000_000 });
   const workflowOf = (deps: D, runtime: Runtime, feeds?: Feeds<string>) =>
     workflow(
       Turn,
       (run, input) => {
-        const writer = new AnswerWriter(Feed, run.id, runtime, feeds);
+        const writer = new AnswerWriter(Feed, run, runtime, feeds);
         return runTurn(run, input, { Chat, writer }, (turn) => answer(turn, deps));
       },
       { strict: true, deadlineMs, version },
@@ -115,8 +125,9 @@ export function chat<D = void>(
       ...(inspect !== undefined && { inspect: false as const }),
     };
     const feeds = Feed.host(cluster, hosting);
-    cluster.entities(chatEntity(Chat), { ...hosting, args: () => ({ feeds, Turn, keepMs }) });
-    const chats = cluster.entities<Protocol<ChatMessages>>(Chat);
+    const args = () => ({ cluster, feeds, runs, Feed, Turn, keepMs });
+    cluster.entities(chatEntity(Chat), { ...hosting, index: chatIndex, args });
+    const chats = cluster.entities<Protocol<ChatMessages>, ReturnType<typeof chatIndex.fields>>(Chat);
     const runs: Chats['runs'] = workflows(cluster, workflowOf(deps, cluster.system.runtime, feeds), {
       ...runDefaults,
       ...given,
@@ -128,9 +139,10 @@ export function chat<D = void>(
     });
     return {
       ...chats,
+      delete: (id, options) => deleteChat({ chats, runs, feeds }, id, options),
       runs,
       perUser: {
-        messages: ['send', 'stop', 'follow', 'transcript'],
+        messages: ['send', 'stop', 'follow', 'transcript', 'older'],
         to: ({ user, key }) => chats.get(`${encodeURIComponent(user.subject)}/${key}`),
       },
     };

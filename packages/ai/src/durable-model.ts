@@ -46,10 +46,7 @@ export function observedModel(
     return run.step(name, attempt, { ...options, retry });
   };
   return wrapLanguageModel({
-    model:
-      typeof given === 'string'
-        ? (globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given)
-        : given,
+    model: resolveModel(given),
     middleware: {
       wrapGenerate: ({ model, params }) =>
         call(params, async (params) => {
@@ -65,6 +62,9 @@ export function observedModel(
     },
   });
 }
+
+export const resolveModel = (given: LanguageModel): Exclude<LanguageModel, string> =>
+  typeof given === 'string' ? (globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given) : given;
 
 async function collect(model: Model, params: CallOptions, step: RunStepContext, observe?: Observer) {
   const parts: ModelPart[] = [];

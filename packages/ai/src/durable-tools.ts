@@ -13,6 +13,7 @@ import type { LateResult } from './transcript.ts';
 export type ToolStepOptions = StepOptions<unknown>;
 
 type Execute = (input: unknown, call: ToolExecutionOptions<unknown>) => unknown;
+type OnYield = (output: unknown) => void;
 const stepKey = Symbol.for('@actor/ai step');
 
 /**
@@ -30,7 +31,10 @@ export function durableTools<T extends ToolSet>(
   return observedTools(run, tools, options);
 }
 
-/** @param onLateResult - Is awaited if a tool returns although its step was aborted. */
+/**
+ * @param onLateResult - Is awaited if a tool returns although its step was aborted. With it, the tools are those of a
+ * chat, and pass on their preliminary results.
+ */
 export function observedTools<T extends ToolSet>(
   run: Pick<Run, 'step'>,
   tools: T,
@@ -39,11 +43,12 @@ export function observedTools<T extends ToolSet>(
 ): T {
   const retry = { max: 2, exhausted: 'throw', ...options.retry } as const;
   const entries = Object.entries(tools).map(([name, tool]) => {
-    const execute: Execute = (input, call) => {
+    const execute = (input: unknown, call: ToolExecutionOptions<unknown>, onYield?: OnYield) => {
       async function attempt(step: RunStepContext): Promise<unknown> {
         const withStep = { ...call, abortSignal: step.signal, [stepKey]: step };
         let output = await (tool.execute as Execute)(input, withStep);
-        if (Symbol.asyncIterator in Object(output)) for await (output of output as AsyncIterable<unknown>);
+        if (Symbol.asyncIterator in Object(output))
+          for await (output of output as AsyncIterable<unknown>) onYield?.(output);
         if (step.signal.aborted) await onLateResult?.({ toolCallId: call.toolCallId, output });
         return output;
       }
@@ -51,9 +56,32 @@ export function observedTools<T extends ToolSet>(
         .step(`${name} ${call.toolCallId}`.slice(0, 200), attempt, { ...options, retry })
         .catch(explain);
     };
-    return [name, tool.execute === undefined ? tool : { ...tool, execute }];
+    if (tool.execute === undefined) return [name, tool];
+    // A replay doesn't call the tool, so only its kind of function can tell the SDK to expect several results.
+    const yields = onLateResult && Reflect.get(tool.execute, Symbol.toStringTag) === 'AsyncGeneratorFunction';
+    const yielding: Execute = (input, call) => resultsOf((onYield) => execute(input, call, onYield));
+    return [name, { ...tool, execute: yields ? yielding : execute }];
   });
   return Object.fromEntries(entries) as T;
+}
+
+/** Yields the newest preliminary result whenever there is one, and then the step's result. */
+async function* resultsOf(execute: (onYield: OnYield) => Promise<unknown>): AsyncIterable<unknown> {
+  let next: { output: unknown } | 'ended' | undefined;
+  let wake = () => {};
+  const result = execute((output) => {
+    if (next !== 'ended') next = { output };
+    wake();
+  });
+  const end = () => ((next = 'ended'), wake());
+  result.then(end, end);
+  while (next !== 'ended') {
+    const taken = next;
+    next = undefined;
+    if (taken) yield taken.output;
+    else await new Promise<void>((resolve) => (wake = resolve));
+  }
+  yield await result;
 }
 
 /** A model that mistakes a timeout for a rejection would call the tool again, with a new key. */

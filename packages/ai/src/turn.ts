@@ -9,12 +9,13 @@ import {
   type TextStreamPart,
   type ToolSet,
   toUIMessageStream,
-  type UIMessage,
   type UIMessageChunk,
 } from 'ai';
-import { type AnswerWriter, maxBytes, sizeOf } from './answer-feed.ts';
+import { answerMaxBytes, type AnswerWriter, sizeOf } from './answer-writer.ts';
+import { type AttachmentOptions, withAttachments } from './attachments.ts';
 import { type ModelStepOptions, observedModel } from './durable-model.ts';
 import { observedTools, type ToolStepOptions } from './durable-tools.ts';
+import type { StoredMessage } from './transcript.ts';
 
 /**
  * The protocol of an answer's run. If the answer has failed, its result has a `text` for the user, and a
@@ -32,13 +33,16 @@ export interface Turn {
   /** The answer's run. `run.startedBy` is the user. */
   readonly run: Run<TurnMessages>;
   readonly chatId: string;
-  /** The stored messages, for `convertToModelMessages`. */
-  readonly messages: UIMessage[];
+  /** The newest stored messages, up to 500 kB, for `convertToModelMessages`. */
+  readonly messages: StoredMessage[];
   /** The `body` option of the page's `sendMessage`. Validate it before you use it. */
   readonly body: unknown;
   /** Works like {@link durableModel}, and shows the model's text to the user while it arrives. */
-  readonly model: (model: LanguageModel, options?: ModelStepOptions) => Exclude<LanguageModel, string>;
-  /** Works like {@link durableTools}, and adds each call to the answer before it executes. */
+  readonly model: (
+    model: LanguageModel,
+    options?: ModelStepOptions & AttachmentOptions,
+  ) => Exclude<LanguageModel, string>;
+  /** Works like {@link durableTools}, and shows each call and its progress. Pass the page's tools too. */
   readonly tools: <T extends ToolSet>(tools: T, options?: ToolStepOptions) => T;
 }
 
@@ -65,45 +69,52 @@ export async function runTurn(
 
   // A user is waiting, so a step fails in the cases that would make another run stuck.
   const step: Run['step'] = (name, work, options) => {
+    const confirmStored = writer.mark();
     async function attempt(context: RunStepContext) {
+      confirmStored();
       await writer.flush(context);
       const result = await work(context);
-      if (sizeOf(result) <= maxBytes.answer) return result;
-      throw new FinalError(`"${name}" has run, but its result is larger than ${maxBytes.answer} bytes.`);
+      if (sizeOf(result) <= answerMaxBytes) return result;
+      throw new FinalError(`"${name}" has run, but its result is larger than ${answerMaxBytes} bytes.`);
     }
-    return run.step(name, attempt as typeof work, {
-      ...options,
-      retry: { exhausted: 'throw', ...options?.retry },
-    });
+    return run
+      .step(name, attempt as typeof work, { ...options, retry: { exhausted: 'throw', ...options?.retry } })
+      .finally(confirmStored);
   };
+  const toolStep: Run['step'] = (name, work, options) =>
+    step(name, ((context) => writer.showProgress(context, () => work(context))) as typeof work, options);
   let failure: ResultOf<TurnMessages>;
   const fail = (error: unknown): void => {
     const cause = messageOf(error).slice(0, 1_000);
     failure ??= { text: error instanceof FinalError ? cause : failureText, cause };
   };
   const flushes: Promise<void>[] = [];
-  const flush = () => flushes.push(step('show', () => {}).catch(fail));
+  const flush = () => flushes.push(step('show', () => {}).then(() => writer.endReplayable(), fail));
 
   // An answer that continues after an approval keeps its message, and has no id of its own.
-  if (messageId !== undefined) writer.chunks.push({ type: 'start', messageId });
+  if (messageId !== undefined) writer.add({ type: 'start', messageId });
   try {
     const result = await answer({
       run,
       chatId,
       body,
-      messages: JSON.parse(Buffer.concat(slices).toString()) as UIMessage[],
-      model: (model, options) => observedModel({ step }, model, options, writer.draft),
-      tools: (tools, options) => observedTools({ step }, tools, options, writer.addLateResult),
+      messages: JSON.parse(Buffer.concat(slices).toString()) as StoredMessage[],
+      model: (model, { loadAttachment, ...options } = {}) =>
+        observedModel({ step }, withAttachments(model, loadAttachment), options, writer.draft),
+      tools(tools, options) {
+        writer.declareTools(tools);
+        return observedTools({ step: toolStep }, tools, options, writer.addLateResult);
+      },
     });
     writer.showsAll = 'stream' in result;
     for await (const chunk of 'stream' in result ? chunksOf(result.stream, fail) : result) {
       if (chunk.type === 'error') fail(new FinalError(chunk.errorText));
-      else if (chunk.type !== 'start') writer.chunks.push(chunk);
+      else if (chunk.type !== 'start') writer.add(chunk);
       else if (chunk.messageMetadata)
-        writer.chunks.push({ type: 'message-metadata', messageMetadata: chunk.messageMetadata });
+        writer.add({ type: 'message-metadata', messageMetadata: chunk.messageMetadata });
       // Write a tool's output at once. Otherwise it would wait for the next model call, which starts only
-      // after the slowest tool.
-      if (chunk.type.startsWith('tool-output')) flush();
+      // after the slowest tool. A chunk that a replay lacks must not start a step.
+      if (chunk.type.startsWith('tool-output') && writer.isReplayable(chunk)) flush();
     }
   } catch (error) {
     fail(error);

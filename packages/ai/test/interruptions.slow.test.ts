@@ -73,7 +73,7 @@ test('a response of 64,000 tokens is stored whole, at the end of a long chat', (
     const reloaded = open();
     await until(() => outline(reloaded.lastMessage)[0] === 'word '.repeat(64_000));
     await reloaded.sendMessage({ text: '1' });
-    expect(reloaded.error?.message).toContain('full');
+    expect(reloaded.error).toBeUndefined();
   }));
 
 test.each(seeds({ first: 4, count: 10, always: 1 }))(

@@ -1,1 +1,1 @@
-export { connectChat } from './connect-chat.ts';
+export { connectChat, type OlderMessages } from './connect-chat.ts';

@@ -4,10 +4,11 @@
 // support.
 
 /** The name of a stored format that earlier releases can't read. See {@link ClusterManager.allMembersSupport}. */
-export type StoredFormat = 'workflow-hashed-keys' | 'queued-asks' | 'buffered-reports';
+export type StoredFormat = 'workflow-hashed-keys' | 'queued-asks' | 'buffered-reports' | 'chat-items';
 
 export const storedFormats: readonly StoredFormat[] = [
   'workflow-hashed-keys',
   'queued-asks',
   'buffered-reports',
+  'chat-items',
 ];

@@ -1,0 +1,193 @@
+// Writes an answer to its feed. `answer-feed.ts` describes the items, and decides which of them count.
+
+import { Buffer } from 'node:buffer';
+import type { Runtime } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import type { DurableFeed, Feeds } from '@actor/patterns';
+import { FinalError, type Run, type RunStepContext } from '@actor/workflow';
+import type { ToolSet, UIMessageChunk } from 'ai';
+import { type AnswerItem, isPreliminary } from './answer-feed.ts';
+import { isTextPart, type Observer, pushMerged } from './durable-model.ts';
+import type { LateResult } from './transcript.ts';
+
+export const answerMaxBytes = 400_000;
+/** Preliminary results replace each other, so they don't count towards the answer's size. */
+const preliminaryMaxBytes = { each: 100_000, total: 10_000_000 };
+const writeIntervalMs = 100;
+
+export const sizeOf = (value: unknown): number => Buffer.byteLength(JSON.stringify([value]));
+
+export class AnswerWriter {
+  /** False if the application makes the UI message stream itself, which may hide reasoning and results. */
+  showsAll = false;
+  readonly addLateResult: (result: LateResult) => Promise<void>;
+  /** The final chunks so far, and their positions. Only a step may write, so they wait here for the next one. */
+  readonly #chunks: UIMessageChunk[] = [];
+  readonly #positions: (number | null)[] = [];
+  /** The newest unwritten preliminary result of each tool call. */
+  readonly #preliminary = new Map<string, UIMessageChunk>();
+  readonly #isPageTool = new Map<string, boolean>();
+  readonly #listeners = new Set<() => void>();
+  #bytes = 0;
+  #preliminaryBytes = 0;
+  #writtenCount = 0;
+  /** A chunk at a later position may follow from an outcome that a crash can still undo. */
+  #storedPosition = 0;
+  /** The function has produced all its chunks for this position, so further ones come from a running step. */
+  #endedPosition = -1;
+  #id: number | undefined;
+  readonly #run: Pick<Run, 'outcomeCount'>;
+  readonly #runtime: Runtime;
+  readonly #append: (step: RunStepContext, item: AnswerItem) => Promise<unknown>;
+
+  constructor(
+    Feed: DurableFeed<string>,
+    run: Pick<Run, 'id' | 'outcomeCount'>,
+    runtime: Runtime,
+    feeds?: Feeds<string>,
+  ) {
+    this.#run = run;
+    this.#runtime = runtime;
+    this.#append = ({ entities }, item) =>
+      entities(Feed).get(run.id).ask.append(JSON.stringify(item), { timeoutMs: 60_000 });
+    // An aborted step can't use its own `entities`. If this write fails, the outcome stays unknown.
+    this.addLateResult = async (result) => {
+      if (this.showsAll)
+        await feeds
+          ?.get(run.id)
+          .ask.append(JSON.stringify(result))
+          .catch(() => {});
+    };
+  }
+
+  get #position(): number {
+    return this.#run.outcomeCount ?? 0;
+  }
+
+  declareTools(tools: ToolSet): void {
+    for (const [name, { execute }] of Object.entries(tools))
+      this.#isPageTool.set(name, execute === undefined);
+  }
+
+  /** Returns true if every replay produces this chunk, which has just arrived. */
+  isReplayable(chunk: UIMessageChunk): boolean {
+    return this.#position > this.#endedPosition && !isPreliminary(chunk);
+  }
+
+  endReplayable(): void {
+    this.#endedPosition = this.#position;
+  }
+
+  /** Returns a function to call once the outcomes so far are stored, as they are when a step has started. */
+  mark(): () => void {
+    const position = this.#position;
+    return () => void (this.#storedPosition = Math.max(this.#storedPosition, position));
+  }
+
+  add(chunk: UIMessageChunk): void {
+    if (isPreliminary(chunk)) this.#preliminary.set(chunk.toolCallId, chunk);
+    else {
+      if ('toolCallId' in chunk) this.#preliminary.delete(chunk.toolCallId);
+      this.#bytes += sizeOf(chunk) - 1;
+      if (this.#bytes > answerMaxBytes) return;
+      this.#positions.push(this.isReplayable(chunk) ? this.#position : null);
+      this.#chunks.push(chunk);
+    }
+    for (const listener of this.#listeners) listener();
+  }
+
+  async flush(step: RunStepContext): Promise<void> {
+    await this.#drainStreams();
+    this.endReplayable();
+    requireAnswerSize(this.#bytes);
+    const offset = this.#writtenCount;
+    const unstored = this.#positions.findIndex((position) => (position ?? 0) > this.#storedPosition);
+    const count = unstored < 0 ? this.#chunks.length : unstored;
+    if (count > offset) {
+      const chunks = this.#chunks.slice(offset, count);
+      const writer = (this.#id ??= this.#runtime.random());
+      const positions = this.#positions.slice(offset, count);
+      await this.#append(step, { offset, chunks, writer, positions, calls: this.#callsIn(chunks) });
+    }
+    this.#writtenCount = Math.max(this.#writtenCount, count);
+  }
+
+  /** Runs the body of a tool, and writes the chunks that arrive meanwhile. The next step repeats a failed write. */
+  async showProgress(step: RunStepContext, body: () => unknown): Promise<unknown> {
+    const ended = new AbortController();
+    let [writing, isDue] = [Promise.resolve(), false];
+    const write = async (): Promise<void> => {
+      isDue = false;
+      await this.flush(step);
+      await this.#writePreliminary(step);
+      await pause(this.#runtime, writeIntervalMs, step.signal, ended.signal);
+    };
+    const listener = (): void => {
+      if (!isDue) writing = writing.then(write).catch(() => {});
+      isDue = true;
+    };
+    this.#listeners.add(listener);
+    try {
+      return await body();
+    } finally {
+      // A replay lacks these chunks, so they must be written before the step's outcome is.
+      await this.#drainStreams();
+      this.#listeners.delete(listener);
+      ended.abort();
+      await writing;
+    }
+  }
+
+  readonly draft: Observer = (step) => {
+    const [offset, position] = [this.#writtenCount, this.#storedPosition];
+    const [draft, ended] = [this.#runtime.random(), new AbortController()];
+    const pending: UIMessageChunk[] = [];
+    let bytes = this.#bytes;
+    let writing = Promise.resolve();
+    const write = async (): Promise<void> => {
+      await this.#append(step, { offset, position, draft, chunks: pending.splice(0) });
+      await pause(this.#runtime, writeIntervalMs, step.signal, ended.signal);
+    };
+    return {
+      add: (part) => {
+        if (!isTextPart(part) || !(this.showsAll || part.type.startsWith('text'))) return;
+        requireAnswerSize(
+          (bytes +=
+            'delta' in part ? Buffer.byteLength(JSON.stringify(part.delta).slice(1, -1)) : sizeOf(part)),
+        );
+        // After a failed write the draft ends, and readers wait for the final chunks.
+        if (pending.length === 0) (writing = writing.then(write)).catch(() => {});
+        pushMerged(pending, part);
+      },
+      end: () => (ended.abort(), writing.catch(() => {})),
+    };
+  };
+
+  /** Waits for the chunks that are still passing through the SDK's streams. */
+  #drainStreams(): Promise<void> {
+    return new Promise((resolve) => this.#runtime.macrotask(resolve));
+  }
+
+  async #writePreliminary(step: RunStepContext): Promise<void> {
+    const preliminary = [...this.#preliminary.values()].filter(
+      (one) => sizeOf(one) <= preliminaryMaxBytes.each,
+    );
+    this.#preliminary.clear();
+    if (preliminary.length === 0) return;
+    this.#preliminaryBytes += sizeOf(preliminary);
+    if (this.#preliminaryBytes <= preliminaryMaxBytes.total)
+      await this.#append(step, { offset: 0, chunks: [], preliminary });
+  }
+
+  #callsIn(chunks: readonly UIMessageChunk[]): NonNullable<AnswerItem['calls']> {
+    return chunks.flatMap((chunk) => {
+      if (chunk.type !== 'tool-input-available') return [];
+      const isPageTool = this.#isPageTool.get(chunk.toolName);
+      return isPageTool === undefined ? [] : { toolCallId: chunk.toolCallId, isPageTool };
+    });
+  }
+}
+
+function requireAnswerSize(bytes: number): void {
+  if (bytes > answerMaxBytes) throw new FinalError(`The answer is larger than ${answerMaxBytes} bytes.`);
+}

@@ -1,0 +1,44 @@
+// Deletes a chat with the runs and feeds of its answers. The runs carry a label, so a deletion that has failed finds
+// the rest of them when it is repeated.
+
+import { createHash } from 'node:crypto';
+import type { FindableEntities } from '@actor/cluster';
+import { type AskOptions, live, type Protocol } from '@actor/core';
+import type { Feeds } from '@actor/patterns';
+import type { Workflows } from '@actor/workflow';
+import type { ChatMessages } from './transcript.ts';
+import type { TurnMessages } from './turn.ts';
+
+interface Parts {
+  readonly chats: Pick<FindableEntities<Protocol<ChatMessages>>, 'get' | 'delete'>;
+  readonly runs: Workflows<TurnMessages>;
+  readonly feeds: Feeds<string>;
+}
+
+const labelMaxLength = 256;
+
+export const labelOf = (chatId: string): string =>
+  chatId.length <= labelMaxLength ? chatId : createHash('sha256').update(chatId).digest('hex');
+
+export async function deleteChat(
+  { chats, runs, feeds }: Parts,
+  id: string,
+  options?: AskOptions,
+): Promise<void> {
+  const waiting = { signal: options?.signal, timeoutMs: options?.timeoutMs };
+  // The start of the current answer may still be in the outbox, where no query finds it.
+  const { isAnswering, revision } = await live(chats.get(id)).transcript().get(waiting);
+  const answerIds = new Set(isAnswering ? [`${id}/${revision}`] : []);
+  let after: string | undefined;
+  do {
+    const page = await runs.find({ where: { label: labelOf(id) }, after }, options);
+    for (const run of page.items) answerIds.add(run.id);
+    after = page.next;
+  } while (after !== undefined);
+
+  await chats.delete(id, options);
+  for (const answerId of answerIds) {
+    await runs.get(answerId).delete({ ...waiting, cancel: true });
+    await feeds.delete(answerId, options);
+  }
+}

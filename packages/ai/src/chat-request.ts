@@ -1,0 +1,54 @@
+// Decides what a request does to the stored messages. Each function returns undefined if the request doesn't fit them.
+
+import {
+  type ChatRequest,
+  isWaiting,
+  type StoredMessage,
+  withEndedCalls,
+  withResponses,
+} from './transcript.ts';
+
+/** Returns the messages in the request's ranges, and those that its `message` replaces. */
+export function removedBy(
+  messages: readonly StoredMessage[],
+  { message, removed = [] }: ChatRequest,
+): Set<StoredMessage> | undefined {
+  const indexes = new Map(messages.map(({ id }, index) => [id, index]));
+  const replaced = (message && indexes.get(message.id)) ?? messages.length;
+  if (replaced < messages.length && messages[replaced]?.role !== 'user') return undefined;
+  const selected = new Set(messages.slice(replaced));
+  let end = 0;
+  for (const ids of removed) {
+    const [first, last] = ids.map((id) => indexes.get(id));
+    if (first === undefined || last === undefined || first < end || last < first) return undefined;
+    for (const one of messages.slice(first, (end = last + 1))) selected.add(one);
+  }
+  return selected;
+}
+
+/** Returns the messages that the answer gets. `messages` lacks those that the request removes. */
+export function withRequest(
+  messages: readonly StoredMessage[],
+  { message, unsent = [], responses = [], seen }: ChatRequest,
+  pageCalls: readonly string[],
+): StoredMessage[] | undefined {
+  const last = messages.at(-1);
+  const answered = last && withResponses(last, responses, pageCalls);
+  if (message !== undefined) {
+    const kept = answered ? messages.with(-1, answered).map((one) => withEndedCalls(one)) : [];
+    // The page doesn't know whether a request without a reply has stored its message.
+    const ids = new Set([...kept, message].map(({ id }) => id));
+    return [...kept, ...unsent.filter(({ id }) => !ids.has(id) && ids.add(id)), message];
+  }
+  if (answered === undefined || answered.parts.some(isWaiting)) return undefined;
+  if (answered === last && responses.length > 0) return undefined;
+  // Without `seen`, this may be the late copy of a request that another tab has made.
+  if (answered === last && seen === undefined && isConcluded(last)) return undefined;
+  const { ending: _, ...continued } = answered;
+  return messages.with(-1, continued);
+}
+
+function isConcluded({ role, parts, ending }: StoredMessage): boolean {
+  const last = parts.findLast((part) => 'toolCallId' in part || 'text' in part);
+  return role === 'assistant' && ending === undefined && !(last && 'toolCallId' in last);
+}

@@ -1,0 +1,71 @@
+// Builds the message of an answer whose run has ended, from the answer's feed.
+
+import { live } from '@actor/core';
+import { messageOf } from '@actor/core/plugin';
+import type { Feeds } from '@actor/patterns';
+import type { ResultOf } from '@actor/workflow';
+import { readUIMessageStream, type UIMessage, type UIMessageChunk } from 'ai';
+import { isPreliminary, readAnswer } from './answer-feed.ts';
+import { answerMaxBytes, sizeOf } from './answer-writer.ts';
+import { pushMerged } from './durable-model.ts';
+import { interrupted, type LateResult, withEndedCalls } from './transcript.ts';
+import { failureText, type TurnMessages } from './turn.ts';
+
+type Failure = ResultOf<TurnMessages>;
+export interface Written {
+  readonly chunks: UIMessageChunk[];
+  readonly lateResults: LateResult[];
+  /** Whether the page executes a call's tool. It lacks the tools that haven't passed through `turn.tools`. */
+  readonly isPageCall: Map<string, boolean>;
+}
+
+const notExecuted = { state: 'output-error', errorText: 'The tool was not executed.' };
+
+/** Reads the feed without closing it, because a closed feed could expire before the answer is stored. */
+export async function readWritten(feeds: Feeds<string>, id: string, signal: AbortSignal): Promise<Written> {
+  const written: Written = { chunks: [], lateResults: [], isPageCall: new Map() };
+  const head = await live(feeds.get(id)).head().get({ signal });
+  if (head.position === undefined) return written;
+  for await (const { position, chunks, item } of readAnswer(feeds.read(id, { signal }))) {
+    for (const chunk of chunks) if (!isPreliminary(chunk)) pushMerged(written.chunks, chunk);
+    if ('toolCallId' in item) written.lateResults.push(item);
+    else for (const call of item.calls ?? []) written.isPageCall.set(call.toolCallId, call.isPageTool);
+    if (position === head.position) break;
+  }
+  return written;
+}
+
+/** @param continued - The stored message, if the answer has continued one. */
+export async function buildAnswer(
+  { chunks, lateResults, isPageCall }: Written,
+  continued: UIMessage | undefined,
+  failure: Failure,
+): Promise<{ answer: UIMessage | undefined; failure: Failure }> {
+  // The limit applies to each execution of the run, and repeated tools can have added more.
+  const maxBytes = sizeOf(continued) + answerMaxBytes * 1.05;
+  let answer = continued;
+  const onError = (error: unknown) => (failure ??= { text: failureText, cause: messageOf(error) });
+  for await (answer of readUIMessageStream({
+    ...(answer && { message: answer }),
+    stream: ReadableStream.from(chunks),
+    onError,
+  }));
+  if (answer === undefined) return { answer, failure };
+  for (let excess = sizeOf(answer) - maxBytes; excess > 0 && answer.parts.length > 0;) {
+    excess -= sizeOf(answer.parts.pop()) - 1;
+    onError(new Error(`The answer is larger than ${answerMaxBytes} bytes.`));
+  }
+  if (failure)
+    return {
+      answer: interrupted(answer, sizeOf([answer, lateResults]) <= maxBytes ? lateResults : []),
+      failure,
+    };
+
+  // The SDK executes no tool of a response that was cut short. After any other, an open call has no `execute`.
+  const { finishReason = 'stop' } = chunks.findLast((chunk) => chunk.type === 'finish') ?? {};
+  const hasExecuted = finishReason === 'stop' || finishReason === 'tool-calls';
+  const ended = withEndedCalls(answer, ({ toolCallId, providerExecuted }) =>
+    providerExecuted || (isPageCall.get(toolCallId) ?? hasExecuted) ? undefined : notExecuted,
+  );
+  return { answer: ended, failure };
+}
