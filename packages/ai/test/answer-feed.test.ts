@@ -36,3 +36,36 @@ test.each([1, 2, 3, 4, 5])(
     ]);
   },
 );
+
+const note = (data: string) => ({ type: 'data-note', data });
+async function chunksOf(items: readonly object[]): Promise<UIMessageChunk[]> {
+  const feed = items.map((item) => ({ position: '', value: JSON.stringify(item) }));
+  const chunks: UIMessageChunk[] = [];
+  for await (const added of readAnswer(ReadableStream.from(feed))) chunks.push(...added.chunks);
+  return chunks;
+}
+
+test('the first execution that writes a position supplies its chunks, even if another writes late or twice', async () => {
+  const progress = { writer: 2, offset: 1, chunks: [note('progress')], positions: [null] };
+  const read = await chunksOf([
+    { writer: 1, offset: 0, chunks: [note('a'), note('b')], positions: [1, 1] },
+    { writer: 2, offset: 0, chunks: [note('other a')], positions: [1] },
+    progress,
+    progress,
+    { writer: 1, offset: 2, chunks: [note('c')], positions: [2] },
+    { writer: 2, offset: 2, chunks: [note('other c'), note('d')], positions: [2, 3] },
+  ]);
+  expect(read).toEqual(['a', 'b', 'progress', 'c', 'd'].map(note));
+});
+
+test("a replay continues the chunks of df220638, although they include a tool's progress", async () => {
+  const [step, finish] = [{ type: 'start-step' }, { type: 'finish-step' }];
+  const written = [note('first'), step, note('progress 1'), note('progress 2'), finish];
+  const added = [step, start, delta('text'), end];
+  const read = await chunksOf([
+    { offset: 0, chunks: written },
+    { writer: 1, offset: 0, chunks: [note('first'), step, finish], positions: [1, 2, 3] },
+    { writer: 1, offset: 3, chunks: added, positions: [4, 4, 4, 4] },
+  ]);
+  expect(read).toEqual([...written, ...added]);
+});

@@ -10,6 +10,7 @@ import {
   type ChatInit,
   type ChatState,
   convertToModelMessages,
+  type LanguageModel,
   stepCountIs,
   streamText,
   tool,
@@ -19,7 +20,7 @@ import { expect, vi } from 'vitest';
 import { z } from 'zod';
 import { Internet, SimulatedGateway } from '../../gateway/test/internet.ts';
 import { connectChat } from '../src/client/index.ts';
-import { type Answer, chat, type Chats, stepOf } from '../src/index.ts';
+import { type Answer, chat, type Chats, stepOf, type Turn } from '../src/index.ts';
 import { Script } from './scripted-model.ts';
 
 /** Returns the texts of a message, and the states of its tool calls. */
@@ -60,6 +61,8 @@ export function supportApp(hosting?: AppWorkflowsOptions) {
   const code = {
     modelStepName: 'model',
     afterPayment(_attempt: number) {},
+    /** Replaces the whole answer. */
+    answer: undefined as ((turn: Turn, model: LanguageModel) => Promise<Answer> | Answer) | undefined,
     toAnswer: (result: { stream: ReadableStream }): Answer => result,
   };
   const inputSchema = z.object({ index: z.int() });
@@ -68,6 +71,8 @@ export function supportApp(hosting?: AppWorkflowsOptions) {
     async (turn, sleep: (ms: number, signal?: AbortSignal) => Promise<void>) => {
       if (turn.body !== undefined)
         throw new FinalError(`${turn.run.startedBy} sent ${JSON.stringify(turn.body)}`);
+      const model = script.model((signal) => sleep(script.pauseMs, signal));
+      if (code.answer) return code.answer(turn, model);
       const pay = tool({
         inputSchema,
         async execute({ index }, call) {
@@ -88,12 +93,9 @@ export function supportApp(hosting?: AppWorkflowsOptions) {
         tool({ inputSchema, execute: () => 'x'.repeat(400_000) }),
       ];
       const result = streamText({
-        model: turn.model(
-          script.model((signal) => sleep(script.pauseMs, signal)),
-          { name: code.modelStepName },
-        ),
-        tools: turn.tools({ pay, refund: pay, wait, link, locate, dump }),
-        toolApproval: { refund: 'user-approval' },
+        model: turn.model(model, { name: code.modelStepName }),
+        tools: turn.tools({ pay, refund: pay, wait, link, locate, track: locate, dump }),
+        toolApproval: { refund: 'user-approval', track: 'user-approval' },
         messages: await convertToModelMessages(turn.messages),
         stopWhen: stepCountIs(5),
         onError() {},

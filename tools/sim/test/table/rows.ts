@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { Row } from './row.ts';
 import { batches } from './rows/batches.ts';
 import { bulkCalls } from './rows/bulk-calls.ts';
+import { chats } from './rows/chats.ts';
 import { children } from './rows/children.ts';
 import { collections } from './rows/collections.ts';
 import { cron } from './rows/cron.ts';
@@ -59,6 +60,7 @@ const rows: readonly Row[] = [
   mutexes,
   fairQueues,
   feeds,
+  chats,
 ];
 
 /** Returns the rows of the features in a comma-separated list, or all rows. */
