@@ -77,6 +77,8 @@ export interface RunStepContext extends StepContext {
    * for await (const text of tokens) await entities(Conversation).get(id).ask.append(text);
    */
   readonly entities: <E extends Messages>(protocol: Protocol<E>) => CalledEntities<StepCalls<E>>;
+  /** Reports that the attempt is making progress, which restarts its `heartbeatTimeoutMs`. It writes nothing. */
+  readonly heartbeat: () => void;
 }
 
 /**
@@ -243,6 +245,17 @@ export interface StepOptions<T> {
    * @defaultValue 600_000
    */
   readonly timeoutMs?: number | undefined;
+  /**
+   * How long an attempt may run without calling `heartbeat()`, in milliseconds. It then fails as after `timeoutMs`.
+   * This doesn't apply to the `undo`.
+   * @defaultValue Infinity
+   */
+  readonly heartbeatTimeoutMs?: number | undefined;
+  /**
+   * Returns what logs, traces and the run's status show instead of an error that the step has thrown. `retry`, the
+   * history and the workflow function still get the error itself. This doesn't apply to the `undo`.
+   */
+  readonly redactError?: ((error: unknown) => unknown) | undefined;
   /**
    * The step's compensation, which runs when the run is cancelled. `result` is `undefined` if the step failed
    * or did not finish, in which case the step may or may not have taken effect.

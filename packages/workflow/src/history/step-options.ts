@@ -57,9 +57,14 @@ export const limitOptions: OptionTable<Limit, 'atOnce' | 'perSecond'> = new Opti
   },
 );
 
-export const stepOptions: OptionTable<StepOptions<unknown>, 'retry' | 'undo' | 'limit'> = new OptionTable({
+export const stepOptions: OptionTable<
+  StepOptions<unknown>,
+  'retry' | 'redactError' | 'undo' | 'limit'
+> = new OptionTable({
   retry: { rule: retryOptions.rule },
   timeoutMs: { rule: rules.patience, default: 600_000 },
+  heartbeatTimeoutMs: { rule: rules.patience, default: Infinity },
+  redactError: { rule: rules.callable },
   undo: { rule: rules.callable },
   limit: { rule: limitOptions.rule },
   priority: { rule: rules.whole(-priorityMax, priorityMax), default: 0 },

@@ -10,7 +10,7 @@ import type { History, Start, Wait } from '../history/history.ts';
 import { isStrict } from '../history/keys.ts';
 import { hasPageableResults, inlineBytesOf } from '../history/paged.ts';
 import { decideAfterFailure } from './retry-delay.ts';
-import type { StuckReason, Outcome, Task } from './scheduler-types.ts';
+import { type Outcome, type StuckReason, type Task, thrownBy } from './scheduler-types.ts';
 import { callHashesOf } from './sent.ts';
 import { explainHiddenRefusals } from './undo-attempt.ts';
 import { type Serialized, toRunError, type ValueCodec, writeShortError } from '../history/values.ts';
@@ -77,7 +77,7 @@ export function concludeAttempt(
     fault: { step: name, error },
   });
   if ('error' in outcome) {
-    const { error } = outcome;
+    const [error, shown] = [thrownBy(outcome), outcome.error];
     if (attempt.isCancellation && kind !== 'undo') return fail(error, true);
     if (isCancelled && kind !== 'undo') return fail(error);
     // Like a call, a read waits for an unavailable entity for any length of time.
@@ -86,14 +86,14 @@ export function concludeAttempt(
     const next = decideAfterFailure(retry, { error, tries, random, isStrict: isStrict(history) });
     if (typeof next === 'number')
       return {
-        wait: { tries, start: timedStart(), error: toRunError(error, 200), ...createDelayTimes(next, nowMs) },
+        wait: { tries, start: timedStart(), error: toRunError(shown, 200), ...createDelayTimes(next, nowMs) },
         delayMs: next,
       };
     if (attempt.hidesRefusals === true) return getStuck(explainHiddenRefusals(error));
     // The rules of a non-strict run find a failed undo in the history.
     if (kind === 'undo') return isStrict(history) ? getStuck(error) : fail(error);
     return next === 'stuck' || (kind === 'child' && !isChildStartRefusal(error))
-      ? getStuck(error)
+      ? getStuck(shown)
       : fail(error);
   }
   // The run has already stored the reply to a call, and its receiver has checked the size.

@@ -29,6 +29,8 @@ export interface StepWork {
   readonly body: (context: RunStepContext) => unknown;
   readonly retry: RetryOptions | undefined;
   readonly timeoutMs: number;
+  readonly heartbeatTimeoutMs?: number | undefined;
+  readonly redactError?: ((error: unknown) => unknown) | undefined;
   readonly limit: Limit | undefined;
   readonly priority: number;
   /** True for the engine's own tasks, which only start or cancel another run, or read a view. */

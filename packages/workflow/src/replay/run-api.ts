@@ -235,7 +235,8 @@ export class RunApi {
     options?: StepOptions<unknown>,
   ): Promise<unknown> {
     if (typeof body !== 'function') throw invalidArgument('body', 'a function', body);
-    const { undo, retry, timeoutMs, limit, priority } = stepOptions.read(options);
+    const { undo, retry, timeoutMs, heartbeatTimeoutMs, redactError, limit, priority } =
+      stepOptions.read(options);
     // A job in a batch has no position in any queue, so its order would depend on the jobs that share its batch.
     if (this.#options.workflow.batched === true && (limit !== undefined || priority !== 0))
       throw optionsError([
@@ -250,7 +251,13 @@ export class RunApi {
       {
         kind: 'step',
         name,
-        work: (step) => ({ key: this.#options.keyOf(step), body, ...settings }),
+        work: (step) => ({
+          key: this.#options.keyOf(step),
+          body,
+          heartbeatTimeoutMs,
+          redactError,
+          ...settings,
+        }),
         undo:
           undo &&
           ((step, result) =>

@@ -37,7 +37,15 @@ export interface Task extends StepIdentity {
   readonly work: StepWork;
 }
 
-export type Outcome = ({ readonly value: unknown } | { readonly error: unknown }) & {
+/** The `error` of a failure may be logged. If it is the result of `redactError`, `thrown` is the error itself. */
+export interface Failure {
+  readonly error: unknown;
+  readonly thrown?: unknown;
+}
+
+export const thrownBy = (failure: Failure): unknown => ('thrown' in failure ? failure.thrown : failure.error);
+
+export type Outcome = ({ readonly value: unknown } | Failure) & {
   /** Undefined for a call, which has no body. */
   readonly tookMs: number | undefined;
 };

@@ -29,7 +29,13 @@ import { hasPageableResults, inlineBytesOf } from '../history/paged.ts';
 import { hasRequestedUndo, hasUndoOption, mayEndWithoutCode, readRecordedStep } from './recorded-undo.ts';
 import { Replay, type Step } from './replay.ts';
 import { allEntriesInOrder } from '../history/retry.ts';
-import type { SchedulerOptions, StuckReason, Outcome, Task } from './scheduler-types.ts';
+import {
+  type Outcome,
+  type SchedulerOptions,
+  type StuckReason,
+  type Task,
+  thrownBy,
+} from './scheduler-types.ts';
 import { RunApi, type RunApiOptions } from './run-api.ts';
 import type { RunRules, RunRulesFactory } from './run-rules.ts';
 import { hashCall, hashValue } from './sent.ts';
@@ -364,7 +370,7 @@ export class Scheduler {
     undoFailure?: UndoFailure,
   ): number | undefined {
     const { history, change, services, bounds } = this.#options;
-    const isCancellation = 'error' in outcome && this.isCancellation(outcome.error);
+    const isCancellation = 'error' in outcome && this.isCancellation(thrownBy(outcome));
     const attempt = {
       task,
       outcome,

@@ -3,10 +3,15 @@
 
 import type { Runtime, Timer } from '@actor/core';
 import { isError } from '@actor/core/plugin';
+import type { StepWork } from '../replay/replay.ts';
 import type { Outcome } from '../replay/scheduler-types.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
 
 export type AttemptSignals = Pick<Attempt, 'signal' | 'callSignal'>;
+
+interface AttemptOptions extends Pick<StepWork, 'timeoutMs' | 'heartbeatTimeoutMs' | 'redactError'> {
+  readonly name: string;
+}
 
 export class Attempt {
   /** Resolves with the outcome of the attempt. Never rejects. */
@@ -20,6 +25,10 @@ export class Attempt {
   readonly #startMs: number;
   readonly #name: string;
   readonly #timeoutMs: number;
+  readonly #heartbeatTimeoutMs: number;
+  readonly #redactError: AttemptOptions['redactError'];
+  #heartbeatMs: number;
+  #heartbeatTimer: Timer | undefined;
   #callController: AbortController | undefined;
   #endedError: WorkflowError | undefined;
   #isTimeoutSuspended = false;
@@ -29,13 +38,15 @@ export class Attempt {
   /** Calls `body` immediately. Its signals are getters, because creating one is slow and most bodies use none. */
   constructor(
     runtime: Runtime,
-    { name, timeoutMs }: { readonly name: string; readonly timeoutMs: number },
+    { name, timeoutMs, heartbeatTimeoutMs = Infinity, redactError }: AttemptOptions,
     body: (attempt: Attempt) => unknown,
   ) {
     this.#runtime = runtime;
     this.#name = name;
     this.#timeoutMs = timeoutMs;
-    this.#startMs = runtime.monotonicMs();
+    this.#heartbeatTimeoutMs = heartbeatTimeoutMs;
+    this.#redactError = redactError;
+    this.#startMs = this.#heartbeatMs = runtime.monotonicMs();
     this.outcome = new Promise((resolve) => (this.#resolve = resolve));
     const end = (outcome: Outcome): void => {
       this.isRunning = false;
@@ -46,10 +57,12 @@ export class Attempt {
       const result = body(this);
       resolve(result);
       // A body that returns a primitive has already finished, so it needs no timer.
-      if (Object(result) === result) this.#startTimer(runtime.monotonicMs() - this.#startMs);
+      if (Object(result) !== result) return;
+      this.#startTimer(runtime.monotonicMs() - this.#startMs);
+      if (heartbeatTimeoutMs < Infinity) this.#checkHeartbeat();
     }).then(
       (value) => end({ tookMs: this.#elapsedMs, value }),
-      (error: unknown) => end({ tookMs: this.#elapsedMs, error }),
+      (error: unknown) => end(this.#failureOf(error)),
     );
   }
 
@@ -83,6 +96,25 @@ export class Attempt {
     this.abort(error);
   }
 
+  /** Abandons the attempt with an error that its own code has thrown. */
+  failWith(error: unknown): void {
+    this.#end(this.#failureOf(error));
+    this.abort(error);
+  }
+
+  /** Returns the form in which an error of the body may be logged. Never throws. */
+  redact(error: unknown): unknown {
+    try {
+      return this.#redactError === undefined ? error : this.#redactError(error);
+    } catch {
+      return new Error(`"${this.#name}" has failed, and its redactError has thrown.`);
+    }
+  }
+
+  heartbeat(): void {
+    this.#heartbeatMs = this.#runtime.monotonicMs();
+  }
+
   suspendTimeout(): void {
     this.#isTimeoutSuspended = true;
     this.#timer?.cancel();
@@ -106,6 +138,23 @@ export class Attempt {
     this.#timer = this.#runtime.after(leftMs, () => this.#runtime.macrotask(expire));
   }
 
+  #checkHeartbeat(): void {
+    if (this.hasOutcome) return;
+    const [runtime, timeoutMs] = [this.#runtime, this.#heartbeatTimeoutMs];
+    const leftMs = Math.ceil(this.#heartbeatMs + timeoutMs - runtime.monotonicMs());
+    // After a blocked event loop, the input that has arrived meanwhile is read before the check.
+    if (leftMs > 0)
+      this.#heartbeatTimer = runtime.after(leftMs, () => runtime.macrotask(() => this.#checkHeartbeat()));
+    else
+      this.abandon(
+        new WorkflowError('WORKFLOW_STEP_TIMEOUT', `"${this.#name}" made no progress for ${timeoutMs} ms.`),
+      );
+  }
+
+  #failureOf(thrown: unknown): Outcome {
+    return { tookMs: this.#elapsedMs, error: this.redact(thrown), ...(this.#redactError && { thrown }) };
+  }
+
   #getEndedError(): WorkflowError {
     const why = `The step "${this.#name}" has ended, so it can't call entities. Await each call inside the step.`;
     return (this.#endedError ??= new WorkflowError('WORKFLOW_ENDED', why));
@@ -119,6 +168,7 @@ export class Attempt {
     this.hasOutcome = true;
     this.#isTimeoutSuspended = false;
     this.#timer?.cancel();
+    this.#heartbeatTimer?.cancel();
     this.#resolve(outcome);
   }
 }

@@ -7,7 +7,7 @@ import { catchUnhandledErrors, keyedCallHandler } from '@actor/core/internal';
 import { pause } from '@actor/core/plugin';
 import { FinalError } from '../contract/final-error.ts';
 import type { Scheduler } from '../replay/scheduler.ts';
-import type { Task } from '../replay/scheduler-types.ts';
+import { type Failure, type Task, thrownBy } from '../replay/scheduler-types.ts';
 import type { History, Start, Wait } from '../history/history.ts';
 import { isStrict } from '../history/keys.ts';
 import type { StepReply } from '../history/records.ts';
@@ -347,7 +347,7 @@ export class StepExecution {
     const { host, journal } = this.#owner;
     const { runtime, stepAsyncContext, tracing, errorStacks } = host.node;
     const { kind, name, work } = this.#task;
-    const { timeoutMs } = work;
+    const { timeoutMs, heartbeatTimeoutMs, redactError } = work;
     const attempt = (this.#stepState?.tries ?? 0) + 1;
     const { token = '', trace: headers } = journal.history.round ?? {};
     const step = {
@@ -361,7 +361,7 @@ export class StepExecution {
     const earlierReplies = isStrict(journal.history) ? (this.#previousStartRecord?.replies ?? []) : undefined;
     const keyedCalls = new KeyedCalls(runtime, host.node.values, earlierReplies);
     const start = (): Attempt =>
-      new Attempt(runtime, { name, timeoutMs }, (signals) =>
+      new Attempt(runtime, { name, timeoutMs, heartbeatTimeoutMs, redactError }, (signals) =>
         stepAsyncContext.run(token, () => this.#callBody(attempt, signals, keyedCalls)),
       );
     this.#attempt = tracing.run(step, this.#owner, start);
@@ -388,7 +388,7 @@ export class StepExecution {
       runtime.random(),
     );
     if (replies !== undefined && !this.#scheduler.hasOutcome(this.#task)) this.#recordReplies(replies);
-    if ('error' in outcome) this.#reportError(outcome.error, attempt, retryMs);
+    if ('error' in outcome) this.#reportError(outcome, attempt, retryMs);
     else if (work.calls?.hasAbandonedCall === true) host.reportAttempt('cancelled');
     else {
       host.reportAttempt('ok');
@@ -454,17 +454,18 @@ export class StepExecution {
     });
   }
 
-  #reportError(error: unknown, attempt: number, retryMs: number | undefined): void {
+  #reportError(failure: Failure, attempt: number, retryMs: number | undefined): void {
+    const [error, thrown] = [failure.error, thrownBy(failure)];
     const { host, id, log } = this.#owner;
     const { kind, name: step } = this.#task;
-    if (this.#isCancelled || (kind !== 'undo' && this.#scheduler.isCancellation(error))) {
+    if (this.#isCancelled || (kind !== 'undo' && this.#scheduler.isCancellation(thrown))) {
       log.info({ err: error, step }, 'a step was cancelled');
       return host.reportAttempt('cancelled');
     }
     // A refusal or a `FinalError` is a normal answer, and needs no attention.
-    if (error instanceof FinalError) log.info({ err: error, step }, 'a step failed with a final error');
-    else if (isActorError(error, 'ACTOR_REFUSED') && retryMs === undefined)
-      log.info({ step, refusal: error.refusal?.name }, 'a step was refused');
+    if (thrown instanceof FinalError) log.info({ err: error, step }, 'a step failed with a final error');
+    else if (isActorError(thrown, 'ACTOR_REFUSED') && retryMs === undefined)
+      log.info({ step, refusal: thrown.refusal?.name }, 'a step was refused');
     else {
       log.warn({ err: error, step, attempt, retryMs }, 'a step failed');
       return host.reportAttempt({

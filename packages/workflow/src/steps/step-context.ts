@@ -6,7 +6,7 @@ import { keyedCallHandler, type KeyedCallHandler, leaseOption } from '@actor/cor
 import { OptionTable, optionRules as rules, unlessAborted, withTimeout } from '@actor/core/plugin';
 import { createEntityCalls } from '../replay/entity-calls.ts';
 import type { RunStepContext, StepCallOptions } from '../contract/run.ts';
-import type { AttemptSignals } from './attempt.ts';
+import type { Attempt, AttemptSignals } from './attempt.ts';
 import type { StepOwner } from './step-owner.ts';
 import type { UnawaitedCalls } from './unawaited-calls.ts';
 
@@ -23,6 +23,7 @@ export class LazyStepContext implements RunStepContext {
   readonly key: string;
   readonly attempt: number;
   readonly entities: RunStepContext['entities'];
+  readonly heartbeat: () => void;
   declare readonly signal: AbortSignal;
   readonly #signals: AttemptSignals;
   /** The signal is an own property rather than a prototype getter, so that it survives an object spread. */
@@ -37,7 +38,7 @@ export class LazyStepContext implements RunStepContext {
   constructor(
     key: string,
     attempt: number,
-    signals: AttemptSignals,
+    signals: AttemptSignals & Pick<Attempt, 'heartbeat'>,
     owner: StepOwner,
     keyedCalls: KeyedCallHandler,
     calls?: UnawaitedCalls,
@@ -45,6 +46,7 @@ export class LazyStepContext implements RunStepContext {
     this.key = key;
     this.attempt = attempt;
     this.#signals = signals;
+    this.heartbeat = () => signals.heartbeat();
     this.entities = ((protocol: Protocol) =>
       bindEntities(protocol, signals, owner, keyedCalls, calls)) as RunStepContext['entities'];
     Object.defineProperty(this, 'signal', LazyStepContext.#signal);

@@ -34,14 +34,14 @@ export class UnhandledErrors implements UnhandledErrorListener {
 
   /** Ends the attempt at once, because its code may be waiting for the callback that has thrown. */
   onException(error: unknown): void {
-    if (this.#isStrict && !this.#attempt.hasOutcome) this.#attempt.abandon(error);
+    if (this.#isStrict && !this.#attempt.hasOutcome) this.#attempt.failWith(error);
     else this.#log(error);
   }
 
   onUnproven(err: unknown): boolean {
     if (this.#attempt.isAbortError(err)) return false;
     this.#owner.log.warn(
-      { err, step: this.#step },
+      { err: this.#attempt.redact(err), step: this.#step },
       'unhandled error in a callback or background work that a step or an undo has started; it may belong to other code, so it fails no attempt',
     );
     return true;
@@ -63,6 +63,9 @@ export class UnhandledErrors implements UnhandledErrorListener {
 
   #log(err: unknown): void {
     if (this.#attempt.isAbortError(err)) return;
-    this.#owner.log.warn({ err, step: this.#step }, 'unhandled error in a step or an undo');
+    this.#owner.log.warn(
+      { err: this.#attempt.redact(err), step: this.#step },
+      'unhandled error in a step or an undo',
+    );
   }
 }
