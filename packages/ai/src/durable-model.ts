@@ -3,14 +3,23 @@
 
 import type { Run, RunStepContext, StepOptions } from '@actor/workflow';
 import { APICallError, gateway, type LanguageModel, type UIMessageChunk, wrapLanguageModel } from 'ai';
+import { redacted, type RedactionOptions, redactingStep, SafeError } from './redaction.ts';
 
 type Model = ReturnType<typeof wrapLanguageModel>;
 type CallOptions = Parameters<Model['doStream']>[0];
 export type ModelPart =
   Awaited<ReturnType<Model['doStream']>>['stream'] extends ReadableStream<infer P> ? P : never;
 
-/** The options of a model's steps. `name` is `model` by default. Give concurrent loops different names. */
-export type ModelStepOptions = Omit<StepOptions<unknown>, 'undo'> & { readonly name?: string | undefined };
+/**
+ * The options of a model's steps. `name` is `model` by default. Give concurrent loops different names.
+ *
+ * Each event of a stream is a heartbeat. Unless you set `timeoutMs`, a stream has no total timeout, and its
+ * `heartbeatTimeoutMs` is two minutes.
+ */
+export type ModelStepOptions = Omit<StepOptions<unknown>, 'undo'> &
+  RedactionOptions & { readonly name?: string | undefined };
+
+const silenceMaxMs = 120_000;
 
 /** Observes one attempt of a streaming call. The step awaits `end` before it stores the response. */
 export type Observer = (step: RunStepContext) => { add(part: ModelPart): void; end(): Promise<void> };
@@ -37,13 +46,27 @@ export function observedModel(
   observe?: Observer,
 ): Model {
   const retry = { when: isRetryable, delayMs: retryAfterMs, ...options.retry };
-  const call = <T>(params: CallOptions, body: (params: CallOptions, step: RunStepContext) => Promise<T>) => {
+  const { timeoutMs, heartbeatTimeoutMs } = options;
+  // An application that sets `timeoutMs` may be waiting for a model that thinks in silence.
+  const whileStreaming =
+    timeoutMs !== undefined
+      ? {}
+      : {
+          timeoutMs: Infinity,
+          heartbeatTimeoutMs: heartbeatTimeoutMs ?? silenceMaxMs,
+        };
+  const call = <T>(
+    params: CallOptions,
+    timeouts: object,
+    body: (params: CallOptions, step: RunStepContext) => Promise<T>,
+  ) => {
     const attempt = async (step: RunStepContext): Promise<T> => {
       const request = new AbortController();
       const abortSignal = AbortSignal.any([step.signal, request.signal]);
       return body({ ...params, abortSignal }, step).finally(() => request.abort());
     };
-    return run.step(name, attempt, { ...options, retry });
+    // The workflow function gets the redacted error too, because the SDK prints it by default.
+    return redactingStep(run, name, attempt, { ...options, ...timeouts, retry }, redacted);
   };
   return wrapLanguageModel({
     model:
@@ -52,14 +75,14 @@ export function observedModel(
         : given,
     middleware: {
       wrapGenerate: ({ model, params }) =>
-        call(params, async (params) => {
+        call(params, { heartbeatTimeoutMs: Infinity }, async (params) => {
           // The raw request and response would store the prompt and the answer again with each step.
           const { request: _, response, ...result } = await model.doGenerate(params);
           return { ...result, response: { ...response, headers: {}, body: undefined } };
         }),
       wrapStream: async ({ model, params }) => ({
         stream: ReadableStream.from(
-          await call(params, (params, step) => collect(model, params, step, observe)),
+          await call(params, whileStreaming, (params, step) => collect(model, params, step, observe)),
         ),
       }),
     },
@@ -69,8 +92,10 @@ export function observedModel(
 async function collect(model: Model, params: CallOptions, step: RunStepContext, observe?: Observer) {
   const parts: ModelPart[] = [];
   const observer = observe?.(step);
-  for await (let part of (await model.doStream(params)).stream) {
+  // Only the raw chunks include the events with which a provider says that it is still working.
+  for await (let part of (await model.doStream({ ...params, includeRawChunks: true })).stream) {
     step.signal.throwIfAborted();
+    step.heartbeat();
     if (part.type === 'error') throw part.error;
     // The `tool-call` part has the whole input.
     if (part.type === 'ping' || part.type === 'raw' || part.type === 'tool-input-delta') continue;
@@ -82,7 +107,7 @@ async function collect(model: Model, params: CallOptions, step: RunStepContext, 
   // Providers report a stream that was cut off as `interrupted`, or as `other` without a reason of their own.
   const { unified = 'other', raw } = parts.find((part) => part.type === 'finish')?.finishReason ?? {};
   if (unified === 'error' || unified === 'interrupted' || (unified === 'other' && raw === undefined))
-    throw new Error(`The model's stream ended early, with the reason "${raw ?? unified}".`);
+    throw new SafeError(`The model's stream ended early, with the reason "${raw ?? unified}".`);
   await observer?.end();
   return parts;
 }

@@ -5,12 +5,13 @@ import { ActorError } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import { FinalError, type Run, type RunStepContext, type StepOptions } from '@actor/workflow';
 import type { ToolExecutionOptions, ToolSet } from 'ai';
+import { type RedactionOptions, redactingStep } from './redaction.ts';
 import type { LateResult } from './transcript.ts';
 
 /**
  * The options of the tools' steps. By default, a tool is retried twice, and then the model gets its error.
  */
-export type ToolStepOptions = StepOptions<unknown>;
+export type ToolStepOptions = StepOptions<unknown> & RedactionOptions;
 
 type Execute = (input: unknown, call: ToolExecutionOptions<unknown>) => unknown;
 const stepKey = Symbol.for('@actor/ai step');
@@ -47,9 +48,8 @@ export function observedTools<T extends ToolSet>(
         if (step.signal.aborted) await onLateResult?.({ toolCallId: call.toolCallId, output });
         return output;
       }
-      return run
-        .step(`${name} ${call.toolCallId}`.slice(0, 200), attempt, { ...options, retry })
-        .catch(explain);
+      const stepName = `${name} ${call.toolCallId}`.slice(0, 200);
+      return redactingStep(run, stepName, attempt, { ...options, retry }).catch(explain);
     };
     return [name, tool.execute === undefined ? tool : { ...tool, execute }];
   });

@@ -1,5 +1,6 @@
 export { chat, type ChatOptions, type Chats, type DurableChat } from './chat.ts';
 export { durableModel, type ModelStepOptions } from './durable-model.ts';
 export { durableTools, stepOf, type ToolStepOptions } from './durable-tools.ts';
+export type { RedactionOptions } from './redaction.ts';
 export type { ChatMessages, ChatRequest, ToolResponse, Transcript } from './transcript.ts';
 export type { Answer, Turn, TurnMessages } from './turn.ts';

@@ -15,6 +15,7 @@ import {
 import { type AnswerWriter, maxBytes, sizeOf } from './answer-feed.ts';
 import { type ModelStepOptions, observedModel } from './durable-model.ts';
 import { observedTools, type ToolStepOptions } from './durable-tools.ts';
+import { withoutSdkContent } from './redaction.ts';
 
 /**
  * The protocol of an answer's run. If the answer has failed, its result has a `text` for the user, and a
@@ -78,7 +79,7 @@ export async function runTurn(
   };
   let failure: ResultOf<TurnMessages>;
   const fail = (error: unknown): void => {
-    const cause = messageOf(error).slice(0, 1_000);
+    const cause = messageOf(withoutSdkContent(error)).slice(0, 1_000);
     failure ??= { text: error instanceof FinalError ? cause : failureText, cause };
   };
   const flushes: Promise<void>[] = [];

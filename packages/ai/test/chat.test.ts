@@ -137,7 +137,7 @@ test('the output of a tool that runs in the page reaches the model', () =>
 
 test("a provider's error is retried after its delay, or hidden from the user, who can regenerate or edit", () =>
   inWorld(
-    { ...alone, expectedErrors: [/secret/, /an answer failed/] },
+    { ...alone, expectedErrors: [/AI_APICallError/, /an answer failed/] },
     async ({ open, script, stored, cluster }) => {
       const errorOf = (statusCode: number) =>
         new APICallError({

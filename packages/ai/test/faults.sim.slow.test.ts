@@ -56,7 +56,7 @@ test("an answer's history fits its own code, and not code with another step", as
 test.each(seeds({ first: 1, count: 20, always: 2 }))(
   'seed %i: through crashes, deploys, retries, reloads and stops, every tab agrees with a list of the expected answers',
   (seed) =>
-    inWorld({ seed, expectedErrors: [/ended early/, /reply was lost/] }, async (world) => {
+    inWorld({ seed, expectedErrors: [/ended early/, /To see the message/] }, async (world) => {
       const { open, cluster, deploy, internet, random, stored, until, payments, script, code } = world;
       const below = (max: number) => Math.floor(random() * max);
       script.edit = (parts, call) => ((call + seed) % 3 === 0 ? parts.slice(0, below(parts.length)) : parts);
