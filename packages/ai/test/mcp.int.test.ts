@@ -17,9 +17,10 @@ import {
 import { gateway } from '@actor/gateway';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client, type ClientOptions, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { chat } from '../src/index.ts';
+import { GatewayTools } from '../src/mcp/gateway-tools.ts';
 import { mcpHandler, type McpOptions } from '../src/mcp/index.ts';
 
 const Wallet = protocol('wallet', {
@@ -41,6 +42,8 @@ const wallet = durable(Wallet, {
   },
 });
 
+const page = 'https://app.test';
+
 async function start(options?: McpOptions, hasChats = false) {
   const transport = memory({ fabric: memoryFabric() });
   const cluster = new ClusterManager({
@@ -52,6 +55,7 @@ async function start(options?: McpOptions, hasChats = false) {
   const wallets = cluster.entities(wallet, { store: memoryStateStore(), stateLoss: 'accepted' });
   const addresses = new Set<unknown>();
   const web = gateway({
+    origins: [page],
     authenticate: ({ token, remoteAddress }) => (
       addresses.add(remoteAddress),
       token ? { subject: token } : undefined
@@ -103,7 +107,13 @@ async function start(options?: McpOptions, hasChats = false) {
         ...headers,
       },
     });
-  return { connect, post, addresses, origin, handling };
+  function expose(name: string, message: string): void {
+    const Echo = protocol(name, { [message]: ask(z.int(), z.string()) });
+    const echo = durable(Echo, { state: () => ({}), on: { [message]: () => `${name}.${message}` } });
+    const entities = cluster.entities(echo, { store: memoryStateStore(), stateLoss: 'accepted' });
+    web.expose(Echo, { messages: [message], to: ({ user }) => entities.get(user.subject) });
+  }
+  return { connect, post, addresses, origin, handling, expose };
 }
 
 test.each(['legacy', 'auto'] as const)(
@@ -157,6 +167,76 @@ test('a request without a token, from another origin, or with a bad body gets it
   ];
   expect(replies.map(({ status }) => status)).toEqual([401, 403, 400, 413]);
   expect(replies[0]?.headers.get('www-authenticate')).toBe('Bearer');
+});
+
+test('a page on an allowed origin can read the preflight, the reply and each error, and any other page gets 403', async () => {
+  const { post, origin: url } = await start();
+  const list = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'tools/list' });
+  const preflight = {
+    'access-control-request-method': 'POST',
+    'access-control-request-headers': 'mcp-protocol-version',
+  };
+  const repliesFor = (origin: string) =>
+    Promise.all([
+      fetch(url, { method: 'OPTIONS', headers: { origin, ...preflight } }),
+      post({ origin, authorization: 'Bearer ada' }, list),
+      post({ origin }, list),
+      post({ origin, authorization: 'Bearer ada' }, '{'),
+      fetch(url, { headers: { origin } }),
+    ]);
+  const outline = ({ status, headers }: Response) => [
+    status,
+    headers.get('access-control-allow-origin'),
+    headers.get('vary'),
+  ];
+  const allowed = await repliesFor(page);
+  expect(allowed.map(outline)).toEqual([204, 200, 401, 400, 405].map((status) => [status, page, 'origin']));
+  expect(allowed[0].headers.get('access-control-allow-headers')).toBe('mcp-protocol-version');
+  expect(allowed[2].headers.get('access-control-expose-headers')).toContain('www-authenticate');
+  expect((await repliesFor('https://other.test')).map(outline)).toEqual(
+    allowed.map(() => [403, null, 'origin']),
+  );
+});
+
+test('two messages with the same tool name get distinct names, and each reaches its own handler', async () => {
+  const { connect, expose } = await start();
+  expose('order', 'item_add');
+  expose('order_item', 'add');
+  const { client, call } = await connect('ada');
+  const names = (await client.listTools()).tools
+    .map(({ name }) => name)
+    .filter((name) => name.startsWith('order'));
+  expect(names).toEqual([
+    expect.stringMatching(/^order_item_add_\w{8}$/),
+    expect.stringMatching(/^order_item_add_\w{8}$/),
+  ]);
+  const results = await Promise.all(
+    names.map((name) => client.callTool({ name, arguments: { payload: 1 } })),
+  );
+  expect(results).toMatchObject(
+    ['"order.item_add"', '"order_item.add"'].map((text) => ({ content: [{ text }] })),
+  );
+  expect(await call('balance', { key: 'ada' })).toBe(100);
+});
+
+test('the tools are built once for all users, and again when the gateway exposes another message', async () => {
+  const { connect, expose } = await start();
+  const serverFor = vi.spyOn(GatewayTools.prototype, 'serverFor');
+  onTestFinished(() => serverFor.mockRestore());
+  for (const user of ['ada', 'bob']) await (await connect(user)).call('balance', { key: user });
+  expect(new Set(serverFor.mock.contexts).size).toBe(1);
+  expose('order', 'add');
+  const { tools } = await (await connect('ada')).client.listTools();
+  expect([tools.at(-1)?.name, new Set(serverFor.mock.contexts).size]).toEqual(['order_add', 2]);
+});
+
+test('invalid arguments are an error that the model can read', async () => {
+  const { client } = await (await start()).connect('ada');
+  for (const input of [{ cents: 1 }, { key: '\ud800' }])
+    expect(await client.callTool({ name: 'wallet_pay', arguments: input })).toMatchObject({
+      isError: true,
+      content: [{ text: expect.stringContaining('Invalid arguments') }],
+    });
 });
 
 test('a wrong gatewayPath is named', async () => {

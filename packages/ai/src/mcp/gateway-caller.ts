@@ -11,16 +11,18 @@ export interface HttpGateway {
   handle(request: IncomingMessage, response: ServerResponse): Promise<boolean>;
 }
 
+export type GatewayReply = { status: number; headers: IncomingMessage['headers']; text: string };
+
 export type GatewayCall = (route: {
-  method: 'GET' | 'POST';
+  method: 'GET' | 'OPTIONS' | 'POST';
   path: string;
   headers?: Record<string, string>;
   body?: unknown;
-}) => Promise<{ status: number; headers: IncomingMessage['headers']; text: string }>;
+}) => Promise<GatewayReply>;
 
 /** These headers describe the MCP request, and not its sender. */
 const requestHeader =
-  /^(content-|actor-|(accept|connection|expect|idempotency-key|transfer-encoding|upgrade)$)/;
+  /^(content-|actor-|if-|(accept|connection|expect|idempotency-key|transfer-encoding|upgrade)$)/;
 
 export function gatewayCaller(web: HttpGateway, base: string): (client: IncomingMessage) => GatewayCall {
   const server = createServer((incoming, response) => {
