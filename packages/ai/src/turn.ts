@@ -15,6 +15,7 @@ import { answerMaxBytes, type AnswerWriter, sizeOf } from './answer-writer.ts';
 import { type AttachmentOptions, withAttachments } from './attachments.ts';
 import { type ModelStepOptions, observedModel } from './durable-model.ts';
 import { observedTools, type ToolStepOptions } from './durable-tools.ts';
+import { withoutSdkContent } from './redaction.ts';
 import type { StoredMessage } from './transcript.ts';
 
 /**
@@ -85,7 +86,7 @@ export async function runTurn(
     step(name, ((context) => writer.showProgress(context, () => work(context))) as typeof work, options);
   let failure: ResultOf<TurnMessages>;
   const fail = (error: unknown): void => {
-    const cause = messageOf(error).slice(0, 1_000);
+    const cause = messageOf(withoutSdkContent(error)).slice(0, 1_000);
     failure ??= { text: error instanceof FinalError ? cause : failureText, cause };
   };
   const flushes: Promise<void>[] = [];
