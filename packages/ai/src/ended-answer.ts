@@ -8,7 +8,7 @@ import { readUIMessageStream, type UIMessage, type UIMessageChunk } from 'ai';
 import { isPreliminary, readAnswer } from './answer-feed.ts';
 import { answerMaxBytes, sizeOf } from './answer-writer.ts';
 import { pushMerged } from './durable-model.ts';
-import { interrupted, type LateResult, withEndedCalls } from './transcript.ts';
+import { type LateResult, unknownOutcome, withEndedCalls } from './transcript.ts';
 import { failureText, type TurnMessages } from './turn.ts';
 
 type Failure = ResultOf<TurnMessages>;
@@ -55,11 +55,16 @@ export async function buildAnswer(
     excess -= sizeOf(answer.parts.pop()) - 1;
     onError(new Error(`The answer is larger than ${answerMaxBytes} bytes.`));
   }
-  if (failure)
-    return {
-      answer: interrupted(answer, sizeOf([answer, lateResults]) <= maxBytes ? lateResults : []),
-      failure,
-    };
+  if (failure) {
+    const results = sizeOf([answer, lateResults]) <= maxBytes ? lateResults : [];
+    const ended = withEndedCalls(withPlainLastText(answer), ({ toolCallId, approval }) => {
+      const result = results.findLast((one) => one.toolCallId === toolCallId);
+      if (result) return { ...result, state: 'output-available' };
+      // The SDK fails a request that has only the approval of a page's tool. Its output can still follow.
+      return approval?.approved && isPageCall.get(toolCallId) ? undefined : unknownOutcome;
+    });
+    return { answer: ended, failure };
+  }
 
   // The SDK executes no tool of a response that was cut short. After any other, an open call has no `execute`.
   const { finishReason = 'stop' } = chunks.findLast((chunk) => chunk.type === 'finish') ?? {};
@@ -68,4 +73,20 @@ export async function buildAnswer(
     providerExecuted || (isPageCall.get(toolCallId) ?? hasExecuted) ? undefined : notExecuted,
   );
   return { answer: ended, failure };
+}
+
+/**
+ * Keeps only the text of an aborted response, because its metadata refers to items that the provider has not
+ * completed. The SDK would send the ids of those items instead of the text.
+ */
+function withPlainLastText(message: UIMessage): UIMessage {
+  // A tool call is shown only when its response is complete.
+  const completeIndex = message.parts.findLastIndex(
+    (part) => part.type === 'step-start' || 'toolCallId' in part,
+  );
+  const parts = message.parts.flatMap((part, index): UIMessage['parts'] => {
+    if (index <= completeIndex || !('text' in part)) return [part];
+    return part.text.trim() === '' ? [] : [{ type: part.type, text: part.text, state: 'done' }];
+  });
+  return { ...message, parts };
 }

@@ -151,27 +151,7 @@ export function withEndedCalls<M extends UIMessage>(
   return { ...message, parts };
 }
 
-const unknownOutcome = {
+export const unknownOutcome: object = {
   state: 'output-error',
   errorText: 'The tool was interrupted, and may have taken effect.',
 };
-
-/**
- * Prepares a failed or stopped answer for use in later prompts. An aborted response keeps only its text,
- * because its metadata refers to items that the provider has not completed. The SDK would send the ids of
- * those items instead of the text.
- */
-export function interrupted(message: UIMessage, results: readonly LateResult[]): UIMessage {
-  // A tool call is shown only when its response is complete.
-  const completeIndex = message.parts.findLastIndex(
-    (part) => part.type === 'step-start' || 'toolCallId' in part,
-  );
-  const parts = message.parts.flatMap((part, index): Part[] => {
-    if (index <= completeIndex || !('text' in part)) return [part];
-    return part.text.trim() === '' ? [] : [{ type: part.type, text: part.text, state: 'done' }];
-  });
-  return withEndedCalls({ ...message, parts }, (call) => {
-    const result = results.findLast(({ toolCallId }) => toolCallId === call.toolCallId);
-    return result ? { ...result, state: 'output-available' } : unknownOutcome;
-  });
-}

@@ -6,7 +6,7 @@ import { inWorld, outline } from './chat-world.ts';
 import { type ModelCall, type Script, words } from './scripted-model.ts';
 
 const alone = { standalone: true };
-const failing = { ...alone, expectedErrors: [/an answer failed/, /./] };
+const failing = { ...alone, expectedErrors: [/an answer failed/, /a step failed/] };
 const text = (call: number, length: number) => words(call, length).join('');
 const question = (id: string, text: string): UIMessage => ({ id, role: 'user', parts: [{ type: 'text', text }] });
 const promptOf = (call: ModelCall | undefined) => JSON.stringify(call?.prompt);
@@ -54,7 +54,7 @@ test('a stopped answer stays marked, and another tab shows its continuation in t
   }));
 
 test("a page's tool that needs approval takes its output, before or after the approval is sent", () =>
-  inWorld(alone, async ({ open, script }) => {
+  inWorld(failing, async ({ open, script }) => {
     const tab = open();
     for (const sendsApproval of [false, true]) {
       await tab.sendMessage({ text: '1 track' });
