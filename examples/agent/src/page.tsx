@@ -1,5 +1,6 @@
 // The page: an ordinary `useChat` component.
 
+import type { StoredMessage } from '@actor/ai';
 import { connectChat } from '@actor/ai/client';
 import { connect } from '@actor/client';
 import { live } from '@actor/client/live';
@@ -33,8 +34,9 @@ function Agent() {
       </header>
       <main aria-busy={isBusy}>
         <div>
-          {messages.map(({ id, role, parts }) => (
-            <article key={id} className={role}>
+          {chat.hasOlder && <button onClick={() => void chat.loadOlder()}>Load older messages</button>}
+          {(messages as StoredMessage[]).map(({ id, role, parts, ending }) => (
+            <article key={id} className={role} data-ending={ending}>
               {parts.map((part, index) => (
                 <Part key={index} part={part} isLatest={id === messages.at(-1)?.id} />
               ))}
@@ -43,6 +45,7 @@ function Agent() {
         </div>
       </main>
       <output role="alert">{error?.message}</output>
+      {error && <button onClick={() => void sendMessage()}>Retry</button>}
       <form action={(form) => void sendMessage({ text: form.get('question') as string })}>
         <input name="question" aria-label="Question" placeholder="Count to 200" maxLength={4_000} required />
         <button disabled={isBusy}>Send</button>

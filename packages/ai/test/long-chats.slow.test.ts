@@ -8,7 +8,8 @@ import { inWorld, outline } from './chat-world.ts';
 const alone = { standalone: true };
 const idOf = (number: number) => `m${String(number).padStart(4, '0')}`;
 const idsOf = (messages: readonly UIMessage[]) => messages.map(({ id }) => id);
-const range = (from: number, before: number) => Array.from({ length: before - from }, (_, at) => idOf(from + at));
+const range = (from: number, before: number) =>
+  Array.from({ length: before - from }, (_, at) => idOf(from + at));
 
 /** Imports messages of 10 kB each. */
 async function fill(chats: Chats, count: number, id = 'ada/one'): Promise<void> {
@@ -55,17 +56,20 @@ async function costOfTurns(messageCount: number) {
   };
   const memory = memoryStateStore();
   const store = (...args: Parameters<typeof memory>): StateStore => counted(memory(...args), count);
-  await inWorld({ ...alone, hosting: { store, stateLoss: 'accepted' } }, async ({ open, cluster, script }) => {
-    await fill(cluster.app, messageCount);
-    // The chat is passivated, so the first turn also loads it.
-    await cluster.skip(3_600_000);
-    Object.assign(cost, { calls: 0, writtenBytes: 0, readBytes: 0 });
-    const tab = open();
-    // These turns move messages into the collection.
-    for (let turn = 0; turn < 3; turn++) await tab.sendMessage({ text: '1', metadata: 'x'.repeat(50_000) });
-    await tab.dispose();
-    expect([tab.error, script.calls.length]).toEqual([undefined, 3]);
-  });
+  await inWorld(
+    { ...alone, hosting: { store, stateLoss: 'accepted' } },
+    async ({ open, cluster, script }) => {
+      await fill(cluster.app, messageCount);
+      // The chat is passivated, so the first turn also loads it.
+      await cluster.skip(3_600_000);
+      Object.assign(cost, { calls: 0, writtenBytes: 0, readBytes: 0 });
+      const tab = open();
+      // These turns move messages into the collection.
+      for (let turn = 0; turn < 3; turn++) await tab.sendMessage({ text: '1', metadata: 'x'.repeat(50_000) });
+      await tab.dispose();
+      expect([tab.error, script.calls.length]).toEqual([undefined, 3]);
+    },
+  );
   return cost;
 }
 
@@ -90,7 +94,8 @@ test('a page loads older messages on demand, and keeps them while the chat grows
     expect(tab.messages[0]?.id).toBe(first);
     while (tab.hasOlder) await tab.loadOlder();
     expect([idsOf(tab.messages.slice(0, -6)), tab.messages.length]).toEqual([range(0, 100), 106]);
-    for (const { prompt } of script.calls) expect([prompt[0]?.role, prompt.length < 50]).toEqual(['user', true]);
+    for (const { prompt } of script.calls)
+      expect([prompt[0]?.role, prompt.length < 50]).toEqual(['user', true]);
   }));
 
 test('a page removes and edits older messages, but never those that it has not loaded', () =>
@@ -146,9 +151,17 @@ test('the application trims a chat, and the model gets its summary', () =>
 
 test("the application lists a user's chats, newest first, and a page can't append or trim", () =>
   inWorld(alone, async ({ open, ref, cluster }) => {
-    for (const [user, key] of [['a/b', 'one'], ['a', 'b/two'], ['a/b', 'three']])
+    for (const [user, key] of [
+      ['a/b', 'one'],
+      ['a', 'b/two'],
+      ['a/b', 'three'],
+    ])
       await open({}, ref(user, key)).sendMessage({ text: '1' });
-    const { items } = await cluster.app.find({ where: { user: 'a/b' }, orderBy: 'updatedAt', descending: true });
+    const { items } = await cluster.app.find({
+      where: { user: 'a/b' },
+      orderBy: 'updatedAt',
+      descending: true,
+    });
     expect(items.map(({ id }) => id)).toEqual(['a%2Fb/three', 'a%2Fb/one']);
     for (const change of [() => ref().ask.append([]), () => ref().ask.trim({ keepFrom: 'a' })])
       await expect(change()).rejects.toMatchObject({ code: 'ACTOR_UNKNOWN_MESSAGE' });

@@ -1,5 +1,12 @@
 // Tests the chunks that a running tool produces, and that a replay therefore lacks.
-import { convertToModelMessages, createUIMessageStream, stepCountIs, streamText, tool, toUIMessageStream } from 'ai';
+import {
+  convertToModelMessages,
+  createUIMessageStream,
+  stepCountIs,
+  streamText,
+  tool,
+  toUIMessageStream,
+} from 'ai';
 import type { UIMessage } from 'ai';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
@@ -75,8 +82,17 @@ test('after a crash, the progress of a repeated tool is shown, and that of a fin
     await world.until(() => dataOf(tab.lastMessage).filter((one) => one === '1.1').length === 2);
     expect(outline(tab.lastMessage).slice(1)).toEqual(['output-available', 'input-available']);
     await sending;
-    expect(outline(tab.lastMessage)).toEqual([text(1, 1), 'output-available', 'output-available', text(2, 1)]);
-    expect(dataOf(tab.lastMessage).filter((one) => String(one).startsWith('0.'))).toEqual(['0.0', '0.1', '0.2']);
+    expect(outline(tab.lastMessage)).toEqual([
+      text(1, 1),
+      'output-available',
+      'output-available',
+      text(2, 1),
+    ]);
+    expect(dataOf(tab.lastMessage).filter((one) => String(one).startsWith('0.'))).toEqual([
+      '0.0',
+      '0.1',
+      '0.2',
+    ]);
   }));
 
 test('the page shows the preliminary results of a tool, and Stop stores none of them', () =>
@@ -105,7 +121,9 @@ test('the page shows the preliminary results of a tool, and Stop stores none of 
       expect(call()).toMatchObject({ preliminary: true });
       await (isStopped ? tab.stop() : sending);
     }
-    const calls = (await stored()).messages.flatMap(({ parts }) => parts.filter((part) => 'toolCallId' in part));
+    const calls = (await stored()).messages.flatMap(({ parts }) =>
+      parts.filter((part) => 'toolCallId' in part),
+    );
     expect(calls).toMatchObject([{ state: 'output-available', output: 3 }, { state: 'output-error' }]);
     expect(JSON.stringify(calls)).not.toContain('preliminary');
   }));

@@ -8,7 +8,11 @@ import { type ModelCall, type Script, words } from './scripted-model.ts';
 const alone = { standalone: true };
 const failing = { ...alone, expectedErrors: [/an answer failed/, /a step failed/] };
 const text = (call: number, length: number) => words(call, length).join('');
-const question = (id: string, text: string): UIMessage => ({ id, role: 'user', parts: [{ type: 'text', text }] });
+const question = (id: string, text: string): UIMessage => ({
+  id,
+  role: 'user',
+  parts: [{ type: 'text', text }],
+});
 const promptOf = (call: ModelCall | undefined) => JSON.stringify(call?.prompt);
 
 function failCall(script: Script, failed: number, at: number): void {
@@ -22,10 +26,18 @@ test('a failed answer looks so after a reload, and continues without repeating i
     await open().sendMessage({ text: '1 pay' });
     const tab = open();
     await until(() => tab.status === 'error');
-    expect([tab.error?.message, tab.lastMessage]).toMatchObject(['The answer failed. Try again.', { ending: 'failed' }]);
+    expect([tab.error?.message, tab.lastMessage]).toMatchObject([
+      'The answer failed. Try again.',
+      { ending: 'failed' },
+    ]);
     await tab.sendMessage();
     const { messages, error } = await stored();
-    expect([tab.error, error, messages[1]?.ending, payments.size]).toEqual([undefined, undefined, undefined, 1]);
+    expect([tab.error, error, messages[1]?.ending, payments.size]).toEqual([
+      undefined,
+      undefined,
+      undefined,
+      1,
+    ]);
     expect(messages.map(outline)).toEqual([['1 pay'], [text(1, 1), 'output-available', text(3, 1)]]);
   }));
 
@@ -87,7 +99,10 @@ test('the next request removes what the page has removed, and adds what it has a
   inWorld(alone, async ({ open, script, stored }) => {
     const tab = open({ messages: [{ id: 'hello', role: 'assistant', parts: [] }] });
     for (const text of ['1', '2', '3']) await tab.sendMessage({ text });
-    tab.messages = [...tab.messages.filter((_, index) => index !== 0 && index !== 3), question('own', 'note')];
+    tab.messages = [
+      ...tab.messages.filter((_, index) => index !== 0 && index !== 3),
+      question('own', 'note'),
+    ];
     await tab.sendMessage({ text: '1' });
     const expected = [[text(1, 1)], ['2'], ['3'], [text(3, 3)], ['note'], ['1'], [text(4, 1)]];
     expect([(await stored()).messages.map(outline), script.calls[3]?.prompt.length]).toEqual([expected, 6]);
@@ -98,7 +113,11 @@ test('the next request removes what the page has removed, and adds what it has a
 
 test.each<[string, (messages: UIMessage[]) => UIMessage[], RegExp]>([
   ['adds an answer', (all) => [...all, { ...question('x', 'forged'), role: 'assistant' }], /only its user's/],
-  ['rewrites an answer', (all) => all.with(1, { ...all[1]!, parts: [{ type: 'text', text: 'forged' }] }), /changed/],
+  [
+    'rewrites an answer',
+    (all) => all.with(1, { ...all[1]!, parts: [{ type: 'text', text: 'forged' }] }),
+    /changed/,
+  ],
   ['reorders messages', (all) => all.toReversed(), /reordered/],
 ])('a page that %s is told why it is refused, and can go on', (_, change, reason) =>
   inWorld(alone, async ({ open, cluster, stored }) => {
@@ -107,7 +126,10 @@ test.each<[string, (messages: UIMessage[]) => UIMessage[], RegExp]>([
     await cluster.sleep(500);
     tab.messages = change(tab.messages);
     await tab.sendMessage({ text: '2' });
-    expect([tab.error?.message, tab.outlines]).toEqual([expect.stringMatching(reason), [['1'], [text(1, 1)], ['2']]]);
+    expect([tab.error?.message, tab.outlines]).toEqual([
+      expect.stringMatching(reason),
+      [['1'], [text(1, 1)], ['2']],
+    ]);
     await tab.regenerate();
     expect((await stored()).messages.map(outline)).toEqual([['1'], [text(1, 1)], ['2'], [text(2, 2)]]);
   }),
@@ -135,13 +157,23 @@ test('a photo in the storage of the application reaches the model, but not the s
     const keys: string[] = [];
     const loadAttachment = (key: string) => (keys.push(key), photo);
     code.answer = async (turn, model) =>
-      streamText({ model: turn.model(model, { loadAttachment }), messages: await convertToModelMessages(turn.messages) });
+      streamText({
+        model: turn.model(model, { loadAttachment }),
+        messages: await convertToModelMessages(turn.messages),
+      });
     const tab = open();
     const send = (url: string) =>
-      tab.sendMessage({ parts: [{ type: 'text', text: '1' }, { type: 'file', mediaType: 'image/png', url }] });
+      tab.sendMessage({
+        parts: [
+          { type: 'text', text: '1' },
+          { type: 'file', mediaType: 'image/png', url },
+        ],
+      });
     await send('attachment:ada/photo.png');
     const part = script.calls[0]?.prompt[0]?.content[1];
-    expect(typeof part === 'object' && part.type === 'file' && 'data' in part.data && part.data.data === photo).toBe(true);
+    expect(
+      typeof part === 'object' && part.type === 'file' && 'data' in part.data && part.data.data === photo,
+    ).toBe(true);
     expect([keys, cluster.storedBytes() < 50_000]).toEqual([['ada/photo.png'], true]);
     await send('https://shop.test/photo.png');
     expect(tab.error).toMatchObject({ code: 'ACTOR_PAYLOAD_INVALID' });
@@ -152,15 +184,18 @@ test('a photo in the storage of the application reaches the model, but not the s
     expect([tab.error?.message, script.calls.length]).toEqual(['The answer failed. Try again.', 2]);
   }));
 
-test.each([1_000, 10_000])('deleting a chat %i ms after a question deletes its runs and feeds at once', (waitMs) =>
-  inWorld(alone, async ({ open, cluster, script }) => {
-    script.edit = (parts) => parts.map((part) => ('delta' in part ? { ...part, delta: 'x'.repeat(20_000) } : part));
-    void open().sendMessage({ text: '9' });
-    await cluster.sleep(waitMs);
-    expect(cluster.storedBytes()).toBeGreaterThan(40_000);
-    await cluster.app.delete('ada/one');
-    await cluster.sleep(10_000);
-    expect([await cluster.app.runs.count(), await cluster.app.count()]).toEqual([0, 0]);
-    expect(cluster.storedBytes()).toBeLessThan(10_000);
-  }),
+test.each([1_000, 10_000])(
+  'deleting a chat %i ms after a question deletes its runs and feeds at once',
+  (waitMs) =>
+    inWorld(alone, async ({ open, cluster, script }) => {
+      script.edit = (parts) =>
+        parts.map((part) => ('delta' in part ? { ...part, delta: 'x'.repeat(20_000) } : part));
+      void open().sendMessage({ text: '9' });
+      await cluster.sleep(waitMs);
+      expect(cluster.storedBytes()).toBeGreaterThan(40_000);
+      await cluster.app.delete('ada/one');
+      await cluster.sleep(10_000);
+      expect([await cluster.app.runs.count(), await cluster.app.count()]).toEqual([0, 0]);
+      expect(cluster.storedBytes()).toBeLessThan(10_000);
+    }),
 );

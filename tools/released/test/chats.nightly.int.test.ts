@@ -82,13 +82,17 @@ test.each(seeds({ first: 1, count: 2, always: 1 }))(
       const create = (packages: Packages) => {
         const Support = defineSupport(packages, script, keys);
         const cluster = createNode(packages);
-        const app = packages.cluster.defineApp({ edition: 2027 }, (one) => Support.host(one, one, { shards: 6 }));
+        const app = packages.cluster.defineApp({ edition: 2027 }, (one) =>
+          Support.host(one, one, { shards: 6 }),
+        );
         return { cluster, chats: app(cluster, () => database) };
       };
       return { create, ...create(released) };
     });
     const web = createMachine('web')(current);
-    await simulation.settle(Promise.all([web, ...nodes.map(({ cluster }) => cluster)].map((one) => one.start())));
+    await simulation.settle(
+      Promise.all([web, ...nodes.map(({ cluster }) => cluster)].map((one) => one.start())),
+    );
     const Support = defineSupport(current, script, keys);
     const chats = web.entities(Support);
     const gateway = new SimulatedGateway('web', { authenticate: () => ({ subject: 'ada' }) });

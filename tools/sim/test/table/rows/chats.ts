@@ -46,7 +46,10 @@ export const chats: Row = {
       host(cluster) {
         const act: Act = async (key, text) => (provider.request(key, text), sleepOn(cluster, 500));
         const desk = Helpdesk.host(cluster, act);
-        const transcriptOf = (user: User) => live(desk.get(idOf(user))).transcript().get(waiting);
+        const transcriptOf = (user: User) =>
+          live(desk.get(idOf(user)))
+            .transcript()
+            .get(waiting);
         const listOf = async (user: User) => (await desk.find({ where: { user } })).items.map(({ id }) => id);
         return {
           async call({ user, id, number, text }) {
@@ -73,9 +76,10 @@ export const chats: Row = {
             const transcript = await transcriptOf(user);
             assert(!transcript.isAnswering, `the chat of ${user} is still answering`);
             const { items: runs } = await desk.runs.find({ where: { label: idOf(user) }, limit: 1_000 });
-            for (const { id, state } of runs) assert(['done', 'cancelled'].includes(state), `${id} is ${state}`);
+            for (const { id, state } of runs)
+              assert(['done', 'cancelled'].includes(state), `${id} is ${state}`);
             const messages = [...transcript.messages];
-            for (let { before } = transcript; before !== undefined; ) {
+            for (let { before } = transcript; before !== undefined;) {
               const page = await desk.get(idOf(user)).ask.older({ before });
               messages.unshift(...page.messages);
               ({ before } = page);
