@@ -31,7 +31,8 @@ export type AllMessages = ChatMessages &
 /** Declares that a client may see all of a value. A gateway warns about a value without a schema. */
 const whole = <T>() => z.unknown() as StandardSchema<T>;
 const [id, toolCallId] = [z.string().min(1), z.string()];
-const [body, approved] = [z.unknown().optional(), z.boolean().optional()];
+const body = z.unknown().optional();
+const approval = z.object({ reason: z.string().optional() }).optional();
 // The SDK would download any other URL on the server.
 const file = z.object({
   type: z.literal('file'),
@@ -44,7 +45,9 @@ const data = z.object({ type: z.string().startsWith('data-'), id: z.string().opt
 const userMessage = z.object({
   id,
   role: z.literal('user'),
-  parts: z.array(z.union([text, file, data])).min(1),
+  parts: z
+    .array(z.union([text, file, data], 'must be text, data, or a file with a data: or attachment: URL'))
+    .min(1),
   metadata: body,
 });
 const response = z.discriminatedUnion('state', [
@@ -54,8 +57,8 @@ const response = z.discriminatedUnion('state', [
     approved: z.boolean(),
     reason: z.string().optional(),
   }),
-  z.object({ toolCallId, state: z.literal('output-available'), output: body, approved }),
-  z.object({ toolCallId, state: z.literal('output-error'), errorText: z.string(), approved }),
+  z.object({ toolCallId, state: z.literal('output-available'), output: body, approval }),
+  z.object({ toolCallId, state: z.literal('output-error'), errorText: z.string(), approval }),
 ]);
 const request = z.object({
   message: userMessage.optional(),

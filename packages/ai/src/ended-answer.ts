@@ -50,7 +50,9 @@ export async function buildAnswer(
     stream: ReadableStream.from(chunks),
     onError,
   }));
-  if (answer === undefined) return { answer, failure };
+  // The feed of a new answer has at least its `start` chunk, unless it has expired before a restore.
+  if (answer === undefined)
+    return { answer, failure: failure ?? { text: failureText, cause: 'The feed is gone.' } };
   for (let excess = sizeOf(answer) - maxBytes; excess > 0 && answer.parts.length > 0;) {
     excess -= sizeOf(answer.parts.pop()) - 1;
     onError(new Error(`The answer is larger than ${answerMaxBytes} bytes.`));

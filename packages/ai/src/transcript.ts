@@ -11,13 +11,13 @@ export type ToolPart = Extract<Part, { toolCallId: string }>;
 export type StoredMessage = UIMessage & { ending?: 'failed' | 'stopped' | undefined };
 
 /**
- * A user's decision about a tool call, or the outcome of a tool that the page executes. An outcome is `approved` if
+ * A user's decision about a tool call, or the outcome of a tool that the page executes. An outcome has an `approval` if
  * the user has approved the call in the page.
  */
 export type ToolResponse = { toolCallId: string } & (
   | { state: 'approval-responded'; approved: boolean; reason?: string | undefined }
-  | { state: 'output-available'; output?: unknown; approved?: boolean | undefined }
-  | { state: 'output-error'; errorText: string; approved?: boolean | undefined }
+  | { state: 'output-available'; output?: unknown; approval?: { reason?: string | undefined } | undefined }
+  | { state: 'output-error'; errorText: string; approval?: { reason?: string | undefined } | undefined }
 );
 
 /** The result of a tool that has finished after Stop, when the SDK no longer runs. */
@@ -97,8 +97,9 @@ export function responsesIn(local: UIMessage | undefined, stored: UIMessage | un
     if (!open.some((one) => one.toolCallId === toolCallId && one.state !== state)) return [];
     if (state === 'approval-responded')
       return [{ toolCallId, state, approved: approval.approved, reason: approval.reason }];
-    if (state === 'output-available') return [{ toolCallId, state, output, approved: approval?.approved }];
-    return state === 'output-error' ? [{ toolCallId, state, errorText, approved: approval?.approved }] : [];
+    const granted = approval?.approved ? { reason: approval.reason } : undefined;
+    if (state === 'output-available') return [{ toolCallId, state, output, approval: granted }];
+    return state === 'output-error' ? [{ toolCallId, state, errorText, approval: granted }] : [];
   });
 }
 
@@ -125,11 +126,11 @@ export function withResponses<M extends UIMessage>(
         ? { ...part, state, approval: { ...part.approval, approved, reason } }
         : part;
     }
-    const { approved, ...outcome } = response;
+    const { approval: granted, ...outcome } = response;
     const { approval, ...call } = part;
     if (approval === undefined) return isWaiting(part) ? { ...call, ...outcome } : part;
     if (!pageCalls.includes(part.toolCallId) || !(isWaiting(part) || isOpen(part))) return part;
-    return { ...call, ...outcome, ...(approved && { approval: { ...approval, approved } }) };
+    return { ...call, ...outcome, ...(granted && { approval: { ...approval, ...granted, approved: true } }) };
   });
   return parts.every((part, index) => part === message.parts[index]) ? message : { ...message, parts };
 }

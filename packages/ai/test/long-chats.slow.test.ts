@@ -29,7 +29,9 @@ function counted<T extends object>(target: T, count: (taken: number, returned: n
   const bytesOf = (value: unknown): number => {
     if (value instanceof Uint8Array) return value.length;
     const isPlain = Array.isArray(value) || Object.getPrototypeOf(value ?? 0) === Object.prototype;
-    return isPlain ? Object.values(value as object).reduce((sum: number, one) => sum + bytesOf(one), 0) : 0;
+    // `replaces` only lets a store compute a patch.
+    const entries = isPlain ? Object.entries(value as object).filter(([name]) => name !== 'replaces') : [];
+    return entries.reduce((sum, [, one]) => sum + bytesOf(one), 0);
   };
   return new Proxy(target, {
     get(_, name) {
