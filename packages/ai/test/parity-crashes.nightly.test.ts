@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest';
+import { expectSame, withChat, withPlainSdk } from './parity/sides.ts';
+import { rows } from './parity/table.ts';
+
+test.each(rows)('with a crash after each write, %s (%s)', async (_, provider, one) => {
+  const plain = await withPlainSdk(one, provider);
+  const { writes } = await withChat(one, provider);
+  for (const [index, write] of writes.entries()) {
+    try {
+      const crashed = await withChat(one, provider, index);
+      expect(crashed.writes[index]).toBe(write);
+      expectSame(one, plain, crashed.outcome);
+    } catch (error) {
+      (error as Error).message = `After write ${index} (${write}): ${(error as Error).message}`;
+      throw error;
+    }
+  }
+});

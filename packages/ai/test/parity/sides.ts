@@ -1,0 +1,237 @@
+// Runs a case with the plain SDK, or with `chat()` in real or simulated time.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { setTimeout } from 'node:timers/promises';
+import { type Client, connect } from '@actor/client';
+import { ClusterManager } from '@actor/cluster';
+import { memoryStateStore, silentLogger, type StateStoreFactory } from '@actor/core';
+import { gateway } from '@actor/gateway';
+import { sleepOn, testCluster } from '@actor/testkit';
+import { testClient } from '@actor/testkit/client';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import { Chat } from '@ai-sdk/react';
+import {
+  createUIMessageStreamResponse,
+  DefaultChatTransport,
+  type TextStreamPart,
+  type ToolSet,
+  toUIMessageStream,
+  type UIMessage,
+} from 'ai';
+import { expect, onTestFinished } from 'vitest';
+import { WebSocket } from 'ws';
+import { CrashingStore } from '../../../testkit/src/crashing-store.ts';
+import { connectChat } from '../../src/client/index.ts';
+import { chat, durableModel, durableTools, stepOf } from '../../src/index.ts';
+import { MockProvider, type Model, type ProviderName, type Sleep } from '../providers/mock-provider.ts';
+import { type Case, type Outcome, outline, type Page, type Server, stream } from './case.ts';
+
+Object.assign(globalThis, { AI_SDK_LOG_WARNINGS: false });
+const realSleep: Sleep = (ms, signal) => setTimeout(ms, undefined, { signal });
+
+/** The state of one execution of a case, which outlives the server's processes. */
+class Trial {
+  readonly provider: MockProvider;
+  readonly #case: Case;
+  readonly #signals = new Set<string>();
+  readonly #effects = new Map<unknown, string>();
+  readonly #pollMs: number;
+
+  constructor(one: Case, eventMs: number) {
+    this.#case = one;
+    this.#pollMs = eventMs;
+    this.provider = new MockProvider((prompt) => one.reply(prompt, this.#signals), eventMs);
+  }
+
+  async answer(
+    side: Omit<Server, 'effect' | 'waitFor'>,
+    keyOf: (call: { toolCallId: string }) => unknown,
+    sleep: Sleep,
+  ) {
+    return (this.#case.answer ?? stream)({
+      ...side,
+      effect: async (call, what) =>
+        void (this.#effects.set(keyOf(call), what), await sleep(3 * this.#pollMs)),
+      waitFor: (name) => this.#until(() => this.#signals.has(name), sleep),
+    });
+  }
+
+  /** @param isStored - True to check that a tab that opens afterwards shows the same messages. */
+  async use(open: Page['open'], sleep: Sleep, isStored: boolean): Promise<Outcome> {
+    const notes: unknown[] = [];
+    const until = (isReached: () => unknown) => this.#until(isReached, sleep);
+    const note = (value: unknown) => void notes.push(structuredClone(value));
+    const tab = await this.#case.use({ open, until, note, signal: (name) => void this.#signals.add(name) });
+    // An automatic request or a late update would follow within this time.
+    await sleep(25 * this.#pollMs);
+    await until(() => tab.status === 'ready' || tab.status === 'error');
+    if (isStored) {
+      const reloaded = open();
+      const showsSame = () =>
+        JSON.stringify(normalize(reloaded.messages).map(outline)) ===
+        JSON.stringify(tab.messages.map(outline));
+      await until(showsSame).catch(() => {});
+      expect(normalize(reloaded.messages), 'a reloaded tab').toEqual(normalize(tab.messages));
+    }
+    return normalize({
+      messages: tab.messages,
+      status: tab.status,
+      error: tab.error?.message,
+      notes,
+      requests: [...new Set(this.provider.requests)].map((body): unknown => JSON.parse(body)),
+      effects: [...this.#effects.values()].toSorted(),
+    });
+  }
+
+  async #until(isReached: () => unknown, sleep: Sleep): Promise<void> {
+    for (let polls = 0; !isReached(); await sleep(this.#pollMs))
+      if (++polls > 3_000) throw new Error(`This never happened: ${String(isReached)}`);
+  }
+}
+
+/** Removes the random ids of messages, approvals and sources, and the ids of texts. */
+function normalize<T>(value: T): T {
+  function withoutIds(this: { role?: unknown; type?: unknown }, key: string, field: unknown): unknown {
+    if (key === 'approval') return { ...(field as object), id: undefined, signature: undefined };
+    const isRandom =
+      key === 'sourceId' || (key === 'id' && ('parts' in this || ('text' in this && 'state' in this)));
+    return isRandom ? undefined : field;
+  }
+  return JSON.parse(JSON.stringify(value, withoutIds)) as T;
+}
+
+/** Runs a case with the route and the transport that the SDK's manual uses. */
+export async function withPlainSdk(
+  one: Case,
+  provider: ProviderName,
+  network?: 'loopback',
+): Promise<Outcome> {
+  const trial = new Trial(one, 2);
+  const model = network
+    ? await trial.provider.listen(provider, realSleep)
+    : trial.provider.model(provider, realSleep);
+  const same = <T>(value: T) => value;
+  const ended = new AbortController();
+  async function route(_: unknown, init?: RequestInit): Promise<Response> {
+    const {
+      messages,
+      id: _id,
+      trigger: _trigger,
+      messageId: _messageId,
+      ...body
+    } = JSON.parse(init?.body as string) as Record<string, unknown>;
+    const wrappers = { model: () => model, tools: same };
+    const side = { ...wrappers, hidden: wrappers, messages: messages as UIMessage[], body };
+    const result = await trial.answer(side, () => ({}), realSleep).catch(() => undefined);
+    if (result === undefined) return new Response('Internal Server Error', { status: 500 });
+    const chunks =
+      'stream' in result
+        ? toUIMessageStream({ stream: result.stream as ReadableStream<TextStreamPart<ToolSet>> })
+        : result;
+    const { body: bytes, headers } = createUIMessageStreamResponse({ stream: chunks });
+    return new Response(bytes?.pipeThrough(new TransformStream(), { signal: init?.signal ?? ended.signal }), {
+      headers,
+    });
+  }
+  const transport = new DefaultChatTransport({ api: 'http://127.0.0.1/chat', fetch: route });
+  const outcome = await trial.use((init) => new Chat({ ...init, transport }), realSleep, false);
+  expect(outcome.messages.map(outline), 'the plain SDK').toEqual(one.shows);
+  return outcome;
+}
+
+function host(trial: Trial, cluster: ClusterManager, store: StateStoreFactory, model: Model, sleep: Sleep) {
+  const Support = chat('support', (turn) => {
+    const retry = { exhausted: 'throw' } as const;
+    const side = {
+      messages: turn.messages,
+      body: turn.body ?? {},
+      model: (options) => turn.model(model, options),
+      tools: turn.tools,
+      hidden: {
+        model: (name) => durableModel(turn.run, model, { name, retry }),
+        tools: (tools) => durableTools(turn.run, tools),
+      },
+    } satisfies Partial<Server>;
+    return trial.answer(side, (call) => stepOf(call).key, sleep);
+  });
+  const web = gateway({ authenticate: ({ token = '' }) => ({ subject: token }) });
+  return web.expose(Support, Support.host(cluster, undefined, { store, stateLoss: 'accepted' }).perUser);
+}
+
+const tabsOf =
+  (client: () => Client): Page['open'] =>
+  (init) =>
+    connectChat(Chat<UIMessage>, client().ref<ReturnType<typeof chat>>('support', 'one'), init);
+
+/** Runs a case on a real node, with the page and the provider on loopback. */
+export async function withChatOnLoopback(one: Case, provider: ProviderName): Promise<Outcome> {
+  const trial = new Trial(one, 5);
+  const transport = memory({ fabric: memoryFabric() });
+  const cluster = new ClusterManager({
+    clusterName: 'shop',
+    nodeName: 'one',
+    transport,
+    logger: silentLogger,
+  });
+  const web = host(
+    trial,
+    cluster,
+    memoryStateStore(),
+    await trial.provider.listen(provider, realSleep),
+    realSleep,
+  );
+  const server = createServer();
+  await cluster.open(web.attach(server));
+  await cluster.start();
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/actors`;
+  const client = connect({ url, token: 'ada', WebSocket });
+  onTestFinished(async () => (await client.close(), server.close().closeAllConnections(), cluster.stop()));
+  return trial.use(
+    tabsOf(() => client),
+    realSleep,
+    true,
+  );
+}
+
+/** Runs a case in simulated time. The node crashes after the write with the index `crashAfter`, and restarts. */
+export async function withChat(
+  one: Case,
+  provider: ProviderName,
+  crashAfter = -1,
+): Promise<{ outcome: Outcome; writes: readonly string[] }> {
+  const [trial, store] = [new Trial(one, 40), new CrashingStore()];
+  await store.memory.start();
+  let [crash, restarting, outcome] = [() => {}, Promise.resolve(), undefined as Outcome | undefined];
+  await testCluster(
+    {
+      standalone: true,
+      expectedErrors: [/a step failed/, /an answer failed/],
+      host(cluster) {
+        const sleep: Sleep = (ms, signal) => sleepOn(cluster, ms, signal);
+        const connected = store.connect({ when: 'after', index: crashAfter }, () => crash());
+        return host(trial, cluster, () => connected, trial.provider.model(provider, sleep), sleep);
+      },
+      gateway: (web) => web,
+    },
+    async (test) => {
+      crash = () => void (restarting = test.crash());
+      outcome = await trial.use(
+        tabsOf(() => testClient(test, { token: 'ada' })),
+        test.sleep,
+        true,
+      );
+      crash = () => {};
+      await restarting;
+    },
+  );
+  return { outcome: outcome as Outcome, writes: store.writes };
+}
+
+export function expectSame({ differs }: Case, plain: Outcome, durable: Outcome): void {
+  const differences = differs?.(plain, durable) ?? {};
+  for (const [name, value] of Object.entries(differences))
+    expect(value, `the listed difference in ${name}`).not.toEqual(plain[name as keyof Outcome]);
+  expect(durable).toEqual({ ...plain, ...differences });
+}
