@@ -69,10 +69,7 @@ export function observedModel(
     return redactingStep(run, name, attempt, { ...options, ...timeouts, retry }, redacted);
   };
   return wrapLanguageModel({
-    model:
-      typeof given === 'string'
-        ? (globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given)
-        : given,
+    model: resolveModel(given),
     middleware: {
       wrapGenerate: ({ model, params }) =>
         call(params, { heartbeatTimeoutMs: Infinity }, async (params) => {
@@ -88,6 +85,9 @@ export function observedModel(
     },
   });
 }
+
+export const resolveModel = (given: LanguageModel): Exclude<LanguageModel, string> =>
+  typeof given === 'string' ? (globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given) : given;
 
 async function collect(model: Model, params: CallOptions, step: RunStepContext, observe?: Observer) {
   const parts: ModelPart[] = [];
