@@ -84,11 +84,26 @@ export const ask =
 /** Returns a message's texts, and the type and state of its other parts. */
 export const outline = (message: UIMessage | undefined): string =>
   (message?.parts ?? [])
-    .filter(({ type }) => type !== 'step-start')
+    .filter(({ type }) => type !== 'step-start' && type !== 'custom')
     .map((part) =>
       part.type === 'text' ? part.text : 'toolCallId' in part ? `${part.type} ${part.state}` : part.type,
     )
     .join(' | ');
+
+/**
+ * The text of an interrupted response is marked as done. Its other parts, such as Anthropic's marker of a message's
+ * start, are dropped.
+ */
+export const interruptedText: NonNullable<Case['differs']> = ({ messages }) => ({
+  messages: messages.map((message) => ({
+    ...message,
+    parts: message.parts.flatMap((part, index): UIMessage['parts'] => {
+      const isCut = (one?: typeof part) => one?.type === 'text' && one.state === 'streaming';
+      if (part.type === 'custom' && isCut(message.parts[index + 1])) return [];
+      return [part.type === 'text' && isCut(part) ? { ...part, state: 'done' } : part];
+    }),
+  })),
+});
 
 /** Waits until the last answer has ended with this text. */
 export const untilEnd = ({ until }: Page, tab: Chat<UIMessage>, text: string): Promise<void> =>

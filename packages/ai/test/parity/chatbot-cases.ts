@@ -3,7 +3,7 @@ import { createAnthropic } from '@ai-sdk/anthropic';
 import { createOpenAI } from '@ai-sdk/openai';
 import { convertToModelMessages, createUIMessageStream, ToolLoopAgent, toUIMessageStream } from 'ai';
 import { expect } from 'vitest';
-import { ask, type Case, outline, type Server, stream, untilEnd } from './case.ts';
+import { ask, type Case, interruptedText, outline, type Server, stream, untilEnd } from './case.ts';
 
 /** Answers the questions "one", "two" and "three". */
 export const counting: Case['reply'] = ({ question }) => ({
@@ -134,6 +134,7 @@ export const chatbotCases: Case[] = [
       return tab;
     },
     shows: twoTurns.with(1, 'Half of it'),
+    differs: interruptedText,
   },
   {
     name: 'queued messages are sent in order, unless they are removed',
@@ -163,6 +164,7 @@ export const chatbotCases: Case[] = [
       return tab;
     },
     shows: twoTurns.with(1, 'Half of it'),
+    differs: interruptedText,
   },
   {
     name: 'onFinish gets the answer and how it has ended',

@@ -95,7 +95,6 @@ export const dataCases: Case[] = [
             await effect(call, 'search');
             writer.write({ type: 'data-hit', data: 'first' });
             writer.write({ type: 'source-url', sourceId: 'a', url: 'https://shop.test/7' });
-            await effect(call, 'search');
             return 'found';
           },
         }),

@@ -1,6 +1,7 @@
 // The patterns of the SDK's pages on error handling.
-import { createUIMessageStream } from 'ai';
-import { ask, type Case, type Outcome, stream } from './case.ts';
+import { createUIMessageStream, type UIMessage } from 'ai';
+import { expect } from 'vitest';
+import { ask, type Case, interruptedText, type Outcome, outline, stream } from './case.ts';
 import { counting, uiStream } from './chatbot-cases.ts';
 import { calling, withTools } from './tool-cases.ts';
 
@@ -82,7 +83,11 @@ export const errorCases: Case[] = [
       prompt.repeats === 0 ? { text: 'Half of it', fault: 'error' } : counting(prompt, signals),
     answer: (server) => stream(server, { streamRetries: 1 }),
     use: ask('one'),
-    shows: ['one', 'You said one.'],
+    shows: ['one', 'Half of it | You said one.'],
+    differs(_, { messages }) {
+      expect(messages.map(outline)).toEqual(['one', 'You said one.']);
+      return { messages };
+    },
   },
   {
     name: 'a rejected request is regenerated',
@@ -129,6 +134,7 @@ export const errorCases: Case[] = [
     answer: withoutRetries,
     use: recover((tab) => tab.sendMessage()),
     shows: ['one', 'Half of it | You said one.'],
+    differs: interruptedText,
   },
   {
     name: 'an answer that fails after a refund is continued without another',
@@ -177,5 +183,8 @@ export const errorCases: Case[] = [
           }),
       }),
     shows: ['one'],
+    differs: ({ messages }) => ({
+      messages: [...messages, { role: 'assistant', parts: [{ type: 'data-order', data: 7 }] } as UIMessage],
+    }),
   },
 ];
