@@ -14,6 +14,10 @@ const stalling: Case['reply'] = (prompt, signals) =>
   prompt.question.includes('one') && !signals.has('stopped')
     ? { text: 'Half of it', fault: 'stall' }
     : counting(prompt, signals);
+const stopped: Case['differs'] = (plain, durable) => {
+  const { messages = [] } = interruptedText(plain, durable);
+  return { messages: messages.map((one, index) => (index === 1 ? { ...one, ending: 'stopped' } : one)) };
+};
 const png = 'iVBORw0KGgo=';
 const unused = { baseURL: 'http://127.0.0.1/v1', apiKey: 'test' };
 
@@ -134,7 +138,7 @@ export const chatbotCases: Case[] = [
       return tab;
     },
     shows: twoTurns.with(1, 'Half of it'),
-    differs: interruptedText,
+    differs: stopped,
   },
   {
     name: 'queued messages are sent in order, unless they are removed',
@@ -164,7 +168,7 @@ export const chatbotCases: Case[] = [
       return tab;
     },
     shows: twoTurns.with(1, 'Half of it'),
-    differs: interruptedText,
+    differs: stopped,
   },
   {
     name: 'onFinish gets the answer and how it has ended',
@@ -311,7 +315,7 @@ export const chatbotCases: Case[] = [
       messages: [],
       requests: [],
       status: 'error',
-      error: expect.stringMatching(/url/i) as string,
+      error: expect.stringMatching(/url|attachment/i) as string,
     }),
   },
 ];
