@@ -4,7 +4,7 @@
 // chunk. A replay reaches the same positions, but its chunks may differ, so the first item with a position supplies
 // all chunks of that position. A chunk that a running step produces has no position, and always counts.
 //
-// A draft is the text of one attempt of a model call, written while it arrives. A reader shows the latest draft until
+// A draft is the output of one attempt of a model call, written while it arrives. A reader shows the latest draft until
 // final chunks replace it, so neither a repeated call nor a late write can corrupt the answer.
 
 import { isDeepStrictEqual } from 'node:util';

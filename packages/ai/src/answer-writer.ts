@@ -7,7 +7,7 @@ import type { DurableFeed, Feeds } from '@actor/patterns';
 import { FinalError, type Run, type RunStepContext } from '@actor/workflow';
 import type { ToolSet, UIMessageChunk } from 'ai';
 import { type AnswerItem, isPreliminary } from './answer-feed.ts';
-import { isTextPart, type Observer, pushMerged } from './durable-model.ts';
+import { isTextPart, type ModelPart, type Observer, pushMerged } from './durable-model.ts';
 import type { LateResult } from './transcript.ts';
 
 export const answerMaxBytes = 400_000;
@@ -27,6 +27,7 @@ export class AnswerWriter {
   /** The newest unwritten preliminary result of each tool call. */
   readonly #preliminary = new Map<string, UIMessageChunk>();
   readonly #isPageTool = new Map<string, boolean>();
+  readonly #dynamicTools = new Set<string>();
   readonly #listeners = new Set<() => void>();
   #bytes = 0;
   #preliminaryBytes = 0;
@@ -65,8 +66,10 @@ export class AnswerWriter {
   }
 
   declareTools(tools: ToolSet): void {
-    for (const [name, { execute }] of Object.entries(tools))
+    for (const [name, { execute, type }] of Object.entries(tools)) {
       this.#isPageTool.set(name, execute === undefined);
+      if (type === 'dynamic') this.#dynamicTools.add(name);
+    }
   }
 
   /** Returns true if every replay produces this chunk, which has just arrived. */
@@ -150,14 +153,15 @@ export class AnswerWriter {
     };
     return {
       add: (part) => {
-        if (!isTextPart(part) || !(this.showsAll || part.type.startsWith('text'))) return;
+        const chunk = draftChunkOf(part, this.#dynamicTools);
+        if (chunk === undefined || !(this.showsAll || chunk.type.startsWith('text'))) return;
         requireAnswerSize(
           (bytes +=
             'delta' in part ? Buffer.byteLength(JSON.stringify(part.delta).slice(1, -1)) : sizeOf(part)),
         );
         // After a failed write the draft ends, and readers wait for the final chunks.
         if (pending.length === 0) (writing = writing.then(write)).catch(() => {});
-        pushMerged(pending, part);
+        pushMerged(pending, chunk);
       },
       end: () => (ended.abort(), writing.catch(() => {})),
     };
@@ -186,6 +190,20 @@ export class AnswerWriter {
       return isPageTool === undefined ? [] : { toolCallId: chunk.toolCallId, isPageTool };
     });
   }
+}
+
+/** A draft has the text, the reasoning and the tool inputs of a response. */
+function draftChunkOf(part: ModelPart, dynamicTools: ReadonlySet<string>): UIMessageChunk | undefined {
+  if (part.type === 'tool-input-start')
+    return {
+      type: part.type,
+      toolCallId: part.id,
+      toolName: part.toolName,
+      dynamic: part.dynamic ?? dynamicTools.has(part.toolName),
+    };
+  if (part.type === 'tool-input-delta')
+    return { type: part.type, toolCallId: part.id, inputTextDelta: part.delta };
+  return isTextPart(part) ? part : undefined;
 }
 
 function requireAnswerSize(bytes: number): void {

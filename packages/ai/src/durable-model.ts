@@ -46,18 +46,12 @@ export function observedModel(
   observe?: Observer,
 ): Model {
   const retry = { when: isRetryable, delayMs: retryAfterMs, ...options.retry };
-  const { timeoutMs, heartbeatTimeoutMs } = options;
+  const { timeoutMs, heartbeatTimeoutMs = silenceMaxMs } = options;
   // An application that sets `timeoutMs` may be waiting for a model that thinks in silence.
-  const whileStreaming =
-    timeoutMs !== undefined
-      ? {}
-      : {
-          timeoutMs: Infinity,
-          heartbeatTimeoutMs: heartbeatTimeoutMs ?? silenceMaxMs,
-        };
+  const whileStreaming = timeoutMs === undefined ? { timeoutMs: Infinity, heartbeatTimeoutMs } : {};
   const call = <T>(
     params: CallOptions,
-    timeouts: object,
+    timeouts: Pick<ModelStepOptions, 'timeoutMs' | 'heartbeatTimeoutMs'>,
     body: (params: CallOptions, step: RunStepContext) => Promise<T>,
   ) => {
     const attempt = async (step: RunStepContext): Promise<T> => {
@@ -97,11 +91,11 @@ async function collect(model: Model, params: CallOptions, step: RunStepContext, 
     step.signal.throwIfAborted();
     step.heartbeat();
     if (part.type === 'error') throw part.error;
-    // The `tool-call` part has the whole input.
-    if (part.type === 'ping' || part.type === 'raw' || part.type === 'tool-input-delta') continue;
+    if (part.type === 'ping' || part.type === 'raw') continue;
     // The SDK replaces an id that an earlier call has used with a random one, which would differ in a replay.
     if (isTextPart(part)) part = { ...part, id: `${params.prompt.length}-${part.id}` };
-    pushMerged(parts, part);
+    // The `tool-call` part has the whole input.
+    if (part.type !== 'tool-input-delta') pushMerged(parts, part);
     observer?.add(part);
   }
   // Providers report a stream that was cut off as `interrupted`, or as `other` without a reason of their own.
@@ -117,11 +111,18 @@ export const isTextPart = (
 ): part is Extract<ModelPart, { type: `${'text' | 'reasoning'}-${'start' | 'delta' | 'end'}` }> =>
   /^(text|reasoning)-(start|delta|end)$/.test(part.type);
 
-/** Appends a part, or joins it with the last one if both are deltas of the same text. */
+/** Appends a part, or joins it with the last one if both are deltas of the same text or tool input. */
 export function pushMerged<P extends ModelPart | UIMessageChunk>(parts: P[], part: P): void {
   const last = parts.at(-1);
   if (last?.type === part.type && 'delta' in last && 'delta' in part && last.id === part.id)
     parts[parts.length - 1] = { ...(part.providerMetadata ? part : last), delta: last.delta + part.delta };
+  else if (
+    last &&
+    'inputTextDelta' in last &&
+    'inputTextDelta' in part &&
+    last.toolCallId === part.toolCallId
+  )
+    parts[parts.length - 1] = { ...part, inputTextDelta: last.inputTextDelta + part.inputTextDelta };
   else parts.push(part);
 }
 

@@ -80,11 +80,10 @@ export async function buildAnswer(
  * completed. The SDK would send the ids of those items instead of the text.
  */
 function withPlainLastText(message: UIMessage): UIMessage {
-  // A tool call is shown only when its response is complete.
-  const completeIndex = message.parts.findLastIndex(
-    (part) => part.type === 'step-start' || 'toolCallId' in part,
-  );
-  const parts = message.parts.flatMap((part, index): UIMessage['parts'] => {
+  // A tool call has its whole input only when its response is complete.
+  const whole = message.parts.filter((part) => !('toolCallId' in part && part.state === 'input-streaming'));
+  const completeIndex = whole.findLastIndex((part) => part.type === 'step-start' || 'toolCallId' in part);
+  const parts = whole.flatMap((part, index): UIMessage['parts'] => {
     if (index <= completeIndex || !('text' in part)) return [part];
     return part.text.trim() === '' ? [] : [{ type: part.type, text: part.text, state: 'done' }];
   });

@@ -189,3 +189,22 @@ test("a second tab shows one message while an answer continues after the page's 
     await until(() => outline(other.lastMessage).at(-1) === text(2, 3));
     expect(other.outlines).toEqual([['6 locate'], [text(1, 6), 'output-available', text(2, 3)]]);
   }));
+
+test('after Stop, a tool call whose input was still arriving is not stored, and its response keeps only its text', () =>
+  inWorld(alone, async ({ open, until, script, stored }) => {
+    const delta = { type: 'tool-input-delta', id: 'call', delta: ' ' } as const;
+    script.edit = (parts) => [
+      { type: 'text-start', id: '0', providerMetadata: { openai: { itemId: 'item' } } },
+      ...parts.slice(1, -1),
+      { type: 'tool-input-start', id: 'call', toolName: 'pay' },
+      ...Array.from({ length: 100 }, () => delta),
+    ];
+    const tab = open();
+    void tab.sendMessage({ text: '1' });
+    await until(() => outline(tab.lastMessage).includes('input-streaming'));
+    await tab.stop();
+    expect((await stored()).messages[1]?.parts).toEqual([
+      { type: 'step-start' },
+      { type: 'text', text: text(1, 1), state: 'done' },
+    ]);
+  }));

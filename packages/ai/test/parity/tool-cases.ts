@@ -243,19 +243,28 @@ export const toolCases: Case[] = [
   },
   {
     name: "a tool's input is shown while it arrives",
-    reply: ({ results }) => (results > 0 ? { text: 'Done.' } : { tools: [['weather', oslo]] }),
+    reply: ({ results }) =>
+      results > 0
+        ? { text: 'Done.' }
+        : {
+            tools: [
+              ['weather', oslo],
+              ['lookup', oslo],
+            ],
+          },
     answer: withTools(),
     async use({ open, note }) {
       const tab = open();
-      let hasPartialInput = false;
-      tab['~registerMessagesCallback'](
-        () => (hasPartialInput ||= callIn(tab, 'input-streaming')?.input !== undefined),
-      );
+      const partial = new Set<string>();
+      tab['~registerMessagesCallback'](() => {
+        for (const { type, state, input } of tab.lastMessage?.parts.filter(isToolUIPart) ?? [])
+          if (state === 'input-streaming' && input !== undefined) partial.add(type);
+      });
       await tab.sendMessage({ text: 'one' });
-      note({ hasPartialInput });
+      note([...partial].toSorted());
       return tab;
     },
-    shows: turns('weather output-available').slice(0, 2),
+    shows: ['one', 'tool-weather output-available | dynamic-tool output-available | Done.'],
   },
   {
     name: "a tool's preliminary result is shown while it runs",
