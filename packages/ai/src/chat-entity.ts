@@ -2,7 +2,6 @@
 // to the transcript when the run has ended. An answer's run and feed have the same id.
 
 import { Buffer } from 'node:buffer';
-import { unescape } from 'node:querystring';
 import type { ClusterManager, IndexOptions } from '@actor/cluster';
 import { durable, type DurableContext, type Entity, live, message, type Protocol, refuse } from '@actor/core';
 import type { DurableFeed, Feeds } from '@actor/patterns';
@@ -52,16 +51,25 @@ type Context = DurableContext<AllMessages, State, Args>;
 const feedKeepMs = 120_000;
 const runCheckMs = 30_000;
 
-export const chatIndex: IndexOptions<State, { user: string | undefined; updatedAt: Date }> = {
-  fields: ({ user, revision }) => ({ user, updatedAt: new Date(revision) }),
-  lists: [['user', 'updatedAt']],
+export const chatIndex: IndexOptions<State, { user: string | undefined; updatedMs: number }> = {
+  fields: ({ user, revision }) => ({ user, updatedMs: revision }),
+  lists: [['user', 'updatedMs']],
 };
 
 const isAnswering = ({ answer, revision }: Pick<State, 'answer' | 'revision'>) => answer === revision;
 const answerId = (ctx: { entityId: string; state: Pick<State, 'answer'> }) =>
   `${ctx.entityId}/${ctx.state.answer}`;
-const userOf = (chatId: string) => unescape(chatId.split('/')[0] ?? '');
 const messagesOf = (ctx: Context) => new StoredMessages(ctx.state, ctx.collection(Older));
+
+function userOf(chatId: string): string {
+  const [encoded = ''] = chatId.split('/');
+  try {
+    return decodeURIComponent(encoded);
+  } catch {
+    // Without `perUser`, the application chooses the ids.
+    return encoded;
+  }
+}
 
 /** A revision is a time, so a chat that is deleted and used again doesn't repeat the id of a run. */
 function save(ctx: Context, messages: StoredMessages, maxBytes: number): boolean {

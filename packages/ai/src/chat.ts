@@ -56,11 +56,11 @@ const runDefaults = { stepsMax: 1_000, deployGapMs: 0, resultMaxBytes: 500_000, 
  * The chats of all users. `delete` also deletes a chat's runs and feeds. A chat's `user` is the decoded part of its id
  * before the first slash.
  * @example
- * await chats.find({ where: { user: 'ada' }, orderBy: 'updatedAt', descending: true });
+ * await chats.find({ where: { user: 'ada' }, orderBy: 'updatedMs', descending: true });
  */
 export interface Chats extends FindableEntities<
   Protocol<ChatMessages>,
-  { user: string | undefined; updatedAt: Date }
+  { user: string | undefined; updatedMs: number }
 > {
   /** The runs that write the answers. */
   readonly runs: Workflows<TurnMessages>;

@@ -77,7 +77,6 @@ async function costOfTurns(messageCount: number) {
 
 test('in a chat of 2,000 messages and 20 MB, turns read and write no more than in one of 200', async () => {
   const [short, long] = [await costOfTurns(200), await costOfTurns(2_000)];
-  console.log(short, long);
   expect(short.readBytes).toBeGreaterThan(400_000);
   expect(long.calls).toBeLessThanOrEqual(short.calls);
   // Positions and counters have more digits.
@@ -161,7 +160,7 @@ test("the application lists a user's chats, newest first, and a page can't appen
       await open({}, ref(user, key)).sendMessage({ text: '1' });
     const { items } = await cluster.app.find({
       where: { user: 'a/b' },
-      orderBy: 'updatedAt',
+      orderBy: 'updatedMs',
       descending: true,
     });
     expect(items.map(({ id }) => id)).toEqual(['a%2Fb/three', 'a%2Fb/one']);

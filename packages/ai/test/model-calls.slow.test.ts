@@ -240,7 +240,9 @@ test('a steady stream of twelve minutes is paid for once', async () => {
 
 test.each(providerNames)('the keep-alive events of %s count as progress', async (provider) => {
   const reply = () => ({ keepAlives: 5, text: 'Done.' });
-  expect(await answer({ provider, reply, eventMs: 1_000, model: { heartbeatTimeoutMs: 4_500 } })).toMatchObject({
+  expect(
+    await answer({ provider, reply, eventMs: 1_000, model: { heartbeatTimeoutMs: 4_500 } }),
+  ).toMatchObject({
     error: undefined,
     requests: { length: 1 },
   });

@@ -96,7 +96,8 @@ export class MockProvider {
     const format = wireFormats[url.split('/').at(-1) ?? ''];
     if (format === undefined) throw new Error(`The mock doesn't serve ${url}.`);
     const events = [...format.encode(reply, String(items.length))].flatMap((event) =>
- event === 'fault' ? [...Array.from({ length: keepAlives }, () => format.keepAlive), event] : [event]);
+      event === 'fault' ? [...Array.from({ length: keepAlives }, () => format.keepAlive), event] : [event],
+    );
     const line = (event: unknown) => new TextEncoder().encode(`data: ${JSON.stringify(event)}\n\n`);
     const eventMs = this.#eventMs;
     async function* bytes() {

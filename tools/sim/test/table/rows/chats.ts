@@ -53,9 +53,15 @@ export const chats: Row = {
         const listOf = async (user: User) => (await desk.find({ where: { user } })).items.map(({ id }) => id);
         return {
           async call({ user, id, number, text }) {
-            // Ada's first question moves into the collection when her next ones arrive.
-            const metadata = user === 'ada' && number === 0 ? 'x'.repeat(499_300) : undefined;
-            const message: StoredMessage = { id, role: 'user', parts: [{ type: 'text', text }], metadata };
+            const parts = [{ type: 'text' as const, text }];
+            const message: StoredMessage = { id, role: 'user', parts };
+            // Ada's first question moves this message into the collection.
+            if (user === 'ada' && number === 0 && (await transcriptOf(user)).revision === 0) {
+              const size =
+                499_990 - JSON.stringify([{ id: 'old', role: 'system', parts, metadata: '' }]).length;
+              const old: StoredMessage = { id: 'old', role: 'system', parts, metadata: 'x'.repeat(size) };
+              await desk.get(idOf(user)).ask.append([old], waiting);
+            }
             for (;;) {
               const { messages, isAnswering, revision: seen } = await transcriptOf(user);
               if (messages.some((one) => one.id === id)) return;
@@ -69,7 +75,6 @@ export const chats: Row = {
           },
           remove: ({ user }) => desk.delete(idOf(user), waiting),
           async erase(user) {
-            // The last call is in the index once it is acknowledged, so the list is complete.
             for (const id of await listOf(user)) await desk.delete(id, waiting);
           },
           async check(user, calls) {
@@ -87,6 +92,7 @@ export const chats: Row = {
             const questions = messages.filter(({ role }) => role === 'user').map(textOf);
             assertTexts('the chat', questions, calls);
             assertOrder('the chat', questions, calls);
+            if (user === 'ada' && calls[0]?.reset === undefined) assert.equal(messages[0]?.id, 'old');
             assert.deepEqual(await listOf(user), messages.length > 0 ? [idOf(user)] : []);
             for (const [at, message] of messages.entries()) {
               const call = calls.find(({ id }) => id === message.id);
