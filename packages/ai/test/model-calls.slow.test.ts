@@ -11,6 +11,7 @@ import {
   APICallError,
   convertToModelMessages,
   generateText,
+  isToolUIPart,
   type LanguageModel,
   stepCountIs,
   streamText,
@@ -93,7 +94,7 @@ async function answer({ reply, provider = 'openai-chat', eventMs = 100, deadline
     seconds = (cluster.now() - startMs) / 1_000;
   });
   const parts = tab.lastMessage?.parts ?? [];
-  const toolError = parts.find((part) => 'errorText' in part)?.errorText;
+  const toolError = parts.find(isToolUIPart)?.errorText;
   return { shown: textOf(shown), error: tab.error?.message, toolError, seconds, requests: mock.requests };
 }
 
@@ -240,7 +241,9 @@ test('a steady stream of twelve minutes is paid for once', async () => {
 
 test.each(providerNames)('the keep-alive events of %s count as progress', async (provider) => {
   const reply = () => ({ keepAlives: 5, text: 'Done.' });
-  expect(await answer({ provider, reply, eventMs: 1_000, model: { heartbeatTimeoutMs: 4_500 } })).toMatchObject({
+  expect(
+    await answer({ provider, reply, eventMs: 1_000, model: { heartbeatTimeoutMs: 4_500 } }),
+  ).toMatchObject({
     error: undefined,
     requests: { length: 1 },
   });

@@ -1,7 +1,13 @@
 // The patterns of the SDK's page on chatbots.
 import { createAnthropic } from '@ai-sdk/anthropic';
 import { createOpenAI } from '@ai-sdk/openai';
-import { convertToModelMessages, createUIMessageStream, ToolLoopAgent, toUIMessageStream } from 'ai';
+import {
+  convertToModelMessages,
+  createUIMessageStream,
+  type Tool,
+  ToolLoopAgent,
+  toUIMessageStream,
+} from 'ai';
 import { expect } from 'vitest';
 import { ask, type Case, interruptedText, outline, type Server, stream, untilEnd } from './case.ts';
 
@@ -256,7 +262,7 @@ export const chatbotCases: Case[] = [
       uiStream(
         server,
         { sendSources: true },
-        { tools: server.tools({ web_search: createAnthropic(unused).tools.webSearch_20250305() }) },
+        { tools: server.tools({ web_search: createAnthropic(unused).tools.webSearch_20250305() as Tool }) },
       ),
     use: ask('one', 'two'),
     shows: ['one', 'tool-web_search output-available | source-url | Low tide.', 'two', 'Low tide.'],

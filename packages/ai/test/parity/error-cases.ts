@@ -184,7 +184,7 @@ export const errorCases: Case[] = [
       }),
     shows: ['one'],
     differs: ({ messages }) => ({
-      messages: [...messages, { role: 'assistant', parts: [{ type: 'data-order', data: 7 }] } as UIMessage],
+      messages: [...messages, { role: 'assistant', parts: [{ type: 'data-order', data: 7 }] }] as UIMessage[],
     }),
   },
 ];

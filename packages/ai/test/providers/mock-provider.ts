@@ -96,10 +96,11 @@ export class MockProvider {
     const format = wireFormats[url.split('/').at(-1) ?? ''];
     if (format === undefined) throw new Error(`The mock doesn't serve ${url}.`);
     const events = [...format.encode(reply, String(items.length))].flatMap((event) =>
- event === 'fault' ? [...Array.from({ length: keepAlives }, () => format.keepAlive), event] : [event]);
+      event === 'fault' ? [...Array.from({ length: keepAlives }, () => format.keepAlive), event] : [event],
+    );
     const line = (event: unknown) => new TextEncoder().encode(`data: ${JSON.stringify(event)}\n\n`);
     const eventMs = this.#eventMs;
-    async function* bytes() {
+    async function* bytes(): AsyncGenerator<Uint8Array, void, void> {
       for (const event of events) {
         if (event !== 'fault') yield await wait(eventMs).then(() => line(event));
         else if (fault === 'stall') await wait(86_400_000);
