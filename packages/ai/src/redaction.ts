@@ -34,19 +34,8 @@ const originals = new WeakMap<object, unknown>();
 export function redacted(thrown: unknown, includeMessage = false, causesLeft: number = causesMax): Error {
   if (thrown instanceof SafeError || thrown instanceof WorkflowError) return thrown;
   if (isActorError(thrown) && !quotingCodes.has(thrown.code)) return thrown;
-  const { code, type, statusCode, isRetryable, responseHeaders, message, cause, lastError } = Object(
-    thrown,
-  ) as Record<string, unknown>;
-  const headers = Object(responseHeaders) as Record<string, unknown>;
-  const requestId = headers['x-request-id'] ?? headers['request-id'];
-  // The body of a provider's error response has its code.
-  const body = Object(Object(Object(thrown).data).error) as Record<string, unknown>;
-  const ids = Object.entries({
-    statusCode,
-    code: code ?? body['code'],
-    type: type ?? body['type'],
-    requestId,
-  }).filter(([, value]) => isIdentifier(value));
+  const { isRetryable, message, cause, lastError } = fieldsOf(thrown);
+  const ids = identifiersOf(thrown);
   const name = isError(thrown) ? errorHead(thrown).name : 'Error';
   const text = typeof message === 'string' ? message : errorHead(thrown).message;
   const summary = `${name}${ids.map(([key, value]) => `, ${key} ${String(value)}`).join('')}`;
@@ -64,8 +53,18 @@ export function redacted(thrown: unknown, includeMessage = false, causesLeft: nu
 /** The errors with these codes repeat what the application's own code has said. */
 const quotingCodes: ReadonlySet<string> = new Set(['ACTOR_REMOTE', 'ACTOR_REFUSED', 'ACTOR_PAYLOAD_INVALID']);
 
-const isIdentifier = (value: unknown): boolean =>
-  typeof value === 'number' || (typeof value === 'string' && /^[\w.-]{1,100}$/.test(value));
+const fieldsOf = (value: unknown) => Object(value) as Record<string, unknown>;
+
+function identifiersOf(thrown: unknown): [string, unknown][] {
+  const { statusCode, code, type, responseHeaders, data } = fieldsOf(thrown);
+  // The body of a provider's error response has its code.
+  const [headers, body] = [fieldsOf(responseHeaders), fieldsOf(fieldsOf(data)['error'])];
+  const requestId = headers['x-request-id'] ?? headers['request-id'];
+  const found = { statusCode, code: code ?? body['code'], type: type ?? body['type'], requestId };
+  return Object.entries(found).filter(
+    ([, value]) => typeof value === 'number' || (typeof value === 'string' && /^[\w.-]{1,100}$/.test(value)),
+  );
+}
 
 /** A stack starts with the message, which may have lines that look like frames. */
 const framesOf = (thrown: unknown, message: string): string[] =>

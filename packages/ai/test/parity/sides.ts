@@ -1,15 +1,11 @@
-// Runs a case with the plain SDK, or with `chat()` in real or simulated time.
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { setTimeout } from 'node:timers/promises';
-import { type Client, connect } from '@actor/client';
-import { ClusterManager } from '@actor/cluster';
-import { memoryStateStore, silentLogger, type StateStoreFactory } from '@actor/core';
+// Runs a case with the plain SDK, or with `chat()` in simulated time.
+import type { Client } from '@actor/client';
+import type { ClusterManager } from '@actor/cluster';
+import { type StateStoreFactory, systemRuntime } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { gateway } from '@actor/gateway';
 import { sleepOn, testCluster } from '@actor/testkit';
 import { testClient } from '@actor/testkit/client';
-import { memory, memoryFabric } from '@actor/transport-memory';
 import { Chat } from '@ai-sdk/react';
 import {
   createUIMessageStreamResponse,
@@ -19,8 +15,7 @@ import {
   toUIMessageStream,
   type UIMessage,
 } from 'ai';
-import { expect, onTestFinished } from 'vitest';
-import { WebSocket } from 'ws';
+import { expect } from 'vitest';
 import { CrashingStore } from '../../../testkit/src/crashing-store.ts';
 import { connectChat } from '../../src/client/index.ts';
 import { chat, durableModel, durableTools, stepOf } from '../../src/index.ts';
@@ -28,10 +23,10 @@ import { MockProvider, type Model, type ProviderName, type Sleep } from '../prov
 import { type Case, type Outcome, outline, type Page, type Server, stream } from './case.ts';
 
 Object.assign(globalThis, { AI_SDK_LOG_WARNINGS: false });
-const realSleep: Sleep = (ms, signal) => setTimeout(ms, undefined, { signal });
+export const realSleep: Sleep = (ms, signal) => pause(systemRuntime(), ms, signal);
 
 /** The state of one execution of a case, which outlives the server's processes. */
-class Trial {
+export class Trial {
   readonly provider: MockProvider;
   readonly #case: Case;
   readonly #signals = new Set<string>();
@@ -105,12 +100,10 @@ function normalize<T>(value: T): T {
 export async function withPlainSdk(
   one: Case,
   provider: ProviderName,
-  network?: 'loopback',
+  modelFor = async (mock: MockProvider, name: ProviderName) => mock.model(name, realSleep),
 ): Promise<Outcome> {
   const trial = new Trial(one, 2);
-  const model = network
-    ? await trial.provider.listen(provider, realSleep)
-    : trial.provider.model(provider, realSleep);
+  const model = await modelFor(trial.provider, provider);
   const same = <T>(value: T) => value;
   const ended = new AbortController();
   async function route(_: unknown, init?: RequestInit): Promise<Response> {
@@ -140,7 +133,13 @@ export async function withPlainSdk(
   return outcome;
 }
 
-function host(trial: Trial, cluster: ClusterManager, store: StateStoreFactory, model: Model, sleep: Sleep) {
+export function host(
+  trial: Trial,
+  cluster: ClusterManager,
+  store: StateStoreFactory,
+  model: Model,
+  sleep: Sleep,
+) {
   const Support = chat('support', (turn) => {
     const retry = { exhausted: 'throw' } as const;
     const side = {
@@ -159,41 +158,10 @@ function host(trial: Trial, cluster: ClusterManager, store: StateStoreFactory, m
   return web.expose(Support, Support.host(cluster, undefined, { store, stateLoss: 'accepted' }).perUser);
 }
 
-const tabsOf =
+export const tabsOf =
   (client: () => Client): Page['open'] =>
   (init) =>
     connectChat(Chat<UIMessage>, client().ref<ReturnType<typeof chat>>('support', 'one'), init);
-
-/** Runs a case on a real node, with the page and the provider on loopback. */
-export async function withChatOnLoopback(one: Case, provider: ProviderName): Promise<Outcome> {
-  const trial = new Trial(one, 5);
-  const transport = memory({ fabric: memoryFabric() });
-  const cluster = new ClusterManager({
-    clusterName: 'shop',
-    nodeName: 'one',
-    transport,
-    logger: silentLogger,
-  });
-  const web = host(
-    trial,
-    cluster,
-    memoryStateStore(),
-    await trial.provider.listen(provider, realSleep),
-    realSleep,
-  );
-  const server = createServer();
-  await cluster.open(web.attach(server));
-  await cluster.start();
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/actors`;
-  const client = connect({ url, token: 'ada', WebSocket });
-  onTestFinished(async () => (await client.close(), server.close().closeAllConnections(), cluster.stop()));
-  return trial.use(
-    tabsOf(() => client),
-    realSleep,
-    true,
-  );
-}
 
 /** Runs a case in simulated time. The node crashes after the write with the index `crashAfter`, and restarts. */
 export async function withChat(

@@ -1,13 +1,7 @@
 // A mock of the providers' HTTP APIs, for their real packages. It serves loopback in real time, or is their `fetch` in
 // a simulation. A reply depends only on its request and the script, so a repeated call gets the same one.
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { text } from 'node:stream/consumers';
-import { pipeline } from 'node:stream/promises';
 import { createAnthropic } from '@ai-sdk/anthropic';
 import { createOpenAI } from '@ai-sdk/openai';
-import { onTestFinished } from 'vitest';
 import { type Reply, wireFormats } from './wire-formats.ts';
 
 export const providerNames = ['openai-chat', 'openai-responses', 'anthropic'] as const;
@@ -25,7 +19,7 @@ export interface Prompt {
   readonly repeats: number;
 }
 
-function modelOf(name: ProviderName, baseURL: string, fetch?: typeof globalThis.fetch): Model {
+export function modelOf(name: ProviderName, baseURL: string, fetch?: typeof globalThis.fetch): Model {
   const settings = { baseURL, apiKey: 'test', ...(fetch && { fetch }) };
   if (name === 'anthropic') return createAnthropic(settings)('claude-sonnet-4-5');
   return name === 'openai-chat'
@@ -47,28 +41,11 @@ export class MockProvider {
   /** Returns a model whose requests don't leave the process. */
   model(name: ProviderName, sleep: Sleep): Model {
     return modelOf(name, 'http://127.0.0.1/v1', (url, init) =>
-      this.#respond(url as string, init?.body as string, sleep, init?.signal ?? undefined),
+      this.respond(url as string, init?.body as string, sleep, init?.signal ?? undefined),
     );
   }
 
-  /** Returns a model that calls this mock over loopback until the test ends. */
-  async listen(name: ProviderName, sleep: Sleep): Promise<Model> {
-    const server = createServer((request, response) => {
-      const closed = new AbortController();
-      response.once('close', () => closed.abort());
-      text(request)
-        .then((body) => this.#respond(request.url ?? '', body, sleep, closed.signal))
-        .then((reply) =>
-          pipeline(reply.body ?? [], response.writeHead(reply.status, Object.fromEntries(reply.headers))),
-        )
-        .catch(() => response.destroy());
-    });
-    onTestFinished(() => server.close().closeAllConnections());
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    return modelOf(name, `http://127.0.0.1:${(server.address() as AddressInfo).port}/v1`);
-  }
-
-  async #respond(url: string, body: string, sleep: Sleep, signal?: AbortSignal): Promise<Response> {
+  async respond(url: string, body: string, sleep: Sleep, signal?: AbortSignal): Promise<Response> {
     const { messages, input } = JSON.parse(body) as { messages?: object[]; input?: object[] };
     const items = (messages ?? input ?? []).map((item) => JSON.stringify(item));
     const resultsIn = (json = '') =>
