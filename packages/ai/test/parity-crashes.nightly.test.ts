@@ -9,7 +9,7 @@ test.each(rows)('with a crash after each write, %s (%s)', async (_, provider, on
     try {
       const crashed = await withChat(one, provider, index);
       expect(crashed.writes[index]).toBe(write);
-      expectSame(one, plain, crashed.outcome);
+      expectSame(one, { ...plain, ...one.differsAfterCrash?.(plain, crashed.outcome) }, crashed.outcome);
     } catch (error) {
       (error as Error).message = `After write ${index} (${write}): ${(error as Error).message}`;
       throw error;

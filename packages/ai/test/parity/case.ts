@@ -59,6 +59,8 @@ export interface Case {
   readonly shows: readonly string[];
   /** For an intended difference, which the guide lists: asserts it, and returns the fields that `chat()` has instead. */
   readonly differs?: (plain: Outcome, durable: Outcome) => Partial<Outcome>;
+  /** Like `differs`, for a difference that only some crashes cause. */
+  readonly differsAfterCrash?: Case['differs'];
 }
 
 type StreamOptions = Partial<Omit<Parameters<typeof streamText<ToolSet>>[0], 'prompt' | 'messages'>>;

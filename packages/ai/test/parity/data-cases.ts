@@ -1,5 +1,11 @@
 // The patterns of the SDK's page on streaming custom data.
-import { createUIMessageStream, tool, toUIMessageStream, type UIMessageStreamWriter } from 'ai';
+import {
+  createUIMessageStream,
+  tool,
+  toUIMessageStream,
+  type UIMessage,
+  type UIMessageStreamWriter,
+} from 'ai';
 import { z } from 'zod';
 import { ask, type Case, type Server, stream } from './case.ts';
 import { counting } from './chatbot-cases.ts';
@@ -102,6 +108,12 @@ export const dataCases: Case[] = [
     })),
     use: ask('one'),
     shows: ['one', 'tool-search output-available | data-hit | source-url | Done.'],
+    // The tool executes again if the crash comes between these writes and its result.
+    differsAfterCrash({ messages }, durable) {
+      if (durable.messages[1]?.parts.length === messages[1]?.parts.length) return {};
+      const repeated = ({ parts }: UIMessage) => parts.toSpliced(4, 0, ...parts.slice(2, 4));
+      return { messages: messages.map((message) => ({ ...message, parts: repeated(message) })) };
+    },
   },
   {
     name: 'an answer is written without a model',
