@@ -11,6 +11,7 @@ import {
   APICallError,
   convertToModelMessages,
   generateText,
+  isToolUIPart,
   type LanguageModel,
   stepCountIs,
   streamText,
@@ -93,7 +94,7 @@ async function answer({ reply, provider = 'openai-chat', eventMs = 100, deadline
     seconds = (cluster.now() - startMs) / 1_000;
   });
   const parts = tab.lastMessage?.parts ?? [];
-  const toolError = parts.find((part) => 'errorText' in part)?.errorText;
+  const toolError = parts.find(isToolUIPart)?.errorText;
   return { shown: textOf(shown), error: tab.error?.message, toolError, seconds, requests: mock.requests };
 }
 
