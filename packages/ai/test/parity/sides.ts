@@ -1,4 +1,5 @@
 // Runs a case with the plain SDK, or with `chat()` in simulated time.
+import { createHmac } from 'node:crypto';
 import type { Client } from '@actor/client';
 import type { ClusterManager } from '@actor/cluster';
 import { type StateStoreFactory, systemRuntime } from '@actor/core';
@@ -15,7 +16,7 @@ import {
   toUIMessageStream,
   type UIMessage,
 } from 'ai';
-import { expect } from 'vitest';
+import { expect, onTestFinished, vi } from 'vitest';
 import { CrashingStore } from '../../../testkit/src/crashing-store.ts';
 import { connectChat } from '../../src/client/index.ts';
 import { chat, durableModel, durableTools, stepOf } from '../../src/index.ts';
@@ -163,6 +164,24 @@ export const tabsOf =
   (init) =>
     connectChat(Chat<UIMessage>, client().ref<ReturnType<typeof chat>>('support', 'one'), init);
 
+/** The SDK signs approvals on a thread pool, for which simulated time doesn't wait. */
+function signSynchronously(): void {
+  const hmac = (key: unknown, data: unknown) =>
+    createHmac('sha256', key as Uint8Array)
+      .update(data as Uint8Array)
+      .digest();
+  const { subtle } = crypto;
+  const spies = [
+    vi.spyOn(subtle, 'importKey').mockImplementation(async (_, key) => key as never),
+    vi.spyOn(subtle, 'digest').mockImplementation(async (_, data) => hmac('', data) as never),
+    vi.spyOn(subtle, 'sign').mockImplementation(async (_, key, data) => hmac(key, data) as never),
+    vi
+      .spyOn(subtle, 'verify')
+      .mockImplementation(async (_, key, signature, data) => hmac(key, data).equals(signature as Uint8Array)),
+  ];
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
+}
+
 /** Runs a case in simulated time. The node crashes after the write with the index `crashAfter`, and restarts. */
 export async function withChat(
   one: Case,
@@ -171,6 +190,7 @@ export async function withChat(
 ): Promise<{ outcome: Outcome; writes: readonly string[] }> {
   const [trial, store] = [new Trial(one, 40), new CrashingStore()];
   await store.memory.start();
+  signSynchronously();
   let [crash, restarting, outcome] = [() => {}, Promise.resolve(), undefined as Outcome | undefined];
   await testCluster(
     {
