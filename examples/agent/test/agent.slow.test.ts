@@ -72,7 +72,7 @@ test("a user's chats share one budget", async () => {
 test("a provider's outage costs no tokens", async () => {
   const { host, modelCalls } = fakes(100, () => expect.unreachable('outage'));
   await testCluster(
-    { host, standalone: true, expectedErrors: [/outage/, /an answer failed/] },
+    { host, standalone: true, expectedErrors: [/a step failed/, /an answer failed/] },
     async (cluster) => {
       await open(cluster).ask('Count to 3');
       await open(cluster).answer();
