@@ -10,7 +10,7 @@ import type { AbstractChat, ChatInit, ChatTransport, UIMessage, UIMessageChunk }
 import type { ChatMessages, Transcript } from '../transcript.ts';
 import { ShownMessages } from './shown-messages.ts';
 
-/** What {@link connectChat} adds to a `Chat`, which starts with the newest messages. */
+/** The members that {@link connectChat} adds to a `Chat`, which starts with the newest messages. */
 export interface OlderMessages {
   /** True if the chat has messages before the first one in `messages`. */
   readonly hasOlder: boolean;

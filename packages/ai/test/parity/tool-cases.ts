@@ -31,7 +31,7 @@ export const calling =
     return names ? { tools: names.map((name) => [name, oslo]) } : { text: 'Done.' };
   };
 
-export const toolsOf = ({ tools, effect }: Server): ToolSet =>
+const toolsOf = ({ tools, effect }: Server): ToolSet =>
   tools({
     weather: tool({
       inputSchema,
