@@ -1,6 +1,5 @@
 // Builds the message of an answer whose run has ended, from the answer's feed.
 
-import { live } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { Feeds } from '@actor/patterns';
 import type { ResultOf } from '@actor/workflow';
@@ -21,16 +20,14 @@ export interface Written {
 
 const notExecuted = { state: 'output-error', errorText: 'The tool was not executed.' };
 
-/** Reads the feed without closing it, because a closed feed could expire before the answer is stored. */
+/** Closes the feed and reads it. Its expiry stays long, because the write that stores the answer can still fail. */
 export async function readWritten(feeds: Feeds<string>, id: string, signal: AbortSignal): Promise<Written> {
   const written: Written = { chunks: [], lateResults: [], isPageCall: new Map() };
-  const head = await live(feeds.get(id)).head().get({ signal });
-  if (head.position === undefined) return written;
-  for await (const { position, chunks, item } of readAnswer(feeds.read(id, { signal }))) {
+  await feeds.get(id).ask.close();
+  for await (const { chunks, item } of readAnswer(feeds.read(id, { signal }))) {
     for (const chunk of chunks) if (!isPreliminary(chunk)) pushMerged(written.chunks, chunk);
     if ('toolCallId' in item) written.lateResults.push(item);
     else for (const call of item.calls ?? []) written.isPageCall.set(call.toolCallId, call.isPageTool);
-    if (position === head.position) break;
   }
   return written;
 }
@@ -50,7 +47,7 @@ export async function buildAnswer(
     stream: ReadableStream.from(chunks),
     onError,
   }));
-  // The feed of a new answer has at least its `start` chunk, unless it has expired before a restore.
+  // The feed of a new answer has at least its `start` chunk, unless it has expired in a long outage or before a restore.
   if (answer === undefined)
     return { answer, failure: failure ?? { text: failureText, cause: 'The feed is gone.' } };
   for (let excess = sizeOf(answer) - maxBytes; excess > 0 && answer.parts.length > 0;) {

@@ -89,6 +89,7 @@ test.each(seeds({ first: 1, count: 2, always: 1 }))(
       };
       return { create, ...create(released) };
     });
+    const [first = expect.unreachable(), second = expect.unreachable()] = nodes;
     const web = createMachine('web')(current);
     await simulation.settle(
       Promise.all([web, ...nodes.map(({ cluster }) => cluster)].map((one) => one.start())),
@@ -132,12 +133,12 @@ test.each(seeds({ first: 1, count: 2, always: 1 }))(
 
     const large = 'x'.repeat(55_000);
     for (let turn = 0; turn < 8; turn++) await ask(undefined, large);
-    await ask(replace(nodes[0], current));
+    await ask(replace(first, current));
     // While a member runs df220638, no chat moves a message out of its state.
     const message: UIMessage = { id: 'large', role: 'user', parts: [{ type: 'text', text: large + large }] };
     for (const at of tabs.keys())
       await expect(simulation.settle(chats.get(`ada/${at}`).ask.send({ message }))).rejects.toThrow('full');
-    await ask(replace(nodes[1], current));
+    await ask(replace(second, current));
     for (let turn = 0; turn < 2; turn++) await ask(undefined, large);
     for (const packages of [released, current]) for (const node of nodes) await ask(replace(node, packages));
 
@@ -150,6 +151,6 @@ test.each(seeds({ first: 1, count: 2, always: 1 }))(
     }
     expect(keys.size).toBe(turns * tabs.length);
     await simulation.advance(60_000);
-    expect(await simulation.settle(nodes[0].chats.count({ where: { user: 'ada' } }))).toBe(tabs.length);
+    expect(await simulation.settle(first.chats.count({ where: { user: 'ada' } }))).toBe(tabs.length);
   },
 );
