@@ -33,11 +33,12 @@ const Helpdesk = chat('helpdesk', (turn, act: Act) =>
   }),
 );
 const idOf = (user: User) => `${user}/one`;
+const answerFailed = /helpdesk.*an answer failed/;
 const waiting = { timeoutMs: 30_000 };
 
 export const chats: Row = {
   feature: 'chats',
-  expectedErrors: { restore: [/an answer failed.*helpdesk|helpdesk.*an answer failed/s] },
+  expectedErrors: { restore: [answerFailed], idle: [answerFailed] },
   create(world) {
     const provider = new Provider(world);
     return {
@@ -99,6 +100,9 @@ export const chats: Row = {
               // The export of a chat lacks the run and the feed of an answer in progress.
               if (call === undefined || call.reset?.by === 'restore') continue;
               const answer = messages[at + 1];
+              // An answer in progress passes its deadline in the idle days, and must then not look complete.
+              if (call.isRepeatedLate && (answer?.role !== 'assistant' || answer.ending === 'failed'))
+                continue;
               assert.deepEqual(
                 [answer?.role, answer?.ending, answer?.parts.length, textOf(answer)],
                 ['assistant', undefined, 2, call.text],
@@ -108,7 +112,8 @@ export const chats: Row = {
             // A restore doesn't cancel the run of a lost question, and an open call asks again after any reset.
             provider.check(
               calls.filter(({ reset }) => reset?.by !== 'restore'),
-              ({ outcome }) => (outcome === 'stored' ? [1, 1] : [0, outcome === 'lost' ? 1 : 2]),
+              ({ outcome, isRepeatedLate }) =>
+                outcome === 'stored' ? [isRepeatedLate ? 0 : 1, 1] : [0, outcome === 'lost' ? 1 : 2],
             );
           },
         };
