@@ -21,7 +21,7 @@ export type ModelStepOptions = Omit<StepOptions<unknown>, 'undo'> &
 
 const silenceMaxMs = 120_000;
 
-/** Observes one attempt of a streaming call. The step awaits `end` before it stores the response. */
+/** Observes one attempt of a streaming call. The step awaits `end` before it ends. */
 export type Observer = (step: RunStepContext) => { add(part: ModelPart): void; end(): Promise<void> };
 
 /**
@@ -73,7 +73,11 @@ export function observedModel(
         }),
       wrapStream: async ({ model, params }) => ({
         stream: ReadableStream.from(
-          await call(params, whileStreaming, (params, step) => collect(model, params, step, observe)),
+          await call(params, whileStreaming, (params, step) => {
+            const observer = observe?.(step);
+            // After a failure too, so that the answer keeps the text that has arrived.
+            return collect(model, params, step, observer).finally(() => observer?.end());
+          }),
         ),
       }),
     },
@@ -83,9 +87,13 @@ export function observedModel(
 export const resolveModel = (given: LanguageModel): Exclude<LanguageModel, string> =>
   typeof given === 'string' ? (globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given) : given;
 
-async function collect(model: Model, params: CallOptions, step: RunStepContext, observe?: Observer) {
+async function collect(
+  model: Model,
+  params: CallOptions,
+  step: RunStepContext,
+  observer?: ReturnType<Observer>,
+) {
   const parts: ModelPart[] = [];
-  const observer = observe?.(step);
   // Only the raw chunks include the events with which a provider says that it is still working.
   for await (let part of (await model.doStream({ ...params, includeRawChunks: true })).stream) {
     step.signal.throwIfAborted();
@@ -102,7 +110,6 @@ async function collect(model: Model, params: CallOptions, step: RunStepContext, 
   const { unified = 'other', raw } = parts.find((part) => part.type === 'finish')?.finishReason ?? {};
   if (unified === 'error' || unified === 'interrupted' || (unified === 'other' && raw === undefined))
     throw new SafeError(`The model's stream ended early, with the reason "${raw ?? unified}".`);
-  await observer?.end();
   return parts;
 }
 

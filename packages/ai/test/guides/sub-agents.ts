@@ -1,5 +1,13 @@
 import { chat, durableModel, durableTools } from '../../src/index.ts';
-import { convertToModelMessages, type LanguageModel, stepCountIs, streamText, tool, type ToolSet } from 'ai';
+import {
+  convertToModelMessages,
+  generateText,
+  type LanguageModel,
+  stepCountIs,
+  streamText,
+  tool,
+  type ToolSet,
+} from 'ai';
 import { z } from 'zod';
 
 export const Support = chat(
@@ -7,8 +15,8 @@ export const Support = chat(
   async (turn, { model, tools }: { model: LanguageModel; tools: ToolSet }) => {
     const delegate = tool({
       inputSchema: z.object({ task: z.string() }),
-      execute: ({ task }, { toolCallId }) =>
-        streamText({
+      async execute({ task }, { toolCallId }) {
+        const { text } = await generateText({
           model: durableModel(turn.run, model, {
             name: `delegate ${toolCallId}`,
             retry: { exhausted: 'throw' },
@@ -16,7 +24,9 @@ export const Support = chat(
           tools: durableTools(turn.run, tools),
           stopWhen: stepCountIs(8),
           prompt: task,
-        }).text,
+        });
+        return text;
+      },
     });
     return streamText({
       model: turn.model(model),

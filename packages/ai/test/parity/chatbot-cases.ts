@@ -13,7 +13,7 @@ import { ask, type Case, interruptedText, outline, type Server, stream, untilEnd
 
 /** Answers the questions "one", "two" and "three". */
 export const counting: Case['reply'] = ({ question }) => ({
-  text: `You said ${/one|two|three/.exec(question)?.[0]}.`,
+  text: `You said ${question.match(/one|two|three/g)?.at(-1)}.`,
 });
 const twoTurns = ['one', 'You said one.', 'two', 'You said two.'];
 const stalling: Case['reply'] = (prompt, signals) =>

@@ -2,7 +2,7 @@
 // a simulation. A reply depends only on its request and the script, so a repeated call gets the same one.
 import { createAnthropic } from '@ai-sdk/anthropic';
 import { createOpenAI } from '@ai-sdk/openai';
-import { type Reply, wireFormats } from './wire-formats.ts';
+import { type Reply, wholeChatCompletion, wireFormats } from './wire-formats.ts';
 
 export const providerNames = ['openai-chat', 'openai-responses', 'anthropic'] as const;
 export type ProviderName = (typeof providerNames)[number];
@@ -46,7 +46,11 @@ export class MockProvider {
   }
 
   async respond(url: string, body: string, sleep: Sleep, signal?: AbortSignal): Promise<Response> {
-    const { messages, input } = JSON.parse(body) as { messages?: object[]; input?: object[] };
+    const { messages, input, stream } = JSON.parse(body) as {
+      stream?: boolean;
+      messages?: object[];
+      input?: object[];
+    };
     const items = (messages ?? input ?? []).map((item) => JSON.stringify(item));
     const resultsIn = (json = '') =>
       json.match(/"role":"tool"|"tool_result"|"function_call_output"/g)?.length ?? 0;
@@ -70,6 +74,7 @@ export class MockProvider {
         { status, headers: { 'retry-after-ms': '1', 'request-id': 'req_7' } },
       );
     }
+    if (stream !== true) return Response.json(wholeChatCompletion(reply, String(items.length)));
     const format = wireFormats[url.split('/').at(-1) ?? ''];
     if (format === undefined) throw new Error(`The mock doesn't serve ${url}.`);
     const events = [...format.encode(reply, String(items.length))].flatMap((event) =>

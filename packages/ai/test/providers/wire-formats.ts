@@ -54,6 +54,17 @@ function* openAiChat({ text, tools = [], source, isTruncated }: Reply, id: strin
   yield { ...event({}, { finish_reason: reason }), usage: { prompt_tokens: 10, completion_tokens: 5 } };
 }
 
+/** Returns the body of a response that doesn't stream. Only `openai-chat` has it. */
+export function wholeChatCompletion({ text, tools = [] }: Reply, id: string): object {
+  const calls = tools.map(([name, input], index) => ({
+    id: `call_${id}_${index}`,
+    type: 'function',
+    function: { name, arguments: JSON.stringify(input) },
+  }));
+  const message = { role: 'assistant', content: text, tool_calls: calls };
+  return { id, choices: [{ index: 0, message, finish_reason: calls.length > 0 ? 'tool_calls' : 'stop' }] };
+}
+
 function* openAiResponses(
   { reasoning, text, tools = [], source, image, isTruncated }: Reply,
   id: string,
