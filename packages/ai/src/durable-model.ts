@@ -3,16 +3,25 @@
 
 import type { Run, RunStepContext, StepOptions } from '@actor/workflow';
 import { APICallError, gateway, type LanguageModel, type UIMessageChunk, wrapLanguageModel } from 'ai';
+import { redacted, type RedactionOptions, redactingStep, SafeError } from './redaction.ts';
 
 type Model = ReturnType<typeof wrapLanguageModel>;
 type CallOptions = Parameters<Model['doStream']>[0];
 export type ModelPart =
   Awaited<ReturnType<Model['doStream']>>['stream'] extends ReadableStream<infer P> ? P : never;
 
-/** The options of a model's steps. `name` is `model` by default. Give concurrent loops different names. */
-export type ModelStepOptions = Omit<StepOptions<unknown>, 'undo'> & { readonly name?: string | undefined };
+/**
+ * The options of a model's steps. `name` is `model` by default. Give concurrent loops different names.
+ *
+ * Each event of a stream is a heartbeat. Unless you set `timeoutMs`, a stream has no total timeout, and its
+ * `heartbeatTimeoutMs` is two minutes.
+ */
+export type ModelStepOptions = Omit<StepOptions<unknown>, 'undo'> &
+  RedactionOptions & { readonly name?: string | undefined };
 
-/** Observes one attempt of a streaming call. The step awaits `end` before it stores the response. */
+const silenceMaxMs = 120_000;
+
+/** Observes one attempt of a streaming call. The step awaits `end` before it ends. */
 export type Observer = (step: RunStepContext) => { add(part: ModelPart): void; end(): Promise<void> };
 
 /**
@@ -37,53 +46,70 @@ export function observedModel(
   observe?: Observer,
 ): Model {
   const retry = { when: isRetryable, delayMs: retryAfterMs, ...options.retry };
-  const call = <T>(params: CallOptions, body: (params: CallOptions, step: RunStepContext) => Promise<T>) => {
+  const { timeoutMs, heartbeatTimeoutMs = silenceMaxMs } = options;
+  // An application that sets `timeoutMs` may be waiting for a model that thinks in silence.
+  const whileStreaming = timeoutMs === undefined ? { timeoutMs: Infinity, heartbeatTimeoutMs } : {};
+  const call = <T>(
+    params: CallOptions,
+    timeouts: Pick<ModelStepOptions, 'timeoutMs' | 'heartbeatTimeoutMs'>,
+    body: (params: CallOptions, step: RunStepContext) => Promise<T>,
+  ) => {
     const attempt = async (step: RunStepContext): Promise<T> => {
       const request = new AbortController();
       const abortSignal = AbortSignal.any([step.signal, request.signal]);
       return body({ ...params, abortSignal }, step).finally(() => request.abort());
     };
-    return run.step(name, attempt, { ...options, retry });
+    // The workflow function gets the redacted error too, because the SDK prints it by default.
+    return redactingStep(run, name, attempt, { ...options, ...timeouts, retry }, redacted);
   };
   return wrapLanguageModel({
-    model:
-      typeof given === 'string'
-        ? (globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given)
-        : given,
+    model: resolveModel(given),
     middleware: {
       wrapGenerate: ({ model, params }) =>
-        call(params, async (params) => {
+        call(params, { heartbeatTimeoutMs: Infinity }, async (params) => {
           // The raw request and response would store the prompt and the answer again with each step.
           const { request: _, response, ...result } = await model.doGenerate(params);
           return { ...result, response: { ...response, headers: {}, body: undefined } };
         }),
       wrapStream: async ({ model, params }) => ({
         stream: ReadableStream.from(
-          await call(params, (params, step) => collect(model, params, step, observe)),
+          await call(params, whileStreaming, (params, step) => {
+            const observer = observe?.(step);
+            // After a failure too, so that the answer keeps the text that has arrived.
+            return collect(model, params, step, observer).finally(() => observer?.end());
+          }),
         ),
       }),
     },
   });
 }
 
-async function collect(model: Model, params: CallOptions, step: RunStepContext, observe?: Observer) {
+export const resolveModel = (given: LanguageModel): Exclude<LanguageModel, string> =>
+  typeof given === 'string' ? (globalThis.AI_SDK_DEFAULT_PROVIDER ?? gateway).languageModel(given) : given;
+
+async function collect(
+  model: Model,
+  params: CallOptions,
+  step: RunStepContext,
+  observer?: ReturnType<Observer>,
+) {
   const parts: ModelPart[] = [];
-  const observer = observe?.(step);
-  for await (let part of (await model.doStream(params)).stream) {
+  // Only the raw chunks include the events with which a provider says that it is still working.
+  for await (let part of (await model.doStream({ ...params, includeRawChunks: true })).stream) {
     step.signal.throwIfAborted();
+    step.heartbeat();
     if (part.type === 'error') throw part.error;
-    // The `tool-call` part has the whole input.
-    if (part.type === 'ping' || part.type === 'raw' || part.type === 'tool-input-delta') continue;
+    if (part.type === 'ping' || part.type === 'raw') continue;
     // The SDK replaces an id that an earlier call has used with a random one, which would differ in a replay.
     if (isTextPart(part)) part = { ...part, id: `${params.prompt.length}-${part.id}` };
-    pushMerged(parts, part);
+    // The `tool-call` part has the whole input.
+    if (part.type !== 'tool-input-delta') pushMerged(parts, part);
     observer?.add(part);
   }
   // Providers report a stream that was cut off as `interrupted`, or as `other` without a reason of their own.
   const { unified = 'other', raw } = parts.find((part) => part.type === 'finish')?.finishReason ?? {};
   if (unified === 'error' || unified === 'interrupted' || (unified === 'other' && raw === undefined))
-    throw new Error(`The model's stream ended early, with the reason "${raw ?? unified}".`);
-  await observer?.end();
+    throw new SafeError(`The model's stream ended early, with the reason "${raw ?? unified}".`);
   return parts;
 }
 
@@ -92,11 +118,18 @@ export const isTextPart = (
 ): part is Extract<ModelPart, { type: `${'text' | 'reasoning'}-${'start' | 'delta' | 'end'}` }> =>
   /^(text|reasoning)-(start|delta|end)$/.test(part.type);
 
-/** Appends a part, or joins it with the last one if both are deltas of the same text. */
+/** Appends a part, or joins it with the last one if both are deltas of the same text or tool input. */
 export function pushMerged<P extends ModelPart | UIMessageChunk>(parts: P[], part: P): void {
   const last = parts.at(-1);
   if (last?.type === part.type && 'delta' in last && 'delta' in part && last.id === part.id)
     parts[parts.length - 1] = { ...(part.providerMetadata ? part : last), delta: last.delta + part.delta };
+  else if (
+    last &&
+    'inputTextDelta' in last &&
+    'inputTextDelta' in part &&
+    last.toolCallId === part.toolCallId
+  )
+    parts[parts.length - 1] = { ...part, inputTextDelta: last.inputTextDelta + part.inputTextDelta };
   else parts.push(part);
 }
 

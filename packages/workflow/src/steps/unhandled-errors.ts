@@ -35,7 +35,7 @@ export class UnhandledErrors implements UnhandledErrorListener {
 
   /** Ends the attempt at once, because its code may be waiting for the callback that has thrown. */
   onException(error: unknown): void {
-    if (this.#isStrict && !this.#attempt.hasOutcome) this.#attempt.abandon(error);
+    if (this.#isStrict && !this.#attempt.hasOutcome) this.#attempt.failWith(error);
     else this.#log(error);
   }
 
@@ -43,7 +43,7 @@ export class UnhandledErrors implements UnhandledErrorListener {
     if (this.#attempt.isAbortError(err)) return false;
     logFailure(
       this.#owner,
-      { err, step: this.#step },
+      { err: this.#attempt.redact(err), step: this.#step },
       'unhandled error in a callback or background work that a step or an undo has started; it may belong to other code, so it fails no attempt',
     );
     return true;
@@ -65,6 +65,10 @@ export class UnhandledErrors implements UnhandledErrorListener {
 
   #log(err: unknown): void {
     if (this.#attempt.isAbortError(err)) return;
-    logFailure(this.#owner, { err, step: this.#step }, 'unhandled error in a step or an undo');
+    logFailure(
+      this.#owner,
+      { err: this.#attempt.redact(err), step: this.#step },
+      'unhandled error in a step or an undo',
+    );
   }
 }
