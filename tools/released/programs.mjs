@@ -37,6 +37,9 @@ const compilerOptions = {
  * Don't skip a test because of the wording of a message: add an entry to `wording/phrases.json` instead.
  */
 const outdatedTests = {
+  'the replicated store rejects a write whose parts are each within their limit': [
+    'a save whose value, index row and reminders exceed one log entry',
+  ],
   'a node bootstraps a cluster although its only seed has not answered': [
     'a node bootstraps a cluster alone if its static discovery list contains only one other',
     'a node on a static list with one other node, which is not there',

@@ -130,7 +130,7 @@ function assertFits(bytes: Uint8Array, name: string, maxBytes: number): void {
   if (bytes.length <= maxBytes) return;
   const message = `The message "${name}" has ${bytes.length} bytes, but a queued message may have at most ${maxBytes}. Send less, or raise valueMaxBytes.`;
   throw new ActorError('ACTOR_STORAGE_FULL', message, {
-    details: { limitBytes: maxBytes, isValueTooLarge: true },
+    details: { bytes: bytes.length, limitBytes: maxBytes, isValueTooLarge: true },
     outcome: 'none',
   });
 }

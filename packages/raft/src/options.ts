@@ -77,7 +77,8 @@ export interface RaftOptions {
    */
   readonly voterReplaceAfterMs?: number | undefined;
   /**
-   * The maximum size of a proposed value, in bytes. A larger one fails with ACTOR_FRAME_TOO_LARGE.
+   * The maximum size of a proposed value, in bytes. A larger one fails with ACTOR_FRAME_TOO_LARGE. The writes of
+   * `replicatedState()` have that store's limits instead.
    * @defaultValue 1_048_576
    */
   readonly proposalMaxBytes?: number | undefined;

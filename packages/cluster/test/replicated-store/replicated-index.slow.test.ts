@@ -100,16 +100,14 @@ describe('the upgrade gate of the replicated state store', () => {
     }));
 });
 
-test('a save whose value, index row and reminders exceed one log entry rejects with ACTOR_STORAGE_FULL', async () => {
+test('a value and reminders that are each within their limit are stored together', async () => {
   const nodes = await RaftNodes.running('a');
   const store = nodes.store('a', {}, () => true);
   const wake = { shard: 0, dueMs: 1, setMs: 0, count: 1, failed: 0, notes: new Uint8Array(200_000) };
   await nodes.simulation.settle(store.start().then(() => store.load('k/1', 1)));
   const times = { revision: 1, wake };
   const saving = store.save('k/1', new Uint8Array(900_000), { epoch: 1, version: 1 }, { times });
-  await expect(nodes.simulation.settle(saving)).rejects.toMatchObject({
-    code: 'ACTOR_STORAGE_FULL',
-    outcome: 'none',
-    message: expect.stringContaining('with its index fields and reminders'),
-  });
+  await nodes.simulation.settle(saving);
+  const stored = await nodes.simulation.settle(store.load('k/1', 2));
+  expect([stored.value?.length, stored.times?.wake?.notes.length]).toEqual([900_000, 200_000]);
 });

@@ -58,11 +58,15 @@ export function bytesAfter({ bytes }: StateMark, write: StateWrite): number {
   }
 }
 
-/** Creates the error for a rejected write. */
+/**
+ * Creates the error for a rejected write.
+ * @param bytes - the size of a state that is too large, if it is known
+ */
 export function stateRefused(
   refusal: StateRefusal,
   { valueMaxBytes, totalMaxBytes }: StateLimits,
   outcome: Outcome = 'none',
+  bytes?: number,
 ): ActorError {
   switch (refusal) {
     case 'outdated': {
@@ -70,9 +74,10 @@ export function stateRefused(
       return new ActorError('ACTOR_LEASE_LOST', why, { outcome });
     }
     case 'too-large': {
-      const why = `A state and its events may have at most ${valueMaxBytes} bytes in this store. Store less, or raise valueMaxBytes.`;
+      const measured = bytes === undefined ? '' : `, but would have ${bytes}`;
+      const why = `A state and its events may have at most ${valueMaxBytes} bytes in this store${measured}. Store less, or raise valueMaxBytes.`;
       return new ActorError('ACTOR_STORAGE_FULL', why, {
-        details: { limitBytes: valueMaxBytes, isValueTooLarge: true },
+        details: { ...(bytes !== undefined && { bytes }), limitBytes: valueMaxBytes, isValueTooLarge: true },
         outcome,
       });
     }

@@ -67,7 +67,7 @@ export class EntityWrites {
     const isFirst = version === 1 + (history?.length ?? 0);
     if (!isPositiveInteger(epoch) || !isPositiveInteger(version)) throw this.refusalError('outdated');
     if (kind !== 'delete' && change.bytes.length > this.#options.valueMaxBytes)
-      throw this.refusalError('too-large');
+      throw this.refusalError('too-large', change.bytes.length);
     const bytes = bytesAfter(noState, change);
     const { program, json, content } =
       kind === 'delete' ? emptyContent : toContentColumns(change.bytes, change.bytes === validJson);
@@ -140,8 +140,8 @@ export class EntityWrites {
     return isDeepStrictEqual(toReminderColumns(this.#indexNames, key, stored.wake), extras.wake);
   }
 
-  refusalError(refusal: StateRefusal): ActorError {
-    return stateRefused(refusal, { valueMaxBytes: this.#options.valueMaxBytes, totalMaxBytes: Infinity });
+  refusalError(refusal: StateRefusal, bytes?: number): ActorError {
+    return stateRefused(refusal, { valueMaxBytes: this.#options.valueMaxBytes, totalMaxBytes: Infinity }, 'none', bytes);
   }
 
   /** Makes the entity's next write include its key. */

@@ -91,14 +91,18 @@ export class GroupClient implements ConsensusGroup {
   }
 
   get proposalMaxBytes(): number {
+    return this.#limitBytes(0);
+  }
+
+  #limitBytes(requestedBytes: number): number {
     const { proposalMaxBytes, commandMaxBytes } = this.#options;
-    return Math.min(proposalMaxBytes, commandMaxBytes - commandOverheadBytes);
+    return Math.min(Math.max(proposalMaxBytes, requestedBytes), commandMaxBytes - commandOverheadBytes);
   }
 
   async propose(value: Uint8Array, given?: ProposeOptions): Promise<Committed> {
     const options = checkedProposeOptions(given);
     const { session } = options;
-    const limitBytes = this.proposalMaxBytes;
+    const limitBytes = this.#limitBytes(options.maxBytes ?? 0);
     if (value.length > limitBytes) throw tooLargeError(value.length, limitBytes);
     if (session === undefined) return this.commit({ kind: 'value', value }, options);
     const command: Command = { kind: 'once', session, value };

@@ -85,7 +85,7 @@ export async function raftBackend(options: RaftBackendOptions = {}): Promise<Bac
   const nodes = discovery === undefined ? readNodes() : [];
   const storage = readFlag('STATES_ON_DISK', true) ? lmdbReplica({ dir: `${dataDir}/states` }) : undefined;
   const { transport, followCertificates } = readTransport(options.transport);
-  // A state and the messages and items that are committed with it form one proposal.
+  // Only a write that is within this limit as a whole can be replicated as a patch.
   const proposalMaxBytes = valueMaxBytes && valueMaxBytes + 1_048_576;
   const config = {
     nodeName,

@@ -22,6 +22,7 @@ import { KeyLookups } from './key-lookups.ts';
 import { KeyWindows } from './key-windows.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import { WindowCleanups } from './window-cleanups.ts';
+import type { ChangeSize } from '../outbox/staged-changes.ts';
 import type { KeyWrite } from './recent-keys.ts';
 
 export interface StoredRepliesOptions {
@@ -54,6 +55,12 @@ export interface ReplyItem {
 
 const replyMaxBytes = 100_000;
 const repliesPerLookupMax = 100;
+
+function requireReplyFits(bytes: number, limitBytes: number): void {
+  if (bytes <= limitBytes) return;
+  const why = `The reply to a reliable ask has ${bytes} bytes, but only ${limitBytes} can be stored, so the call had no effect. Return less data.`;
+  throw new ActorError('ACTOR_STORAGE_FULL', why, { details: { bytes, limitBytes, isValueTooLarge: true } });
+}
 
 /** Returns a hash that doesn't depend on the order of the payload's fields. This is a stored format. */
 function hashRequest(payload: unknown): string {
@@ -111,12 +118,12 @@ export class StoredReplies {
 
   /**
    * Encodes the reply to the ask that `find` has last found to be new.
-   * @throws if the reply is not plain data, or has more than `freeBytes`.
+   * @throws if the reply is not plain data, or is larger than `free`.
    */
   encode(
     receipt: string,
     { value, error }: StoredReply,
-    freeBytes: number,
+    free: ChangeSize,
     lifetimeMs: number | undefined,
   ): EncodedReply {
     assert(this.#newAsk?.receipt === receipt, 'a reply belongs to the ask that was last found to be new');
@@ -129,11 +136,13 @@ export class StoredReplies {
     };
     const type = this.#type;
     const record: ReplyItem = refusal === undefined ? { type, request, value } : { type, request, refusal };
-    const bytes = this.#options.payloads.encodePayload(record);
-    const limitBytes = Math.min(replyMaxBytes, freeBytes);
-    if (bytes.length <= limitBytes) return { receipt, hash, bytes, lifetimeMs };
-    const why = `The reply to a reliable ask has ${bytes.length} bytes, but only ${limitBytes} can be stored, so the call had no effect. Return less data.`;
-    throw new ActorError('ACTOR_STORAGE_FULL', why, { details: { limitBytes, isValueTooLarge: true } });
+    const { payloads } = this.#options;
+    const bytes = payloads.encodePayload(record);
+    const limitBytes = Math.min(replyMaxBytes, free.countedBytes);
+    // Counting may encode the reply again, and the result is never larger than the stored size.
+    if (bytes.length > limitBytes) requireReplyFits(payloads.countedBytesOf(record, bytes), limitBytes);
+    requireReplyFits(bytes.length, free.bytes);
+    return { receipt, hash, bytes, lifetimeMs };
   }
 
   /** Makes a reply visible to duplicates of its ask while its write is pending. */

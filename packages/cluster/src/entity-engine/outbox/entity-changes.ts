@@ -30,7 +30,7 @@ import { createFailureMessage } from './message-codec.ts';
 import { decodeOutboxMarker, encodeOutboxMarker, type HandledMessage } from '../persistence/outbox-marker.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
-import { changeOverheadBytes, changesMaxBytes, freeItemBytes, StagedChanges } from './staged-changes.ts';
+import { changeOverheadBytes, type ChangeSize, changesMaxBytes, freeItemSize, StagedChanges } from './staged-changes.ts';
 import { StoredReplies } from '../deduplication/stored-replies.ts';
 import { requireEntityId } from '../context/entity-address.ts';
 import type { EntityTypeOutbox } from './entity-type-outbox.ts';
@@ -129,9 +129,9 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     }));
   }
 
-  /** The number of bytes that one more item and its cleanup message may add to the next write. */
-  get freeItemBytes(): number {
-    return freeItemBytes(this.#stagedChanges, this.#state.valueMaxBytes);
+  /** The size that one more item and its cleanup message may add to the next write. */
+  get freeItemSize(): ChangeSize {
+    return freeItemSize(this.#stagedChanges, this.#state.valueMaxBytes);
   }
 
   get outboxMarker(): string | undefined {
@@ -221,11 +221,13 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   putItem(collection: Collection<unknown>, key: string, value: unknown): void {
     this.#context.announceCollection(collection);
-    this.#stageItem(collection.name, key, encodeItem(this.#context.payloads, collection, value));
+    const { payloads } = this.#context;
+    const encoded = encodeItem(payloads, collection, value);
+    this.#stageItem(collection.name, key, encoded, payloads.countedBytesOf(value, encoded));
   }
 
   deleteItem(collection: Collection<unknown>, key: string): void {
-    this.#stageItem(collection.name, key, undefined);
+    this.#stageItem(collection.name, key, undefined, 0);
   }
 
   get hasHandover(): boolean {
@@ -403,7 +405,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     const staged = new StagedChanges();
     const report = createFailureMessage(message, failure, this.#context.runtime);
     staged.messages.push(report);
-    staged.bytes = report.content.length + changeOverheadBytes;
+    staged.bytes = staged.countedBytes = report.content.length + changeOverheadBytes;
     return staged;
   }
 
@@ -441,7 +443,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   ): Commit {
     const send = staged?.messages ?? [];
     const stagedItems = staged !== undefined && staged.items.size > 0 ? staged.items : undefined;
-    const items = stagedItems === undefined ? [] : [...stagedItems.values()];
+    const items = stagedItems === undefined ? [] : Array.from(stagedItems.values(), ({ name, value }) => ({ name, value }));
     const hadItems = this.#hasItems;
     const countsBefore = stagedItems && new Map(this.#appendCountsByCollection);
     if (stagedItems !== undefined) {
@@ -487,25 +489,24 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     };
   }
 
-  #stageItem(collection: string, key: string, value: Uint8Array | undefined): void {
+  #stageItem(collection: string, key: string, value: Uint8Array | undefined, countedBytes: number): void {
     this.#requireQueueStore('ctx.collection()');
     requireItemKey('key', key);
     // An entity that has never had an item has none to delete.
     if (value === undefined && this.#itemGenerationId === undefined) return;
     const name = this.#currentItemNames.of(collection, key);
     const earlier = this.#stagedChanges?.items.get(toMapKey(name));
-    const growth =
-      (value?.length ?? 0) + (earlier === undefined ? name.length : -(earlier.value?.length ?? 0));
-    this.#reserveWriteCapacity(earlier === undefined ? 1 : 0, growth).items.set(toMapKey(name), {
-      name,
-      value,
-    });
+    const bytes = value?.length ?? 0;
+    const staged = earlier === undefined
+      ? this.#reserveWriteCapacity(1, name.length + bytes, name.length + countedBytes)
+      : this.#reserveWriteCapacity(0, bytes - (earlier.value?.length ?? 0), countedBytes - earlier.countedBytes);
+    staged.items.set(toMapKey(name), { name, value, countedBytes });
   }
 
   /** Checks that the next write has room for more changes, and returns the staged ones. */
-  #reserveWriteCapacity(count: number, bytes: number): StagedChanges {
+  #reserveWriteCapacity(count: number, bytes: number, countedBytes = bytes): StagedChanges {
     const staged = this.#stagedChanges ?? new StagedChanges();
-    staged.reserve(count, bytes, this.#state.valueMaxBytes);
+    staged.reserve(count, { bytes, countedBytes }, this.#state.valueMaxBytes);
     return (this.#stagedChanges = staged);
   }
 

@@ -89,9 +89,9 @@ export class MessageCodec {
     if (problem !== undefined) throw toNotSerializableError(problem, replyPurpose);
     const encoded = this.#json.encode({ reason: 'replied', value });
     if (encoded.length <= queuedReplyMaxBytes) return textDecoder.decode(encoded);
-    const why = `The reply exceeds ${queuedReplyMaxBytes} bytes as JSON, so it can't be stored. Return less data.`;
+    const why = `The reply exceeds ${queuedReplyMaxBytes} bytes as JSON: it has ${encoded.length}, so it can't be stored. Return less data.`;
     throw new ActorError('ACTOR_STORAGE_FULL', why, {
-      details: { limitBytes: queuedReplyMaxBytes, isValueTooLarge: true },
+      details: { bytes: encoded.length, limitBytes: queuedReplyMaxBytes, isValueTooLarge: true },
     });
   }
 

@@ -1,40 +1,55 @@
 // The outbox messages and collection changes that an entity has staged for one write, and the limits on
-// their number and size.
+// their number and size. The counted size has the same limit on every store. The stored size, which is larger on a store
+// that writes JSON, is limited only by that store's `valueMaxBytes`.
 
 import { ActorError } from '@actor/core';
 import type { ItemChange, NewMessage } from '@actor/core/plugin';
 
 const changesPerWriteMax = 1_000;
-/** The limit for the messages and items of one write, unless the store's `valueMaxBytes` is lower. */
+/** The limit for the counted size of the messages and items of one write. */
 export const changesMaxBytes = 1_000_000;
 /** The size that each message and item counts in addition to its names and content. */
 export const changeOverheadBytes = 64;
 /** An upper estimate of the size of a reply's name and cleanup message. */
 export const replyOverheadBytes = 500;
 
-export class StagedChanges {
+export interface ChangeSize {
+  /** The size that the store receives. */
+  readonly bytes: number;
+  /** The size that is the same on every store. See `StateFormat.countedBytesOf`. */
+  readonly countedBytes: number;
+}
+
+export interface StagedItem extends ItemChange {
+  /** The counted size of the value. */
+  readonly countedBytes: number;
+}
+
+export class StagedChanges implements ChangeSize {
   readonly messages: NewMessage[] = [];
-  readonly items: Map<string, ItemChange> = new Map();
+  readonly items: Map<string, StagedItem> = new Map();
   /** The number of the last appended item, by collection. */
   readonly appended: Map<string, number> = new Map();
   bytes = 0;
+  countedBytes = 0;
 
   get count(): number {
     return this.messages.length + this.items.size;
   }
 
   /**
-   * Reserves room for `count` more changes, whose names and contents have `bytes` bytes in all.
+   * Reserves room for `count` more changes, whose names and contents have this size in all.
    * @throws {@link ActorError} ACTOR_STORAGE_FULL if they don't fit into the write.
    */
-  reserve(count: number, bytes: number, valueMaxBytes: number): void {
-    const limitBytes = Math.min(changesMaxBytes, valueMaxBytes);
-    const total = this.bytes + bytes + count * changeOverheadBytes;
-    if (total > limitBytes || this.count + count > changesPerWriteMax) {
-      const why = `One write can carry at most ${changesPerWriteMax} outbox messages and collection items, with ${limitBytes} bytes in all. Make them smaller, or spread them over several writes.`;
-      throw new ActorError('ACTOR_STORAGE_FULL', why, { details: { limitBytes, isValueTooLarge: true } });
-    }
-    this.bytes = total;
+  reserve(count: number, size: ChangeSize, valueMaxBytes: number): void {
+    const bytes = this.bytes + size.bytes + count * changeOverheadBytes;
+    const countedBytes = this.countedBytes + size.countedBytes + count * changeOverheadBytes;
+    const total = this.count + count;
+    if (countedBytes > changesMaxBytes || total > changesPerWriteMax)
+      throw tooLargeError(total, countedBytes, Math.min(changesMaxBytes, valueMaxBytes), false);
+    if (bytes > valueMaxBytes) throw tooLargeError(total, bytes, valueMaxBytes, true);
+    this.bytes = bytes;
+    this.countedBytes = countedBytes;
   }
 
   /** Adds the changes of a later transaction. */
@@ -43,12 +58,25 @@ export class StagedChanges {
     for (const [key, item] of later.items) this.items.set(key, item);
     for (const [collection, count] of later.appended) this.appended.set(collection, count);
     this.bytes += later.bytes;
+    this.countedBytes += later.countedBytes;
   }
 }
 
-/** Returns the number of bytes that one more item and its cleanup message may add to a write. */
-export function freeItemBytes(staged: StagedChanges | undefined, valueMaxBytes: number): number {
-  const { count = 0, bytes = 0 } = staged ?? {};
-  const limitBytes = Math.min(changesMaxBytes, valueMaxBytes);
-  return count + 2 > changesPerWriteMax ? 0 : Math.max(0, limitBytes - bytes - replyOverheadBytes);
+/** Returns the size that one more item and its cleanup message may add to a write. */
+export function freeItemSize(staged: StagedChanges | undefined, valueMaxBytes: number): ChangeSize {
+  const { count = 0, bytes = 0, countedBytes = 0 } = staged ?? {};
+  if (count + 2 > changesPerWriteMax) return { bytes: 0, countedBytes: 0 };
+  return {
+    bytes: Math.max(0, valueMaxBytes - bytes - replyOverheadBytes),
+    countedBytes: Math.max(0, changesMaxBytes - countedBytes - replyOverheadBytes),
+  };
+}
+
+/** @param isStoreLimit - true if the limit is the store's `valueMaxBytes` */
+function tooLargeError(count: number, bytes: number, limitBytes: number, isStoreLimit: boolean): ActorError {
+  const advice = isStoreLimit
+    ? "That is their size in the store's format. Make them smaller, spread them over several writes, or raise valueMaxBytes."
+    : 'A message counts as JSON, with binary data as Base64. Make them smaller, or spread them over several writes.';
+  const why = `One write can carry at most ${changesPerWriteMax} outbox messages and collection items, with ${limitBytes} bytes in all, but this one would have ${count}, with ${bytes} bytes. ${advice}`;
+  return new ActorError('ACTOR_STORAGE_FULL', why, { details: { bytes, limitBytes, isValueTooLarge: true } });
 }

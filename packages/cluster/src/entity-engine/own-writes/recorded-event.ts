@@ -26,7 +26,7 @@ export async function writeEvent(record: StateRecord, dryRun: EventDryRun, event
     else await writeThenApply(record, dryRun, append, apply);
   } catch (error) {
     if (!isRejectedAsFull(record, error)) throw error;
-    await writeThenApply(record, dryRun, () => writeToFullStore(record, event, error), apply);
+    await writeThenApply(record, dryRun, () => writeToFullStore(record, event), apply);
   }
 }
 

@@ -6,7 +6,7 @@ import type { ChangeOptions } from '@actor/core/plugin';
 import { markersOf } from './commit.ts';
 import type { ReminderWriteWrapper } from './contributors.ts';
 import type { StateRecord } from './state-record.ts';
-import { storedEventBytes } from './state-sizes.ts';
+import { stateTooLargeError, storedEventBytes } from './state-sizes.ts';
 
 export interface EventWrite {
   readonly bytes: Uint8Array;
@@ -26,7 +26,7 @@ export async function writeListEvent(record: StateRecord, event: EventWrite): Pr
     await record.appendEvent(event.bytes, event.withReminders, event.options);
   } catch (error) {
     if (!isRejectedAsFull(record, error)) throw error;
-    await writeToFullStore(record, event, error);
+    await writeToFullStore(record, event);
   }
   event.apply();
 }
@@ -78,16 +78,14 @@ export async function writeSnapshot(record: StateRecord, state: KeptState): Prom
 
 /**
  * Tries again to store an event after the store has rejected it for lack of space. This is allowed if the
- * resulting state is within the size limit, or is smaller than the current state. Otherwise the original
- * error, `full`, is rethrown.
+ * resulting state is within the size limit, or is smaller than the current state.
  */
 export async function writeToFullStore(
   record: StateRecord,
   { bytes, state, withReminders, options }: EventWrite,
-  full: unknown,
 ): Promise<ReminderWriteWrapper | undefined> {
   const { format, store } = record.options;
-  if (storedEventBytes(bytes) > store.valueMaxBytes) throw full;
+  if (storedEventBytes(bytes) > store.valueMaxBytes) throw stateTooLargeError(record.options, storedEventBytes(bytes));
   const before =
     state.hasUnfinishedChanges === true
       ? record.encodeReplayed()
@@ -98,7 +96,7 @@ export async function writeToFullStore(
         );
   const value = record.encodeReplayed({ snapshot: before, events: [bytes] });
   const fits = value.length <= store.valueMaxBytes;
-  if (!fits && value.length >= before.length) throw full;
+  if (!fits && value.length >= before.length) throw stateTooLargeError(record.options, value.length);
   // Consumers of `events()` need the event itself, so append it even though the store is full. A later
   // snapshot replaces it.
   if (store.retainsEvents) return record.appendEvent(bytes, withReminders, { ...options, mayOverflow: true });

@@ -51,6 +51,8 @@ export interface StateRules {
 
 export interface StateFormatOptions extends StateRules {
   readonly serializer: Serializer;
+  /** The cluster's serializer, if the store needs another one. See {@link StateFormat.countedBytesOf}. */
+  readonly countingSerializer?: Serializer | undefined;
   readonly logger: Logger;
   /** Recreates the refs in a decoded state from their addresses. */
   readonly ref: BridgePort['ref'];
@@ -230,6 +232,20 @@ export class StateFormat {
    */
   encodePayload(value: unknown): Uint8Array {
     return this.#encoder.encode('payload', [value]);
+  }
+
+  /**
+   * Returns the size with which a payload counts towards the limits that all stores share. That is its size in the
+   * cluster's serializer, so the Base64 and the repeated field names of a store that writes JSON don't count.
+   * @param encoded - the stored form of the payload, which counts instead if it is smaller
+   */
+  countedBytesOf(value: unknown, encoded: Uint8Array): number {
+    try {
+      return Math.min(encoded.length, this.#options.countingSerializer?.encode([value]).length ?? Infinity);
+    } catch {
+      // JSON can hold values that exceed the limits of the cluster's serializer.
+      return encoded.length;
+    }
   }
 
   /** Encodes the content of a snapshot, an event or an item together with its keys and markers. */

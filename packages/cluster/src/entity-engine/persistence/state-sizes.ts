@@ -57,8 +57,9 @@ export function requireRoomForEvent(
   state: KeptState,
   change: (before: Uint8Array) => Uint8Array,
 ): void {
-  if (isNearlyFull(options, snapshotBytes + eventsBytes) && growsBeyondLimit(options, state, change))
-    throw stateTooLargeError(options);
+  if (!isNearlyFull(options, snapshotBytes + eventsBytes)) return;
+  const bytes = excessiveBytesAfter(options, state, change);
+  if (bytes !== undefined) throw stateTooLargeError(options, bytes);
 }
 
 /** Returns true if a stored snapshot and its events yield a new snapshot that the store accepts. */
@@ -78,23 +79,24 @@ const isNearlyFull = ({ store, isList }: EntityStateOptions, storedBytes: number
   isList !== true && storedBytes >= store.valueMaxBytes * nearlyFullFraction;
 
 /**
- * Returns true if a change makes the state larger, and larger than the store allows.
+ * Returns the size of the state after a change, if the change makes it larger, and larger than the store allows.
  * @param change - receives the encoded state, and returns it with the change applied
  */
-function growsBeyondLimit(
+function excessiveBytesAfter(
   { format, store }: EntityStateOptions,
   state: KeptState,
   change: (before: Uint8Array) => Uint8Array,
-): boolean {
+): number | undefined {
   try {
     const before = format.encode(state);
-    return change(before).length > Math.max(store.valueMaxBytes, before.length);
+    const { length } = change(before);
+    return length > Math.max(store.valueMaxBytes, before.length) ? length : undefined;
   } catch {
     // Ignore the error here. The write that follows fails in the same way and reports it.
-    return false;
+    return undefined;
   }
 }
 
-export function stateTooLargeError({ store }: Pick<EntityStateOptions, 'store'>): ActorError {
-  return stateRefused('too-large', { valueMaxBytes: store.valueMaxBytes, totalMaxBytes: Infinity });
+export function stateTooLargeError({ store }: Pick<EntityStateOptions, 'store'>, bytes: number): ActorError {
+  return stateRefused('too-large', { valueMaxBytes: store.valueMaxBytes, totalMaxBytes: Infinity }, 'none', bytes);
 }

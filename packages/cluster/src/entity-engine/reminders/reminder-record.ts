@@ -296,11 +296,13 @@ export class ReminderRecord implements EntityLocation {
    */
   #requireSpace(changes: readonly ReminderChange[], reminders: RemindersByName): void {
     const maxBytes = this.#maxBytes;
-    if (changes.some(({ set }) => (set?.bytes ?? 0) > maxBytes * spaceFractionPerReminderMax))
-      throw reminderLimitError('The reminder is too large', maxBytes * spaceFractionPerReminderMax);
+    const oneMaxBytes = maxBytes * spaceFractionPerReminderMax;
+    for (const { set } of changes)
+      if (set !== undefined && set.bytes > oneMaxBytes)
+        throw reminderLimitError('The reminder is too large', set.bytes, oneMaxBytes);
     let total = 0;
     for (const { bytes } of reminders.values()) total += bytes;
-    if (total > maxBytes) throw reminderLimitError('The entity has too many reminders', maxBytes);
+    if (total > maxBytes) throw reminderLimitError('The entity has too many reminders', total, maxBytes);
   }
 
   async #reload(): Promise<void> {

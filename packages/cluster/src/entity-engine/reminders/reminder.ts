@@ -131,7 +131,7 @@ function preserveRecurringSchedule(known: StoredReminder | undefined, set: Store
  */
 export const spaceFractionPerReminderMax = 0.25;
 
-export function reminderLimitError(why: string, limitBytes: number): ActorError {
-  const text = `${why}: the limit is ${limitBytes} bytes.`;
-  return new ActorError('ACTOR_STORAGE_FULL', text, { details: { limitBytes, isValueTooLarge: true } });
+export function reminderLimitError(why: string, bytes: number, limitBytes: number): ActorError {
+  const text = `${why}: the size is ${bytes} bytes, and the limit is ${limitBytes} bytes. Store less, or raise valueMaxBytes.`;
+  return new ActorError('ACTOR_STORAGE_FULL', text, { details: { bytes, limitBytes, isValueTooLarge: true } });
 }

@@ -69,7 +69,7 @@ import { encodeQueueCommand } from './queue-codec.ts';
 import { createQueueAndItems } from './replicated-queue.ts';
 import { openReplicaView } from './replicated-snapshot.ts';
 import { addsData, EntityStateMachine, storedOnDiskError } from './state-machine.ts';
-import { propose, proposalRetryMs, unsupportedCommandError } from './state-proposal.ts';
+import { propose, proposalRetryMs, unsupportedCommandError, writeEntryMaxBytes } from './state-proposal.ts';
 import { UpgradeGate } from './upgrade-gate.ts';
 import { encodePatch } from './patch-entry.ts';
 import { patchedValueMinBytes } from './value-patch.ts';
@@ -256,7 +256,7 @@ export class ReplicatedState implements StateStore {
     const claim = async (change?: ListingChange): Promise<void> => {
       const command = encodeCommand({ kind: 'claim', key, epoch });
       const entry = change === undefined ? command : encodeIndexedCommand(change, command);
-      this.#assertAccepted(...(await propose(this.#context, group, entry, signal)));
+      this.#assertAccepted(...(await propose(this.#context, group, entry, { signal })));
     };
     // If this epoch already owns the key, as after a passivation, skip the log write. The linearizable read
     // below detects a newer owner.
@@ -320,7 +320,7 @@ export class ReplicatedState implements StateStore {
     const limits = this.#limits;
     // Reject an oversized value locally: the group would reject it anyway, and it may not fit in a proposal.
     if (write.kind !== 'delete' && write.bytes.length > limits.valueMaxBytes)
-      throw stateRefused('too-large', limits);
+      throw stateRefused('too-large', limits, 'none', write.bytes.length);
     const change = listingChangeOf(options);
     const command = { kind: 'write', key: hashKey(name), write, fence, limits } as const;
     return this.#proposeChange(name, command, change, change?.times && 'keep times', options?.changes, base);
@@ -374,12 +374,13 @@ export class ReplicatedState implements StateStore {
     const [patchResult, patchOutcome] = patch ? await propose(this.#context, group, patch.entry) : [];
     if (patchResult === 'taken') return;
     const entry = typeof whole === 'function' ? whole() : whole;
-    const [result, outcome] = await propose(this.#context, group, entry, undefined, patchOutcome);
+    const maxBytes = writeEntryMaxBytes(this.#limits);
+    const [result, outcome] = await propose(this.#context, group, entry, { before: patchOutcome, maxBytes });
     if (result !== 'unnamed' || changes !== undefined) return this.#assertAccepted(result, outcome);
     gate.markOpen();
     const header = encodeCommand(command, noContent);
     const withName = encodeIndexedCommand(named, header, entry.subarray(entry.length - contentBytes));
-    return this.#assertAccepted(...(await propose(this.#context, group, withName, undefined, outcome)));
+    return this.#assertAccepted(...(await propose(this.#context, group, withName, { before: outcome, maxBytes })));
   }
 
   async #assertStoreIsUpgraded(operation: string): Promise<void> {

@@ -1,33 +1,49 @@
 // Commits one command to the log of the replicated state store, retrying across leader changes.
 
 import { ActorError, type ConsensusGroup, isActorError, type Outcome } from '@actor/core';
-import { assert, pause, type StateStoreContext } from '@actor/core/plugin';
+import { assert, pause, type StateLimits, type StateStoreContext } from '@actor/core/plugin';
 import { decodeResult, type CommandResult } from './state-codec.ts';
 
 export type ProposalContext = Pick<StateStoreContext, 'runtime'>;
 
 const writeTimeoutMs = 5_000;
 export const proposalRetryMs = 20;
+/**
+ * An upper bound for what a write carries besides its state and reminders: an index row, and the messages and items with
+ * their names.
+ */
+const besideStateMaxBytes = 2 * 1024 * 1024;
+
+/** Returns an upper bound for the log entry of a write whose parts are each within their limit. */
+export const writeEntryMaxBytes = ({ valueMaxBytes }: StateLimits): number =>
+  Math.min(Number.MAX_SAFE_INTEGER, 2 * valueMaxBytes + besideStateMaxBytes);
+
+interface ProposalOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** The outcome of an earlier call for the same write, if the write is being sent again in another form. */
+  readonly before?: Outcome | undefined;
+  /** The limit for the entry, if it may exceed that of the consensus. */
+  readonly maxBytes?: number | undefined;
+}
 
 /**
  * Commits a command, with retries. Resolves to its result, and to the outcome `unknown` if an earlier attempt
  * may also have been applied. Retrying is safe, because commands are idempotent.
- * @param before - The outcome of an earlier call for the same write, if the write is being sent again with
- * its key's name.
  */
 export async function propose(
   { runtime }: ProposalContext,
   group: ConsensusGroup,
   entry: Uint8Array,
-  signal?: AbortSignal,
-  before: Outcome = 'none',
+  { signal, before = 'none', maxBytes }: ProposalOptions = {},
 ): Promise<readonly [CommandResult, Outcome]> {
   const untilMs = runtime.monotonicMs() + writeTimeoutMs;
   let outcome = before;
+  // The option costs a full validation, so only an entry that needs it has it.
+  const raised = entry.length > (group.proposalMaxBytes ?? Infinity) ? { maxBytes } : undefined;
   for (;;) {
     try {
       const timeoutMs = untilMs - runtime.monotonicMs();
-      const receipt = await group.propose(entry, { timeoutMs, signal });
+      const receipt = await group.propose(entry, { timeoutMs, signal, ...raised });
       assert(receipt.kind === 'committed', 'a total-order consensus returns a committed result');
       return [decodeResult(receipt.result), outcome];
     } catch (error) {

@@ -73,7 +73,7 @@ export class EntityTransactions implements TransactionStore {
   record(event: unknown): unknown {
     const { format, store } = this.#target;
     const bytes = format.encodeEvent({ event });
-    if (bytes.length > store.valueMaxBytes) throw stateTooLargeError(this.#target);
+    if (bytes.length > store.valueMaxBytes) throw stateTooLargeError(this.#target, bytes.length);
     (this.#running ??= new WriteContent()).addEvent({ event, bytes });
     // No snapshot can stand in for an event that this store changes, so `apply` gets what a load will replay.
     return mustAppendEvents(store) ? format.decodeEvent(bytes) : event;
@@ -164,9 +164,9 @@ export class EntityTransactions implements TransactionStore {
 
   #encodeReply({ receipt, reply, refusal }: FinishedTransaction): EncodedReply | undefined {
     if (receipt === undefined || receipt !== this.#newAskReceipt) return undefined;
-    const { replies, freeItemBytes } = this.#target.ensureChanges();
+    const { replies, freeItemSize } = this.#target.ensureChanges();
     const lifetimeMs = this.#target.state.keyExpiries?.lifetimeMsOf(receipt);
-    return replies.encode(receipt, { value: reply, error: refusal }, freeItemBytes, lifetimeMs);
+    return replies.encode(receipt, { value: reply, error: refusal }, freeItemSize, lifetimeMs);
   }
 
   #addReceipt(
@@ -192,7 +192,7 @@ export class EntityTransactions implements TransactionStore {
     const limit = Math.min(store.valueMaxBytes, format.safeStateBytes);
     if (bound + this.#overheadBytesWith(content) <= limit) return bound;
     const { length } = format.encode({ state, receipts: [] });
-    if (length > store.valueMaxBytes) throw stateTooLargeError(this.#target);
+    if (length > store.valueMaxBytes) throw stateTooLargeError(this.#target, length);
     return length;
   }
 

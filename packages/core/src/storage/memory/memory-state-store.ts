@@ -188,6 +188,8 @@ export class MemoryStateStore implements StateStore {
     fence: Fence,
     options?: RowOptions & ChangeOptions,
   ): Promise<void> {
+    if (write.kind !== 'delete' && write.bytes.length > this.#limits.valueMaxBytes)
+      throw stateRefused('too-large', this.#limits, 'none', write.bytes.length);
     const change = { name: key, ...listingChangeOf(options) };
     const changes = options?.changes && { receiver: key, ...options.changes };
     this.#throwIfRejected(
