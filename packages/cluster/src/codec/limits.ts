@@ -86,7 +86,7 @@ export const defaultRemotingLimits: RemotingLimits = {
 /**
  * Returns how many bytes may be queued for a peer before replies are dropped. This is more than the send
  * window: a full window rejects messages and pauses streams, but a reply that is already computed has to be
- * queued, and it may be as large as a frame.
+ * queued, and it may be as large as a frame. Payloads that wait to be sent in parts count only for other large replies.
  */
 export function repliesMaxBytes({ windowMaxBytes, frameMaxBytes }: RemotingLimits): number {
   return 2 * windowMaxBytes + frameMaxBytes;

@@ -293,6 +293,11 @@ export class BatchWriter {
     return true;
   }
 
+  /** The size of the payload that `prepareFastPathPayload` has encoded. */
+  get fastPathPayloadBytes(): number {
+    return this.#preparedPayloadEnd - this.#preparedPayloadStart;
+  }
+
   /** Appends the payload that `prepareFastPathPayload` has encoded, with its length prefix. */
   commitFastPathPayload(): void {
     const start = this.#preparedPayloadStart;

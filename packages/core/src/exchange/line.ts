@@ -69,10 +69,20 @@ export interface ServingLine {
   /** The number of bytes in the send queue, or 0 if the connection has no queue. */
   readonly queuedBytes: number;
   /**
+   * The part of `queuedBytes` that belongs to large values, which smaller ones overtake.
+   * @defaultValue 0
+   */
+  readonly largeBytes?: number | undefined;
+  /**
    * Writes the reply to an ask (`isLast`) or one value of a stream.
    * @throws {@link ActorError} if the value can't be sent. Nothing is written in that case.
    */
   answer(request: AnsweredRequest, value: unknown, isLast: boolean): void;
+  /**
+   * Like `answer`, but writes nothing and returns false if `hasRoom` rejects the encoded value.
+   * @defaultValue `answer` is called however full the queue is, so it must bound the queue itself
+   */
+  answerIf?(request: AnsweredRequest, value: unknown, isLast: boolean, hasRoom: (bytes: number, isLarge: boolean) => boolean): boolean;
   /** Writes the normal end of a stream. */
   end(id: number): void;
   /**

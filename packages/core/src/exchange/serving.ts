@@ -1,6 +1,7 @@
 // Implements the server side of a connection, which tracks the peer's pending requests. A request ends with
-// its reply, a cancellation, its deadline or the loss of the connection. Streams pause while the send queue
-// is too long.
+// its reply, a cancellation, its deadline or the loss of the connection. While the send queue is too long,
+// streams wait and replies are dropped. Only the data that a value would wait behind counts, so large values that fill
+// the queue don't affect small ones.
 
 import { ActorError, isActorError } from '../errors.ts';
 import type { Deadlines } from '../runtime/deadlines.ts';
@@ -24,10 +25,28 @@ export interface ServingOptions {
   readonly windowMaxBytes?: number | undefined;
   /**
    * While the send queue holds more bytes than this, replies are dropped and their callers get
-   * ACTOR_SEND_QUEUE_FULL.
+   * ACTOR_SEND_QUEUE_FULL. It needs a line with `answerIf`.
    * @defaultValue no limit
    */
   readonly answersMaxBytes?: number | undefined;
+}
+
+/** A value of up to this size is always written, because an error in its place would take about as much room. */
+const negligibleMaxBytes = 1_024;
+
+type WriteResult = 'written' | 'no-room' | 'no-room-for-large';
+
+/** What a stream that waits for room still has to write. */
+interface Pause {
+  /** True if the stream waits behind the large values in the queue too. */
+  readonly isLarge: boolean;
+  /**
+   * The values that found no room. A local handler isn't asked for more than one, and a producer on another node sends
+   * at most the stream's credit.
+   */
+  readonly values: unknown[];
+  /** Writes the stream's end or its error, which must follow the values. */
+  finish?: () => void;
 }
 
 /**
@@ -42,7 +61,7 @@ export class Serving implements Answers {
   #dropRepliesAboveBytes: number;
   readonly #openRequests = new Map<number, ServedRequest>();
   /** The streams that are waiting for space in the send queue, oldest first. */
-  readonly #pausedStreams = new Set<ServedStream>();
+  readonly #pausedStreams = new Map<ServedStream, Pause>();
   #isStopped = false;
 
   constructor(line: ServingLine, options: ServingOptions) {
@@ -100,13 +119,23 @@ export class Serving implements Answers {
   /** Resumes as many paused streams as now fit into the send queue. */
   resume(): void {
     if (this.#pausedStreams.size === 0) return;
-    let freeBytes = this.#pauseStreamsAboveBytes - this.#connection.queuedBytes;
-    for (const stream of this.#pausedStreams) {
-      if (freeBytes <= 0) return;
-      freeBytes -= stream.itemBytes;
-      this.#pausedStreams.delete(stream);
-      stream.resume();
+    let expectedBytes = 0;
+    for (const [stream, pause] of this.#pausedStreams) {
+      const limitBytes = this.#pauseStreamsAboveBytes - expectedBytes;
+      if (this.#bytesAhead(false) >= limitBytes) return;
+      if (this.#bytesAhead(pause.isLarge) >= limitBytes) continue;
+      // A line that can't turn a value down needs room for the next value of each stream that resumes.
+      if (this.#connection.answerIf === undefined) expectedBytes += stream.itemBytes;
+      this.#resumeStream(stream, pause);
     }
+  }
+
+  #resumeStream(stream: ServedStream, { values, finish }: Pause): void {
+    this.#pausedStreams.delete(stream);
+    for (const value of values) if (!this.#writeItem(stream, value)) return;
+    if (finish === undefined) {
+      if (!this.#pausedStreams.has(stream)) stream.resume();
+    } else if (!this.#deferFinish(stream, finish)) finish();
   }
 
   /** Cancels all pending requests because the connection is lost. */
@@ -124,27 +153,22 @@ export class Serving implements Answers {
 
   resolve(request: ServedRequest, value: unknown): void {
     this.remove(request);
-    const failure = this.#writeReply(request, value, true);
-    if (failure !== undefined) this.#connection.reject(request.id, failure);
+    const result = this.#write(request, value, true, this.#dropRepliesAboveBytes);
+    if (result !== 'written') this.#connection.reject(request.id, typeof result === 'string' ? queueFullError() : result);
   }
 
   item(request: ServedStream, value: unknown): void {
-    const before = this.#connection.queuedBytes;
-    const failure = this.#writeReply(request, value, false);
-    if (failure !== undefined) return request.breakOff(failure);
-    const after = this.#connection.queuedBytes;
-    request.itemBytes = after - before;
-    if (after <= this.#pauseStreamsAboveBytes) return;
-    request.pause();
-    this.#pausedStreams.add(request);
+    this.#writeItem(request, value);
   }
 
   end(request: ServedRequest): void {
+    if (this.#deferFinish(request, () => this.end(request))) return;
     this.remove(request);
     if (!this.#isStopped) this.#connection.end(request.id);
   }
 
   reject(request: ServedRequest, error: ActorError): void {
+    if (this.#deferFinish(request, () => this.reject(request, error))) return;
     this.remove(request);
     const lost = this.#isStopped ? undefined : this.#connection.reject(request.id, error);
     if (lost !== undefined) this.#warn(lost);
@@ -167,16 +191,59 @@ export class Serving implements Answers {
     if (request instanceof ServedStream) this.#pausedStreams.delete(request);
   }
 
-  /** Writes a reply or stream value. Returns the error if it can't be written. */
-  #writeReply(request: ServedRequest, value: unknown, isLast: boolean): ActorError | undefined {
-    if (this.#isStopped) return undefined;
-    if (this.#connection.queuedBytes > this.#dropRepliesAboveBytes) {
-      const why = "The reply was dropped because the replying side's send queue is full.";
-      return new ActorError('ACTOR_SEND_QUEUE_FULL', why, { outcome: 'unknown' });
+  /** Writes a stream's value, or holds it until there is room. Returns false if the value has failed the stream. */
+  #writeItem(stream: ServedStream, value: unknown): boolean {
+    const held = this.#pausedStreams.get(stream)?.values;
+    if (held !== undefined && held.length > 0) {
+      held.push(value);
+      return true;
     }
+    const { queuedBytes, largeBytes = 0 } = this.#connection;
+    const result = this.#write(stream, value, false, this.#pauseStreamsAboveBytes);
+    if (typeof result !== 'string') {
+      if (stream.closed) this.reject(stream, result);
+      else stream.breakOff(result);
+      return false;
+    }
+    if (result !== 'written') this.#pause(stream, { isLarge: result === 'no-room-for-large', values: [value] });
+    else {
+      stream.itemBytes = this.#connection.queuedBytes - queuedBytes;
+      const isLarge = (this.#connection.largeBytes ?? 0) > largeBytes;
+      if (this.#bytesAhead(isLarge) > this.#pauseStreamsAboveBytes) this.#pause(stream, { isLarge, values: [] });
+    }
+    return true;
+  }
+
+  #pause(stream: ServedStream, pause: Pause): void {
+    stream.pause();
+    this.#pausedStreams.set(stream, pause);
+  }
+
+  /** Returns true if the request is a stream that holds values. `finish` is then called once they are written. */
+  #deferFinish(request: ServedRequest, finish: () => void): boolean {
+    const pause = request instanceof ServedStream ? this.#pausedStreams.get(request) : undefined;
+    if (pause === undefined || pause.values.length === 0) return false;
+    pause.finish = finish;
+    return true;
+  }
+
+  /** Returns the queued bytes that a value would wait behind. */
+  #bytesAhead(isLarge: boolean): number {
+    const { queuedBytes, largeBytes = 0 } = this.#connection;
+    return isLarge ? queuedBytes : queuedBytes - largeBytes;
+  }
+
+  /**
+   * Writes a reply or stream value, unless it would wait behind more than `limitBytes`. Returns the error if the value
+   * can't be sent at all.
+   */
+  #write(request: ServedRequest, value: unknown, isLast: boolean, limitBytes: number): WriteResult | ActorError {
+    if (this.#isStopped) return 'written';
+    const connection = this.#connection;
     try {
-      this.#connection.answer(request, value, isLast);
-      return undefined;
+      if (connection.answerIf !== undefined && connection.queuedBytes > limitBytes) return this.#writeIfRoom(request, value, isLast, limitBytes);
+      connection.answer(request, value, isLast);
+      return 'written';
     } catch (error) {
       if (!isActorError(error)) throw error;
       const { code, message, details, cause } = error;
@@ -190,10 +257,22 @@ export class Serving implements Answers {
     }
   }
 
+  #writeIfRoom(request: ServedRequest, value: unknown, isLast: boolean, limitBytes: number): WriteResult {
+    let refusal: WriteResult = 'no-room';
+    const isWritten = this.#connection.answerIf?.(request, value, isLast, (bytes, isLarge) => {
+      if (isLarge) refusal = 'no-room-for-large';
+      return bytes <= negligibleMaxBytes || this.#bytesAhead(isLarge) <= limitBytes;
+    });
+    return isWritten === true ? 'written' : refusal;
+  }
+
   #warn({ code, message }: ActorError): void {
     this.#logger.warn({ code }, message);
   }
 }
+
+const queueFullError = (): ActorError =>
+  new ActorError('ACTOR_SEND_QUEUE_FULL', "The reply was dropped because the replying side's send queue is full.", { outcome: 'unknown' });
 
 const deadlineError = (): DOMException =>
   new DOMException('The deadline of the request has passed.', 'TimeoutError');

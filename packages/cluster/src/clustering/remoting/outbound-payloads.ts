@@ -148,6 +148,11 @@ export class OutboundPayloads {
     return this.#encoder.length;
   }
 
+  /** The size of the most recently prepared payload, whichever encoder has written it. */
+  get preparedBytes(): number {
+    return this.#isFastPath ? this.#writer.fastPathPayloadBytes : this.#encoder.length;
+  }
+
   get isLarge(): boolean {
     return !this.#isFastPath && this.#encoder.length >= largePayloadMinBytes;
   }

@@ -179,17 +179,19 @@ export class SendQueue {
   }
 
   /**
-   * Writes a reply or a stream item. @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE or
-   * ACTOR_FRAME_TOO_LARGE.
+   * Writes a reply or a stream item. Returns false if `hasRoom` has rejected it.
+   * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE or ACTOR_FRAME_TOO_LARGE.
    */
   writeReply(
     envelopeType: typeof envelopeKind.resolve | typeof envelopeKind.item,
     { id, method }: Pick<AnsweredRequest, 'id' | 'method'>,
     value: unknown,
-  ): void {
+    hasRoom?: (bytes: number, isLarge: boolean) => boolean,
+  ): boolean {
     const payloads = this.#payloads;
     payloads.prepare(value, 'the reply', payloads.replyProfiles, method);
     const isLarge = value !== undefined && this.#mustSendInParts();
+    if (hasRoom?.(value === undefined ? 0 : payloads.preparedBytes, isLarge) === false) return false;
     if (isLarge) this.#announceLargePayload();
     this.#writer.startEnvelope(envelopeType);
     this.#writer.integer(id);
@@ -198,6 +200,7 @@ export class SendQueue {
       this.#outboundParts.add(payloads.copyEncodedPayload(), undefined);
     } else payloads.write(value);
     this.#onWritten();
+    return true;
   }
 
   /** Writes the next part of a large payload. Returns false if there is none. */

@@ -38,6 +38,10 @@ export class SessionLine implements Line<RemoteRecipient> {
     return this.#driver.bytes;
   }
 
+  get largeBytes(): number {
+    return this.#sendQueue.unsentLargePayloadBytes;
+  }
+
   queueFull(): ActorError {
     const { nodeId } = this.#options.peer;
     return new ActorError('ACTOR_SEND_QUEUE_FULL', `The send queue to node ${nodeId} is full. Retry later.`, {
@@ -67,6 +71,10 @@ export class SessionLine implements Line<RemoteRecipient> {
 
   answer(request: AnsweredRequest, value: unknown, isLast: boolean): void {
     this.#sendQueue.writeReply(isLast ? envelopeKind.resolve : envelopeKind.item, request, value);
+  }
+
+  answerIf(request: AnsweredRequest, value: unknown, isLast: boolean, hasRoom: (bytes: number, isLarge: boolean) => boolean): boolean {
+    return this.#sendQueue.writeReply(isLast ? envelopeKind.resolve : envelopeKind.item, request, value, hasRoom);
   }
 
   end(id: number): void {
