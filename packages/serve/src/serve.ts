@@ -5,6 +5,7 @@ import type { Server } from 'node:http';
 import { type ClusterConfig, ClusterManager, type NodePart } from '@actor/cluster';
 import type { Overrides, StateStoreFactory } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { avoidFullCollectionsForBuffers } from './garbage-collection.ts';
 import { type AdminOptions, prometheus, stopOnSignal } from '@actor/ops';
 import { createAdminEndpoint } from './admin-endpoint.ts';
 import type { Backend, NodeConfig, ShutdownOptions } from './backend.ts';
@@ -119,6 +120,7 @@ export async function serve<H, D = void>(
     (undefined extends D ? unknown : { readonly deps: NoInfer<D> }),
 ): Promise<ServedApp<H>> {
   serveOptions.check(options);
+  avoidFullCollectionsForBuffers();
   const [host, port] = [readHttpHost(), readHttpPort()];
   const backend = await options.backend;
   const shutdown = readShutdownOptions(backend.shutdown, options.shutdown);
