@@ -46,6 +46,8 @@ export class World {
   isStoreDown = false;
   /** Returns true to reject a call of the store's method with this name in the same way. */
   failsCall: (name: string) => boolean = () => false;
+  /** The option of the nodes that start from now on. */
+  entitiesMaxBytes: number | undefined;
   /** While true, the store rejects the writes of runs with ACTOR_STORAGE_FULL. */
   isStoreFull = false;
   /** While true, the store applies the writes of runs, but their replies are lost. */
@@ -121,6 +123,7 @@ export class World {
       metrics: this.#metrics?.(name),
       interceptors: this.interceptors,
       startPaused: this.startPaused,
+      entitiesMaxBytes: this.entitiesMaxBytes,
       ...(this.#hasRaft && { consensus: raft() }),
     });
     this.#nodes.set(name, { cluster, runtime, port });

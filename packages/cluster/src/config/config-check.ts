@@ -62,6 +62,11 @@ const probeTimeoutRule = rules.that(
   'a number of at least 100 milliseconds, or Infinity',
 );
 
+const entitiesMaxBytesRule = rules.that(
+  (value) => value === Infinity || (Number.isSafeInteger(value) && (value as number) > 0),
+  'a positive integer, or Infinity',
+);
+
 const rebalanceMinLoadRule = rules.that(
   (value) => value === Infinity || (typeof value === 'number' && value > 0 && value < 1),
   'a number between 0 and 1, or Infinity',
@@ -69,7 +74,7 @@ const rebalanceMinLoadRule = rules.that(
 
 /** The options without a fixed default. Their defaults depend on the preset or on other options, or are created for each node. */
 type OptionsWithoutFixedDefault =
-  | ('nodeId' | 'discovery' | 'gossip' | 'consensus' | 'bootstrapExpect')
+  | ('nodeId' | 'discovery' | 'gossip' | 'consensus' | 'bootstrapExpect' | 'entitiesMaxBytes')
   | ('electionTimeoutMs' | 'leaseMs' | 'heartbeatIntervalMs' | 'suspectTimeoutMs' | 'stallTimeoutMs')
   | ('serializer' | 'runtime' | 'files' | 'logger' | 'logLevel');
 
@@ -119,6 +124,7 @@ export const configOptions: OptionTable<ClusterConfig, OptionsWithoutFixedDefaul
       default: 5_000,
       change: { restart: 'running load measurements depend on it' },
     },
+    entitiesMaxBytes: { rule: entitiesMaxBytesRule, change: { restart: 'it follows the limit of the heap' } },
     joinAddresses: {
       rule: rules.listOf(addressRule),
       default: [],

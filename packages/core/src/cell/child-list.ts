@@ -24,6 +24,10 @@ export class ChildList<C extends Child<C>> {
   #areAllChildrenIndexed = false;
   #shutdown: ChildShutdown<C> | undefined;
 
+  get isEmpty(): boolean {
+    return this.#youngestChild === undefined;
+  }
+
   /** True while the children are being stopped, which happens before their parent stops. */
   get isStopping(): boolean {
     return this.#shutdown !== undefined;

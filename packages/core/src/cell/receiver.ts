@@ -57,6 +57,14 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
     return this.backlog === 0 && this.lazyFields?.streams?.isEmpty !== false;
   }
 
+  get hasAttachments(): boolean {
+    const { timers, watchers, watches, children } = this.lazyFields ?? {};
+    return (
+      [timers, watches, children].some((part) => part?.isEmpty === false) ||
+      (watchers?.size ?? 0) + (this.mailbox?.stash?.length ?? 0) > 0
+    );
+  }
+
   peek(max: number): TenantView {
     const { mailbox, context, waiting } = this;
     const inHand = mailbox?.method && { name: mailbox.method.name, payload: mailbox.payload };

@@ -17,6 +17,10 @@ export class Watches {
     this.#watcher = watcher;
   }
 
+  get isEmpty(): boolean {
+    return this.#watchesByKey.size === 0;
+  }
+
   /** Adds a watch. `key` identifies the specific actor instance that is watched. */
   add(key: string, ref: ActorRef, target: Recipient): void {
     if (this.#watchesByKey.has(key)) return;

@@ -73,6 +73,11 @@ export interface Runtime {
    */
   busyMs?(): number;
   /**
+   * Returns the size to which the heap may grow, in bytes.
+   * @defaultValue unknown, so a node has no default limit for the memory of its entities
+   */
+  heapMaxBytes?(): number;
+  /**
    * Creates an async context. Creating one is free, but on Node.js 20 its first
    * `run` may slow down every `await` in the process.
    */

@@ -4,6 +4,7 @@
 import { randomFillSync } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { scheduler } from 'node:timers/promises';
+import { getHeapStatistics } from 'node:v8';
 
 import type { Runtime, Timer } from './runtime.ts';
 import { SystemContext } from './system-context.ts';
@@ -66,6 +67,7 @@ export function systemRuntime(): Runtime {
       return 0;
     },
     busyMs: () => performance.now() - performance.nodeTiming.idleTime,
+    heapMaxBytes: () => getHeapStatistics().heap_size_limit,
     asyncContext: <T>() => new SystemContext<T>(),
     machine: systemMachine(),
     lookupHost: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),

@@ -6,6 +6,7 @@ import { gossip } from '@actor/gossip';
 import { fileStorage, raft } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { describeFailure, simulate, type SimulatedConfig, type Violation } from '@actor/testkit/plugin';
+import { drawEntitiesMemory } from '../entities-memory.ts';
 import { callSituations } from '../calls/fetch-clients.ts';
 import { type Job, type Outcome, replayCommand, type Size } from '../job.ts';
 import { ReplicaCheck } from '../replica-check.ts';
@@ -234,7 +235,8 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
   const program = programOf(plan, size.disk === true ? diskStore : undefined);
   const replicas = new ReplicaCheck();
   const chosen = consensusOf(job, plan);
-  const observed = { ...config, ...(chosen && { consensus: replicas.observe(chosen) }) };
+  const memory = drawEntitiesMemory(new RandomStream(seed).fork('memory'));
+  const observed = { ...memory, ...config, ...(chosen && { consensus: replicas.observe(chosen) }) };
   const hasValues = program !== undefined && !plan.transfers && config.consensus !== undefined;
   const { workload, check, judged } = hasValues ? withValues(program) : (program ?? {});
   const transport = chooseTransport(job);

@@ -37,7 +37,7 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
   readonly shards?: number | undefined;
   /**
    * The idle time in milliseconds after which an entity is passivated. The next message activates it again.
-   * `Infinity` disables passivation.
+   * `Infinity` disables passivation, also for the node's `entitiesMaxBytes`.
    * @defaultValue 300_000
    */
   readonly passivateAfterMs?: number | undefined;

@@ -21,6 +21,7 @@ import { recordArrival } from '../reminders/arrivals.ts';
 import type { EntityMail, MailReceiver } from './entity-mail.ts';
 import { ExpiryGate, isExpiryCheck } from '../reminders/expiry-gate.ts';
 import type { Backlog } from '../shedding/backlog.ts';
+import type { Resident } from './memory-limit.ts';
 import { readOnlyError, ReadOnlyMode } from './read-only-mode.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
@@ -41,6 +42,10 @@ export interface ActivationOptions extends EntityLocation {
 /** The host that an activation belongs to. */
 export interface ActivationHost {
   readonly context: TypeContext;
+  /** True if the type's entities may be passivated before their idle timeout, to free memory. */
+  readonly mayPassivateEarly: boolean;
+  /** Called when the entity's state has been loaded or written, with the size of its snapshot and events. */
+  onStateResized(activation: Activation, storedBytes: number): void;
   /** Connects an entity whose state has been loaded to the outbox. */
   createMail(activation: Activation, state: EntityState): EntityMail;
   /** Resolves with true if an outbox message that was sent before the deadline may still wait for the entity. */
@@ -76,7 +81,7 @@ export function notLoadedError(cause: unknown): ActorError {
   return new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { cause, outcome: 'none' });
 }
 
-export class Activation implements Tenure, MailReceiver {
+export class Activation implements Tenure, MailReceiver, Resident {
   readonly entityId: string;
   readonly shard: Shard;
   /**
@@ -96,6 +101,8 @@ export class Activation implements Tenure, MailReceiver {
   readonly work: WorkMeter | undefined;
   /** The time of the entity's last message, on the monotonic clock. */
   lastUsedMs: number;
+  queuedMs = 0;
+  countedBytes = 0;
   /** The error that prevented the entity from starting. */
   startFailure: { readonly error: unknown } | undefined = undefined;
   /**
@@ -473,6 +480,16 @@ export class Activation implements Tenure, MailReceiver {
     const actor = this.#actor;
     if (this.mail?.inbox?.isBusy === true || this.#expiryGate?.hasDelayedForStash === true) return true;
     return actor?.isIdle !== true || actor.isWorking || actor.isKeptAlive === true || this.waiting > 0;
+  }
+
+  tryPassivate(): boolean {
+    if (!this.#host.mayPassivateEarly || this.isBusy || this.#actor?.hasAttachments === true) return false;
+    this.end({ kind: 'passivated' });
+    return true;
+  }
+
+  onStateResized(storedBytes: number): void {
+    this.#host.onStateResized(this, storedBytes);
   }
 
   /** The entity's actor, or undefined if it has not started. */

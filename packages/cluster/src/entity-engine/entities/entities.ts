@@ -30,6 +30,7 @@ import { EntityRouter } from './entity-router.ts';
 import { EntityState } from '../persistence/entity-state.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
 import type { LinkSettings } from './local-payloads.ts';
+import { MemoryLimit, type MemoryLimitOptions } from './memory-limit.ts';
 import { StoreStarter, type StoreStarterOptions } from './store-starter.ts';
 import { StoreIdentities } from './store-identities.ts';
 import type { StoreReport } from '../persistence/store-copy.ts';
@@ -43,6 +44,7 @@ import type { EntityTypeConfig } from '../context/entity-options.ts';
 export interface EntitiesOptions
   extends
     EngineContext,
+    MemoryLimitOptions,
     Pick<OutboxServiceOptions, 'protocolOf'>,
     Pick<StoreStarterOptions, 'inspectGroups'> {
   readonly openChannel: PluginContext['channel'];
@@ -79,11 +81,13 @@ export class Entities implements OutboxReceivers {
   readonly #typeStores = new Map<string, EntityTypeStore>();
   readonly #departure: Departure;
   readonly #hostFactory: EntityHostFactory;
+  readonly #memoryLimit: MemoryLimit;
   #isStopped = false;
 
   constructor(options: EntitiesOptions) {
     const { nodeId, ownerships, runtime, localSystem, openChannel } = options;
     this.#options = options;
+    this.#memoryLimit = new MemoryLimit(options);
     this.#storeIdentities = new StoreIdentities(options, (...read) => this.#storeStarter.onIdentity(...read));
     this.#storeReports = new StoreReports({
       ...options,
@@ -134,6 +138,7 @@ export class Entities implements OutboxReceivers {
       peerClocks: this.#peerClocks,
       handovers: this.#handovers,
       departure: this.#departure,
+      memoryLimit: this.#memoryLimit,
       hosts: this.#hosts,
       identities: this.#storeIdentities,
       reports: this.#storeReports,
@@ -246,7 +251,13 @@ export class Entities implements OutboxReceivers {
   }
 
   capacity(): readonly CapacityUsage[] {
-    return [this.#router.bufferQuota, ...this.#hosts.values()].map((source) => source.capacity());
+    const buffers = [this.#router.bufferQuota, ...this.#hosts.values()].map((source) => source.capacity());
+    return [...buffers, ...this.#memoryLimit.capacity()];
+  }
+
+  /** The health warning of a node that can't passivate enough entities. */
+  get memoryWarnings(): readonly string[] {
+    return this.#memoryLimit.warnings;
   }
 
   /**
@@ -322,6 +333,7 @@ export class Entities implements OutboxReceivers {
   stop(): void {
     this.#isStopped = true;
     this.outbox.stop();
+    this.#memoryLimit.stop();
     this.#peerClocks.stop();
     this.#handovers.stop();
     this.#departure.stop();

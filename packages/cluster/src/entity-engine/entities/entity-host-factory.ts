@@ -26,6 +26,7 @@ import { decodeJson, encodeJson, type Request } from '../queries/request.ts';
 import type { EntityRouter } from './entity-router.ts';
 import { EntityTypeStore } from './entity-type-store.ts';
 import { createLocalPayloads, type LinkSettings } from './local-payloads.ts';
+import type { MemoryLimit } from './memory-limit.ts';
 import type { StoreProofOptions } from './store-proof.ts';
 import { createSystemRequestHandlers } from './system-requests.ts';
 import type { TypeContext } from '../context/type-context.ts';
@@ -41,6 +42,7 @@ export interface EntityHostFactoryOptions
   readonly peerClocks: PeerClocks;
   readonly handovers: Handovers;
   readonly departure: Departure;
+  readonly memoryLimit: MemoryLimit;
   readonly hosts: ReadonlyMap<string, EntityHost>;
 }
 
@@ -107,7 +109,7 @@ export class EntityHostFactory {
     typeStore: EntityTypeStore | undefined,
     queries: QueryService,
   ): EntityHost {
-    const { link, load, router, outbox } = this.#options;
+    const { link, load, router, outbox, memoryLimit } = this.#options;
     const { type, config, isInMaintenance } = context;
     const deletions = typeStore && new Deletions({ ...context, typeStore });
     const reminders =
@@ -118,6 +120,7 @@ export class EntityHostFactory {
       ...context,
       reminders,
       deletions,
+      memoryLimit,
       localPayloads: createLocalPayloads({ ...context, link }),
       meter: config.balanceBy === 'count' ? undefined : load && ((shard) => load.meter(type, shard)),
       shedder: new LoadShedder(context, this.#runOverloads),

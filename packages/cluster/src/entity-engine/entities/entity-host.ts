@@ -1,5 +1,5 @@
 // Hosts the active entities of one type on this node. An entity is activated by its first message, and
-// stopped when it has been idle for a while or its shard moves away. Stopping an entity loses no message: the
+// stopped when it has been idle for a while, when memory is short or its shard moves away. Stopping an entity loses no message: the
 // messages that it has not started to handle are routed again.
 
 import {
@@ -41,6 +41,7 @@ import type { LoadShedder } from '../shedding/load-shedder.ts';
 import { entityAddress } from '../context/entity-address.ts';
 import { IdleScan } from './idle-scan.ts';
 import type { LocalPayloads } from './local-payloads.ts';
+import { estimateEntityBytes, type MemoryLimit } from './memory-limit.ts';
 import { ShardDrains, type ShardDrainsOptions } from './shard-drains.ts';
 import { ShardHandover } from './shard-handover.ts';
 import { type Replacement, StateLoader } from './state-loader.ts';
@@ -52,6 +53,8 @@ import type { EntityTypeStore } from './entity-type-store.ts';
 export interface EntityHostOptions extends TypeContext<Activation>, Pick<ShardDrainsOptions, 'isCongested'> {
   readonly localPayloads?: LocalPayloads | undefined;
   readonly shedder: LoadShedder;
+  /** Undefined if the memory of the entities is not limited. */
+  readonly memoryLimit?: MemoryLimit | undefined;
   /** Returns the meter that measures the load of a shard. Undefined if load is not measured. */
   readonly meter?: ((shard: number) => WorkMeter) | undefined;
   /** Undefined if the entity type has no store. */
@@ -187,6 +190,15 @@ export class EntityHost implements LocalEntities, ActivationHost {
 
   find(id: string, shard: number): Activation | undefined {
     return this.#shards.latest(shard)?.activations.get(id);
+  }
+
+  get mayPassivateEarly(): boolean {
+    // An entity without a store would lose its state, and a remembered one would not be started again after a crash.
+    return this.#stateLoader !== undefined && this.#rememberedEntities === undefined && this.#idleScan.isEnabled;
+  }
+
+  onStateResized(activation: Activation, storedBytes: number): void {
+    this.#options.memoryLimit?.resize(activation, estimateEntityBytes(storedBytes));
   }
 
   createMail(activation: Activation, state: EntityState): EntityMail {
@@ -463,6 +475,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
     });
     if (activation.isInLeavingShard) this.#handover.scheduleCheck();
     shard.activations.set(id, activation);
+    this.#options.memoryLimit?.add(activation, estimateEntityBytes(isPersistent ? 0 : undefined));
     // Clear the shard's cached status, so that the next ownership check doesn't skip the shard and miss this
     // new activation. If the shard has a new epoch by now, clear the status of its newer `Shard` object,
     // which is the one that gets checked.
@@ -555,6 +568,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
   #removeActivation(activation: Activation): void {
     const { entityId, shard } = activation;
     const { type, outbox } = this.#options;
+    this.#options.memoryLimit?.remove(activation);
     activation.reminders?.release();
     for (const source of activation.closeInbox()) outbox?.notify(`${type}/${entityId}`, source);
     if (this.#mostBackloggedActivation === activation) this.#mostBackloggedActivation = undefined;

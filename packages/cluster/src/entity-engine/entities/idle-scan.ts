@@ -28,6 +28,10 @@ export class IdleScan {
     this.#scheduleStep();
   }
 
+  get isEnabled(): boolean {
+    return this.#passivateAfterMs !== Infinity;
+  }
+
   setPassivateAfterMs(passivateAfterMs: number): void {
     if (passivateAfterMs === this.#passivateAfterMs) return;
     this.#passivateAfterMs = passivateAfterMs;

@@ -1,0 +1,128 @@
+// Tests that a node passivates its least recently used entities when their memory reaches `entitiesMaxBytes`.
+
+import { actor, ask, live, message, protocol, reliable, systemRuntime, tell } from '@actor/core';
+import { getHeapStatistics } from 'node:v8';
+import { expect, test } from 'vitest';
+import { completeConfig } from '../../src/config/config.ts';
+import { type Context, open, type Setup } from '../durable/harness.ts';
+import { World } from '../world.ts';
+
+/** Ten small entities are just below the three quarters at which passivation starts. */
+const entitiesMaxBytes = 84_000;
+const add = (ctx: Context): number => (ctx.state.n += 1);
+
+async function openLimited({ options, config }: Setup = {}) {
+  const stopped: string[] = [];
+  const box = await open({
+    definition: { onStop: (ctx) => void stopped.push(ctx.entityId ?? '') },
+    options: { passivateAfterMs: 600_000, ...options },
+    config: { entitiesMaxBytes, ...config },
+  });
+  const useOthers = async (count: number, prefix = 'other'): Promise<void> => {
+    for (let at = 0; at < count; at += 1) await box.act(add, `${prefix}${at}`);
+    await box.simulation.advance(50);
+  };
+  const loadedCount = (): number | undefined => box.cluster.inspect().entities?.find(({ kind }) => kind === 'box')?.count;
+  const warnings = (): readonly string[] => (box.cluster.health().warnings ?? []).filter((one) => one.includes('entitiesMaxBytes'));
+  return { ...box, stopped, useOthers, loadedCount, healthWarnings: warnings };
+}
+
+test('the least recently used entities are passivated, and lose no write', async () => {
+  const { act, useOthers, stopped, loadedCount, healthWarnings, cluster } = await openLimited();
+  await useOthers(10, 'old');
+  await act(add, 'old0');
+  await useOthers(3);
+  expect([stopped, loadedCount(), healthWarnings()]).toEqual([['old1', 'old2', 'old3'], 10, []]);
+  expect(await act(add, 'old1')).toBe(2);
+  expect(cluster.inspect().capacity).toContainEqual(expect.objectContaining({ limit: 'entitiesMaxBytes', max: entitiesMaxBytes }));
+});
+
+test('a state counts with its size, when it is written and when it is loaded', async () => {
+  const { act, useOthers, loadedCount, simulation } = await openLimited();
+  await useOthers(10);
+  await act((ctx) => ctx.state.list.push('x'.repeat(10_000)), 'other9');
+  await simulation.advance(50);
+  expect(loadedCount()).toBe(5);
+  await useOthers(20, 'more');
+  expect(loadedCount()).toBe(10);
+  await act(() => {}, 'other9');
+  await simulation.advance(50);
+  expect(loadedCount()).toBe(5);
+});
+
+const Idle = protocol('idle', { add: ask<void, number>(), nothing: tell() });
+type Box = Awaited<ReturnType<typeof openLimited>>;
+
+test.each<[string, (box: Box) => Promise<unknown>]>([
+  ['a timer', ({ act }) => act((ctx) => void ctx.after(60_000, message('add', 1)))],
+  ['a repeating timer', ({ act }) => act((ctx) => void ctx.every(60_000, message('add', 1)))],
+  [
+    'a stream',
+    async ({ follow, settle }) => {
+      const values = follow(async function* () {
+        yield 1;
+        await new Promise(() => {});
+      });
+      await settle(values[Symbol.asyncIterator]().next());
+    },
+  ],
+  [
+    'a watched view',
+    async ({ boxes, simulation }) => {
+      live(boxes.get('x')).n().subscribe(() => {});
+      await simulation.advance(50);
+    },
+  ],
+])('an entity with %s stays loaded', async (_, attach) => {
+  const box = await openLimited();
+  await attach(box);
+  await box.useOthers(30);
+  expect(box.stopped.length).toBe(21);
+  expect(box.stopped).not.toContain('x');
+});
+
+test('an entity without a store stays loaded, because it would lose its state', async () => {
+  const { cluster, settle, useOthers } = await openLimited();
+  const counter = actor(Idle, { state: () => ({ n: 0 }), on: { add: (ctx) => (ctx.state.n += 1), nothing() {} } });
+  const ref = cluster.entities(counter).get('x');
+  await settle(ref.ask.add());
+  await useOthers(30);
+  expect(await settle(ref.ask.add())).toBe(2);
+});
+
+test.each([{ passivateAfterMs: Infinity }, { remember: true }])('the entities of a type with %o stay loaded', async (options) => {
+  const { useOthers, stopped } = await openLimited({ options });
+  await useOthers(20);
+  expect(stopped).toEqual([]);
+});
+
+test('a node that can passivate nothing says so once, keeps serving, and recovers by itself', async () => {
+  const { act, simulation, healthWarnings, warnings, loadedCount } = await openLimited();
+  for (let id = 0; id < 20; id += 1) await act((ctx) => void ctx.after(10_000, message('add', 1)), `${id}`);
+  await simulation.advance(5_000);
+  expect(healthWarnings()).toContainEqual(expect.stringContaining('no more of them can be passivated'));
+  expect(warnings.filter((line) => line['entitiesMaxBytes'] !== undefined)).toHaveLength(1);
+  await simulation.advance(7_000);
+  expect([healthWarnings(), loadedCount()]).toEqual([[], 10]);
+});
+
+test('with room for no entity, every message, key and reminder takes effect once', async () => {
+  const { boxes, act, settle, simulation, register, seen } = await openLimited({ config: { entitiesMaxBytes: 1 } });
+  const ref = boxes.get('x');
+  await act((ctx) => ctx.remind('later', { afterMs: 3_000 }, message('add', 1_000)));
+  const adding = register(add);
+  for (let round = 0; round < 40; round += 1) {
+    ref.tell.add(1);
+    await settle(reliable(ref).ask.act(adding, { key: `${round % 20}` }));
+    await simulation.advance(round % 2 === 0 ? round / 2 : 1_100);
+  }
+  expect(await act((ctx) => ctx.state.n)).toBe(1_060);
+  expect(seen.starts).toBeGreaterThan(20);
+});
+
+test('the default is a third of the heap, and a simulated node has no limit', () => {
+  const world = new World();
+  const limitWith = (changes = {}): number => completeConfig(world.config('a', changes)).entitiesMaxBytes;
+  expect(limitWith({ runtime: systemRuntime() })).toBe(Math.floor(getHeapStatistics().heap_size_limit / 3));
+  expect(limitWith()).toBe(Infinity);
+});
