@@ -55,3 +55,13 @@ test('the JSON of a hashed payload includes fields with inherited names', () => 
   const payload: unknown = JSON.parse('{"toString":1,"toJSON":2,"__proto__":{"b":-0,"a":[]}}');
   expect(toSortedJson(payload)).toBe('{"__proto__":{"a":[],"b":0},"toJSON":2,"toString":1}');
 });
+
+test('a filter misses no key while it grows from a list into layers', () => {
+  const clock = { earliestMs: () => 0 } as RetentionClock;
+  const windows = new KeyWindows({ clock, filterBudget: { freeBytes: 0 } }, []);
+  const added = hashes('few').slice(0, 40);
+  for (const [at, hash] of added.entries()) {
+    windows.add(1, hash);
+    expect(added.slice(0, at + 1).every((one) => windows.mayHave(one))).toBe(true);
+  }
+});

@@ -10,12 +10,10 @@ function setUp() {
     {
       store: new StoreAdapter(memoryStateStore()(), systemRuntime()),
       key: 'k/1',
-      epoch: 1,
       runtime: systemRuntime(),
     },
-    { version: 0 },
-    () => events.push('lost'),
-    async () => false,
+    { epoch: 1, version: 0 },
+    { onLost: () => void events.push('lost'), reclaimEmptyKey: async () => false },
   );
   const commit: Commit = {
     changes: undefined,

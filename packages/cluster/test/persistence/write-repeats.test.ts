@@ -20,15 +20,13 @@ function createWriter() {
   const target = {
     store: new StoreAdapter(memoryStateStore()(), runtime),
     key: 'run/1',
-    epoch: 1,
     runtime,
     holder,
   };
   const writer = new FencedWriter(
     target,
-    { version: 4 },
-    () => {},
-    async () => false,
+    { epoch: 1, version: 4 },
+    { onLost() {}, reclaimEmptyKey: async () => false },
   );
   /** Returns a store call that fails with `error` for the next minute. */
   const failing = (error: unknown) => {

@@ -26,7 +26,7 @@ type KeyOwner = Pick<ContextOwner, 'definition' | 'kernel' | 'logFields'>;
 export class DeduplicationKeys implements Iterable<string> {
   readonly #owner: KeyOwner;
   readonly #messageKeys = new Set<string>();
-  readonly #reminderKeys = new Set<string>();
+  #reminderKeys: Set<string> | undefined;
   /** The message keys whose handlers have stored nothing. */
   #unsavedKeys: Set<string> | undefined;
   #displacedKeys: DisplacedKeys | undefined;
@@ -41,7 +41,7 @@ export class DeduplicationKeys implements Iterable<string> {
   has(receipt: string): boolean {
     return (
       this.#messageKeys.has(receipt) ||
-      this.#reminderKeys.has(receipt) ||
+      this.#reminderKeys?.has(receipt) === true ||
       this.#displacedKeys?.has(receipt) === true
     );
   }
@@ -49,7 +49,7 @@ export class DeduplicationKeys implements Iterable<string> {
   /** @param isStored - true if the store holds the key, together with the effect of its message */
   add(receipt: string, isStored: boolean): void {
     const { receiptsMax } = this.#owner.definition;
-    if (isOfReminder(receipt)) addKeyEvictingOldest(this.#reminderKeys, receipt, reminderKeysMax);
+    if (isOfReminder(receipt)) addKeyEvictingOldest((this.#reminderKeys ??= new Set()), receipt, reminderKeysMax);
     else if (receiptsMax !== undefined) addKeyEvictingOldest(this.#messageKeys, receipt, receiptsMax);
     else this.#addRetainedByAge(receipt, isStored);
   }
@@ -95,14 +95,14 @@ export class DeduplicationKeys implements Iterable<string> {
 
   #remove(receipt: string): void {
     this.#messageKeys.delete(receipt);
-    this.#reminderKeys.delete(receipt);
+    this.#reminderKeys?.delete(receipt);
     this.#unsavedKeys?.delete(receipt);
   }
 
   /** Yields the keys to store with the state: the message keys and then the reminder keys, each oldest first, and those of saves in flight. */
   *[Symbol.iterator](): Iterator<string> {
     yield* this.#messageKeys;
-    yield* this.#reminderKeys;
+    if (this.#reminderKeys !== undefined) yield* this.#reminderKeys;
     if (this.#savingKeys !== undefined) for (const key of this.#savingKeys) if (!this.has(key)) yield key;
   }
 }

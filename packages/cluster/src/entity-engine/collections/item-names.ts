@@ -23,7 +23,8 @@ export const hashEntityKey = (entityKey: string): string => queuePosition(entity
 export const appendedKeyOf = (count: number): string => String(count).padStart(16, '0');
 
 export class ItemNames {
-  readonly #prefix: Uint8Array;
+  /** The bytes that all names start with, as Latin-1. A string takes a seventh of the memory of a `Uint8Array`. */
+  readonly #prefix: string;
 
   /**
    * @param entity - the entity's key, or the hash that {@link hashEntityKey} returns for it
@@ -31,8 +32,7 @@ export class ItemNames {
    */
   constructor(entity: string | { readonly hash: string }, generation: string) {
     const hex = (typeof entity === 'string' ? hashEntityKey(entity) : entity.hash) + generation;
-    // The copy keeps a loaded entity from retaining a whole block of Node's buffer pool, which has up to 64 KiB.
-    this.#prefix = new Uint8Array(Buffer.from(hex, 'hex'));
+    this.#prefix = Buffer.from(hex, 'hex').toString('latin1');
   }
 
   /** Splits a name that `nameOfDeduplicationKey` has built. `entity` is the hash of the entity's key. */
@@ -49,7 +49,8 @@ export class ItemNames {
 
   /** The range of all items of the entity. */
   get allItemsRange(): ItemRange {
-    return { from: this.#prefix, to: Buffer.concat([this.#prefix, Uint8Array.of(0xff)]) };
+    const from = this.withSuffix('');
+    return { from, to: Buffer.concat([from, Uint8Array.of(0xff)]) };
   }
 
   of(collection: string, key: string): Buffer {
@@ -119,7 +120,7 @@ export class ItemNames {
 
   withSuffix(text: string): Buffer {
     const name = Buffer.allocUnsafe(this.#prefix.length + Buffer.byteLength(text));
-    name.set(this.#prefix);
+    name.write(this.#prefix, 'latin1');
     name.write(text, this.#prefix.length);
     return name;
   }

@@ -4,9 +4,11 @@
 
 import type { GeneratedKey } from '@actor/core/internal';
 import type { KeyExpiryPolicy } from '../persistence/key-expiries.ts';
+import { KeyHasher } from '../persistence/key-hashes.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { FilterBudget } from './key-filter.ts';
 import type { RetentionClock } from './retention-clock.ts';
+import type { SharedWindows } from './window-cleanups.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
 export interface KeyArchivePolicyOptions extends TypeContext {
@@ -41,6 +43,8 @@ const filtersMaxBytes = 32 * 1024 * 1024;
 
 export class KeyArchivePolicy implements KeyExpiryPolicy {
   readonly filterBudget: FilterBudget = { freeBytes: filtersMaxBytes };
+  readonly sharedWindows: SharedWindows = { lastScheduled: [] };
+  readonly hasher: KeyHasher = new KeyHasher();
   readonly #options: KeyArchivePolicyOptions;
   #acceptsItems = false;
   #hasWarnedOfWrapper = false;

@@ -17,7 +17,7 @@ import {
   StatementsFailedError,
 } from '@actor/core/internal';
 import type { StateItems, WriteChanges } from '@actor/core/plugin';
-import { hashedKey, KeyHasher } from '../persistence/key-hashes.ts';
+import { hashedKey } from '../persistence/key-hashes.ts';
 import type { KeyArchivingWrite, KeyMove, MovedKeys } from '../persistence/key-move.ts';
 import { writeTokenPrefix } from '../persistence/stored-entry.ts';
 import type { KeyExpiries } from '../persistence/key-expiries.ts';
@@ -70,7 +70,6 @@ const emptyItemValue = new Uint8Array();
 const isArchivableKey = (receipt: string): boolean => !isOfReminder(receipt) && !isOfQueuedMessage(receipt);
 
 export class KeyArchive implements MovedKeys {
-  readonly hasher: KeyHasher;
   readonly #options: KeyArchiveOptions;
   readonly #lookups = new KeyLookups<boolean>();
   readonly #recent: RecentKeys;
@@ -84,7 +83,6 @@ export class KeyArchive implements MovedKeys {
 
   constructor(options: KeyArchiveOptions, stored: KeyArchiveMetadata | undefined) {
     this.#options = options;
-    this.hasher = new KeyHasher(options.entityId);
     this.#hasMoved = stored !== undefined;
     this.#recent = new RecentKeys(options.names, this.#hasMoved);
     this.#windows = new KeyWindows(options.policy, stored?.windows ?? []);
@@ -119,7 +117,7 @@ export class KeyArchive implements MovedKeys {
     const movable = receipts.filter(isArchivableKey);
     const fittingCount = this.#countKeysThatFit(changes);
     const moved = movable.slice(0, Math.max(0, movable.length - keptCount)).slice(0, fittingCount);
-    const movedKeys = moved.map((receipt) => ({ receipt, hash: this.hasher.hash(receipt) }));
+    const movedKeys = moved.map((receipt) => ({ receipt, hash: this.#hash(receipt) }));
     const hashes = movedKeys.map(({ hash }) => hash);
     const last = hashes.at(-1);
     if (last === undefined) return undefined;
@@ -159,7 +157,7 @@ export class KeyArchive implements MovedKeys {
 
   find(receipt: string, upcoming: (max: number) => readonly string[]): boolean | ActorError | Promise<void> {
     if (!this.#hasMoved || !isArchivableKey(receipt)) return false;
-    const hash = this.hasher.hash(receipt);
+    const hash = this.#hash(receipt);
     if (this.#recent.isLoaded && !this.#windows.mayHave(hash)) return this.#recent.has(hash);
     return this.#lookups.take(
       receipt,
@@ -176,7 +174,7 @@ export class KeyArchive implements MovedKeys {
     const lastHash = this.record?.last;
     if (lastHash === undefined) return stored;
     const receipts = [...stored];
-    const lastPosition = receipts.findIndex((receipt) => this.hasher.hash(receipt) === lastHash);
+    const lastPosition = receipts.findIndex((receipt) => this.#hash(receipt) === lastHash);
     return receipts.filter((receipt, position) => position > lastPosition || !isArchivableKey(receipt));
   }
 
@@ -187,6 +185,10 @@ export class KeyArchive implements MovedKeys {
     if (wanted <= 0 || !this.#hasMoved || this.#options.items === undefined) return receipts;
     await this.#loadRecent();
     return [...this.#recent.newest(wanted).map(hashedKey), ...receipts];
+  }
+
+  #hash(receipt: string): string {
+    return this.#options.policy.hasher.hash(this.#options.entityId, receipt);
   }
 
   /** Returns the number of keys that fit into a write besides its own changes. */
@@ -216,7 +218,7 @@ export class KeyArchive implements MovedKeys {
     for (const { hash, dueMs } of keys) this.#windows.add(dueMs, hash);
     const windows = keys.map(({ dueMs }) => dueMs);
     return {
-      ...this.#cleanups.plan(windows, names, runtime),
+      ...this.#cleanups.plan(windows, names, runtime, policy.sharedWindows),
       items: keys.map(({ hash, dueMs }) => ({
         name: names.nameOfDeduplicationKey(dueMs, hash),
         value: emptyItemValue,
@@ -241,7 +243,7 @@ export class KeyArchive implements MovedKeys {
   }
 
   async #lookUpArchivedKeys(receipts: readonly string[]): Promise<readonly boolean[]> {
-    const hashes = receipts.map((receipt) => this.hasher.hash(receipt));
+    const hashes = receipts.map((receipt) => this.#hash(receipt));
     const [values] = await Promise.all([
       this.#windows.read(this.#items, this.#options.names(), hashes),
       this.#loadRecent(),

@@ -1,5 +1,6 @@
 // A scalable Bloom filter of key hashes: it adds a larger layer when the last one is full. It has no false negatives.
 // Without memory for another layer, it overfills the last one, which only makes false positives more frequent.
+// Most entities have only a few keys in a window, so the first seeds are held in a list, which is smaller than a layer.
 
 /** The memory that the filters of one entity type may still take, besides their first layers. */
 export interface FilterBudget {
@@ -11,31 +12,36 @@ const growthFactor = 4;
 // 16 bits and 8 probes for each hash give a full layer about one false positive in 1,000 lookups.
 const bytesPerHash = 2;
 const probeCount = 8;
+const listedSeedsMax = 16;
+const none: readonly never[] = [];
 
 export class KeyFilter {
+  /** The time at which the hashes expire. */
+  readonly dueMs: number;
   readonly #budget: FilterBudget;
-  #last = new Uint8Array(firstLayerBytes);
-  readonly #layers = [this.#last];
+  /** The seeds of the hashes, until the first layer exists. */
+  #seeds: readonly number[] = none;
+  #layers: readonly Uint8Array[] = none;
   #countInLast = 0;
   #isReleased = false;
 
-  constructor(budget: FilterBudget) {
+  constructor(dueMs: number, budget: FilterBudget) {
+    this.dueMs = dueMs;
     this.#budget = budget;
   }
 
   mayHave(hash: string): boolean {
     const seed = seedOf(hash);
-    return this.#layers.some((layer) => hasAllBits(layer, seed));
+    return this.#seeds.includes(seed) || this.#layers.some((layer) => hasAllBits(layer, seed));
   }
 
   add(hash: string): void {
-    if (this.#countInLast * bytesPerHash >= this.#last.length) this.#grow();
-    this.#countInLast += 1;
-    const seed = seedOf(hash);
-    for (let probe = 0; probe < probeCount; probe += 1) {
-      const bit = bitOf(this.#last, seed, probe);
-      this.#last[bit >>> 3] = (this.#last[bit >>> 3] ?? 0) | (1 << (bit & 7));
-    }
+    if (this.#layers.length > 0) return this.#addToLayer(seedOf(hash));
+    // Unlike `push`, `concat` reserves no spare room.
+    this.#seeds = this.#seeds.concat(seedOf(hash));
+    if (this.#seeds.length <= listedSeedsMax) return;
+    for (const seed of this.#seeds) this.#addToLayer(seed);
+    this.#seeds = none;
   }
 
   /** Returns the filter's memory to the budget. The filter still works, but stops growing. */
@@ -44,12 +50,31 @@ export class KeyFilter {
     this.#isReleased = true;
   }
 
-  #grow(): void {
-    const bytes = this.#last.length * growthFactor;
-    if (this.#isReleased || bytes > this.#budget.freeBytes) return;
+  #addToLayer(seed: number): void {
+    const layer = this.#layerWithRoom();
+    this.#countInLast += 1;
+    for (let probe = 0; probe < probeCount; probe += 1) {
+      const bit = bitOf(layer, seed, probe);
+      layer[bit >>> 3] = (layer[bit >>> 3] ?? 0) | (1 << (bit & 7));
+    }
+  }
+
+  /** Returns the last layer. If that is full, it first adds another one, as far as the budget allows. */
+  #layerWithRoom(): Uint8Array {
+    const last = this.#layers.at(-1);
+    if (last === undefined) return this.#addLayer(firstLayerBytes);
+    const bytes = last.length * growthFactor;
+    const isFull = this.#countInLast * bytesPerHash >= last.length;
+    if (!isFull || this.#isReleased || bytes > this.#budget.freeBytes) return last;
     this.#budget.freeBytes -= bytes;
-    this.#layers.push((this.#last = new Uint8Array(bytes)));
+    return this.#addLayer(bytes);
+  }
+
+  #addLayer(bytes: number): Uint8Array {
+    const layer = new Uint8Array(bytes);
+    this.#layers = this.#layers.concat([layer]);
     this.#countInLast = 0;
+    return layer;
   }
 }
 

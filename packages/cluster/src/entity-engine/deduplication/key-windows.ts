@@ -16,12 +16,14 @@ const firstPage = { limit: 32, maxBytes: 8_000 };
 const laterPage = { limit: 256, maxBytes: 64_000 };
 /** The scan reads one page for this many keys looked up, so that a short activation doesn't read a long history. */
 const keysPerPage = 8;
+const noFilters: readonly KeyFilter[] = [];
 
 type Policy = Pick<KeyArchivePolicy, 'clock' | 'filterBudget'>;
 
 export class KeyWindows {
   readonly #policy: Policy;
-  #filtersByDueMs: Map<number, KeyFilter> | undefined;
+  /** One filter for each window. An entity has only a few windows. */
+  #filters = noFilters;
   #knowsWindows: boolean;
   #isScanned: boolean;
   /** The name at which the scan continues. */
@@ -40,7 +42,7 @@ export class KeyWindows {
   /** Returns the expiry times of the unexpired windows, in ascending order. */
   list(): readonly number[] {
     this.#dropExpired();
-    return [...(this.#filtersByDueMs?.keys() ?? [])].sort((a, b) => a - b);
+    return this.#filters.map(({ dueMs }) => dueMs).sort((a, b) => a - b);
   }
 
   /** Registers an item. Call it before the write, which may take effect even if it fails. */
@@ -52,7 +54,7 @@ export class KeyWindows {
   mayHave(hash: string): boolean {
     this.#dropExpired();
     if (!this.#isScanned) return true;
-    for (const filter of this.#filtersByDueMs?.values() ?? []) if (filter.mayHave(hash)) return true;
+    for (const filter of this.#filters) if (filter.mayHave(hash)) return true;
     return false;
   }
 
@@ -85,7 +87,7 @@ export class KeyWindows {
   /** Returns the memory of the filters to their budget. Call it when the activation has ended. */
   release(): void {
     this.#isReleased = true;
-    for (const filter of this.#filtersByDueMs?.values() ?? []) filter.release();
+    for (const filter of this.#filters) filter.release();
   }
 
   async #findWindows(items: StateItems, names: ItemNames): Promise<void> {
@@ -119,21 +121,22 @@ export class KeyWindows {
   }
 
   #ensureWindow(dueMs: number): KeyFilter {
-    this.#filtersByDueMs ??= new Map();
-    const filter = this.#filtersByDueMs.get(dueMs) ?? new KeyFilter(this.#policy.filterBudget);
-    this.#filtersByDueMs.set(dueMs, filter);
+    const known = this.#filters.findLast((filter) => filter.dueMs === dueMs);
+    if (known !== undefined) return known;
+    const filter = new KeyFilter(dueMs, this.#policy.filterBudget);
+    this.#filters = this.#filters.concat(filter);
     if (this.#isReleased) filter.release();
     return filter;
   }
 
   #dropExpired(): void {
-    if (!this.#filtersByDueMs?.size) return;
+    if (this.#filters.length === 0) return;
     const nowMs = this.#policy.clock.earliestMs();
-    for (const [dueMs, filter] of this.#filtersByDueMs) {
-      if (dueMs > nowMs) continue;
+    for (const filter of this.#filters) {
+      if (filter.dueMs > nowMs) continue;
       filter.release();
-      this.#filtersByDueMs.delete(dueMs);
+      this.#filters = this.#filters.filter((other) => other !== filter);
     }
-    if (this.#knowsWindows && this.#filtersByDueMs.size === 0) this.#isScanned = true;
+    if (this.#knowsWindows && this.#filters.length === 0) this.#isScanned = true;
   }
 }

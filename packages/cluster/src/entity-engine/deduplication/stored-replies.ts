@@ -14,7 +14,6 @@ import {
   toTaggedJson,
 } from '@actor/core/internal';
 import { assert, type StateItems } from '@actor/core/plugin';
-import type { KeyHasher } from '../persistence/key-hashes.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
 import { ItemNames, replyGeneration } from '../collections/item-names.ts';
 import type { KeyArchivePolicy } from './key-archive-policy.ts';
@@ -25,12 +24,11 @@ import { WindowCleanups } from './window-cleanups.ts';
 import type { ChangeSize } from '../outbox/staged-changes.ts';
 import type { KeyWrite } from './recent-keys.ts';
 
-export interface StoredRepliesOptions {
-  readonly entityKey: string;
+/** What the entities of one type share. */
+export interface StoredRepliesContext {
   readonly runtime: Runtime;
-  readonly policy: KeyArchivePolicy;
+  readonly keyPolicy: KeyArchivePolicy;
   readonly payloads: StateFormat;
-  readonly items: StateItems;
 }
 
 /** A reply that is ready to be written. */
@@ -70,8 +68,9 @@ function hashRequest(payload: unknown): string {
 }
 
 export class StoredReplies {
-  readonly #options: StoredRepliesOptions;
-  readonly #type: string;
+  readonly #context: StoredRepliesContext;
+  readonly #entityKey: string;
+  readonly #items: StateItems;
   readonly #names: ItemNames;
   readonly #lookups = new KeyLookups<Uint8Array>();
   /** The replies whose write has not finished, by deduplication key. */
@@ -81,11 +80,16 @@ export class StoredReplies {
   #newAsk: { readonly receipt: string; readonly hash: string; readonly request: string } | undefined;
   readonly #cleanups = new WindowCleanups();
 
-  constructor(options: StoredRepliesOptions) {
-    this.#options = options;
-    this.#names = new ItemNames(options.entityKey, replyGeneration);
-    this.#type = parseEntityKey(options.entityKey).type;
-    this.#windows = new KeyWindows(options.policy);
+  constructor(context: StoredRepliesContext, entityKey: string, items: StateItems) {
+    this.#context = context;
+    this.#entityKey = entityKey;
+    this.#items = items;
+    this.#names = new ItemNames(entityKey, replyGeneration);
+    this.#windows = new KeyWindows(context.keyPolicy);
+  }
+
+  get newAskReceipt(): string | undefined {
+    return this.#newAsk?.receipt;
   }
 
   /** @throws if the payload is not plain data, or the stored reply can't be decoded. */
@@ -93,9 +97,9 @@ export class StoredReplies {
     receipt: string,
     payload: unknown,
     upcoming: (max: number) => readonly string[],
-    hasher: KeyHasher,
+    entityId: string,
   ): ReplyLookup {
-    const hash = hasher.hash(receipt);
+    const hash = this.#context.keyPolicy.hasher.hash(entityId, receipt);
     const found =
       this.#unwritten?.get(receipt) ??
       (receipt !== this.#newAsk?.receipt &&
@@ -103,13 +107,13 @@ export class StoredReplies {
         this.#lookups.take(
           receipt,
           () => upcoming(repliesPerLookupMax - 1),
-          (receipts) => this.#read(receipts, hasher),
+          (receipts) => this.#read(receipts, entityId),
         ));
     if (found instanceof Promise) return found;
     if (found instanceof ActorError) throw found;
     const request = hashRequest(payload);
     if (found === false) return void (this.#newAsk = { receipt, hash, request });
-    const record = this.#options.payloads.decodeEvent(found) as ReplyItem;
+    const record = this.#context.payloads.decodeEvent(found) as ReplyItem;
     if (record.request !== request) return 'other-payload';
     if (record.refusal === undefined) return { value: record.value };
     const { message, ...options } = record.refusal;
@@ -134,9 +138,9 @@ export class StoredReplies {
       refusal: error.refusal,
       outcome: error.outcome,
     };
-    const type = this.#type;
+    const { type } = parseEntityKey(this.#entityKey);
     const record: ReplyItem = refusal === undefined ? { type, request, value } : { type, request, refusal };
-    const { payloads } = this.#options;
+    const { payloads } = this.#context;
     const bytes = payloads.encodePayload(record);
     const limitBytes = Math.min(replyMaxBytes, free.countedBytes);
     // Counting may encode the reply again, and the result is never larger than the stored size.
@@ -158,15 +162,15 @@ export class StoredReplies {
 
   /** Returns what a write must contain to store these replies, and the function to call when it has succeeded. */
   planWrite(replies: readonly EncodedReply[]): KeyWrite {
-    const { runtime, policy } = this.#options;
+    const { runtime, keyPolicy } = this.#context;
     const windows: number[] = [];
     const items = replies.map(({ hash, bytes, lifetimeMs }) => {
-      const dueMs = policy.currentWindowMs(lifetimeMs);
+      const dueMs = keyPolicy.currentWindowMs(lifetimeMs);
       windows.push(dueMs);
       this.#windows.add(dueMs, hash);
       return { name: this.#names.nameOfDeduplicationKey(dueMs, hash), value: bytes };
     });
-    const cleanups = this.#cleanups.plan(windows, this.#names, runtime);
+    const cleanups = this.#cleanups.plan(windows, this.#names, runtime, keyPolicy.sharedWindows);
     return {
       items,
       send: cleanups.send,
@@ -184,8 +188,8 @@ export class StoredReplies {
     this.#windows.release();
   }
 
-  #read(receipts: readonly string[], hasher: KeyHasher): Promise<readonly (Uint8Array | false)[]> {
-    const hashes = receipts.map((receipt) => hasher.hash(receipt));
-    return this.#windows.read(this.#options.items, this.#names, hashes);
+  #read(receipts: readonly string[], entityId: string): Promise<readonly (Uint8Array | false)[]> {
+    const hashes = receipts.map((receipt) => this.#context.keyPolicy.hasher.hash(entityId, receipt));
+    return this.#windows.read(this.#items, this.#names, hashes);
   }
 }

@@ -14,9 +14,11 @@ import { assert, isError, messageOf } from '@actor/core/plugin';
 import { QueuedDelivery } from '../outbox/queued-delivery.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import { Delivery } from '../reminders/delivery.ts';
-import type { EntityReminders } from '../reminders/entity-reminders.ts';
+import type { EntityReminders, RemindedEntity } from '../reminders/entity-reminders.ts';
+import type { Reminders } from '../reminders/reminders.ts';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
 import { EntityTransactions } from '../transactions/entity-transactions.ts';
+import type { WritingEntity } from '../transactions/group-write.ts';
 import { recordArrival } from '../reminders/arrivals.ts';
 import type { EntityMail, MailReceiver } from './entity-mail.ts';
 import { ExpiryGate, isExpiryCheck } from '../reminders/expiry-gate.ts';
@@ -34,7 +36,6 @@ export interface ActivationOptions extends EntityLocation {
   readonly isAwaited: boolean;
   readonly isLoadedForCleanup?: boolean | undefined;
   readonly isNotified?: boolean | undefined;
-  readonly reminders: EntityReminders | undefined;
   readonly backlog: Backlog;
   readonly work?: WorkMeter | undefined;
 }
@@ -42,6 +43,8 @@ export interface ActivationOptions extends EntityLocation {
 /** The host that an activation belongs to. */
 export interface ActivationHost {
   readonly context: TypeContext;
+  /** Undefined if the entity type has no store. */
+  readonly reminders: Reminders | undefined;
   /** True if the type's entities may be passivated before their idle timeout, to free memory. */
   readonly mayPassivateEarly: boolean;
   /** Called when the entity's state has been loaded or written, with the size of its snapshot and events. */
@@ -81,7 +84,7 @@ export function notLoadedError(cause: unknown): ActorError {
   return new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { cause, outcome: 'none' });
 }
 
-export class Activation implements Tenure, MailReceiver, Resident {
+export class Activation implements Tenure, MailReceiver, Resident, RemindedEntity, WritingEntity {
   readonly entityId: string;
   readonly shard: Shard;
   /**
@@ -159,7 +162,7 @@ export class Activation implements Tenure, MailReceiver, Resident {
     this.shard = options.shard;
     this.lastUsedMs = options.nowMs;
     this.isInLeavingShard = options.isInLeavingShard ?? false;
-    this.reminders = options.reminders;
+    this.reminders = host.reminders?.forEntity({ id: options.id, shard: options.shard }, this);
     this.backlog = options.backlog;
     this.work = options.work;
     this.isLoadedForCleanup = options.isLoadedForCleanup ?? false;
@@ -174,6 +177,19 @@ export class Activation implements Tenure, MailReceiver, Resident {
 
   get epoch(): number | undefined {
     return this.shard.epoch;
+  }
+
+  /** False once the host has removed this activation. */
+  get isCurrent(): boolean {
+    return this.shard.activations.get(this.entityId) === this;
+  }
+
+  get isStarting(): boolean {
+    return this.#actor?.isStarting === true;
+  }
+
+  get changes(): EntityMail['changes'] | undefined {
+    return this.mail?.changes;
   }
 
   get callsWaitSinceMs(): number | undefined {
@@ -265,16 +281,8 @@ export class Activation implements Tenure, MailReceiver, Resident {
   openTransactions(owner: TransactionOwner): TransactionStore {
     const state = this.#loadedState;
     assert(state !== undefined, 'only an entity that has been loaded runs transactions');
-    const [changes, ensureChanges] = [() => this.mail?.changes, () => this.stager()];
-    return new EntityTransactions({
-      owner,
-      state,
-      reminders: this.reminders,
-      changes,
-      ensureChanges,
-      rejectWrite: () => this.rejectWrite(),
-      ...state.storage,
-    });
+    const { store, format, index } = state.storage;
+    return new EntityTransactions({ owner, state, reminders: this.reminders, entity: this, store, format, index });
   }
 
   /** Records the result of a load. The entity may be loaded several times before it starts. */

@@ -455,21 +455,13 @@ export class EntityHost implements LocalEntities, ActivationHost {
     const { shard, nowMs = this.#options.runtime.monotonicMs() } = options;
     const loader = this.#stateLoader;
     const [isPersistent, isAwaited] = [loader !== undefined, first !== undefined];
-    const reminders = this.#options.reminders?.forEntity(
-      { id, shard },
-      {
-        isStarting: () => activation.actor?.isStarting === true,
-        onOwnershipLost: (error) => activation.onStateLost(error),
-      },
-    );
     const work = this.#options.meter?.(shard.number);
-    const activation: Activation = new Activation(this, {
+    const activation = new Activation(this, {
       id,
       ...options,
       nowMs,
       isPersistent,
       isAwaited,
-      reminders,
       work,
       backlog: options.backlog ?? this.#options.shedder.createBacklog(isPersistent),
     });
@@ -490,8 +482,8 @@ export class EntityHost implements LocalEntities, ActivationHost {
    * messages are rejected or routed again instead.
    */
   async #loadAndStart(activation: Activation, loader: StateLoader): Promise<void> {
-    const { entityId, shard } = activation;
-    const isNeeded = (): boolean => shard.activations.get(entityId) === activation;
+    const { entityId } = activation;
+    const isNeeded = (): boolean => activation.isCurrent;
     const outcome = await loader.load(activation, isNeeded);
     if (!isNeeded()) return;
     if (outcome === 'begins') this.#startActor(activation);
@@ -573,7 +565,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
     for (const source of activation.closeInbox()) outbox?.notify(`${type}/${entityId}`, source);
     if (this.#mostBackloggedActivation === activation) this.#mostBackloggedActivation = undefined;
     // Don't remove a newer activation that has already replaced this one.
-    if (shard.activations.get(entityId) === activation) shard.activations.delete(entityId);
+    if (activation.isCurrent) shard.activations.delete(entityId);
   }
 
   /** See {@link ShardHandover.releaseIfEmpty}. */

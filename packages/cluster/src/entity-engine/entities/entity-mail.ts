@@ -39,7 +39,7 @@ export class EntityMail implements InboxOwner {
     this.#context = context;
     this.#outbox = outbox;
     this.#activation = activation;
-    this.key = `${context.type}/${activation.entityId}`;
+    this.key = state.key;
     this.state = state;
     this.changes = new EntityChanges(outbox, this.key, state);
   }

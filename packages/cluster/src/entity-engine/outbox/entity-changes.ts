@@ -27,7 +27,7 @@ import { type ItemSource, type PageRequest, readItem, readItemPage } from '../co
 import { KeyArchive } from '../deduplication/key-archive.ts';
 import { findLostItems } from '../collections/lost-items.ts';
 import { createFailureMessage } from './message-codec.ts';
-import { decodeOutboxMarker, encodeOutboxMarker, type HandledMessage } from '../persistence/outbox-marker.ts';
+import { decodeOutboxMarker, encodeOutboxMarker, type HandledMessage, type KeyArchiveMetadata } from '../persistence/outbox-marker.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
 import { changeOverheadBytes, type ChangeSize, changesMaxBytes, freeItemSize, StagedChanges } from './staged-changes.ts';
@@ -57,20 +57,22 @@ interface HandledEntry {
 }
 
 export class EntityChanges implements ChangeStager, ChangeContributor {
-  readonly movedKeys: KeyArchive;
+  /** Undefined until the entity has moved a key, or is about to. */
+  movedKeys: KeyArchive | undefined;
   readonly #context: EntityTypeOutbox;
   readonly #entityKey: string;
   readonly #state: EntityState;
   #stagedChanges: StagedChanges | undefined;
+  // Most entities never use most of these collections, so each is created with its first entry.
   /** The item changes of the writes in flight, oldest first. */
-  readonly #itemsInFlight = new Set<ReadonlyMap<string, ItemChange>>();
+  #itemsInFlight: Set<ReadonlyMap<string, ItemChange>> | undefined;
   /** The queued messages that have been passed to the actor, by receipt. */
-  readonly #deliveries = new Map<string, QueuedDelivery>();
+  #deliveries: Map<string, QueuedDelivery> | undefined;
   /** The queued messages that the next write consumes, as requested with `consumeWithNextWrite`. */
   #deliveriesToConsume: QueuedDelivery[] | undefined;
   /** The messages that the entity has handled but that may still be in their queues, by id. */
-  readonly #handledMessagesById = new Map<string, HandledEntry>();
-  #appendCountsByCollection: Map<string, number>;
+  #handledMessagesById: Map<string, HandledEntry> | undefined;
+  #appendCountsByCollection: Map<string, number> | undefined;
   /** The append counts of the transactions that have finished, which may not be part of a write yet. */
   #detachedAppendCounts: Map<string, number> | undefined;
   #itemGenerationId: string | undefined;
@@ -79,13 +81,13 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   #itemNames: ItemNames | undefined;
   #replies: StoredReplies | undefined;
   /** The messages that remove the items of a damaged state. They are sent when the entity is deleted. */
-  #lostItemCleanups: readonly NewMessage[] = [];
+  #lostItemCleanups: readonly NewMessage[] | undefined;
 
   /** @param key - the entity's key, `type/id` */
   constructor(context: EntityTypeOutbox, key: string, state: EntityState) {
     const {
       generation,
-      appended = {},
+      appended,
       handled = [],
       keys,
       handover,
@@ -96,20 +98,33 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     this.#itemGenerationId = generation;
     this.#hasHandover = handover === true;
     this.#hasItems = generation !== undefined;
-    this.#appendCountsByCollection = new Map(Object.entries(appended));
-    for (const message of handled) this.#handledMessagesById.set(message.id, { message, isStored: true });
+    this.#appendCountsByCollection = appended && new Map(Object.entries(appended));
+    for (const message of handled) this.#addHandled({ message, isStored: true });
+    if (keys !== undefined) this.movedKeys = this.#createKeyArchive(keys);
+  }
+
+  #addHandled(entry: HandledEntry): void {
+    (this.#handledMessagesById ??= new Map()).set(entry.message.id, entry);
+  }
+
+  ensureMovedKeys(): KeyArchive {
+    return (this.movedKeys ??= this.#createKeyArchive(undefined));
+  }
+
+  #createKeyArchive(stored: KeyArchiveMetadata | undefined): KeyArchive {
+    const context = this.#context;
     const archiveOptions = {
-      entityId: parseEntityKey(key).id,
+      entityId: parseEntityKey(this.#entityKey).id,
       runtime: context.runtime,
       policy: context.keyPolicy,
       items: context.queueStore()?.items,
-      valueMaxBytes: state.valueMaxBytes,
+      valueMaxBytes: this.#state.valueMaxBytes,
       names: (): ItemNames => {
         this.#hasItems = true;
         return this.#currentItemNames;
       },
     };
-    this.movedKeys = new KeyArchive(archiveOptions, keys);
+    return new KeyArchive(archiveOptions, stored);
   }
 
   get staged(): StagedChanges | undefined {
@@ -118,15 +133,13 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID if the store has no items. */
   get replies(): StoredReplies {
-    const { runtime, payloads, keyPolicy: policy } = this.#context;
     const { items } = this.#requireQueueStore('A reliable ask');
-    return (this.#replies ??= new StoredReplies({
-      entityKey: this.#entityKey,
-      runtime,
-      policy,
-      payloads,
-      items,
-    }));
+    return (this.#replies ??= new StoredReplies(this.#context, this.#entityKey, items));
+  }
+
+  /** Returns true if the receipt is that of the last reliable ask that had no stored reply. */
+  isNewAsk(receipt: string): boolean {
+    return this.#replies?.newAskReceipt === receipt;
   }
 
   /** The size that one more item and its cleanup message may add to the next write. */
@@ -136,11 +149,9 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   get outboxMarker(): string | undefined {
     if (!this.#hasItems) return this.outboxMarkerAfterDeletion;
-    const appended =
-      this.#appendCountsByCollection.size > 0
-        ? Object.fromEntries(this.#appendCountsByCollection)
-        : undefined;
-    const keys = this.movedKeys.record;
+    const counts = this.#appendCountsByCollection;
+    const appended = counts?.size ? Object.fromEntries(counts) : undefined;
+    const keys = this.movedKeys?.record;
     return encodeOutboxMarker({
       generation: this.#itemGenerationId,
       appended,
@@ -151,7 +162,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   }
 
   get outboxMarkerAfterDeletion(): string | undefined {
-    return this.#handledMessagesById.size === 0 ? undefined : encodeOutboxMarker({ handled: this.handled });
+    return this.#handledMessagesById?.size ? encodeOutboxMarker({ handled: this.handled }) : undefined;
   }
 
   /**
@@ -159,7 +170,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    * again.
    */
   get handled(): readonly HandledMessage[] {
-    return [...this.#handledMessagesById.values()].map(({ message }) => message);
+    return [...(this.#handledMessagesById?.values() ?? [])].map(({ message }) => message);
   }
 
   /**
@@ -167,7 +178,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    * queues.
    */
   get durablyHandledMessages(): readonly HandledMessage[] {
-    return [...this.#handledMessagesById.values()].flatMap(({ message, isStored }) =>
+    return [...(this.#handledMessagesById?.values() ?? [])].flatMap(({ message, isStored }) =>
       isStored ? message : [],
     );
   }
@@ -177,14 +188,15 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    * stored list.
    */
   forgetHandledMessage(id: string): void {
-    this.#handledMessagesById.delete(id);
+    this.#handledMessagesById?.delete(id);
   }
 
   /** Lets the entity's writes consume a queued message, until the returned function is called. */
   trackDelivery(delivery: QueuedDelivery): () => void {
     const receipt = queuedReceipt(delivery.key);
-    this.#deliveries.set(receipt, delivery);
-    return () => void this.#deliveries.delete(receipt);
+    const deliveries = (this.#deliveries ??= new Map());
+    deliveries.set(receipt, delivery);
+    return () => void deliveries.delete(receipt);
   }
 
   send(type: string, id: string, message: MessageContent, protocol?: Protocol): void {
@@ -212,7 +224,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   appendItem(collection: Collection<unknown>, value: unknown): string {
     const { name } = collection;
     const unstored = this.#stagedChanges?.appended.get(name) ?? this.#detachedAppendCounts?.get(name);
-    const count = (unstored ?? this.#appendCountsByCollection.get(name) ?? 0) + 1;
+    const count = (unstored ?? this.#appendCountsByCollection?.get(name) ?? 0) + 1;
     const key = appendedKeyOf(count);
     this.putItem(collection, key, value);
     this.#stagedChanges?.appended.set(name, count);
@@ -271,12 +283,12 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     return this.#context.searchQueues({
       receiver: this.#entityKey,
       name,
-      exceptIds: [...this.#handledMessagesById.keys()],
+      exceptIds: [...(this.#handledMessagesById?.keys() ?? [])],
     });
   }
 
   takeOver(receipt: string): TakenMessage {
-    const delivery = this.#deliveries.get(receipt);
+    const delivery = this.#deliveries?.get(receipt);
     if (delivery === undefined) throw deliveryEndedError();
     if (delivery.startOptions?.onEnd !== undefined) this.#requireQueueStore('A run with onEnd');
     const sender = delivery.startOptions && parseEntityKey(delivery.message.sender);
@@ -306,7 +318,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   /** Frees the entity's share of the memory for key filters. Call it when the activation has ended. */
   release(): void {
     this.#cancelConsumption();
-    this.movedKeys.release();
+    this.movedKeys?.release();
     this.#replies?.release();
   }
 
@@ -338,7 +350,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     { refusal, reply }: Pick<FinishedTransaction, 'refusal' | 'reply'>,
     hasState: boolean,
   ): { readonly outcome: MessageOutcome; readonly report?: StagedChanges } {
-    const delivery = this.#deliveries.get(receipt);
+    const delivery = this.#deliveries?.get(receipt);
     if (delivery === undefined) throw deliveryEndedError();
     const { codec } = this.#context;
     const failure =
@@ -352,7 +364,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   take(all: Iterable<string>): Commit | undefined {
     const staged = this.#stagedChanges;
-    if (staged === undefined && this.#deliveries.size === 0) return undefined;
+    if (staged === undefined && !this.#deliveries?.size) return undefined;
     const receipts = [...all];
     const keys: string[] = [];
     const consumed = this.#deliveriesToConsume ?? [];
@@ -361,7 +373,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
         keys.push(receipt);
         continue;
       }
-      const delivery = this.#deliveries.get(receipt);
+      const delivery = this.#deliveries?.get(receipt);
       // A handler that saves twice passes its receipt twice, and only the first write consumes the message.
       if (delivery !== undefined && delivery.write === undefined) consumed.push(delivery);
     }
@@ -422,7 +434,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     const cleanup = cleanupMessage(this.#currentItemNames.allItemsRange, runtime);
     const { send: staged = [], consume = [], items = [] } = commit?.changes ?? {};
     const replies = items.filter(({ name }) => ItemNames.generationOf(name) === replyGeneration);
-    const send = [...staged, ...this.#lostItemCleanups];
+    const send = [...staged, ...(this.#lostItemCleanups ?? [])];
     return {
       changes: { send: [...send, cleanup], consume, items: replies },
       receipts: commit?.receipts ?? [],
@@ -448,9 +460,9 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     const countsBefore = stagedItems && new Map(this.#appendCountsByCollection);
     if (stagedItems !== undefined) {
       for (const [collection, count] of staged?.appended ?? [])
-        this.#appendCountsByCollection.set(collection, count);
+        (this.#appendCountsByCollection ??= new Map()).set(collection, count);
       this.#hasItems = true;
-      this.#itemsInFlight.add(stagedItems);
+      (this.#itemsInFlight ??= new Set()).add(stagedItems);
     }
     const consume: MessageRef[] = [];
     const handled: HandledEntry[] = [];
@@ -460,7 +472,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
       if (isConsumed) consume.push({ sequence, id });
       else handled.push({ message: { source: delivery.source, sequence, id, failure }, isStored: false });
     }
-    for (const entry of handled) this.#handledMessagesById.set(entry.message.id, entry);
+    for (const entry of handled) this.#addHandled(entry);
     let isSettled = false;
     return {
       changes: send.length + consume.length + items.length > 0 ? { send, consume, items } : undefined,
@@ -470,7 +482,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
       onStored: () => {
         if (isSettled) return;
         isSettled = true;
-        if (stagedItems !== undefined) this.#itemsInFlight.delete(stagedItems);
+        if (stagedItems !== undefined) this.#itemsInFlight?.delete(stagedItems);
         for (const entry of handled) entry.isStored = true;
         this.#context.onSent(send);
         for (const { delivery } of outcomes) delivery.endWrite(undefined);
@@ -480,8 +492,8 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
         if (!(error instanceof StatementsFailedError)) return;
         // The entity continues, and no later transaction has built on this one.
         for (const { delivery } of outcomes) delivery.cancelWrite();
-        for (const { message } of handled) this.#handledMessagesById.delete(message.id);
-        if (stagedItems !== undefined) this.#itemsInFlight.delete(stagedItems);
+        for (const { message } of handled) this.#handledMessagesById?.delete(message.id);
+        if (stagedItems !== undefined) this.#itemsInFlight?.delete(stagedItems);
         this.#appendCountsByCollection = countsBefore ?? this.#appendCountsByCollection;
         this.#detachedAppendCounts = undefined;
         this.#hasItems = hadItems;
@@ -518,12 +530,12 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   /** The latest change to each item that the store may not have yet. */
   get #unsavedItems(): ReadonlyMap<string, ItemChange> {
     const staged = this.#stagedChanges?.items ?? new Map<string, ItemChange>();
-    if (this.#itemsInFlight.size === 0) return staged;
+    if (!this.#itemsInFlight?.size) return staged;
     return new Map([...this.#itemsInFlight, staged].flatMap((items) => [...items]));
   }
 
   get #isHandlingQueuedMessage(): boolean {
-    return [...this.#deliveries.values()].some(({ isInHandler }) => isInHandler);
+    return [...(this.#deliveries?.values() ?? [])].some(({ isInHandler }) => isInHandler);
   }
 
   #requireQueueStore(feature: string): QueueStore {

@@ -58,8 +58,8 @@ export interface ChangeContributor {
    * again.
    */
   readonly outboxMarkerAfterDeletion: string | undefined;
-  /** The deduplication keys that are stored as items. */
-  readonly movedKeys: MovedKeys;
+  /** The deduplication keys that are stored as items. Undefined if there are none. */
+  readonly movedKeys: MovedKeys | undefined;
   /**
    * Removes the unsaved outbox messages and collection changes, and returns them for the next write. Returns
    * undefined if that write doesn't involve the outbox or a collection.

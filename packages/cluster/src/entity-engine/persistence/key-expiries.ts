@@ -20,8 +20,8 @@ const noTimes: ReadonlyMap<string, number> = new Map();
 
 export class KeyExpiries {
   readonly #policy: KeyExpiryPolicy;
-  /** The lifetimes of the keys that no write has stored yet. */
-  readonly #lifetimesMs = new Map<string, number>();
+  /** The lifetimes of the keys that no write has stored yet. Undefined while there are none. */
+  #lifetimesMs: Map<string, number> | undefined;
   #times: Map<string, number> | undefined;
 
   constructor(policy: KeyExpiryPolicy, stored?: ExpiryTimes) {
@@ -48,20 +48,20 @@ export class KeyExpiries {
     if (isOfStep) return undefined;
     // A call that outlasts the lifetime still needs its key, and the check above misses a retry that has lost `generated`.
     if (this.#policy.isRetainedByTimeOnly || (generated?.timeoutMs ?? 0) <= lifetimeMs)
-      setEvictingOldest(this.#lifetimesMs, receipt, lifetimeMs);
+      setEvictingOldest((this.#lifetimesMs ??= new Map<string, number>()), receipt, lifetimeMs);
     return undefined;
   }
 
   /** Returns the lifetime of a key that has been admitted and not stored. */
   lifetimeMsOf(receipt: string): number | undefined {
-    return this.#lifetimesMs.get(receipt);
+    return this.#lifetimesMs?.get(receipt);
   }
 
   /** Starts the lifetime of a key that is about to be stored, unless it has started. */
   startLifetime(receipt: string): void {
-    const lifetimeMs = this.#lifetimesMs.get(receipt);
+    const lifetimeMs = this.#lifetimesMs?.get(receipt);
     if (lifetimeMs === undefined) return;
-    this.#lifetimesMs.delete(receipt);
+    this.#forgetLifetime(receipt);
     this.#times ??= new Map();
     setEvictingOldest(this.#times, receipt, this.#policy.currentWindowMs(lifetimeMs));
   }
@@ -77,8 +77,12 @@ export class KeyExpiries {
   }
 
   forget(receipt: string): void {
-    this.#lifetimesMs.delete(receipt);
+    this.#forgetLifetime(receipt);
     this.#times?.delete(receipt);
+  }
+
+  #forgetLifetime(receipt: string): void {
+    if (this.#lifetimesMs?.delete(receipt) === true && this.#lifetimesMs.size === 0) this.#lifetimesMs = undefined;
   }
 }
 

@@ -17,18 +17,15 @@ export function hashDeduplicationKey(id: string, receipt: string): string {
   return shortHash(`${id}\n${receipt}`);
 }
 
-/** Hashes the keys of one entity. The checks before a handler all need the same hash, so it retains the last one. */
+/** Hashes the keys of one entity type. The checks before a handler all need the same hash, so it retains the last one. */
 export class KeyHasher {
-  readonly #id: string;
+  #id: string | undefined;
   #receipt: string | undefined;
   #hash = '';
 
-  constructor(id: string) {
+  hash(id: string, receipt: string): string {
+    if (receipt !== this.#receipt || id !== this.#id) this.#hash = hashDeduplicationKey(id, receipt);
     this.#id = id;
-  }
-
-  hash(receipt: string): string {
-    if (receipt !== this.#receipt) this.#hash = hashDeduplicationKey(this.#id, receipt);
     this.#receipt = receipt;
     return this.#hash;
   }

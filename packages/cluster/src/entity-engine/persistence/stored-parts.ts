@@ -6,9 +6,11 @@ import type { StateFormat } from './state-format.ts';
 import type { Tombstone } from './stored-entry.ts';
 import { storedEventBytes } from './state-sizes.ts';
 
+const noEvents: readonly Uint8Array[] = [];
+
 export class StoredParts {
   readonly snapshot: Uint8Array | undefined;
-  readonly #events: Uint8Array[] = [];
+  #events: Uint8Array[] | undefined;
   #eventsBytes = 0;
 
   /**
@@ -25,12 +27,12 @@ export class StoredParts {
   }
 
   append(event: Uint8Array): void {
-    this.#events.push(event);
+    (this.#events ??= []).push(event);
     this.#eventsBytes += storedEventBytes(event);
   }
 
   get events(): readonly Uint8Array[] {
-    return this.#events;
+    return this.#events ?? noEvents;
   }
 
   get snapshotBytes(): number {
@@ -43,15 +45,15 @@ export class StoredParts {
 
   /** The snapshot, if there is one, followed by the events. */
   get all(): readonly Uint8Array[] {
-    return this.snapshot === undefined ? this.#events : [this.snapshot, ...this.#events];
+    return this.snapshot === undefined ? this.events : [this.snapshot, ...this.events];
   }
 
   get isEmpty(): boolean {
-    return this.snapshot === undefined && this.#events.length === 0;
+    return this.snapshot === undefined && this.events.length === 0;
   }
 
   /** Returns the tombstone that these parts hold, or undefined if they hold a state or nothing. */
   tombstone(format: StateFormat): Tombstone | undefined {
-    return this.#events.length === 0 ? this.snapshot && format.decodeTombstone(this.snapshot) : undefined;
+    return this.events.length === 0 ? this.snapshot && format.decodeTombstone(this.snapshot) : undefined;
   }
 }

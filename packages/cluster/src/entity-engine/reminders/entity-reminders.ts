@@ -44,13 +44,13 @@ export interface EntityRemindersContext extends EntityExpiryContext {
 
 /** The activation that the reminders belong to. */
 export interface RemindedEntity {
-  /** Returns whether the entity's `onStart` is running. */
-  isStarting(): boolean;
+  /** True while the entity's `onStart` is running. */
+  readonly isStarting: boolean;
   /**
    * Called when the store rejects a reminder change because another node has loaded the entity in the
    * meantime.
    */
-  onOwnershipLost(error: unknown): void;
+  onStateLost(error: unknown): void;
 }
 
 /** The error that aborts a conditional deletion because its condition is false. Nothing has been written. */
@@ -76,7 +76,7 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
    * doesn't support deadlines.
    */
   readonly expiry: EntityExpiry | undefined;
-  readonly deletionGuard: ReminderDeletionGuard = new ReminderDeletionGuard();
+  #deletionGuard: ReminderDeletionGuard | undefined;
   /**
    * The epoch with which the entity was loaded. It is sent with each reminder change, so that the store
    * rejects the change if another node has loaded the entity since. Undefined with a consensus, because the
@@ -90,9 +90,13 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
   constructor(context: EntityRemindersContext, location: EntityLocation, entity: RemindedEntity | undefined) {
     this.#entity = entity;
     this.#context = context;
-    this.#location = location;
     this.#record = context.stores.index?.acquireRecord(location);
+    this.#location = this.#record ?? location;
     this.expiry = this.#record && new EntityExpiry(context, this.#record);
+  }
+
+  get deletionGuard(): ReminderDeletionGuard {
+    return (this.#deletionGuard ??= new ReminderDeletionGuard());
   }
 
   async set(name: string, time: ReminderTime, message: Message, headers?: Headers): Promise<void> {
@@ -252,7 +256,7 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
   }
 
   get #isStarting(): boolean {
-    return this.#entity?.isStarting() === true;
+    return this.#entity?.isStarting === true;
   }
 
   /**
@@ -275,7 +279,7 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
       );
     } catch (error) {
       if (this.#loadEpoch !== undefined && isActorError(error, 'ACTOR_LEASE_LOST'))
-        this.#entity?.onOwnershipLost(error);
+        this.#entity?.onStateLost(error);
       throw error;
     }
   }

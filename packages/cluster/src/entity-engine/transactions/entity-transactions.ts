@@ -37,8 +37,6 @@ export class EntityTransactions implements TransactionStore {
   #storedOverheadBytes: number;
   /** False while the entity has no stored state, and no transaction has changed anything. */
   #hasState: boolean;
-  /** The receipt of the last reliable ask that had no stored reply. */
-  #newAskReceipt: string | undefined;
 
   constructor(target: WriteTarget) {
     this.#target = target;
@@ -81,12 +79,12 @@ export class EntityTransactions implements TransactionStore {
 
   discard(): void {
     this.#running = undefined;
-    this.#target.changes()?.discard();
+    this.#target.entity.changes?.discard();
   }
 
   commit(transaction: FinishedTransaction, open: PendingWrite | undefined): PendingWrite | undefined {
     const { state, receipt, deletes = false, within } = transaction;
-    const changes = this.#target.changes();
+    const changes = this.#target.entity.changes;
     const staged = changes?.staged;
     const isStateChanged = !Object.is(state, this.#state);
     const isChanged = isStateChanged || (this.#running ?? staged ?? within) !== undefined || deletes;
@@ -103,7 +101,7 @@ export class EntityTransactions implements TransactionStore {
       this.#target.owner.addDeduplicationKey(receipt, false);
       return undefined;
     }
-    const rejection = this.#target.rejectWrite();
+    const rejection = this.#target.entity.rejectWrite();
     if (rejection !== undefined) throw rejection;
     const content = this.#running ?? new WriteContent();
     if (staged !== undefined) content.addStaged(staged);
@@ -120,7 +118,7 @@ export class EntityTransactions implements TransactionStore {
 
     changes?.detachStaged();
     if (isKeyInReply && within === undefined) this.#target.state.keyExpiries?.forget(reply.receipt);
-    if (reply !== undefined) this.#target.ensureChanges().replies.accept(reply);
+    if (reply !== undefined) this.#target.entity.stager().replies.accept(reply);
     const write = this.#writeFor(content, open, isExclusive, transaction);
     this.#running = undefined;
     this.#stateBytes = stateBytes;
@@ -134,11 +132,11 @@ export class EntityTransactions implements TransactionStore {
   }
 
   get hasHandover(): boolean {
-    return this.#target.changes()?.hasHandover === true;
+    return this.#target.entity.changes?.hasHandover === true;
   }
 
   markHandover(removeAtMs: number | undefined): void {
-    this.#target.ensureChanges().markHandover(removeAtMs);
+    this.#target.entity.stager().markHandover(removeAtMs);
   }
 
   hasUnwrittenKey(receipt: string): boolean {
@@ -146,25 +144,23 @@ export class EntityTransactions implements TransactionStore {
   }
 
   findReply(receipt: string, payload: unknown, upcoming: (max: number) => readonly string[]): ReplyLookup {
-    const { replies, movedKeys } = this.#target.ensureChanges();
-    const found = replies.find(receipt, payload, upcoming, movedKeys.hasher);
-    if (found === undefined) this.#newAskReceipt = receipt;
-    return found;
+    const { entity } = this.#target;
+    return entity.stager().replies.find(receipt, payload, upcoming, entity.entityId);
   }
 
   getItem(collection: Collection<unknown>, key: string): Promise<unknown> {
-    return this.#target.ensureChanges().getItem(collection, key, true);
+    return this.#target.entity.stager().getItem(collection, key, true);
   }
 
   readItems(
     ...[collection, range]: Parameters<TransactionStore['readItems']>
   ): Promise<CollectionPage<unknown>> {
-    return this.#target.ensureChanges().readItems(collection, range, true);
+    return this.#target.entity.stager().readItems(collection, range, true);
   }
 
   #encodeReply({ receipt, reply, refusal }: FinishedTransaction): EncodedReply | undefined {
-    if (receipt === undefined || receipt !== this.#newAskReceipt) return undefined;
-    const { replies, freeItemSize } = this.#target.ensureChanges();
+    if (receipt === undefined || this.#target.entity.changes?.isNewAsk(receipt) !== true) return undefined;
+    const { replies, freeItemSize } = this.#target.entity.stager();
     const lifetimeMs = this.#target.state.keyExpiries?.lifetimeMsOf(receipt);
     return replies.encode(receipt, { value: reply, error: refusal }, freeItemSize, lifetimeMs);
   }
@@ -176,7 +172,7 @@ export class EntityTransactions implements TransactionStore {
     hasState: boolean,
   ): void {
     if (!isOfQueuedMessage(receipt)) return content.addKey(receipt);
-    const { outcome, report } = this.#target.ensureChanges().outcomeOf(receipt, transaction, hasState);
+    const { outcome, report } = this.#target.entity.stager().outcomeOf(receipt, transaction, hasState);
     content.addOutcome(outcome);
     if (report !== undefined) content.addStaged(report);
   }
@@ -237,7 +233,7 @@ export class EntityTransactions implements TransactionStore {
     }
     const onVerdict = within && this.#createVerdictHandler(content);
     const first = { content, stateBefore: this.#state, isExclusive, deletes, within, onVerdict };
-    const write = new GroupWrite(this.#target, first, this.#onWriteEnded);
+    const write = new GroupWrite(this.#target, first, () => this.#onWriteEnded());
     this.#unwritten.push(write);
     return write;
   }
@@ -247,7 +243,7 @@ export class EntityTransactions implements TransactionStore {
     const before = [this.#state, this.#stateBytes, this.#hasState] as const;
     return (isStored) => {
       for (const { receipt } of replies) {
-        if (!isStored) this.#target.ensureChanges().replies.withdraw(receipt);
+        if (!isStored) this.#target.entity.stager().replies.withdraw(receipt);
         else if (keys.length === 0) this.#target.state.keyExpiries?.forget(receipt);
       }
       if (isStored) return;
@@ -256,12 +252,12 @@ export class EntityTransactions implements TransactionStore {
     };
   }
 
-  readonly #onWriteEnded = (): void => {
+  #onWriteEnded(): void {
     this.#unwritten.shift();
     // MessagePack shares lists of keys between objects, so a change can also make unchanged objects larger.
     this.#stateBytes = Math.max(this.#stateBytes, this.#target.state.stored.snapshotBytes);
     this.#storedOverheadBytes = storedOverheadBytes(this.#target.state, this.#target.owner.receipts);
-  };
+  }
 
   /** Returns an upper bound for all that a write carries besides the state. Some stores limit their sum. */
   #overheadBytesWith(content: WriteContent): number {

@@ -13,17 +13,23 @@ import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { EntityReminders } from '../reminders/entity-reminders.ts';
 import { type StagedEvent, storedOverheadBytes, type WriteContent } from './write-content.ts';
 
-/** The entity that a write belongs to. */
+/** The activation that a write belongs to. */
+export interface WritingEntity {
+  readonly entityId: string;
+  /** The entity's outbox and collections, or undefined if it has not used them. */
+  readonly changes: EntityChanges | undefined;
+  /** Returns `changes`, and creates them if necessary. */
+  stager(): EntityChanges;
+  /** Returns an error if the entity may not write. */
+  rejectWrite(): Error | undefined;
+}
+
+/** The parts of an entity that a write needs. */
 export interface WriteTarget extends StateStorage {
   readonly owner: TransactionOwner;
   readonly state: EntityState;
   readonly reminders: EntityReminders | undefined;
-  /** Returns the entity's outbox and collections, or undefined if it has not used them. */
-  readonly changes: () => EntityChanges | undefined;
-  /** Like `changes`, but creates them if necessary. */
-  readonly ensureChanges: () => EntityChanges;
-  /** Returns an error if the entity may not write. */
-  readonly rejectWrite: () => Error | undefined;
+  readonly entity: WritingEntity;
 }
 
 /** The first transaction of a write. */
@@ -142,16 +148,16 @@ export class GroupWrite implements PendingWrite {
   }
 
   #createCommit(receipts: readonly string[], history?: readonly Uint8Array[]): Commit {
-    const { reminders, ensureChanges } = this.#target;
+    const { reminders, entity } = this.#target;
     const { staged, outcomes, reminderChanges, replies } = this.content;
     const { within } = this.#first;
     const usesOutbox = staged !== undefined || outcomes.length > 0 || replies.length > 0;
     const { changes, token, onStored, onFailed } = usesOutbox
-      ? ensureChanges().createCommit(staged, outcomes, receipts)
+      ? entity.stager().createCommit(staged, outcomes, receipts)
       : noChanges;
     const withReminders = reminders?.wrapperForChanges(reminderChanges, receipts, within !== undefined);
     const commit = { changes, receipts, token, onStored, onFailed, withReminders, history, within };
-    return replies.length === 0 ? commit : withReplies(commit, ensureChanges().replies.planWrite(replies));
+    return replies.length === 0 ? commit : withReplies(commit, entity.stager().replies.planWrite(replies));
   }
 }
 
