@@ -8,5 +8,6 @@ import { setFlagsFromString } from 'node:v8';
  * may not know this one.
  */
 export function avoidFullCollectionsForBuffers(): void {
-  if (process.versions.v8.startsWith('13.6.')) setFlagsFromString('--external-memory-accounted-in-global-limit');
+  if (process.versions.v8.startsWith('13.6.'))
+    setFlagsFromString('--external-memory-accounted-in-global-limit');
 }

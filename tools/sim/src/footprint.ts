@@ -19,7 +19,9 @@ const entityCount = 2_000;
 /** Counts everything but compiled code, which changes by itself. */
 function countHeap(): { readonly objects: number; readonly bytes: number } {
   const dir = mkdtempSync(`${tmpdir()}/footprint-`);
-  const { snapshot, nodes } = JSON.parse(readFileSync(writeHeapSnapshot(`${dir}/heap`), 'utf8')) as HeapSnapshot;
+  const { snapshot, nodes } = JSON.parse(
+    readFileSync(writeHeapSnapshot(`${dir}/heap`), 'utf8'),
+  ) as HeapSnapshot;
   rmSync(dir, { recursive: true });
   const fields = snapshot.meta.node_fields;
   const [codeType, sizeField] = [snapshot.meta.node_types[0].indexOf('code'), fields.indexOf('self_size')];
@@ -36,8 +38,16 @@ const counter = durable(protocol('counter', { add: ask<number, number>() }), {
   state: () => ({ total: 0 }),
   on: { add: (ctx, amount) => (ctx.state.total += amount) },
 });
-const cluster = new ClusterManager({ clusterName: 'footprint', nodeName: 'a', transport: memory(), askTimeoutMs: 60_000, logLevel: 'silent' });
-const app = defineApp({ edition: 2027 }, (node) => node.entities(counter, { shards: 1, stateLoss: 'accepted' }));
+const cluster = new ClusterManager({
+  clusterName: 'footprint',
+  nodeName: 'a',
+  transport: memory(),
+  askTimeoutMs: 60_000,
+  logLevel: 'silent',
+});
+const app = defineApp({ edition: 2027 }, (node) =>
+  node.entities(counter, { shards: 1, stateLoss: 'accepted' }),
+);
 const counters = app(cluster, memoryStateStore());
 await cluster.start();
 for (let id = 0; id < entityCount; id += 1) await reliable(counters.get(`counter-${id}`)).ask.add(1);
@@ -46,5 +56,7 @@ cluster.reconfigure({ entities: { counter: { passivateAfterMs: 100 } } });
 while (cluster.inspect().entities?.some(({ count }) => count > 0) === true) await setTimeout(50);
 const passivated = countHeap();
 const [objects, bytes] = [loaded.objects - passivated.objects, loaded.bytes - passivated.bytes];
-console.log(JSON.stringify({ objects: Math.round(objects / entityCount), bytes: Math.round(bytes / entityCount) }));
+console.log(
+  JSON.stringify({ objects: Math.round(objects / entityCount), bytes: Math.round(bytes / entityCount) }),
+);
 await cluster.stop();

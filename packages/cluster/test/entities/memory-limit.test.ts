@@ -22,8 +22,10 @@ async function openLimited({ options, config }: Setup = {}) {
     for (let at = 0; at < count; at += 1) await box.act(add, `${prefix}${at}`);
     await box.simulation.advance(50);
   };
-  const loadedCount = (): number | undefined => box.cluster.inspect().entities?.find(({ kind }) => kind === 'box')?.count;
-  const warnings = (): readonly string[] => (box.cluster.health().warnings ?? []).filter((one) => one.includes('entitiesMaxBytes'));
+  const loadedCount = (): number | undefined =>
+    box.cluster.inspect().entities?.find(({ kind }) => kind === 'box')?.count;
+  const warnings = (): readonly string[] =>
+    (box.cluster.health().warnings ?? []).filter((one) => one.includes('entitiesMaxBytes'));
   return { ...box, stopped, useOthers, loadedCount, healthWarnings: warnings };
 }
 
@@ -34,7 +36,9 @@ test('the least recently used entities are passivated, and lose no write', async
   await useOthers(3);
   expect([stopped, loadedCount(), healthWarnings()]).toEqual([['old1', 'old2', 'old3'], 10, []]);
   expect(await act(add, 'old1')).toBe(2);
-  expect(cluster.inspect().capacity).toContainEqual(expect.objectContaining({ limit: 'entitiesMaxBytes', max: entitiesMaxBytes }));
+  expect(cluster.inspect().capacity).toContainEqual(
+    expect.objectContaining({ limit: 'entitiesMaxBytes', max: entitiesMaxBytes }),
+  );
 });
 
 test('a state counts with its size, when it is written and when it is loaded', async () => {
@@ -69,7 +73,9 @@ test.each<[string, (box: Box) => Promise<unknown>]>([
   [
     'a watched view',
     async ({ boxes, simulation }) => {
-      live(boxes.get('x')).n().subscribe(() => {});
+      live(boxes.get('x'))
+        .n()
+        .subscribe(() => {});
       await simulation.advance(50);
     },
   ],
@@ -83,18 +89,24 @@ test.each<[string, (box: Box) => Promise<unknown>]>([
 
 test('an entity without a store stays loaded, because it would lose its state', async () => {
   const { cluster, settle, useOthers } = await openLimited();
-  const counter = actor(Idle, { state: () => ({ n: 0 }), on: { add: (ctx) => (ctx.state.n += 1), nothing() {} } });
+  const counter = actor(Idle, {
+    state: () => ({ n: 0 }),
+    on: { add: (ctx) => (ctx.state.n += 1), nothing() {} },
+  });
   const ref = cluster.entities(counter).get('x');
   await settle(ref.ask.add());
   await useOthers(30);
   expect(await settle(ref.ask.add())).toBe(2);
 });
 
-test.each([{ passivateAfterMs: Infinity }, { remember: true }])('the entities of a type with %o stay loaded', async (options) => {
-  const { useOthers, stopped } = await openLimited({ options });
-  await useOthers(20);
-  expect(stopped).toEqual([]);
-});
+test.each([{ passivateAfterMs: Infinity }, { remember: true }])(
+  'the entities of a type with %o stay loaded',
+  async (options) => {
+    const { useOthers, stopped } = await openLimited({ options });
+    await useOthers(20);
+    expect(stopped).toEqual([]);
+  },
+);
 
 test('a node that can passivate nothing says so once, keeps serving, and recovers by itself', async () => {
   const { act, simulation, healthWarnings, warnings, loadedCount } = await openLimited();
@@ -107,7 +119,9 @@ test('a node that can passivate nothing says so once, keeps serving, and recover
 });
 
 test('with room for no entity, every message, key and reminder takes effect once', async () => {
-  const { boxes, act, settle, simulation, register, seen } = await openLimited({ config: { entitiesMaxBytes: 1 } });
+  const { boxes, act, settle, simulation, register, seen } = await openLimited({
+    config: { entitiesMaxBytes: 1 },
+  });
   const ref = boxes.get('x');
   await act((ctx) => ctx.remind('later', { afterMs: 3_000 }, message('add', 1_000)));
   const adding = register(add);

@@ -1,6 +1,14 @@
 // Tests that the size limits of a write mean the same on every store, and that their errors state the size.
 
-import { ask, collection, durable, memoryStateStore, protocol, reliable, type StateStoreFactory } from '@actor/core';
+import {
+  ask,
+  collection,
+  durable,
+  memoryStateStore,
+  protocol,
+  reliable,
+  type StateStoreFactory,
+} from '@actor/core';
 import { raft } from '@actor/raft';
 import { describe, expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';
@@ -32,7 +40,12 @@ async function open(store: StateStoreFactory) {
   const ref = cluster.entities(file, { store, stateLoss: 'accepted', shards: 1 }).get('x');
   /** Resolves with the error that has rejected the call's write, if any. */
   const errorOf = (call: Promise<unknown>): Promise<unknown> =>
-    world.simulation.settle(call.then(() => undefined, (error: Error) => error.cause ?? error));
+    world.simulation.settle(
+      call.then(
+        () => undefined,
+        (error: Error) => error.cause ?? error,
+      ),
+    );
   return { ref, errorOf };
 }
 
@@ -46,7 +59,10 @@ describe.each([
   test.each<[string, { state?: unknown; items?: unknown[] }]>([
     ['a full state beside a full item', { state: bytes(990_000), items: [bytes(990_000)] }],
     ['many small binary items', { items: Array.from({ length: 450 }, () => bytes(2_000)) }],
-    ['an item with repeated field names', { items: [Array.from({ length: 6_000 }, () => ({ ['f'.repeat(25)]: '\0'.repeat(30) }))] }],
+    [
+      'an item with repeated field names',
+      { items: [Array.from({ length: 6_000 }, () => ({ ['f'.repeat(25)]: '\0'.repeat(30) }))] },
+    ],
   ])('accepts %s', async (_name, write) => {
     const { ref, errorOf } = await open(store);
     expect(await errorOf(ref.ask.write(write))).toBeUndefined();
@@ -72,12 +88,15 @@ describe.each([
 test.each([
   ['a state', { state: bytes(90_000) }],
   ['an item', { items: [bytes(90_000)] }],
-])('the error for %s above valueMaxBytes states the stored size, the limit and the option', async (_, write) => {
-  const { ref, errorOf } = await open(jsonStore(100_000));
-  expect(await errorOf(ref.ask.write(write))).toMatchObject({
-    message: expect.stringMatching(/ 100000 bytes.* 120\d{3}.*raise valueMaxBytes/),
-  });
-});
+])(
+  'the error for %s above valueMaxBytes states the stored size, the limit and the option',
+  async (_, write) => {
+    const { ref, errorOf } = await open(jsonStore(100_000));
+    expect(await errorOf(ref.ask.write(write))).toMatchObject({
+      message: expect.stringMatching(/ 100000 bytes.* 120\d{3}.*raise valueMaxBytes/),
+    });
+  },
+);
 
 test('the replicated store accepts a state up to a raised valueMaxBytes', async () => {
   const { ref, errorOf } = await open(replicatedState({ valueMaxBytes: 3_000_000 }));

@@ -37,7 +37,8 @@ async function open() {
   const ref = a.system.ref(Source, b.at('source'));
   await world.sim.settle(ref.ask.make(0));
   const codeOf = (error: unknown): unknown => isActorError(error) && error.code;
-  const make = (length: number): Promise<unknown> => ref.ask.make(length).then((value) => value.length, codeOf);
+  const make = (length: number): Promise<unknown> =>
+    ref.ask.make(length).then((value) => value.length, codeOf);
   /** Resolves with the length of each value, followed by the code of the stream's error. */
   const follow = async (lengths: readonly number[], signal?: AbortSignal): Promise<unknown[]> => {
     const got: unknown[] = [];
@@ -60,14 +61,19 @@ test.each([
   const { sim, make } = await open();
   const downloads = times(30, () => make(length));
   expect(await sim.settle(make(smaller))).toBe(smaller);
-  expect(new Set(await sim.settle(Promise.all(downloads)))).toEqual(new Set([length, 'ACTOR_SEND_QUEUE_FULL']));
+  expect(new Set(await sim.settle(Promise.all(downloads)))).toEqual(
+    new Set([length, 'ACTOR_SEND_QUEUE_FULL']),
+  );
 });
 
-test.each([largeBytes, mediumBytes])('streams with values of %i bytes wait for room, and all end', async (length) => {
-  const { sim, follow } = await open();
-  const lengths = [length, 1, length];
-  expect(await sim.settle(Promise.all(times(40, () => follow(lengths))))).toEqual(times(40, () => lengths));
-});
+test.each([largeBytes, mediumBytes])(
+  'streams with values of %i bytes wait for room, and all end',
+  async (length) => {
+    const { sim, follow } = await open();
+    const lengths = [length, 1, length];
+    expect(await sim.settle(Promise.all(times(40, () => follow(lengths))))).toEqual(times(40, () => lengths));
+  },
+);
 
 test('streams that wait for room leave it to replies and to streams of small values', async () => {
   const { sim, seen, make, follow } = await open();

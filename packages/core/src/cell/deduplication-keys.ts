@@ -49,7 +49,8 @@ export class DeduplicationKeys implements Iterable<string> {
   /** @param isStored - true if the store holds the key, together with the effect of its message */
   add(receipt: string, isStored: boolean): void {
     const { receiptsMax } = this.#owner.definition;
-    if (isOfReminder(receipt)) addKeyEvictingOldest((this.#reminderKeys ??= new Set()), receipt, reminderKeysMax);
+    if (isOfReminder(receipt))
+      addKeyEvictingOldest((this.#reminderKeys ??= new Set()), receipt, reminderKeysMax);
     else if (receiptsMax !== undefined) addKeyEvictingOldest(this.#messageKeys, receipt, receiptsMax);
     else this.#addRetainedByAge(receipt, isStored);
   }

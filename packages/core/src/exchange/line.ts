@@ -82,7 +82,12 @@ export interface ServingLine {
    * Like `answer`, but writes nothing and returns false if `hasRoom` rejects the encoded value.
    * @defaultValue `answer` is called however full the queue is, so it must bound the queue itself
    */
-  answerIf?(request: AnsweredRequest, value: unknown, isLast: boolean, hasRoom: (bytes: number, isLarge: boolean) => boolean): boolean;
+  answerIf?(
+    request: AnsweredRequest,
+    value: unknown,
+    isLast: boolean,
+    hasRoom: (bytes: number, isLarge: boolean) => boolean,
+  ): boolean;
   /** Writes the normal end of a stream. */
   end(id: number): void;
   /**

@@ -154,7 +154,8 @@ export class Serving implements Answers {
   resolve(request: ServedRequest, value: unknown): void {
     this.remove(request);
     const result = this.#write(request, value, true, this.#dropRepliesAboveBytes);
-    if (result !== 'written') this.#connection.reject(request.id, typeof result === 'string' ? queueFullError() : result);
+    if (result !== 'written')
+      this.#connection.reject(request.id, typeof result === 'string' ? queueFullError() : result);
   }
 
   item(request: ServedStream, value: unknown): void {
@@ -205,11 +206,13 @@ export class Serving implements Answers {
       else stream.breakOff(result);
       return false;
     }
-    if (result !== 'written') this.#pause(stream, { isLarge: result === 'no-room-for-large', values: [value] });
+    if (result !== 'written')
+      this.#pause(stream, { isLarge: result === 'no-room-for-large', values: [value] });
     else {
       stream.itemBytes = this.#connection.queuedBytes - queuedBytes;
       const isLarge = (this.#connection.largeBytes ?? 0) > largeBytes;
-      if (this.#bytesAhead(isLarge) > this.#pauseStreamsAboveBytes) this.#pause(stream, { isLarge, values: [] });
+      if (this.#bytesAhead(isLarge) > this.#pauseStreamsAboveBytes)
+        this.#pause(stream, { isLarge, values: [] });
     }
     return true;
   }
@@ -237,11 +240,17 @@ export class Serving implements Answers {
    * Writes a reply or stream value, unless it would wait behind more than `limitBytes`. Returns the error if the value
    * can't be sent at all.
    */
-  #write(request: ServedRequest, value: unknown, isLast: boolean, limitBytes: number): WriteResult | ActorError {
+  #write(
+    request: ServedRequest,
+    value: unknown,
+    isLast: boolean,
+    limitBytes: number,
+  ): WriteResult | ActorError {
     if (this.#isStopped) return 'written';
     const connection = this.#connection;
     try {
-      if (connection.answerIf !== undefined && connection.queuedBytes > limitBytes) return this.#writeIfRoom(request, value, isLast, limitBytes);
+      if (connection.answerIf !== undefined && connection.queuedBytes > limitBytes)
+        return this.#writeIfRoom(request, value, isLast, limitBytes);
       connection.answer(request, value, isLast);
       return 'written';
     } catch (error) {
@@ -272,7 +281,11 @@ export class Serving implements Answers {
 }
 
 const queueFullError = (): ActorError =>
-  new ActorError('ACTOR_SEND_QUEUE_FULL', "The reply was dropped because the replying side's send queue is full.", { outcome: 'unknown' });
+  new ActorError(
+    'ACTOR_SEND_QUEUE_FULL',
+    "The reply was dropped because the replying side's send queue is full.",
+    { outcome: 'unknown' },
+  );
 
 const deadlineError = (): DOMException =>
   new DOMException('The deadline of the request has passed.', 'TimeoutError');

@@ -21,16 +21,17 @@ const sessionOptions = new OptionTable<SessionCommand>(
  * The options of a consensus plugin's `propose` and `openSession`. The plugin itself checks whether it
  * requires a key or supports sessions.
  */
-export const proposeOptions: OptionTable<ProposeOptions, 'key' | 'session' | 'signal' | 'maxBytes'> = new OptionTable(
-  {
-    key: { rule: rules.string },
-    session: { rule: sessionOptions.rule },
-    signal,
-    timeoutMs: timeoutOptionRow,
-    maxBytes: { rule: rules.whole(1) },
-  },
-  lenientTableSettings,
-);
+export const proposeOptions: OptionTable<ProposeOptions, 'key' | 'session' | 'signal' | 'maxBytes'> =
+  new OptionTable(
+    {
+      key: { rule: rules.string },
+      session: { rule: sessionOptions.rule },
+      signal,
+      timeoutMs: timeoutOptionRow,
+      maxBytes: { rule: rules.whole(1) },
+    },
+    lenientTableSettings,
+  );
 
 /**
  * Validates the options of `propose`, but may leave their defaults unapplied. Options that contain only a
@@ -40,7 +41,10 @@ export const proposeOptions: OptionTable<ProposeOptions, 'key' | 'session' | 'si
  */
 export function checkedProposeOptions(options: ProposeOptions | undefined): ProposeOptions {
   const isCommon =
-    options !== undefined && canSkipCallOptionsValidation(options) && options.session === undefined && options.maxBytes === undefined;
+    options !== undefined &&
+    canSkipCallOptionsValidation(options) &&
+    options.session === undefined &&
+    options.maxBytes === undefined;
   return isCommon ? options : proposeOptions.read(options);
 }
 

@@ -141,7 +141,12 @@ export class EntityWrites {
   }
 
   refusalError(refusal: StateRefusal, bytes?: number): ActorError {
-    return stateRefused(refusal, { valueMaxBytes: this.#options.valueMaxBytes, totalMaxBytes: Infinity }, 'none', bytes);
+    return stateRefused(
+      refusal,
+      { valueMaxBytes: this.#options.valueMaxBytes, totalMaxBytes: Infinity },
+      'none',
+      bytes,
+    );
   }
 
   /** Makes the entity's next write include its key. */

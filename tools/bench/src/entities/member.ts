@@ -14,7 +14,9 @@ const reportEvery = Math.ceil(count / 10);
 let lostLeaseCount = 0;
 const metrics: Metrics = {
   ...noMetrics,
-  counter: (name) => ({ add: (added) => void (name === 'actor_leases_lost_total' && (lostLeaseCount += added)) }),
+  counter: (name) => ({
+    add: (added) => void (name === 'actor_leases_lost_total' && (lostLeaseCount += added)),
+  }),
 };
 const counter = durable(protocol('counter', { add: ask<number, number>() }), {
   state: () => ({ total: 0 }),
@@ -48,8 +50,11 @@ function report(): void {
 async function call(): Promise<void> {
   while (startedCount < count) {
     const id = `${(startedCount += 1)}`;
-    const result = await reliable(counters.get(id)).ask.add(1).catch((error: unknown) => error);
-    if (result !== 1 && (failedCount += 1) === 1) console.error(`The call to entity ${id} has failed:`, result);
+    const result = await reliable(counters.get(id))
+      .ask.add(1)
+      .catch((error: unknown) => error);
+    if (result !== 1 && (failedCount += 1) === 1)
+      console.error(`The call to entity ${id} has failed:`, result);
     if ((endedCount += 1) % reportEvery === 0) report();
   }
 }

@@ -27,7 +27,6 @@ import { currentEngine, type Engine } from './engine.ts';
 import { endsOnRelease } from './features.ts';
 import { Feed, hostFeeds } from './feeds.ts';
 import { type Messages, Payment, paymentWorkflow } from './interpreter.ts';
-import { drawEntitiesMemory } from '../entities-memory.ts';
 import { JobProducer } from './job-producer.ts';
 import { hostJobs, openJobQueues } from './job-workflows.ts';
 import type { Ledger, RunRecord } from './ledger.ts';
@@ -74,7 +73,6 @@ export class Deployment {
   readonly #outages: StoreOutages;
   readonly #repeats: RepeatCheck;
   readonly #addressRandom: RandomStream;
-  readonly #memory: ReturnType<typeof drawEntitiesMemory>;
   readonly #ledger: Ledger;
   readonly #settings: Settings;
   readonly #onStuck: (run: StuckRun) => void;
@@ -110,7 +108,6 @@ export class Deployment {
     this.#engine = this.#firstEngine = settings.engine;
     this.#simulation = simulation;
     this.#addressRandom = simulation.random('addresses');
-    this.#memory = drawEntitiesMemory(simulation.random('memory'));
     this.#ledger = ledger;
     this.#settings = settings;
     this.#release = this.#newest = settings.firstRelease;
@@ -361,7 +358,7 @@ export class Deployment {
       transport: this.#transport,
       joinAddresses: ['gateway', ...this.#workers].map((host) => ({ host, port: 1 })),
       logger: this.#logger({}),
-      ...(!engine.isReleased && this.#memory),
+      ...(!engine.isReleased && { entitiesMaxBytes: this.#settings.entitiesMaxBytes }),
       ...(this.screening && { interceptors: [this.screening.createInterceptor(worker)] }),
       ...(this.#settings.hasDatabaseConsensus && { consensus: this.#consensusTables.consensus }),
       ...(this.#settings.hasRaft && {

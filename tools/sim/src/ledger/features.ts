@@ -1,6 +1,7 @@
 // The features of the ledger simulation. Each seed uses a random subset, because a bug that needs two
 // features is often masked by a third. `--without` removes features from every seed.
 import { RandomStream } from '@actor/core/testkit';
+import { littleMemoryShare } from '../entities-memory.ts';
 import type { Size } from '../job.ts';
 
 export const features = [
@@ -53,6 +54,7 @@ export const features = [
   'outages',
   'blackouts',
   'interceptors',
+  'little-memory',
   'raft',
 ] as const;
 
@@ -84,6 +86,7 @@ const shares: Partial<Record<Feature, number>> = {
   blackouts: 0.3,
   registers: 0.3,
   interceptors: 0.4,
+  'little-memory': littleMemoryShare,
   raft: 0.2,
 };
 

@@ -2,6 +2,7 @@
 // and which faults hit the nodes. The actions form the job's schedule, so `--shrink` can remove those that a
 // failure doesn't need.
 import { RandomStream, type TimedFault } from '@actor/core/testkit';
+import { drawLittleMemory } from '../entities-memory.ts';
 import type { Feature, Features } from './features.ts';
 import { generateJob, generateProgram } from './generator.ts';
 import { type Block, type MessageName, type Release, statementsOf } from './program.ts';
@@ -59,6 +60,7 @@ export interface Settings {
   /** True if the entities of feeds.ts run in the database of `outbox`. */
   readonly hasFeeds: boolean;
   readonly hasJobs: boolean;
+  readonly entitiesMaxBytes: number | undefined;
   readonly hasRegisters: boolean;
   readonly hasInterceptors: boolean;
   readonly hasBystander: boolean;
@@ -95,6 +97,9 @@ export function drawSettings(seed: number, features: Features): Settings {
     hasFeeds: features.has('feeds') && features.has('outbox') && store === 'database',
     hasRegisters: features.has('registers'),
     hasJobs: features.has('job-queues'),
+    entitiesMaxBytes: features.has('little-memory')
+      ? drawLittleMemory(new RandomStream(seed).fork('memory'))
+      : undefined,
     hasInterceptors: features.has('interceptors'),
     hasBystander: features.has('outages') || features.has('interceptors'),
     keepMs: features.has('short-keep') ? keepMs : longKeepMs,

@@ -73,8 +73,18 @@ export class SessionLine implements Line<RemoteRecipient> {
     this.#sendQueue.writeReply(isLast ? envelopeKind.resolve : envelopeKind.item, request, value);
   }
 
-  answerIf(request: AnsweredRequest, value: unknown, isLast: boolean, hasRoom: (bytes: number, isLarge: boolean) => boolean): boolean {
-    return this.#sendQueue.writeReply(isLast ? envelopeKind.resolve : envelopeKind.item, request, value, hasRoom);
+  answerIf(
+    request: AnsweredRequest,
+    value: unknown,
+    isLast: boolean,
+    hasRoom: (bytes: number, isLarge: boolean) => boolean,
+  ): boolean {
+    return this.#sendQueue.writeReply(
+      isLast ? envelopeKind.resolve : envelopeKind.item,
+      request,
+      value,
+      hasRoom,
+    );
   }
 
   end(id: number): void {

@@ -282,7 +282,15 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
     const state = this.#loadedState;
     assert(state !== undefined, 'only an entity that has been loaded runs transactions');
     const { store, format, index } = state.storage;
-    return new EntityTransactions({ owner, state, reminders: this.reminders, entity: this, store, format, index });
+    return new EntityTransactions({
+      owner,
+      state,
+      reminders: this.reminders,
+      entity: this,
+      store,
+      format,
+      index,
+    });
   }
 
   /** Records the result of a load. The entity may be loaded several times before it starts. */

@@ -194,7 +194,9 @@ export class EntityHost implements LocalEntities, ActivationHost {
 
   get mayPassivateEarly(): boolean {
     // An entity without a store would lose its state, and a remembered one would not be started again after a crash.
-    return this.#stateLoader !== undefined && this.#rememberedEntities === undefined && this.#idleScan.isEnabled;
+    return (
+      this.#stateLoader !== undefined && this.#rememberedEntities === undefined && this.#idleScan.isEnabled
+    );
   }
 
   onStateResized(activation: Activation, storedBytes: number): void {

@@ -42,7 +42,9 @@ const stuckWarning =
 
 /** @param storedBytes - undefined if the entity has no store */
 export const estimateEntityBytes = (storedBytes: number | undefined): number =>
-  storedBytes === undefined ? entityWithoutStoreBytes : entityWithStoreBytes + bytesPerStoredByte * storedBytes;
+  storedBytes === undefined
+    ? entityWithoutStoreBytes
+    : entityWithStoreBytes + bytesPerStoredByte * storedBytes;
 
 export class MemoryLimit {
   readonly #options: MemoryLimitOptions;

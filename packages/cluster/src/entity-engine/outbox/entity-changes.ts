@@ -27,10 +27,21 @@ import { type ItemSource, type PageRequest, readItem, readItemPage } from '../co
 import { KeyArchive } from '../deduplication/key-archive.ts';
 import { findLostItems } from '../collections/lost-items.ts';
 import { createFailureMessage } from './message-codec.ts';
-import { decodeOutboxMarker, encodeOutboxMarker, type HandledMessage, type KeyArchiveMetadata } from '../persistence/outbox-marker.ts';
+import {
+  decodeOutboxMarker,
+  encodeOutboxMarker,
+  type HandledMessage,
+  type KeyArchiveMetadata,
+} from '../persistence/outbox-marker.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
-import { changeOverheadBytes, type ChangeSize, changesMaxBytes, freeItemSize, StagedChanges } from './staged-changes.ts';
+import {
+  changeOverheadBytes,
+  type ChangeSize,
+  changesMaxBytes,
+  freeItemSize,
+  StagedChanges,
+} from './staged-changes.ts';
 import { StoredReplies } from '../deduplication/stored-replies.ts';
 import { requireEntityId } from '../context/entity-address.ts';
 import type { EntityTypeOutbox } from './entity-type-outbox.ts';
@@ -85,13 +96,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   /** @param key - the entity's key, `type/id` */
   constructor(context: EntityTypeOutbox, key: string, state: EntityState) {
-    const {
-      generation,
-      appended,
-      handled = [],
-      keys,
-      handover,
-    } = decodeOutboxMarker(state.outboxMarker);
+    const { generation, appended, handled = [], keys, handover } = decodeOutboxMarker(state.outboxMarker);
     this.#context = context;
     this.#entityKey = key;
     this.#state = state;
@@ -455,7 +460,10 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   ): Commit {
     const send = staged?.messages ?? [];
     const stagedItems = staged !== undefined && staged.items.size > 0 ? staged.items : undefined;
-    const items = stagedItems === undefined ? [] : Array.from(stagedItems.values(), ({ name, value }) => ({ name, value }));
+    const items =
+      stagedItems === undefined
+        ? []
+        : Array.from(stagedItems.values(), ({ name, value }) => ({ name, value }));
     const hadItems = this.#hasItems;
     const countsBefore = stagedItems && new Map(this.#appendCountsByCollection);
     if (stagedItems !== undefined) {
@@ -509,9 +517,14 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     const name = this.#currentItemNames.of(collection, key);
     const earlier = this.#stagedChanges?.items.get(toMapKey(name));
     const bytes = value?.length ?? 0;
-    const staged = earlier === undefined
-      ? this.#reserveWriteCapacity(1, name.length + bytes, name.length + countedBytes)
-      : this.#reserveWriteCapacity(0, bytes - (earlier.value?.length ?? 0), countedBytes - earlier.countedBytes);
+    const staged =
+      earlier === undefined
+        ? this.#reserveWriteCapacity(1, name.length + bytes, name.length + countedBytes)
+        : this.#reserveWriteCapacity(
+            0,
+            bytes - (earlier.value?.length ?? 0),
+            countedBytes - earlier.countedBytes,
+          );
     staged.items.set(toMapKey(name), { name, value, countedBytes });
   }
 

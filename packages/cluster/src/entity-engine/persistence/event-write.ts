@@ -85,7 +85,8 @@ export async function writeToFullStore(
   { bytes, state, withReminders, options }: EventWrite,
 ): Promise<ReminderWriteWrapper | undefined> {
   const { format, store } = record.options;
-  if (storedEventBytes(bytes) > store.valueMaxBytes) throw stateTooLargeError(record.options, storedEventBytes(bytes));
+  if (storedEventBytes(bytes) > store.valueMaxBytes)
+    throw stateTooLargeError(record.options, storedEventBytes(bytes));
   const before =
     state.hasUnfinishedChanges === true
       ? record.encodeReplayed()

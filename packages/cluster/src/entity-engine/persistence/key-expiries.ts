@@ -82,7 +82,8 @@ export class KeyExpiries {
   }
 
   #forgetLifetime(receipt: string): void {
-    if (this.#lifetimesMs?.delete(receipt) === true && this.#lifetimesMs.size === 0) this.#lifetimesMs = undefined;
+    if (this.#lifetimesMs?.delete(receipt) === true && this.#lifetimesMs.size === 0)
+      this.#lifetimesMs = undefined;
   }
 }
 

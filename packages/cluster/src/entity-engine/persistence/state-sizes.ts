@@ -98,5 +98,10 @@ function excessiveBytesAfter(
 }
 
 export function stateTooLargeError({ store }: Pick<EntityStateOptions, 'store'>, bytes: number): ActorError {
-  return stateRefused('too-large', { valueMaxBytes: store.valueMaxBytes, totalMaxBytes: Infinity }, 'none', bytes);
+  return stateRefused(
+    'too-large',
+    { valueMaxBytes: store.valueMaxBytes, totalMaxBytes: Infinity },
+    'none',
+    bytes,
+  );
 }

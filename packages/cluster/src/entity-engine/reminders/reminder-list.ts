@@ -126,9 +126,17 @@ export class ReminderList implements ReminderStore {
       );
     const bytes = change.set?.bytes ?? 0;
     if (bytes > this.#maxBytes * spaceFractionPerReminderMax)
-      throw reminderLimitError('The reminder is too large', bytes, this.#maxBytes * spaceFractionPerReminderMax);
+      throw reminderLimitError(
+        'The reminder is too large',
+        bytes,
+        this.#maxBytes * spaceFractionPerReminderMax,
+      );
     if (bytes > 0 && this.#totalBytes + bytes > this.#maxBytes)
-      throw reminderLimitError('The entities of this shard have too many reminders', this.#totalBytes + bytes, this.#maxBytes);
+      throw reminderLimitError(
+        'The entities of this shard have too many reminders',
+        this.#totalBytes + bytes,
+        this.#maxBytes,
+      );
     // Reserve the space now, so that concurrent changes can't exceed the limit together.
     this.#totalBytes += bytes;
     try {

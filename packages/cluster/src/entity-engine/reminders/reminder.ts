@@ -133,5 +133,7 @@ export const spaceFractionPerReminderMax = 0.25;
 
 export function reminderLimitError(why: string, bytes: number, limitBytes: number): ActorError {
   const text = `${why}: the size is ${bytes} bytes, and the limit is ${limitBytes} bytes. Store less, or raise valueMaxBytes.`;
-  return new ActorError('ACTOR_STORAGE_FULL', text, { details: { bytes, limitBytes, isValueTooLarge: true } });
+  return new ActorError('ACTOR_STORAGE_FULL', text, {
+    details: { bytes, limitBytes, isValueTooLarge: true },
+  });
 }

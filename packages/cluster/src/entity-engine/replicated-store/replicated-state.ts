@@ -380,7 +380,9 @@ export class ReplicatedState implements StateStore {
     gate.markOpen();
     const header = encodeCommand(command, noContent);
     const withName = encodeIndexedCommand(named, header, entry.subarray(entry.length - contentBytes));
-    return this.#assertAccepted(...(await propose(this.#context, group, withName, { before: outcome, maxBytes })));
+    return this.#assertAccepted(
+      ...(await propose(this.#context, group, withName, { before: outcome, maxBytes })),
+    );
   }
 
   async #assertStoreIsUpgraded(operation: string): Promise<void> {
