@@ -76,7 +76,8 @@ test('an activation reads a short history once, and releases its filters when it
   const release = vi.spyOn(KeyWindows.prototype, 'release');
   await inTurn(1, 10);
   await simulation.advance(6_000);
-  expect(release).toHaveBeenCalledTimes(2);
+  // Only the replies have windows, because the entity has moved no key out of its state.
+  expect(release).toHaveBeenCalledTimes(1);
   expect((await inTurn(11, 20)).reads).toBe(1);
 });
 

@@ -127,7 +127,8 @@ test('a save that is too large for one log entry is rejected, but a large queue 
   const run = async (): Promise<unknown> => {
     await store.start();
     await store.load('k/1', 1);
-    await expect(save(large)).rejects.toMatchObject({ code: 'ACTOR_STORAGE_FULL', outcome: 'none' });
+    const tooLarge = large.map(({ id }) => message(id, 1_500_000));
+    await expect(save(tooLarge)).rejects.toMatchObject({ code: 'ACTOR_STORAGE_FULL', outcome: 'none' });
     await save(large.map(({ id }) => message(id)));
     const updates = large.map(
       (one, at) => ({ kind: 'replace', sequence: at + 1, id: one.id, message: one }) as const,
