@@ -52,7 +52,7 @@ export interface Environment {
 /** The options with which a node runs a `host` of the testkit itself, such as maintenance mode for a rehearsal's import. */
 export const configByHost: WeakMap<
   object,
-  Pick<ClusterConfig, 'logger' | 'maintenance' | 'startPaused'>
+  Pick<ClusterConfig, 'logger' | 'maintenance' | 'startPaused' | 'entitiesMaxBytes'>
 > = new WeakMap();
 
 /** Prepares the runtime of each process that runs a `host` of the testkit itself, before any of its code runs. */
