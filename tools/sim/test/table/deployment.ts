@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { type ClusterConfig, type ClusterManager, defineApp } from '@actor/cluster';
 import type { RandomStream, SimulatedRuntime } from '@actor/core/testkit';
 import { configByHost } from '../../../../packages/testkit/src/application-node.ts';
+import { drawEntitiesMemory } from '../../src/entities-memory.ts';
 import type { Database } from './database.ts';
 import type { Application, Service } from './row.ts';
 
@@ -37,6 +38,7 @@ export class Deployment {
   isOpen = true;
   readonly #applications: readonly Application[];
   readonly #random: RandomStream;
+  readonly #memory: Pick<ClusterConfig, 'entitiesMaxBytes'>;
   readonly #processes = new Set<Process>();
 
   constructor(applications: readonly Application[], database: Database, random: RandomStream) {
@@ -44,6 +46,8 @@ export class Deployment {
     this.#random = random;
     this.database = database;
     this.#shards = 3 + random.below(4);
+    this.#memory = drawEntitiesMemory(random.fork('memory'));
+    this.setMode({});
   }
 
   readonly host = (cluster: ClusterManager): Process => this.#start(cluster, 'host');
@@ -51,7 +55,7 @@ export class Deployment {
 
   /** Sets the equivalents of `ACTOR_MAINTENANCE` and `ACTOR_START_PAUSED` for the processes that start from now on. */
   setMode(mode: Pick<ClusterConfig, 'maintenance' | 'startPaused'>): void {
-    configByHost.set(this.host, mode);
+    configByHost.set(this.host, { ...this.#memory, ...mode });
   }
 
   /** Ends each lease by making it `ms` older, which `test.skip` doesn't. The wall clocks stay as they are. */

@@ -3,7 +3,6 @@ import { RandomStream } from '@actor/core/testkit';
 import { gateway } from '@actor/gateway';
 import { type TestCluster, testCluster, type TestGateway } from '@actor/testkit';
 import { testClient } from '@actor/testkit/client';
-import { drawEntitiesMemory } from '../../src/entities-memory.ts';
 import { Cell } from './cell.ts';
 import { Database, type StoreName } from './database.ts';
 import { Deployment, type Process } from './deployment.ts';
@@ -57,9 +56,8 @@ export async function runColumn(
     ...rows.flatMap((row) => [row.expectedErrors?.always, row.expectedErrors?.[operation]]),
   ].flatMap((patterns) => patterns ?? []);
 
-  const config = drawEntitiesMemory(random.fork('memory'));
   await testCluster(
-    { host: deployment.host, config, gateway: createGateway, seed, seeds: 1, expectedErrors },
+    { host: deployment.host, gateway: createGateway, seed, seeds: 1, expectedErrors },
     async (started) => {
       test = started;
       const context = { test, deployment, random, scale };

@@ -21,7 +21,7 @@ import { KeyLookups } from './key-lookups.ts';
 import { KeyWindows } from './key-windows.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import { WindowCleanups } from './window-cleanups.ts';
-import type { ChangeSize } from '../outbox/staged-changes.ts';
+import type { ChangeSize } from '../persistence/commit.ts';
 import type { KeyWrite } from './recent-keys.ts';
 
 /** What the entities of one type share. */

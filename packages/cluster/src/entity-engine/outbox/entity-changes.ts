@@ -14,7 +14,7 @@ import {
   type TakenMessage,
 } from '@actor/core/internal';
 import type { ItemChange, MessageContent, MessageRef, NewMessage } from '@actor/core/plugin';
-import type { ChangeContributor, Commit } from '../persistence/commit.ts';
+import type { ChangeContributor, ChangeSize, Commit } from '../persistence/commit.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import { writeTokenPrefix } from '../persistence/stored-entry.ts';
 import type { QueueStore } from '../persistence/store-adapter.ts';
@@ -35,13 +35,7 @@ import {
 } from '../persistence/outbox-marker.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
-import {
-  changeOverheadBytes,
-  type ChangeSize,
-  changesMaxBytes,
-  freeItemSize,
-  StagedChanges,
-} from './staged-changes.ts';
+import { changeOverheadBytes, changesMaxBytes, freeItemSize, StagedChanges } from './staged-changes.ts';
 import { StoredReplies } from '../deduplication/stored-replies.ts';
 import { requireEntityId } from '../context/entity-address.ts';
 import type { EntityTypeOutbox } from './entity-type-outbox.ts';

@@ -4,6 +4,7 @@
 
 import { ActorError } from '@actor/core';
 import type { ItemChange, NewMessage } from '@actor/core/plugin';
+import type { ChangeSize } from '../persistence/commit.ts';
 
 const changesPerWriteMax = 1_000;
 /** The limit for the counted size of the messages and items of one write. */
@@ -12,13 +13,6 @@ export const changesMaxBytes = 1_000_000;
 export const changeOverheadBytes = 64;
 /** An upper estimate of the size of a reply's name and cleanup message. */
 export const replyOverheadBytes = 500;
-
-export interface ChangeSize {
-  /** The size that the store receives. */
-  readonly bytes: number;
-  /** The size that is the same on every store. See `StateFormat.countedBytesOf`. */
-  readonly countedBytes: number;
-}
 
 export interface StagedItem extends ItemChange {
   /** The counted size of the value. */

@@ -109,3 +109,11 @@ export function enqueueCommit<T>(
     return Promise.reject(error);
   }
 }
+
+/** The size of some messages and items of a write. */
+export interface ChangeSize {
+  /** The size that the store receives. */
+  readonly bytes: number;
+  /** The size that is the same on every store. See `StateFormat.countedBytesOf`. */
+  readonly countedBytes: number;
+}
