@@ -11,10 +11,10 @@ import { World } from '../world.ts';
 const entitiesMaxBytes = 84_000;
 const add = (ctx: Context): number => (ctx.state.n += 1);
 
-async function openLimited({ options, config }: Setup = {}) {
+async function openLimited({ definition, options, config }: Setup = {}) {
   const stopped: string[] = [];
   const box = await open({
-    definition: { onStop: (ctx) => void stopped.push(ctx.entityId ?? '') },
+    definition: { onStop: (ctx) => void stopped.push(ctx.entityId ?? ''), ...definition },
     options: { passivateAfterMs: 600_000, ...options },
     config: { entitiesMaxBytes, ...config },
   });
@@ -107,6 +107,14 @@ test.each([{ passivateAfterMs: Infinity }, { remember: true }])(
     expect(stopped).toEqual([]);
   },
 );
+
+test('an entity with handover stays loaded, because only a move preserves those fields', async () => {
+  const { useOthers, stopped } = await openLimited({
+    definition: { local: () => ({ board: '' }), handover: ['board'] },
+  });
+  await useOthers(20);
+  expect(stopped).toEqual([]);
+});
 
 test('a node that can passivate nothing says so once, keeps serving, and recovers by itself', async () => {
   const { act, simulation, healthWarnings, warnings, loadedCount } = await openLimited();

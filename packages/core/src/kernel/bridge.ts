@@ -108,7 +108,7 @@ export interface Tenant extends Pick<Recipient, 'send' | 'watch' | 'unwatch'> {
   readonly isInert?: boolean;
   /** True if a timer or a watched view prevents passivation. The entity can still move. */
   readonly isKeptAlive?: boolean;
-  /** True if a stop would end a timer, a death watch or a child, or return a stashed message. */
+  /** True if passivation would end a timer, a death watch or a child, return a stashed message, or lose `handover` fields. */
   readonly hasAttachments?: boolean;
   /** True while `onStart` is running. */
   readonly isStarting?: boolean;

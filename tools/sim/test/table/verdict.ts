@@ -52,7 +52,8 @@ async function awaitRecovery(column: Column, moment: Moment): Promise<void> {
   let { cells } = column;
   for (;;) {
     const problems = (await operator.status()).filter(
-      (one) => !operations[operation].expectedProblem?.test(one),
+      // In a run with little memory, the entities that must stay loaded can exceed the limit.
+      (one) => !operations[operation].expectedProblem?.test(one) && !one.includes('entitiesMaxBytes'),
     );
     for (const problem of problems) await repair(column, problem);
     const waiting = await deployment.database.describeWaiting();
