@@ -12,7 +12,8 @@ globalThis.otherData = Array.from({ length: 150 }, () => new Array(125_000).fill
 for (let count = 0, recent = []; count < 5_000_000; count += 1) recent[count % 200_000] = { count };
 console.log('start');
 for (let count = 0; count < 5_000; count += 1) {
-  globalThis.buffer = new Uint8Array(200_000);
+  // A write allocates objects too, whose scavenges free the buffers.
+  globalThis.garbage = [new Uint8Array(200_000), new Array(8_000).fill(count)];
   if (count % 10 === 0) await new Promise(setImmediate);
 }`;
 
