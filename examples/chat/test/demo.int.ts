@@ -18,20 +18,26 @@ export const until = <T>(check: () => T | Promise<T>): Promise<T> =>
 export type Demo = ReturnType<typeof startDemo>;
 
 /** @param folder - The folder that has the demo's `dist` and `public`. */
-export function startDemo(folder = fileURLToPath(new URL('..', import.meta.url))) {
+export function startDemo(folder = fileURLToPath(new URL('..', import.meta.url)), env = {}) {
   const main = join(folder, 'dist/main.js');
   const scratch = mkdtempSync(join(tmpdir(), 'chat-test-'));
   // Use a separate process group, as a terminal does.
   const child = spawn(process.execPath, [main, '--port', '0'], {
     detached: true,
     stdio: ['ignore', 'pipe', 'inherit'],
-    env: { ...process.env, TMPDIR: scratch },
+    env: { ...process.env, ...env, TMPDIR: scratch },
   });
   const exited = once(child, 'exit');
   let output = '';
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
   return {
-    address: () => until(() => /The chat is at (\S+)/.exec(output)?.[1] ?? expect.unreachable(output)),
+    address: () => until(() => /The \w+ is at (\S+)/.exec(output)?.[1] ?? expect.unreachable(output)),
+    /** Kills the current process of every node at once. The demo restarts them. */
+    killAll() {
+      const lines = output.matchAll(/^(node-\d) is .* process (\d+)/gm);
+      for (const pid of new Map(Array.from(lines, ([, name, pid]) => [name, Number(pid)])).values())
+        process.kill(pid, 'SIGKILL');
+    },
     /** Simulates Ctrl+C. Resolves to the exit code and any leftover processes and files. */
     async interrupt() {
       if (child.exitCode === null && child.pid !== undefined) process.kill(-child.pid, 'SIGINT');

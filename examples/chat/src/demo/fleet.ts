@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { NodeProcess } from './node-process.ts';
+import { NodeProcess, type NodeProgram } from './node-process.ts';
 import type { FleetStatus } from './status.ts';
 
 export class Fleet {
@@ -10,7 +10,7 @@ export class Fleet {
   #isDeploying = false;
 
   /** @param ports - The cluster, HTTP and admin port of each node. */
-  constructor(ports: readonly (readonly number[])[], dir: string, script: string) {
+  constructor(program: NodeProgram, ports: readonly (readonly number[])[], dir: string, script: string) {
     const shared = {
       NODE_ENV: 'production',
       NODE_HOST: '127.0.0.1',
@@ -24,7 +24,7 @@ export class Fleet {
     this.nodes = ports.map(([cluster, http, admin], at) => {
       const name = `node-${at + 1}`;
       const own = { NODE_PORT: `${cluster}`, PORT: `${http}`, ADMIN_PORT: `${admin}` };
-      return new NodeProcess(name, { ...shared, ...own, DATA_DIR: join(dir, name) });
+      return new NodeProcess(name, program, { ...shared, ...own, DATA_DIR: join(dir, name) });
     });
   }
 

@@ -8,8 +8,12 @@ import type { NodeStatus } from './status.ts';
 /** The restart delay after a kill: long enough to see that the chat works without the node. */
 const restartDelayMs = 5_000;
 const failedStartsMax = 3;
-/** A node prints its own address, but visitors should open the load balancer's. */
-const stdio: StdioOptions = ['ignore', process.env['CHAT_LOG'] ? 'inherit' : 'ignore', 'inherit', 'ipc'];
+
+export interface NodeProgram {
+  readonly entry: URL;
+  /** Usually false. A node prints its own address, but visitors should open the load balancer's. */
+  readonly showsOutput: boolean;
+}
 
 export class NodeProcess {
   readonly name: string;
@@ -17,14 +21,16 @@ export class NodeProcess {
   version = 1;
   /** The port of the node's HTTP server. */
   readonly port: number;
+  readonly #program: NodeProgram;
   readonly #env: Readonly<Record<string, string>>;
   readonly #events = new EventEmitter();
   #child: ChildProcess | undefined;
   #nextVersion = 1;
 
-  constructor(name: string, env: Readonly<Record<string, string>>) {
+  constructor(name: string, program: NodeProgram, env: Readonly<Record<string, string>>) {
     this.name = name;
     this.port = Number(env['PORT']);
+    this.#program = program;
     this.#env = env;
   }
 
@@ -70,7 +76,9 @@ export class NodeProcess {
   #start(): ChildProcess {
     this.version = this.#nextVersion;
     const env = { ...process.env, ...this.#env, NODE_NAME: this.name, APP_VERSION: String(this.version) };
-    const child = (this.#child = fork(new URL('../server/node.js', import.meta.url), { env, stdio }));
+    const { entry, showsOutput } = this.#program;
+    const stdio: StdioOptions = ['ignore', showsOutput ? 'inherit' : 'ignore', 'inherit', 'ipc'];
+    const child = (this.#child = fork(entry, { env, stdio }));
     this.#setState('starting');
     return child.once('message', () => this.#setState('up'));
   }
