@@ -1,0 +1,86 @@
+// Who may open a document. Each change of a member's role also updates their list of documents, and closes their sockets.
+
+import { type Headers, refuse } from '@actor/core';
+import { type Access, rejections, type Role } from '../contract.ts';
+import { Library } from './library.ts';
+import { type Context, Document } from './protocol.ts';
+
+/** The members are part of the state, which each edit writes. */
+const membersMax = 200;
+
+interface Caller {
+  readonly headers?: Headers | undefined;
+  readonly state: { readonly members: ReadonlyMap<string, Role | 'none'> };
+}
+
+export const userOf = ({ headers }: Caller): string => headers?.['subject'] ?? '';
+
+export function roleOf(ctx: Caller): Role | undefined {
+  const role = ctx.state.members.get(userOf(ctx));
+  return role === 'none' ? undefined : role;
+}
+
+const ranks: Readonly<Record<Role, number>> = { reader: 0, editor: 1, owner: 2 };
+
+/** Returns the caller's role, and refuses the call if that is less than `least`. */
+export function requireRole(ctx: Caller, least: Role): Role {
+  const role = roleOf(ctx);
+  if (role === undefined || ranks[role] < ranks[least]) throw refuse(Document, 'forbidden');
+  return role;
+}
+
+function updateLibrary(ctx: Context, user: string, role: Role | 'none'): void {
+  const library = ctx.outbox(Library, user).tell;
+  if (role === 'none') library.remove(ctx.entityId);
+  else library.put({ id: ctx.entityId, title: ctx.state.title, role });
+}
+
+function setRole(ctx: Context, user: string, role: Role | 'none'): void {
+  const { members } = ctx.state;
+  if (members.get(user) === role) return;
+  if (members.set(user, role).size > membersMax) throw refuse(Document, 'full');
+  updateLibrary(ctx, user, role);
+  // A reader who becomes an editor must sync again, because its earlier updates were ignored.
+  const why = role === 'none' ? rejections.forbidden : { code: 1012, reason: 'Your role has changed.' };
+  const { sockets } = ctx.local;
+  // The handlers before this one may open sockets of the user, so the list is complete only after the commit.
+  ctx.afterCommit(() => sockets.all().forEach((socket) => socket.subject === user && socket.abort(why)));
+}
+
+export const accessHandlers = {
+  create(ctx: Context, title: string): void {
+    if (ctx.state.members.size > 0) return void requireRole(ctx, 'owner');
+    if (userOf(ctx) === '') throw refuse(Document, 'forbidden');
+    ctx.state.title = title;
+    setRole(ctx, userOf(ctx), 'owner');
+  },
+
+  join(ctx: Context): void {
+    const { members, linkAccess } = ctx.state;
+    if (!members.has(userOf(ctx)) && linkAccess !== 'none') setRole(ctx, userOf(ctx), linkAccess);
+    requireRole(ctx, 'reader');
+  },
+
+  rename(ctx: Context, title: string): void {
+    requireRole(ctx, 'editor');
+    ctx.state.title = title;
+    for (const [user, role] of ctx.state.members) updateLibrary(ctx, user, role);
+  },
+
+  shareLink(ctx: Context, access: Access): void {
+    requireRole(ctx, 'owner');
+    ctx.state.linkAccess = access;
+  },
+
+  share(ctx: Context, { user, access }: { user: string; access: Access }): void {
+    requireRole(ctx, 'owner');
+    if (user === userOf(ctx)) throw refuse(Document, 'forbidden');
+    setRole(ctx, user, access);
+  },
+
+  remove(ctx: Context): void {
+    requireRole(ctx, 'owner');
+    for (const user of ctx.state.members.keys()) updateLibrary(ctx, user, 'none');
+    ctx.delete();
+  },
+};

@@ -1,0 +1,49 @@
+// Hosts the documents and the users' lists on a node, and connects y-websocket's sockets to them.
+
+import { defineApp } from '@actor/cluster';
+import type { ActorRef, User } from '@actor/core';
+import { writeBlob } from '../blobs/index.ts';
+import { documentMaxBytes, socketPath } from '../contract.ts';
+import { SocketServer } from '../sockets/index.ts';
+import { document } from './document.ts';
+import { library } from './library.ts';
+import type { Document } from './protocol.ts';
+
+export const app = defineApp({ edition: 2027 }, (cluster) => ({
+  documents: cluster.entities(document, { args: () => cluster.self().nodeId, passivateAfterMs: 30_000 }),
+  libraries: cluster.entities(library),
+}));
+
+export type Handles = ReturnType<typeof app>;
+
+export const isDocumentId = (id: string): boolean => /^[\w-]{1,64}$/.test(id);
+
+export const socketLimits = {
+  // A client that has worked offline sends all its changes in one frame.
+  frameMaxBytes: documentMaxBytes,
+  unsentMaxBytes: 2 * documentMaxBytes,
+  bytesPerSecond: 16 * 2 ** 20,
+  // The provider echoes each move of every other cursor.
+  framesPerSecond: 1_000,
+};
+
+export function createSocketServer(
+  { documents }: Handles,
+  authenticate: (token: string | undefined) => User | undefined,
+): SocketServer {
+  return new SocketServer({
+    path: socketPath,
+    limits: socketLimits,
+    route({ pathname, searchParams }) {
+      const id = pathname.slice(socketPath.length);
+      const user = authenticate(searchParams.get('token') ?? undefined);
+      return user && isDocumentId(id) ? { ...user, entity: documents.get(id) } : undefined;
+    },
+  });
+}
+
+/** Saves the current content as a version. The caller writes the blob, so it learns of any failure. */
+export async function saveVersion(ref: ActorRef<typeof Document>): Promise<void> {
+  const content = await ref.ask.content(undefined, { timeoutMs: 30_000 });
+  await ref.ask.addVersion(await writeBlob(ref, content));
+}

@@ -1,0 +1,60 @@
+// The entity of one document. It combines access, editing and the log, and adds the saved versions.
+
+import { durable, refuse } from '@actor/core';
+import * as Y from 'yjs';
+import { adoptBlob, blobHandlers, deleteBlob, streamBlob } from '../blobs/index.ts';
+import { accessHandlers, requireRole, userOf } from './access.ts';
+import { editingHandlers } from './editing.ts';
+import { load, logHandlers } from './log.ts';
+import { Document, local, state } from './protocol.ts';
+
+/** Saving another version deletes the oldest. */
+const versionsMax = 20;
+
+export const document = durable(Document, {
+  state,
+  local,
+  // Each node's link is a stream. Downloads of versions are too, and must not use them all.
+  streamsMax: 1_000,
+  subjectStreamsMax: 4,
+  onStop: (ctx) => ctx.local.doc?.destroy(),
+  on: {
+    ...accessHandlers,
+    ...editingHandlers,
+    ...logHandlers,
+    ...blobHandlers,
+
+    info(ctx) {
+      const { title, linkAccess, members, versions } = ctx.state;
+      return {
+        id: ctx.entityId,
+        role: requireRole(ctx, 'reader'),
+        title,
+        linkAccess,
+        members: Array.from(members, ([user, role]) => ({ user, role })),
+        versions,
+        host: ctx.args,
+      };
+    },
+
+    async content(ctx) {
+      requireRole(ctx, 'editor');
+      return Y.encodeStateAsUpdate(await load(ctx));
+    },
+
+    addVersion(ctx, blob) {
+      requireRole(ctx, 'editor');
+      adoptBlob(ctx, blob);
+      const { versions } = ctx.state;
+      versions.unshift({ ...blob, author: userOf(ctx), savedAtMs: ctx.now() });
+      for (const oldest of versions.splice(versionsMax)) deleteBlob(ctx, oldest);
+    },
+
+    async *version(ctx, id) {
+      requireRole(ctx, 'reader');
+      const version = ctx.state.versions.find((one) => one.id === id);
+      if (version === undefined) throw refuse(Document, 'notFound');
+      yield* streamBlob(ctx, version);
+    },
+  },
+});

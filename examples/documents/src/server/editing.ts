@@ -1,0 +1,120 @@
+// Serves y-websocket's provider. An update is stored first. Only then does it change the loaded document and reach
+// the other editors, so no editor ever sees an edit that a crash could lose.
+
+import * as Y from 'yjs';
+import { adoptBlob, type BlobRef, partBytes, writeBlob } from '../blobs/index.ts';
+import { documentMaxBytes, profileOf, rejections } from '../contract.ts';
+import { type Socket, socketHandlers } from '../sockets/index.ts';
+import { roleOf } from './access.ts';
+import * as frames from './frames.ts';
+import { append, compactIfDue, load, requestCompaction, storedBytesOf, tryApply } from './log.ts';
+import type { Context } from './protocol.ts';
+
+type Editor = Socket<frames.Cursor>;
+
+/** A full document still accepts this much of updates that only delete, so that its users can make room. */
+const deletionReserveBytes = 2 ** 20;
+
+export const editingHandlers = {
+  ...socketHandlers<Context, frames.Cursor>({
+    async open(ctx, socket) {
+      const { sockets } = ctx.local;
+      if (!roleOf(ctx)) return sockets.close(ctx, socket, rejections.forbidden);
+      sockets.send(ctx, socket, frames.stateVectorFrame(await load(ctx)));
+      sockets.send(ctx, socket, frames.cursorsFrame(sockets.all().flatMap(({ data }) => data ?? [])));
+      // A move or a crash may have interrupted a compaction.
+      compactIfDue(ctx);
+    },
+
+    frame(ctx, socket, frame) {
+      const { doc, sockets } = ctx.local;
+      const role = roleOf(ctx);
+      if (!doc || !role) return sockets.close(ctx, socket, rejections.forbidden);
+      const message = typeof frame === 'string' ? undefined : frames.parseFrame(frame);
+      if (message === undefined) return sockets.close(ctx, socket, rejections.invalid);
+      if (message.kind === 'stateVector')
+        return sockets.send(ctx, socket, frames.missingUpdatesFrame(doc, message.vector));
+      if (message.kind === 'cursors') return moveCursor(ctx, socket, message.cursors);
+      // A reader's updates don't close its socket, because Yjs itself sends some when it removes redundant formatting.
+      if (message.kind === 'unknown' || role === 'reader') return;
+      if (message.kind === 'missingUpdates' && Y.snapshotContainsUpdate(Y.snapshot(doc), message.update))
+        return;
+      const maxBytes = documentMaxBytes + (message.onlyDeletes ? deletionReserveBytes : 0);
+      if (storedBytesOf(ctx) + ctx.local.arrivingBytes + message.update.length <= maxBytes)
+        return edit(ctx, socket, doc, message.update);
+      // Only a compaction frees the space of deleted content.
+      requestCompaction(ctx);
+      sockets.close(ctx, socket, rejections.full);
+    },
+
+    close(ctx, { data: cursor }) {
+      const { sockets } = ctx.local;
+      // The client may have reconnected before its old socket timed out.
+      if (cursor && !sockets.all().some(({ data }) => data?.client === cursor.client))
+        sockets.broadcast(ctx, frames.cursorsFrame([{ ...cursor, state: null }]));
+    },
+  }),
+
+  adoptUpdate(ctx: Context, blob: BlobRef): void {
+    const showUpdate = ctx.local.arriving.get(blob.id);
+    // The writer has given up, or was an earlier activation. Its client sends the update again.
+    if (showUpdate === undefined) return void ctx.self.tell.blobDiscard(blob.id);
+    adoptBlob(ctx, blob);
+    append(ctx, blob);
+    showUpdate(ctx);
+  },
+};
+
+function edit(ctx: Context, author: Editor, doc: Y.Doc, update: Uint8Array): void {
+  if (update.length > partBytes) return editInParts(ctx, author, doc, update);
+  append(ctx, update);
+  show(ctx, author, doc, update);
+}
+
+function show(ctx: Context, author: Editor, doc: Y.Doc, update: Uint8Array): void {
+  let isApplied = false;
+  ctx.afterCommit(() => {
+    isApplied = tryApply(ctx, doc, update);
+    if (!isApplied) author.abort(rejections.invalid);
+    compactIfDue(ctx);
+  });
+  ctx.local.sockets.broadcast(ctx, frames.updateFrame(update), (socket) => isApplied && socket !== author);
+}
+
+/** Later edits may overtake this one. Yjs holds back those that depend on it. */
+function editInParts(ctx: Context, author: Editor, doc: Y.Doc, update: Uint8Array): void {
+  const { local } = ctx;
+  local.arrivingBytes += update.length;
+  ctx.afterCommit(async () => {
+    const options = { signal: ctx.stopping };
+    let blob: BlobRef | undefined;
+    try {
+      blob = await writeBlob(ctx.self, update, options);
+      // The adopting transaction must show the update. If this function did, a compaction could come first and omit it.
+      local.arriving.set(blob.id, (adopting) => show(adopting, author, doc, update));
+      await ctx.self.ask.adoptUpdate(blob, options);
+    } catch (error) {
+      if (!ctx.stopping.aborted) ctx.log.warn({ err: error }, 'failed to store a large update');
+      author.abort({ code: 1012, reason: 'A change was not stored.' });
+    } finally {
+      local.arrivingBytes -= update.length;
+      if (blob) local.arriving.delete(blob.id);
+    }
+  });
+}
+
+/** A socket has one cursor: the first that it sends and no other user has. The provider also echoes those of others. */
+function moveCursor(ctx: Context, socket: Editor, cursors: readonly frames.Cursor[]): void {
+  const { sockets } = ctx.local;
+  const { data: last, subject = '' } = socket;
+  const isOwn = ({ client, clock }: frames.Cursor): boolean =>
+    last
+      ? client === last.client && clock > last.clock
+      : !sockets.all().some((other) => other.data?.client === client && other.subject !== subject);
+  const cursor = cursors.find(isOwn);
+  if (cursor === undefined) return;
+  // The name comes from the token, so that a user can't pose as another.
+  socket.data = { ...cursor, state: cursor.state && { ...cursor.state, user: profileOf(subject) } };
+  // The sender gets it too, because the provider reconnects if it receives nothing for 30 seconds.
+  sockets.broadcast(ctx, frames.cursorsFrame([socket.data]));
+}

@@ -1,0 +1,87 @@
+// Reads and writes the frames of y-websocket: the sync protocol, and the awareness protocol, which carries cursors.
+
+import * as decoding from 'lib0/decoding';
+import * as encoding from 'lib0/encoding';
+import * as Y from 'yjs';
+
+const [sync, awareness] = [0, 1];
+const [stateVector, missingUpdates, update] = [0, 1, 2];
+
+/** A client's awareness state. Other clients keep the one with the highest clock, and `null` removes it. */
+export interface Cursor {
+  readonly client: number;
+  readonly clock: number;
+  readonly state: object | null;
+}
+
+export type Message =
+  | { readonly kind: 'stateVector'; readonly vector: Uint8Array }
+  | {
+      /** A client sends `missingUpdates` after each connect, usually with nothing new. */
+      readonly kind: 'missingUpdates' | 'update';
+      readonly update: Uint8Array;
+      readonly onlyDeletes: boolean;
+    }
+  | { readonly kind: 'cursors'; readonly cursors: readonly Cursor[] }
+  | { readonly kind: 'unknown' };
+
+const cursorMaxLength = 2_000;
+
+/** Returns undefined if the frame is malformed. */
+export function parseFrame(frame: Uint8Array): Message | undefined {
+  try {
+    const reader = decoding.createDecoder(frame);
+    const type = decoding.readVarUint(reader);
+    if (type === awareness)
+      return { kind: 'cursors', cursors: readCursors(decoding.readVarUint8Array(reader)) };
+    if (type !== sync) return { kind: 'unknown' };
+    const step = decoding.readVarUint(reader);
+    const body = decoding.readVarUint8Array(reader);
+    if (step === stateVector) return Y.decodeStateVector(body) && { kind: 'stateVector', vector: body };
+    if (step !== missingUpdates && step !== update) return undefined;
+    const onlyDeletes = Y.decodeUpdate(body).structs.length === 0;
+    return { kind: step === update ? 'update' : 'missingUpdates', update: body, onlyDeletes };
+  } catch {
+    return undefined;
+  }
+}
+
+function readCursors(bytes: Uint8Array): Cursor[] {
+  const reader = decoding.createDecoder(bytes);
+  const cursors: Cursor[] = [];
+  for (let left = decoding.readVarUint(reader); left > 0; left--) {
+    const [client, clock] = [decoding.readVarUint(reader), decoding.readVarUint(reader)];
+    const json = decoding.readVarString(reader);
+    const state: unknown = json.length <= cursorMaxLength ? JSON.parse(json) : undefined;
+    if (typeof state !== 'object') throw new TypeError('A cursor is too large, or is not an object.');
+    cursors.push({ client, clock, state });
+  }
+  return cursors;
+}
+
+const frameOf = (header: readonly number[], body: Uint8Array): Uint8Array =>
+  encoding.encode((writer) => {
+    for (const number of header) encoding.writeVarUint(writer, number);
+    encoding.writeVarUint8Array(writer, body);
+  });
+
+export const stateVectorFrame = (doc: Y.Doc): Uint8Array =>
+  frameOf([sync, stateVector], Y.encodeStateVector(doc));
+
+export const missingUpdatesFrame = (doc: Y.Doc, vector: Uint8Array): Uint8Array =>
+  frameOf([sync, missingUpdates], Y.encodeStateAsUpdate(doc, vector));
+
+export const updateFrame = (bytes: Uint8Array): Uint8Array => frameOf([sync, update], bytes);
+
+export const cursorsFrame = (cursors: readonly Cursor[]): Uint8Array =>
+  frameOf(
+    [awareness],
+    encoding.encode((writer) => {
+      encoding.writeVarUint(writer, cursors.length);
+      for (const { client, clock, state } of cursors) {
+        encoding.writeVarUint(writer, client);
+        encoding.writeVarUint(writer, clock);
+        encoding.writeVarString(writer, JSON.stringify(state));
+      }
+    }),
+  );

@@ -1,0 +1,95 @@
+// A document's messages, its stored state, and what it holds in memory.
+
+import { ask, type ContextOf, protocol, refusals, stream, tell } from '@actor/core';
+import type * as Y from 'yjs';
+import { z } from 'zod';
+import { blobMessages, type BlobRef, blobState } from '../blobs/index.ts';
+import {
+  type Access,
+  type DocumentInfo,
+  documentMaxBytes,
+  type Role,
+  titleMaxLength,
+  type VersionInfo,
+} from '../contract.ts';
+import { socketMessages, Sockets } from '../sockets/index.ts';
+import type { Cursor } from './frames.ts';
+
+type Forbidden = { forbidden: void };
+const forbidden = refusals<Forbidden>();
+const title = z.string().max(titleMaxLength);
+const access = z.enum(['editor', 'reader', 'none']);
+
+export const Document = protocol('document', {
+  create: ask(title, z.void(), forbidden),
+  /** Makes the caller a member, if the link admits them. */
+  join: ask<void, void, Forbidden & { full: void }>(),
+  info: ask<void, DocumentInfo, Forbidden>(),
+  rename: ask(title, z.void(), forbidden),
+  shareLink: ask(access, z.void(), forbidden),
+  share: ask(
+    z.object({ user: z.string().max(100), access }),
+    z.void(),
+    refusals<Forbidden & { full: void }>(),
+  ),
+  remove: ask<void, void, Forbidden>(),
+
+  content: ask<void, Uint8Array, Forbidden>(),
+  addVersion: ask<BlobRef, void, Forbidden>(),
+  version: stream<string, Uint8Array, Forbidden & { notFound: void }>(),
+
+  // The document sends these to itself.
+  adoptUpdate: ask<BlobRef>(),
+  compact: tell(),
+  adoptSnapshot: ask<{ blob: BlobRef; log: LogRange }>(),
+  trim: tell(),
+
+  ...socketMessages,
+  ...blobMessages,
+});
+
+/** The updates from number `first` up to, but excluding, `next`, and their total size. */
+export interface LogRange {
+  first: number;
+  next: number;
+  bytes: number;
+}
+
+/** @param _ - the name of the node, which is the entity's `args` */
+export const state = (_: string) => ({
+  title: '',
+  linkAccess: 'none' as Access,
+  members: new Map<string, Role | 'none'>(),
+  snapshot: null as BlobRef | null,
+  /** The updates that the snapshot lacks. */
+  log: { first: 0, next: 0, bytes: 0 } as LogRange,
+  versions: [] as (VersionInfo & BlobRef)[],
+  blobs: blobState(),
+});
+
+export type State = ReturnType<typeof state>;
+
+export interface Local {
+  /** Has every stored update, and no other. It is loaded on first use. */
+  doc: Y.Doc | undefined;
+  readonly sockets: Sockets<Cursor>;
+  /** The large updates that are being written as blobs. Each function shows its update once that is adopted. */
+  readonly arriving: Map<string, (ctx: Context) => void>;
+  arrivingBytes: number;
+  /** The approximate size of the content that has been deleted since the snapshot. */
+  deletedBytes: number;
+  /** No compaction starts before this time, which is Infinity while one runs. */
+  compactAtMs: number;
+}
+
+export const local = (): Local => ({
+  doc: undefined,
+  // Half of the queue has room for two editors who each load a full document.
+  sockets: new Sockets({ queueMaxBytes: 4 * documentMaxBytes }),
+  arriving: new Map(),
+  arrivingBytes: 0,
+  deletedBytes: 0,
+  compactAtMs: 0,
+});
+
+export type Context = ContextOf<typeof Document, { state: State; local: Local; args: string }>;

@@ -1,0 +1,70 @@
+// The HTTP routes: the page's files, guest sign-in, and everything about a document except its content.
+
+import { readFileSync } from 'node:fs';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { pipeline } from 'node:stream/promises';
+import { type ActorRef, withHeaders } from '@actor/core';
+import type { Guests } from 'example-chat/dist/server/guests.js';
+import type { Access } from '../contract.ts';
+import { type Handles, isDocumentId, saveVersion } from './app.ts';
+import type { Document } from './protocol.ts';
+
+const policy = "default-src 'self'; img-src data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'";
+
+type Action = (document: ActorRef<typeof Document>, query: (name: string) => string) => Promise<unknown>;
+
+/** The routes below `/api/documents/ID`. The protocol's schemas validate the query. */
+const actions = new Map<string, Action>([
+  ['GET ', ({ ask }) => ask.info()],
+  ['PUT ', ({ ask }, query) => ask.create(query('title'))],
+  ['DELETE ', ({ ask }) => ask.remove()],
+  ['POST join', ({ ask }) => ask.join()],
+  ['PUT title', ({ ask }, query) => ask.rename(query('title'))],
+  ['PUT link', ({ ask }, query) => ask.shareLink(query('access') as Access)],
+  ['PUT members', ({ ask }, query) => ask.share({ user: query('user'), access: query('access') as Access })],
+  ['POST versions', saveVersion],
+]);
+
+const loadFile = (path: string | URL, type: string) => ({ type, body: readFileSync(path) });
+
+/** @param script - The path of the browser bundle. */
+export function routes({ documents, libraries }: Handles, guests: Guests, script: string) {
+  const files = new Map([
+    ['/', loadFile(new URL('../../public/index.html', import.meta.url), 'text/html')],
+    ['/style.css', loadFile(new URL('../../public/style.css', import.meta.url), 'text/css')],
+    ['/quill.css', loadFile(new URL(import.meta.resolve('quill/dist/quill.snow.css')), 'text/css')],
+    ['/page.js', loadFile(script, 'text/javascript')],
+  ]);
+
+  return async ({ method, url, headers }: IncomingMessage, response: ServerResponse): Promise<unknown> => {
+    const { pathname, searchParams } = new URL(`http://host${url}`);
+    const query = (name: string): string => searchParams.get(name) ?? '';
+    const reply = (body: unknown) =>
+      response.setHeader('content-type', 'application/json').end(JSON.stringify(body ?? null));
+    response.setHeader('cache-control', 'no-store').setHeader('content-security-policy', policy);
+
+    const file = files.get(pathname);
+    if (file) return response.setHeader('content-type', `${file.type}; charset=utf-8`).end(file.body);
+    const token = headers.authorization?.replace(/^Bearer /, '');
+    if (method === 'POST' && pathname === '/api/guest') return reply(guests.signIn(token));
+    const subject = guests.verify(token)?.subject;
+    if (subject === undefined) return response.writeHead(401).end();
+    if (method === 'GET' && pathname === '/api/documents')
+      return reply(await libraries.get(subject).ask.list(query('after').slice(0, 64) || undefined));
+
+    const [, id = '', part = ''] = /^\/api\/documents\/([^/]+)\/?(.*)$/.exec(pathname) ?? [];
+    if (!isDocumentId(id)) return response.writeHead(404).end();
+    const document = withHeaders(documents.get(id), { subject });
+    const action = actions.get(`${method} ${part}`);
+    if (action) return reply(await action(document, query));
+    if (method !== 'GET' || part !== 'versions') return response.writeHead(404).end();
+    return sendParts(document.stream.version(query('id'))[Symbol.asyncIterator](), response);
+  };
+}
+
+/** Reads the first part before it starts the response, so that a refusal still gets its status. */
+async function sendParts(parts: AsyncIterator<Uint8Array>, response: ServerResponse): Promise<void> {
+  const first = await parts.next();
+  response.setHeader('content-type', 'application/octet-stream').write(first.value ?? '');
+  await pipeline({ [Symbol.asyncIterator]: () => parts }, response);
+}

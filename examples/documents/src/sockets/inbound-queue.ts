@@ -1,0 +1,53 @@
+// The pieces that a client has sent and the entity hasn't confirmed. It decides when the next may leave: a client
+// stays within its rates, with a burst of one second, and has only a small window of pieces in flight.
+
+import type { SocketLimits } from './limits.ts';
+import { type EncodedFrame, type Piece, pieceMaxBytes, split, weightOf } from './pieces.ts';
+
+const burstMs = 1_000;
+const windowBytes = 2 * pieceMaxBytes;
+
+export class InboundQueue {
+  readonly #limits: SocketLimits;
+  readonly #waiting: Piece[] = [];
+  #inFlightBytes = 0;
+  /** The time by which the client's rates have paid for all pieces taken so far. */
+  #paidAtMs = -Infinity;
+
+  constructor(limits: SocketLimits) {
+    this.#limits = limits;
+  }
+
+  get hasWaiting(): boolean {
+    return this.#waiting.length > 0;
+  }
+
+  get isEmpty(): boolean {
+    return !this.hasWaiting && this.#inFlightBytes === 0;
+  }
+
+  add(frame: EncodedFrame): void {
+    for (const piece of split(frame)) this.#waiting.push(piece);
+  }
+
+  /** Returns how long the rates delay the next piece. */
+  delayMs(nowMs: number): number {
+    return Math.max(0, this.#paidAtMs - burstMs - nowMs);
+  }
+
+  /** Returns the next piece if it may leave now. Pass it to `confirm` once the entity has handled it. */
+  take(nowMs: number): Piece | undefined {
+    if (this.#inFlightBytes >= windowBytes || this.delayMs(nowMs) > 0) return undefined;
+    const piece = this.#waiting.shift();
+    if (piece === undefined) return undefined;
+    const { framesPerSecond, bytesPerSecond } = this.#limits;
+    const seconds = Math.max(piece.isLast ? 1 / framesPerSecond : 0, piece.bytes.length / bytesPerSecond);
+    this.#paidAtMs = Math.max(this.#paidAtMs, nowMs) + seconds * 1_000;
+    this.#inFlightBytes += weightOf(piece);
+    return piece;
+  }
+
+  confirm(piece: Piece): void {
+    this.#inFlightBytes -= weightOf(piece);
+  }
+}

@@ -1,0 +1,116 @@
+// Accepts WebSockets on a node's HTTP server. It checks each request's origin, lets the application choose the entity,
+// and sends its clients to other nodes when this one shuts down.
+
+import type { IncomingMessage, Server } from 'node:http';
+import type { Duplex } from 'node:stream';
+import type { ClusterManager, NodePart, PartContext } from '@actor/cluster';
+import type { Logger, Runtime } from '@actor/core';
+import { WebSocketServer } from 'ws';
+import { Bridge, type SocketTarget } from './bridge.ts';
+import { defaultLimits, type SocketLimits } from './limits.ts';
+import { closeReasons } from './messages.ts';
+
+export interface SocketServerOptions {
+  /** The start of the paths that this server accepts, such as `/rooms/`. */
+  readonly path: string;
+  /** Authenticates a request, and returns its entity. After undefined, the socket is closed with 4401. */
+  route(url: URL, request: IncomingMessage): SocketTarget | undefined | Promise<SocketTarget | undefined>;
+  /**
+   * The origins of other sites whose pages may connect, such as `https://app.example.com`. Pages of the request's own
+   * host always may, and so may clients that are not browsers, which send no origin.
+   */
+  readonly origins?: readonly string[];
+  readonly limits?: Partial<SocketLimits>;
+}
+
+interface Running {
+  readonly bridge: Bridge;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+}
+
+/** Return it from the `gateway` option of `serve`, or call `attach` and `cluster.open` yourself. */
+export class SocketServer implements NodePart<ClusterManager> {
+  readonly name = 'sockets';
+  readonly #options: SocketServerOptions;
+  readonly #limits: SocketLimits;
+  readonly #server: WebSocketServer;
+  /** Includes the requests that are still being routed, and the sockets that are closing. */
+  readonly #streams = new Set<Duplex>();
+  #running: Running | undefined;
+  #isDraining = false;
+
+  constructor(options: SocketServerOptions) {
+    this.#options = options;
+    this.#limits = { ...defaultLimits, ...options.limits };
+    const maxPayload = this.#limits.frameMaxBytes;
+    this.#server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload });
+  }
+
+  attach(server: Server): void {
+    server.on('upgrade', (request: IncomingMessage, stream: Duplex, head: Buffer) => {
+      if (request.url?.startsWith(this.#options.path)) void this.#upgrade(request, stream, head);
+      else if (server.listenerCount('upgrade') === 1) reject(stream, '404 Not Found');
+    });
+  }
+
+  async start(_: ClusterManager, { runtime, logger }: PartContext): Promise<void> {
+    this.#running = { bridge: new Bridge(runtime, logger, this.#limits), runtime, logger };
+  }
+
+  /** Spreads the closes over the first half of the drain, so that the clients don't all reconnect at once. */
+  drain({ drainMs } = { drainMs: 0 }): void {
+    this.#isDraining = true;
+    if (this.#running === undefined) return;
+    const { bridge, runtime } = this.#running;
+    for (const connection of bridge.connections)
+      runtime.after((runtime.random() * drainMs) / 2, () => connection.close(closeReasons.stopping));
+  }
+
+  async stop(): Promise<void> {
+    this.#isDraining = true;
+    for (const connection of this.#running?.bridge.connections ?? []) connection.close(closeReasons.stopping);
+    for (const stream of this.#streams) stream.destroy();
+  }
+
+  async #upgrade(request: IncomingMessage, stream: Duplex, head: Buffer): Promise<void> {
+    if (this.#running === undefined || this.#isDraining) return reject(stream, '503 Service Unavailable');
+    const { bridge, runtime, logger } = this.#running;
+    if (!this.#isAllowedOrigin(request)) return reject(stream, '403 Forbidden');
+    if (this.#streams.size >= this.#limits.socketsMax) {
+      logger.warn({ socketsMax: this.#limits.socketsMax }, 'rejected a socket, because the node is full');
+      return reject(stream, '503 Service Unavailable');
+    }
+    this.#streams.add(stream);
+    stream.on('error', () => stream.destroy()).on('close', () => this.#streams.delete(stream));
+    const timer = runtime.after(this.#limits.timeoutMs, () => reject(stream, '504 Gateway Timeout'));
+    try {
+      const target = await this.#options.route(new URL(`http://host${request.url}`), request);
+      if (this.#isDraining) return reject(stream, '503 Service Unavailable');
+      this.#server.handleUpgrade(request, stream, head, (client) => {
+        client.on('error', (error) =>
+          logger.info({ err: error }, 'closed a socket that sent an invalid frame'),
+        );
+        // A browser can read a close code, but not the status of a failed handshake.
+        const { code, reason } = closeReasons.unauthenticated;
+        if (target === undefined) client.close(code, reason);
+        else bridge.connect(client, target);
+      });
+    } catch (error) {
+      logger.error({ err: error }, 'failed to route a socket');
+      reject(stream, '500 Internal Server Error');
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  #isAllowedOrigin({ headers: { origin, host } }: IncomingMessage): boolean {
+    if (origin === undefined || this.#options.origins?.includes(origin)) return true;
+    return origin === `https://${host}` || origin === `http://${host}`;
+  }
+}
+
+function reject(stream: Duplex, status: string): void {
+  stream.on('error', () => stream.destroy());
+  stream.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => stream.destroy());
+}
