@@ -26,7 +26,7 @@ export async function request(
     const { refusal } = (await response.json()) as { refusal: string };
     throw new RejectedError(refusals[refusal] ?? refusal);
   }
-  if (response && response.status <= 500)
+  if (response && response.status < 500)
     throw new RejectedError(`The request failed with ${response.status}.`);
   if (attempts <= 1) throw new Error('The server is unavailable. Try again in a moment.');
   await new Promise((resolve) => setTimeout(resolve, retryMs));
