@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Row } from './row.ts';
 import { batches } from './rows/batches.ts';
+import { blobs } from './rows/blobs.ts';
 import { bulkCalls } from './rows/bulk-calls.ts';
 import { chats } from './rows/chats.ts';
 import { children } from './rows/children.ts';
@@ -24,6 +25,7 @@ import { debounces, orderedQueues } from './rows/run-queues.ts';
 import { schedules } from './rows/schedules.ts';
 import { fairQueues, mutexes } from './rows/semaphores.ts';
 import { singletons } from './rows/singletons.ts';
+import { sockets } from './rows/sockets.ts';
 import { sql } from './rows/sql.ts';
 import { steps } from './rows/steps.ts';
 import { stuckRuns } from './rows/stuck-runs.ts';
@@ -45,6 +47,8 @@ const rows: readonly Row[] = [
   singletons,
   presence,
   handover,
+  sockets,
+  blobs,
   steps,
   runMessages,
   undos,

@@ -1,12 +1,14 @@
 // Fetches the npm packages of workerd and Restate on first use. They take 400 MB, so the workspace doesn't
 // depend on them.
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { cacheDir } from '../../on-disk.ts';
 
 export interface NpmPackage {
   readonly name: string;
   readonly version: string;
+  /** The `package.json` of the installation, for further dependencies or overrides. */
+  readonly manifest?: object;
 }
 
 // The packages that wrap these executables are not needed. Restate's would report each installation.
@@ -33,6 +35,7 @@ export function fetchPackage(wanted: NpmPackage): void {
   mkdirSync(cacheDir, { recursive: true });
   const prefix = mkdtempSync(`${cacheDir}npm-`);
   try {
+    writeFileSync(`${prefix}/package.json`, JSON.stringify(wanted.manifest ?? {}));
     const args = ['install', '--prefix', prefix, '--ignore-scripts', '--no-audit', '--no-fund', spec];
     const { status, error, stderr } = spawnSync('npm', args, { encoding: 'utf8', timeout: 300_000 });
     if (status !== 0) throw new Error(`npm failed to install ${spec}: ${error?.message ?? stderr.trim()}`);

@@ -1,0 +1,215 @@
+// Tests the documents on three simulated nodes.
+import { type ActorRef, withHeaders } from '@actor/core';
+import { type TestCluster, testCluster } from '@actor/testkit';
+import { expect, test } from 'vitest';
+import * as Y from 'yjs';
+import { seeds } from '../../../packages/testkit/test/seeds.ts';
+import { documentMaxBytes } from '../src/contract.ts';
+import { app, type Handles, saveVersion, socketLimits } from '../src/server/app.ts';
+import { cursorsFrame, updateFrame } from '../src/server/frames.ts';
+import type { Document } from '../src/server/protocol.ts';
+import { SimulatedEditor } from './simulated-editor.ts';
+import { bytesOf, simulatedNodes } from './simulated-nodes.ts';
+
+interface World {
+  readonly cluster: TestCluster<Handles>;
+  readonly deploy: () => Promise<unknown>;
+  readonly as: (user: string) => ActorRef<typeof Document>;
+  readonly open: (user: string, node?: number) => SimulatedEditor;
+}
+
+/** Ada owns the document, Bob may edit it, and Eve may read it. */
+function withDocument(
+  body: (world: World) => Promise<void>,
+  options: { seed?: number; seeds?: number; expectedErrors?: RegExp[] } = {},
+) {
+  const { host, connect } = simulatedNodes(app, socketLimits);
+  return testCluster({ host, ...options }, async (cluster) => {
+    const as = (subject: string) => withHeaders(cluster.app.documents.get('a'), { subject });
+    await as('ada').ask.create('Notes');
+    await as('ada').ask.share({ user: 'bob', access: 'editor' });
+    await as('ada').ask.share({ user: 'eve', access: 'reader' });
+    const open = (subject: string, node = 1) =>
+      new SimulatedEditor(() => connect(node, ({ documents }) => ({ entity: documents.get('a'), subject })));
+    await body({ cluster, deploy: () => cluster.deploy(host), as, open });
+  });
+}
+
+const imagesOf = ({ doc }: { doc: Y.Doc }) => doc.getArray<Uint8Array>('images');
+
+test('a reader sees edits but makes none, a stranger sees nothing, and a revoked editor is cut off', () =>
+  withDocument(async ({ cluster, as, open }) => {
+    const [ada, bob, eve, mal] = [open('ada', 1), open('bob', 2), open('eve', 3), open('mal', 1)];
+    for (const [name, editor] of Object.entries({ bob, eve, mal })) editor.type(name);
+    await cluster.sleep(500);
+    expect([ada.words, mal.words, mal.socket.closeCode]).toEqual([['<bob>'], ['<mal>'], 4403]);
+    expect(eve.words).toContain('<bob>');
+
+    await as('ada').ask.shareLink('editor');
+    await as('ada').ask.share({ user: 'bob', access: 'none' });
+    bob.type('revoked');
+    ada.type('secret');
+    await cluster.sleep(500);
+    expect([ada.words, bob.words, bob.socket.closeCode]).toEqual([
+      ['<bob>', '<secret>'],
+      ['<bob>', '<revoked>'],
+      4403,
+    ]);
+    const forbidden = { refusal: { name: 'forbidden' } };
+    await expect(as('bob').ask.join()).rejects.toMatchObject(forbidden);
+    await expect(as('eve').ask.share({ user: 'eve', access: 'editor' })).rejects.toMatchObject(forbidden);
+    await expect(as('mal').ask.create('Mine')).rejects.toMatchObject(forbidden);
+    await expect(saveVersion(as('eve'))).rejects.toMatchObject(forbidden);
+  }));
+
+test("a user's list follows joins, renames and the deletion, which also closes the sockets", () =>
+  withDocument(async ({ cluster, as, open }) => {
+    const list = async (user: string) => {
+      await cluster.drainOutbox();
+      return (await cluster.app.libraries.get(user).ask.list(undefined)).documents;
+    };
+    await as('ada').ask.shareLink('reader');
+    await as('joe').ask.join();
+    await as('bob').ask.rename('Plans');
+    expect(await list('joe')).toEqual([{ id: 'a', title: 'Plans', role: 'reader' }]);
+    const joe = open('joe');
+    await cluster.sleep(100);
+    await as('ada').ask.remove();
+    await cluster.sleep(500);
+    joe.reconnectIfClosed();
+    await cluster.sleep(500);
+    expect([await list('joe'), await list('ada'), joe.socket.closeCode]).toEqual([[], [], 4403]);
+  }));
+
+test("a cursor carries its user's real name, can't be moved by another user, and leaves with its socket", () =>
+  withDocument(async ({ cluster, open }) => {
+    const [ada, bob] = [open('ada', 1), open('bob', 2)];
+    ada.socket.write(cursorsFrame([{ client: 1, clock: 1, state: { at: 7, user: { name: 'The boss' } } }]));
+    await cluster.sleep(100);
+    bob.socket.write(cursorsFrame([{ client: 1, clock: 9, state: { at: 0 } }]));
+    const eve = open('eve', 3);
+    await cluster.sleep(100);
+    for (const { cursors } of [ada, bob, eve])
+      expect(cursors.get(1)).toMatchObject({ at: 7, user: { name: 'ada' } });
+    ada.socket.leave();
+    await cluster.sleep(100);
+    expect(eve.cursors.get(1)).toBeNull();
+  }));
+
+test('a malformed frame or update closes only its own socket, and the document still loads', () =>
+  withDocument(
+    async ({ cluster, open }) => {
+      // This update can be decoded, but its one string follows an item that its own client has not created yet.
+      const unappliable = Uint8Array.of(1, 1, 5, 0, 0x84, 5, 9, 1, 120, 0);
+      const frames = [
+        'text',
+        Uint8Array.of(0, 2, 200),
+        updateFrame(Uint8Array.of(9, 9)),
+        updateFrame(unappliable),
+      ];
+      const [ada, faulty] = [open('ada'), frames.map(() => open('bob'))];
+      frames.forEach((frame, at) => faulty[at]?.socket.write(frame));
+      await cluster.sleep(100);
+      ada.type('after');
+      await cluster.sleep(100);
+      expect([ada, ...faulty].map(({ socket }) => socket.closeCode)).toEqual([
+        undefined,
+        4400,
+        4400,
+        4400,
+        4400,
+      ]);
+      await cluster.crash();
+      const fresh = open('eve');
+      await cluster.sleep(15_000);
+      expect(fresh.words).toEqual(['<after>']);
+    },
+    { expectedErrors: [/Yjs could not apply/] },
+  ));
+
+test('compaction keeps the store small, a reconnect stores nothing, and a version keeps its content', () =>
+  withDocument(async ({ cluster, as, open }) => {
+    const ada = open('ada');
+    ada.type('first');
+    await cluster.sleep(100);
+    await saveVersion(as('bob'));
+    ada.text.delete(0, ada.text.length);
+    for (let round = 0; round < 10; round++) {
+      imagesOf(ada).push([bytesOf(round % 2 ? 600_000 : 200_000)]);
+      imagesOf(ada).delete(0);
+      await cluster.sleep(300);
+    }
+    ada.type('last');
+    await cluster.drainOutbox();
+    await cluster.sleep(1_000);
+    const storedBytes = cluster.storedBytes();
+    expect(storedBytes).toBeLessThan(700_000);
+    ada.socket.terminate();
+    ada.reconnectIfClosed();
+    await cluster.sleep(1_000);
+    expect(cluster.storedBytes()).toBe(storedBytes);
+
+    await cluster.crash();
+    const [fresh, earlier] = [open('eve'), new Y.Doc()];
+    await cluster.sleep(15_000);
+    const [version] = (await as('eve').ask.info()).versions;
+    for await (const part of as('eve').stream.version(version?.id ?? '')) Y.applyUpdate(earlier, part);
+    expect([fresh.words, earlier.getText('text').toJSON()]).toEqual([['<last>'], '<first>']);
+  }));
+
+test('a full document rejects an edit, but accepts a deletion, and then has room again', () =>
+  withDocument(async ({ cluster, open }) => {
+    const [ada, bob] = [open('ada'), open('bob')];
+    const image = bytesOf(documentMaxBytes * 0.55);
+    imagesOf(ada).push([image]);
+    await cluster.sleep(3_000);
+    imagesOf(bob).push([image]);
+    await cluster.sleep(3_000);
+    expect([bob.socket.closeCode, imagesOf(ada).length]).toEqual([4413, 1]);
+    imagesOf(ada).delete(0);
+    await cluster.sleep(1_000);
+    imagesOf(ada).push([image]);
+    await cluster.sleep(3_000);
+    expect(ada.socket.closeCode).toBeUndefined();
+  }));
+
+test.each(seeds({ first: 1, count: 10, always: 1 }))(
+  'editors converge through faults, and no edit that was seen is lost (seed %i)',
+  (seed) =>
+    withDocument(
+      async ({ cluster, deploy, open }) => {
+        const editors = [open('ada', 1), open('bob', 2), open('ada', 3)];
+        const witness = open('eve', 2);
+        let count = 0;
+        async function typeDuring(fault: Promise<unknown>): Promise<void> {
+          let isOver = false;
+          for (void fault.finally(() => (isOver = true)); !isOver; await cluster.sleep(200)) {
+            const editor = editors[count % 3];
+            if (count % 40 === 0 && editor) imagesOf(editor).push([bytesOf(300_000, count)]);
+            editor?.type(`${count++}`);
+            for (const one of [...editors, witness]) one.reconnectIfClosed();
+          }
+          await fault;
+        }
+        for (const node of [1, 2, 3])
+          await typeDuring(cluster.crash(`node-${node}`).then(() => cluster.sleep(2_000)));
+        await typeDuring(deploy());
+        await typeDuring(cluster.sleep(20_000));
+        await cluster.sleep(2_000);
+        for (const { words } of [...editors, witness]) expect(words).toEqual(editors[0]?.words);
+        expect(witness.words).toHaveLength(count);
+
+        // The crash comes at the moment at which the witness first sees an edit, while later ones are on their way.
+        const seen = new Promise((resolve) => witness.doc.once('update', resolve));
+        editors.forEach((editor, at) => editor.type(`last ${at}`));
+        await seen;
+        await cluster.crash();
+        const fresh = open('eve');
+        for (let tries = 0; tries < 20; tries++)
+          await cluster.sleep(1_000).then(() => fresh.reconnectIfClosed());
+        expect(fresh.words).toEqual(expect.arrayContaining(witness.words));
+        expect(imagesOf(fresh).length).toBe(Math.ceil(count / 40));
+      },
+      { seed, seeds: 1 },
+    ),
+);
