@@ -13,6 +13,7 @@ const paths = [
   'docs',
   ...readmes,
   'examples/agent',
+  'examples/documents',
   'examples/game',
   'examples/tickets',
   'examples/production',

@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { ClusterManager, memoryStateStore } from '@actor/cluster';
-import { silentLogger } from '@actor/core';
+import { ClusterManager } from '@actor/cluster';
+import { memoryStateStore, silentLogger } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { connectAsync, type IClientOptions, type MqttClient } from 'mqtt';
 import { expect, onTestFinished, test } from 'vitest';

@@ -24,7 +24,8 @@ const defineRoom = (limits: Partial<EntityLimits>, events: string[]) =>
         },
         frame(ctx, socket, frame) {
           const { sockets } = ctx.local;
-          if (frame === 'download') return sockets.send(ctx, socket, bytesOf(300_000));
+          if (frame === 'download')
+            return sockets.send(ctx, socket, () => (events.push('download'), bytesOf(300_000)));
           sockets.broadcast(ctx, frame);
           if (frame === 'throw') throw new Error('a faulty handler');
           if (frame === 'bye') sockets.close(ctx, socket, { code: 1000, reason: 'Bye.' });
@@ -45,17 +46,17 @@ interface Setup {
 interface World extends Pick<TestCluster<unknown>, 'sleep' | 'crash' | 'now'> {
   readonly connect: (node: number, subject?: string, expiresAtMs?: number) => FakeSocket;
   readonly lines: () => Promise<string[]>;
-  /** The arguments of each call of `close`. */
-  readonly closes: string[];
+  /** The arguments of each call of `close`, and each download that was built. */
+  readonly events: string[];
   /** The numbers of the room's node, and of the other two. */
   readonly nodes: readonly [owner: number, second: number, third: number];
 }
 
 function withRoom(setup: Setup, body: (world: World) => Promise<void>): Promise<void> {
   const { limits, entityLimits = {}, interceptors = [], expectedErrors } = setup;
-  const closes: string[] = [];
+  const events: string[] = [];
   const app = defineApp({ edition: 2027 }, (cluster) => ({
-    rooms: cluster.entities(defineRoom(entityLimits, closes), { shards: 3 }),
+    rooms: cluster.entities(defineRoom(entityLimits, events), { shards: 3 }),
   }));
   const { host, connect } = simulatedNodes(app, limits);
   return testCluster({ host, expectedErrors, config: { interceptors } }, async (cluster) => {
@@ -64,7 +65,7 @@ function withRoom(setup: Setup, body: (world: World) => Promise<void>): Promise<
     const owner = Number((await cluster.app.cluster.locate(cluster.app.rooms.get('a')))?.at(-1));
     const { sleep, crash, now } = cluster;
     await body({
-      ...{ sleep, crash, now, lines, closes },
+      ...{ sleep, crash, now, lines, events },
       nodes: [owner, (owner % 3) + 1, ((owner + 1) % 3) + 1],
       connect: (node, subject = 'ada', expiresAtMs) =>
         connect(node, ({ rooms }) => ({ entity: rooms.get('a'), subject, expiresAtMs })),
@@ -100,13 +101,13 @@ test('a node has one stream for all its sockets, and a broadcast is queued for i
 });
 
 test('a handler that throws sends nothing, closes its socket, and is the last to see that socket', () =>
-  withRoom({ expectedErrors: [/a faulty handler/] }, async ({ connect, sleep, lines, closes }) => {
+  withRoom({ expectedErrors: [/a faulty handler/] }, async ({ connect, sleep, lines, events }) => {
     const [ada, bob] = [connect(1), connect(2, 'bob')];
     await sleep(100);
     ada.write('before', 'throw', 'after');
     await sleep(500);
     expect([bob.received, await lines()]).toEqual([['before'], ['before']]);
-    expect([ada.closeCode, bob.closeCode, closes]).toEqual([1011, undefined, ['ada 1011']]);
+    expect([ada.closeCode, bob.closeCode, events]).toEqual([1011, undefined, ['ada 1011']]);
   }));
 
 test('a frame whose write is rejected reaches no socket', () =>
@@ -119,22 +120,22 @@ test('a frame whose write is rejected reaches no socket', () =>
   }));
 
 test('a closed socket gets the frames sent before the close, and its later frames are not handled', () =>
-  withRoom({}, async ({ connect, sleep, lines, closes }) => {
+  withRoom({}, async ({ connect, sleep, lines, events }) => {
     const [ada, mal] = [connect(1), connect(2, 'mal')];
     mal.write('intrusion');
     ada.write('bye', 'late');
     await sleep(500);
     expect([ada.received, ada.closeCode, mal.received, mal.closeCode]).toEqual([['bye'], 1000, [], 4403]);
-    expect([await lines(), closes]).toEqual([['bye'], ['ada 1000']]);
+    expect([await lines(), events]).toEqual([['bye'], ['ada 1000']]);
   }));
 
 test('the frames that a client sent before it left are handled, even if its socket had not opened yet', () =>
-  withRoom({}, async ({ connect, sleep, lines, closes }) => {
+  withRoom({}, async ({ connect, sleep, lines, events }) => {
     const ada = connect(1);
     ada.write('one', 'two');
     ada.leave();
     await sleep(500);
-    expect([await lines(), closes]).toEqual([['one', 'two'], ['ada 1000']]);
+    expect([await lines(), events]).toEqual([['one', 'two'], ['ada 1000']]);
   }));
 
 test('a client that exceeds its rates is paused, loses no frame, and delays no other client', () =>
@@ -158,7 +159,7 @@ test('a client that exceeds its rates is paused, loses no frame, and delays no o
   ));
 
 test('a client that does not read is disconnected at its limit, and delays no other client', () =>
-  withRoom({ limits: { unsentMaxBytes: 250_000 } }, async ({ connect, sleep, closes, nodes: [, node] }) => {
+  withRoom({ limits: { unsentMaxBytes: 250_000 } }, async ({ connect, sleep, events, nodes: [, node] }) => {
     const [ada, slow] = [connect(node), connect(node, 'slow')];
     slow.isReading = false;
     await sleep(100);
@@ -167,18 +168,22 @@ test('a client that does not read is disconnected at its limit, and delays no ot
     expect([ada.received.length, slow.closeCode]).toEqual([2, undefined]);
     ada.write(bytesOf(100_000));
     await sleep(100);
-    expect([ada.received.length, slow.bufferedAmount, closes]).toEqual([3, 200_000, ['slow 1006']]);
+    expect([ada.received.length, slow.bufferedAmount, events]).toEqual([3, 200_000, ['slow 1006']]);
   }));
 
 test("replies that overflow a node's queue close only their own sockets, and leave room for broadcasts", () =>
-  withRoom({ entityLimits: { queueMaxBytes: 700_000 } }, async ({ connect, sleep, nodes: [, node] }) => {
-    const [ada, bob] = [connect(node), connect(node, 'bob')];
-    await sleep(100);
-    ada.write(...Array<string>(10).fill('download'));
-    bob.write(bytesOf(60_000));
-    await sleep(500);
-    expect([ada.closeCode, bob.closeCode, bob.received.length]).toEqual([1013, undefined, 1]);
-  }));
+  withRoom(
+    { entityLimits: { queueMaxBytes: 700_000 } },
+    async ({ connect, sleep, events, nodes: [, node] }) => {
+      const [ada, bob] = [connect(node), connect(node, 'bob')];
+      await sleep(100);
+      ada.write('a write to wait for', ...Array<string>(10).fill('download'));
+      bob.write(bytesOf(60_000));
+      await sleep(500);
+      expect([ada.closeCode, bob.closeCode, bob.received.length]).toEqual([1013, undefined, 2]);
+      expect(events).toEqual(['download', 'download', 'ada 1013']);
+    },
+  ));
 
 test('an entity rejects sockets beyond its limit, until one has left', () =>
   withRoom({ entityLimits: { socketsMax: 1 } }, async ({ connect, sleep }) => {
@@ -192,23 +197,23 @@ test('an entity rejects sockets beyond its limit, until one has left', () =>
   }));
 
 test('a socket ends when its credentials expire or its client stops answering pings, but not when it is idle', () =>
-  withRoom({ limits: { pingMs: 1_000 } }, async ({ connect, sleep, now, closes }) => {
+  withRoom({ limits: { pingMs: 1_000 } }, async ({ connect, sleep, now, events }) => {
     const [idle, expiring, gone] = [connect(1), connect(1, 'bob', now() + 3_500), connect(1, 'eve')];
     gone.isReading = false;
     await sleep(3_400);
-    expect([expiring.closeCode, closes]).toEqual([undefined, ['eve 1006']]);
+    expect([expiring.closeCode, events]).toEqual([undefined, ['eve 1006']]);
     await sleep(200);
     expect([idle.closeCode, expiring.closeCode]).toEqual([undefined, 4401]);
   }));
 
 test("the entity closes the sockets of a node that crashes, and a crash of the entity's node closes all", () =>
-  withRoom({}, async ({ connect, sleep, crash, closes, lines, nodes: [owner, second, third] }) => {
+  withRoom({}, async ({ connect, sleep, crash, events, lines, nodes: [owner, second, third] }) => {
     const [ada] = [connect(second), connect(third, 'bob')];
     ada.write('one');
     await sleep(100);
     await crash(`node-${third}`);
     await sleep(20_000);
-    expect([ada.closeCode, closes]).toEqual([undefined, ['bob 1006']]);
+    expect([ada.closeCode, events]).toEqual([undefined, ['bob 1006']]);
     await crash(`node-${owner}`);
     await sleep(20_000);
     expect(ada.closeCode).toBe(1012);

@@ -55,7 +55,8 @@ async function showVersion(path: string, version: VersionInfo): Promise<void> {
   const response = await request('GET', `${path}/versions`, { id: version.id });
   const doc = new Y.Doc();
   Y.applyUpdate(doc, new Uint8Array(await response.arrayBuffer()));
-  preview.setContents(doc.getText('text').toDelta());
+  // Quill's content ends with a newline that the shared text lacks.
+  preview.setContents([...doc.getText('text').toDelta(), { insert: '\n' }]);
   byId('version-title').textContent = `${timeOf(version)}, saved by ${displayName(version.author)}`;
   // Restoring is an ordinary edit, so it merges with what others type, and can be undone.
   byId('restore').onclick = () =>

@@ -71,7 +71,7 @@ async function start(): Promise<void> {
   const known = currentId() || (await listDocuments())[0]?.id;
   history.replaceState(null, '', `#${known ?? (await createDocument('Welcome'))}`);
   await refresh();
-  if (known === undefined) quill.clipboard.dangerouslyPasteHTML(welcome, 'api');
+  if (known === undefined) quill.updateContents(quill.clipboard.convert({ html: welcome }));
   for (;;) {
     await new Promise((resolve) => setTimeout(resolve, pollMs));
     if (!document.hidden) await refresh();

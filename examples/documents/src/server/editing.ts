@@ -33,7 +33,7 @@ export const editingHandlers = {
       const message = typeof frame === 'string' ? undefined : frames.parseFrame(frame);
       if (message === undefined) return sockets.close(ctx, socket, rejections.invalid);
       if (message.kind === 'stateVector')
-        return sockets.send(ctx, socket, frames.missingUpdatesFrame(doc, message.vector));
+        return sockets.send(ctx, socket, () => frames.missingUpdatesFrame(doc, message.vector));
       if (message.kind === 'cursors') return moveCursor(ctx, socket, message.cursors);
       // A reader's updates don't close its socket, because Yjs itself sends some when it removes redundant formatting.
       if (message.kind === 'unknown' || role === 'reader') return;

@@ -79,9 +79,20 @@ export class Sockets<D = undefined> {
     return [...this.#entries.values()].filter(({ isAccepted, isClosed }) => isAccepted && !isClosed);
   }
 
-  /** Sends a frame after the commit. Don't change its bytes afterwards. */
-  send(ctx: Transaction, socket: Socket<D>, frame: Frame): void {
-    ctx.afterCommit(() => deliver([socket], frame, this.limits.queueMaxBytes / 2, ctx.log));
+  /**
+   * Sends a frame after the commit. Don't change its bytes afterwards. For a large reply, pass a function. It runs
+   * only if the socket is then open, so repeated requests can't fill the memory while they wait for a write.
+   */
+  send(ctx: Transaction, socket: Socket<D>, frame: Frame | (() => Frame)): void {
+    ctx.afterCommit(() => {
+      if ((socket as SocketEntry<D>).isClosed) return;
+      deliver(
+        [socket],
+        typeof frame === 'function' ? frame() : frame,
+        this.limits.queueMaxBytes / 2,
+        ctx.log,
+      );
+    });
   }
 
   /** Sends a frame after the commit, to the sockets that are then open and match. It crosses to each node once. */
@@ -122,7 +133,6 @@ export class Sockets<D = undefined> {
 function deliver<D>(sockets: readonly Socket<D>[], frame: Frame, queueMaxBytes: number, log: Logger): void {
   const byQueue = new Map<SendQueue, SocketEntry<D>[]>();
   for (const entry of sockets as readonly SocketEntry<D>[]) {
-    if (entry.isClosed) continue;
     if (!byQueue.has(entry.queue)) byQueue.set(entry.queue, []);
     byQueue.get(entry.queue)?.push(entry);
   }

@@ -43,7 +43,8 @@ async function insert(content: string | object): Promise<void> {
     if (typeof content === 'string') first?.getText().insert(0, content);
     else first?.getText().insertEmbed(0, content);
   }
-  const isComplete = (group: Y.Doc[]) => group.every((doc) => doc.getText().length === group[0]?.getText().length);
+  const isComplete = (group: Y.Doc[]) =>
+    group.every((doc) => doc.getText().length === group[0]?.getText().length);
   await pollUntil('all editors to have the content', () => groups.every(isComplete));
 }
 
@@ -127,6 +128,7 @@ process.setMaxListeners(0);
 
 serve<ClientRequest, number[]>(async (request) => {
   const result = await handle(request);
-  if (editors.lostCount > 0) throw new Error(`${editors.lostCount} connections were lost by "${request.kind}".`);
+  if (editors.lostCount > 0)
+    throw new Error(`${editors.lostCount} connections were lost by "${request.kind}".`);
   return result;
 });

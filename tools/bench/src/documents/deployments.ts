@@ -36,14 +36,22 @@ async function start(column: Column, servers: readonly Server[], dir: string): P
     CLUSTER_SECRET: randomBytes(32).toString('base64'),
   };
   const starting = ports.map(async ([http, cluster, admin], at) => {
-    const own = { PORT: `${http}`, NODE_PORT: `${cluster}`, ADMIN_PORT: `${admin}`, DATA_DIR: `${dir}/${at}` };
+    const own = {
+      PORT: `${http}`,
+      NODE_PORT: `${cluster}`,
+      ADMIN_PORT: `${admin}`,
+      DATA_DIR: `${dir}/${at}`,
+    };
     await servers[at]?.ask({ kind: 'startNode', env: { ...shared, ...own, NODE_NAME: `node-${at}` } });
     return `ws://127.0.0.1:${http}/sync`;
   });
   return { system: 'ours', urls: await Promise.all(starting) };
 }
 
-export async function withProcesses<T>(column: Column, body: (processes: Processes) => Promise<T>): Promise<T> {
+export async function withProcesses<T>(
+  column: Column,
+  body: (processes: Processes) => Promise<T>,
+): Promise<T> {
   await mkdir(cacheDir, { recursive: true });
   const dir = await mkdtemp(`${cacheDir}documents-`);
   const servers = Array.from(

@@ -41,7 +41,10 @@ export class Editors {
 
 async function connectToOurs(url: string, id: string, doc: Y.Doc, onLost: () => void) {
   const { WebsocketProvider } = await import('y-websocket');
-  const provider = new WebsocketProvider(url, id, doc, { WebSocketPolyfill: WebSocket as never, disableBc: true });
+  const provider = new WebsocketProvider(url, id, doc, {
+    WebSocketPolyfill: WebSocket as never,
+    disableBc: true,
+  });
   provider.on('connection-close', onLost);
   return provider;
 }

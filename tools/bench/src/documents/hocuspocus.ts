@@ -7,7 +7,11 @@ const hocuspocusPackage: NpmPackage = {
   name: '@hocuspocus/server',
   version: '4.8.0',
   manifest: {
-    dependencies: { '@hocuspocus/extension-sqlite': '4.7.0', '@hocuspocus/provider': '4.8.0', yjs: '13.6.33' },
+    dependencies: {
+      '@hocuspocus/extension-sqlite': '4.7.0',
+      '@hocuspocus/provider': '4.8.0',
+      yjs: '13.6.33',
+    },
     // Earlier versions download their binary in an install script.
     overrides: { 'better-sqlite3': '13.2.0' },
   },

@@ -28,7 +28,9 @@ function parseCommandLine() {
     };
   } catch (error) {
     console.error((error as Error).message);
-    console.error(`Usage: pnpm bench documents [${columns.join('] [')}] [--only ${workloadNames.join('|')}]… [--quick]`);
+    console.error(
+      `Usage: pnpm bench documents [${columns.join('] [')}] [--only ${workloadNames.join('|')}]… [--quick]`,
+    );
     return process.exit(2);
   }
 }
@@ -61,5 +63,8 @@ for (const column of available) {
     console.log(`${column} FAILED: ${inspect(error)}`);
   }
 }
-const rows = Array.from(table, ([name, figures]) => [name, ...available.map((one) => figures[one] ?? 'failed')]);
+const rows = Array.from(table, ([name, figures]) => [
+  name,
+  ...available.map((one) => figures[one] ?? 'failed'),
+]);
 console.log(`\n${formatTable(['measurement', ...available], rows)}`);

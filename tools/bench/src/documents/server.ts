@@ -47,5 +47,7 @@ serveRequests<ServerRequest, Memory | undefined>(async (request) => {
   if (request.kind === 'startNode') await startNode(request.env);
   if (request.kind === 'startHocuspocus') await startHocuspocus(request.port, request.dir);
   if (request.kind === 'create') await Promise.all(request.ids.map(create));
-  return request.kind === 'memory' ? { liveBytes: memoryBytes(), residentBytes: process.memoryUsage.rss() } : undefined;
+  return request.kind === 'memory'
+    ? { liveBytes: memoryBytes(), residentBytes: process.memoryUsage.rss() }
+    : undefined;
 });

@@ -30,14 +30,17 @@ async function measureMemory(processes: Processes, { documentCount }: Scale): Pr
   const { servers, clients } = processes;
   async function read(): Promise<number[]> {
     const all = await Promise.all(servers.map((server) => server.ask({ kind: 'memory' })));
-    return (['liveBytes', 'residentBytes'] as const).map((key) => all.reduce((sum, one) => sum + (one?.[key] ?? 0), 0));
+    return (['liveBytes', 'residentBytes'] as const).map((key) =>
+      all.reduce((sum, one) => sum + (one?.[key] ?? 0), 0),
+    );
   }
   const before = await read();
   await clients.ask({ kind: 'open', ids: await create(processes, 'idle', documentCount), editorCount: 1 });
   await clients.ask({ kind: 'insert', bytes: 10_000, isImage: false });
   await pause(settleMs);
   const after = await read();
-  const describe = (at: number) => [before, after].map((one) => ((one[at] ?? 0) / megabyte).toFixed(0)).join(' → ');
+  const describe = (at: number) =>
+    [before, after].map((one) => ((one[at] ?? 0) / megabyte).toFixed(0)).join(' → ');
   return [
     [`Heap, MB: no document → ${documentCount} open`, describe(0)],
     [`Resident memory, MB: no document → ${documentCount} open`, describe(1)],
@@ -51,7 +54,11 @@ async function measureRates(processes: Processes, { roundMs }: Scale): Promise<R
     ['50 documents with 2 editors', 50, 2],
     ['one document with 10 editors', 1, 10],
   ] as const) {
-    await clients.ask({ kind: 'open', ids: await create(processes, `busy-${editorCount}`, documentCount), editorCount });
+    await clients.ask({
+      kind: 'open',
+      ids: await create(processes, `busy-${editorCount}`, documentCount),
+      editorCount,
+    });
     await clients.ask({ kind: 'type', durationMs: 2 * roundMs });
     const rates: number[] = [];
     while (rates.length < rounds) rates.push(...(await clients.ask({ kind: 'type', durationMs: roundMs })));
@@ -74,7 +81,8 @@ async function measureDelays(processes: Processes, { roundMs }: Scale): Promise<
   // A second editor confirms that the server has the images. Once both have left, the server may unload the document.
   const [ids, imageCount] = [await create(processes, 'large'), 5];
   await clients.ask({ kind: 'open', ids, editorCount: 2 });
-  for (let count = 0; count < imageCount; count++) await clients.ask({ kind: 'insert', bytes: 4 * megabyte, isImage: true });
+  for (let count = 0; count < imageCount; count++)
+    await clients.ask({ kind: 'insert', bytes: 4 * megabyte, isImage: true });
   await clients.ask({ kind: 'open', ids: [], editorCount: 0 });
   const [, idle] = await probe(() => pause(2 * roundMs, []));
   const [openMs, duringOpen] = await probe(() => clients.ask({ kind: 'open', ids, editorCount: 1 }));
@@ -83,7 +91,9 @@ async function measureDelays(processes: Processes, { roundMs }: Scale): Promise<
 
   await clients.ask({ kind: 'open', ids: await create(processes, 'crowded'), editorCount: 50 });
   // An image of 3 MB takes 4 MB as a data URL.
-  const [pasteMs, duringPaste] = await probe(() => clients.ask({ kind: 'insert', bytes: 4 * megabyte, isImage: true }));
+  const [pasteMs, duringPaste] = await probe(() =>
+    clients.ask({ kind: 'insert', bytes: 4 * megabyte, isImage: true }),
+  );
   return [
     ['Delay of an edit, ms: median; p99; max', idle],
     ['Opening a document of 20 MB, ms', openMs],
