@@ -40,7 +40,8 @@ function show(info: DocumentInfo | undefined): void {
     if (info) showNotice('');
   }
   showHost(info?.host);
-  if (shown.details !== (shown.details = JSON.stringify({ ...info, host: '' }))) showDetails(info, refresh);
+  if (shown.details !== (shown.details = JSON.stringify({ ...info, host: '' })))
+    showDetails(info, () => void refresh());
 }
 
 async function refreshDocument(): Promise<void> {

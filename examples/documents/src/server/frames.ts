@@ -59,11 +59,13 @@ function readCursors(bytes: Uint8Array): Cursor[] {
   return cursors;
 }
 
-const frameOf = (header: readonly number[], body: Uint8Array): Uint8Array =>
-  encoding.encode((writer) => {
-    for (const number of header) encoding.writeVarUint(writer, number);
-    encoding.writeVarUint8Array(writer, body);
+/** Copies the body only once, because it may be the whole document. */
+function frameOf(header: readonly number[], body: Uint8Array): Uint8Array {
+  const start = encoding.encode((writer) => {
+    for (const number of [...header, body.length]) encoding.writeVarUint(writer, number);
   });
+  return Buffer.concat([start, body]);
+}
 
 export const stateVectorFrame = (doc: Y.Doc): Uint8Array =>
   frameOf([sync, stateVector], Y.encodeStateVector(doc));

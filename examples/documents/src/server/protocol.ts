@@ -62,7 +62,7 @@ export const state = (_: string) => ({
   members: new Map<string, Role | 'none'>(),
   snapshot: null as BlobRef | null,
   /** The updates that the snapshot lacks. */
-  log: { first: 0, next: 0, bytes: 0 } as LogRange,
+  log: { first: 0, next: 0, bytes: 0 },
   versions: [] as (VersionInfo & BlobRef)[],
   blobs: blobState(),
 });

@@ -128,7 +128,6 @@ process.setMaxListeners(0);
 
 serve<ClientRequest, number[]>(async (request) => {
   const result = await handle(request);
-  if (editors.lostCount > 0)
-    throw new Error(`${editors.lostCount} connections were lost by "${request.kind}".`);
+  if (editors.losses.length > 0) throw new Error(`Connections were lost: ${editors.losses.join('; ')}`);
   return result;
 });

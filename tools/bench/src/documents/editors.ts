@@ -11,8 +11,8 @@ export interface Deployment {
 }
 
 export class Editors {
-  /** The connections that have ended by themselves. A measurement with any is not valid. */
-  lostCount = 0;
+  /** The reason of each connection that has ended by itself. A measurement with any is not valid. */
+  readonly losses: string[] = [];
   readonly #deployment: Deployment;
   readonly #closers: (() => void)[] = [];
 
@@ -26,7 +26,7 @@ export class Editors {
     const Yjs = system === 'ours' ? await import('yjs') : loadHocuspocus('yjs');
     const doc = new Yjs.Doc();
     let isClosed = false;
-    const onLost = (): void => void (isClosed || this.lostCount++);
+    const onLost = (reason: string): void => void (isClosed || this.losses.push(reason));
     const at = this.#closers.push(() => ((isClosed = true), provider.destroy(), doc.destroy()));
     const url = urls[at % urls.length] ?? '';
     const provider = await (system === 'ours' ? connectToOurs : connectToHocuspocus)(url, id, doc, onLost);
@@ -39,19 +39,26 @@ export class Editors {
   }
 }
 
-async function connectToOurs(url: string, id: string, doc: Y.Doc, onLost: () => void) {
+async function connectToOurs(url: string, id: string, doc: Y.Doc, onLost: (reason: string) => void) {
   const { WebsocketProvider } = await import('y-websocket');
   const provider = new WebsocketProvider(url, id, doc, {
     WebSocketPolyfill: WebSocket as never,
     disableBc: true,
   });
-  provider.on('connection-close', onLost);
+  provider.on('connection-close', (event: { code: number; reason: string } | null) =>
+    onLost(event ? `${event.code} ${event.reason}` : 'timed out'),
+  );
   return provider;
 }
 
-async function connectToHocuspocus(url: string, name: string, document: Y.Doc, onLost: () => void) {
+async function connectToHocuspocus(
+  url: string,
+  name: string,
+  document: Y.Doc,
+  onLost: (reason: string) => void,
+) {
   const { HocuspocusProvider } = loadHocuspocus('@hocuspocus/provider');
   const provider = new HocuspocusProvider({ url, name, document, WebSocketPolyfill: WebSocket });
-  provider.on('disconnect', onLost);
+  provider.on('disconnect', () => onLost('disconnected'));
   return provider;
 }
