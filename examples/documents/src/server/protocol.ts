@@ -67,7 +67,7 @@ export const state = (_: string) => ({
   blobs: blobState(),
 });
 
-export type State = ReturnType<typeof state>;
+type State = ReturnType<typeof state>;
 
 export interface Local {
   /** Has every stored update, and no other. It is loaded on first use. */

@@ -12,12 +12,13 @@ interface HasSockets<D> {
   readonly headers?: Headers | undefined;
 }
 
-export interface LinkContext<D> extends HasSockets<D> {
+type LinkContext<D> = {
+  readonly local: { readonly sockets: Sockets<D> };
   readonly self: Pick<ActorRef<SocketProtocol>, 'ask'>;
   readonly log: Logger;
   readonly signal: AbortSignal;
   readonly stopping: AbortSignal;
-}
+};
 
 /** Each of these is a transaction. If `open` or `frame` throws, the socket is closed with 1011. */
 export interface SocketListener<C, D> {

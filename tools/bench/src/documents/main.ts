@@ -54,7 +54,7 @@ for (const column of available) {
     await withProcesses(column, async (processes) => {
       for (const workload of chosenWorkloads) {
         console.error(`… ${column}: ${workload}`);
-        for (const [name, figure] of await workloads[workload](processes, scale))
+        for await (const [name, figure] of workloads[workload](processes, scale))
           table.set(name, { ...table.get(name), [column]: figure });
       }
     });

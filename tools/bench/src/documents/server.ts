@@ -1,6 +1,7 @@
 // One server process: a node of the collaborative editor, or Hocuspocus. Neither checks a token.
 import { serve as serveRequests } from '../child.ts';
 import { memoryBytes } from '../memory.ts';
+import { pollUntil } from '../poll.ts';
 import { loadHocuspocus } from './hocuspocus.ts';
 
 export type ServerRequest =
@@ -24,12 +25,13 @@ async function startNode(env: object): Promise<void> {
   const { raftBackend } = await import('@actor/serve/raft');
   const { app, createSocketServer } = await import('example-documents/dist/server/app.js');
   const user = { subject: 'ada' };
-  const { handles } = await serve(app, {
+  const { handles, cluster } = await serve(app, {
     name: 'bench',
     backend: raftBackend(),
     gateway: (hosted) => createSocketServer(hosted, () => user),
     config: { logger: silentLogger },
   });
+  await pollUntil('the node to be ready', () => cluster.health().ready);
   create = (id) => withHeaders(handles.documents.get(id), user).ask.create(id, { timeoutMs: 60_000 });
 }
 

@@ -1,13 +1,13 @@
-// The measurements of one column. Each returns its rows of the table, and throws if an editor loses its connection.
+// The measurements of one column. Each yields its rows of the table, and throws if an editor loses its connection.
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Processes } from './deployments.ts';
 
-export interface Scale {
+interface Scale {
   readonly documentCount: number;
   readonly roundMs: number;
 }
 
-type Rows = readonly (readonly [name: string, figure: string])[];
+type Rows = AsyncGenerator<readonly [name: string, figure: string]>;
 
 const rounds = 3;
 const megabyte = 1e6;
@@ -26,7 +26,7 @@ async function create({ servers }: Processes, prefix: string, count = 1): Promis
   return ids;
 }
 
-async function measureMemory(processes: Processes, { documentCount }: Scale): Promise<Rows> {
+async function* measureMemory(processes: Processes, { documentCount }: Scale): Rows {
   const { servers, clients } = processes;
   async function read(): Promise<number[]> {
     const all = await Promise.all(servers.map((server) => server.ask({ kind: 'memory' })));
@@ -41,15 +41,14 @@ async function measureMemory(processes: Processes, { documentCount }: Scale): Pr
   const after = await read();
   const describe = (at: number) =>
     [before, after].map((one) => ((one[at] ?? 0) / megabyte).toFixed(0)).join(' → ');
-  return [
+  yield* [
     [`Heap, MB: no document → ${documentCount} open`, describe(0)],
     [`Resident memory, MB: no document → ${documentCount} open`, describe(1)],
-  ];
+  ] as const;
 }
 
-async function measureRates(processes: Processes, { roundMs }: Scale): Promise<Rows> {
+async function* measureRates(processes: Processes, { roundMs }: Scale): Rows {
   const { clients } = processes;
-  const rows: [string, string][] = [];
   for (const [name, documentCount, editorCount] of [
     ['50 documents with 2 editors', 50, 2],
     ['one document with 10 editors', 1, 10],
@@ -62,12 +61,11 @@ async function measureRates(processes: Processes, { roundMs }: Scale): Promise<R
     await clients.ask({ kind: 'type', durationMs: 2 * roundMs });
     const rates: number[] = [];
     while (rates.length < rounds) rates.push(...(await clients.ask({ kind: 'type', durationMs: roundMs })));
-    rows.push([`Edits per second, ${name}`, percentile(rates, 0.5).toFixed(0)]);
+    yield [`Edits per second, ${name}`, percentile(rates, 0.5).toFixed(0)];
   }
-  return rows;
 }
 
-async function measureDelays(processes: Processes, { roundMs }: Scale): Promise<Rows> {
+async function* measureDelays(processes: Processes, { roundMs }: Scale): Rows {
   const { clients, bystanders } = processes;
   await bystanders.ask({ kind: 'open', ids: await create(processes, 'probe'), editorCount: 2 });
   /** Returns the duration of `work`, and the delays of the edits to another document meanwhile. */
@@ -85,22 +83,20 @@ async function measureDelays(processes: Processes, { roundMs }: Scale): Promise<
     await clients.ask({ kind: 'insert', bytes: 4 * megabyte, isImage: true });
   await clients.ask({ kind: 'open', ids: [], editorCount: 0 });
   const [, idle] = await probe(() => pause(2 * roundMs, []));
+  yield ['Delay of an edit, ms: median; p99; max', idle];
   const [openMs, duringOpen] = await probe(() => clients.ask({ kind: 'open', ids, editorCount: 1 }));
   const [length] = await clients.ask({ kind: 'length' });
   if (length !== imageCount) throw new Error(`The large document has ${length} of its ${imageCount} images.`);
+  yield ['Opening a document of 20 MB, ms', openMs];
+  yield ['Delay in another document during the opening', duringOpen];
 
   await clients.ask({ kind: 'open', ids: await create(processes, 'crowded'), editorCount: 50 });
   // An image of 3 MB takes 4 MB as a data URL.
   const [pasteMs, duringPaste] = await probe(() =>
     clients.ask({ kind: 'insert', bytes: 4 * megabyte, isImage: true }),
   );
-  return [
-    ['Delay of an edit, ms: median; p99; max', idle],
-    ['Opening a document of 20 MB, ms', openMs],
-    ['Delay in another document during the opening', duringOpen],
-    ['An image of 3 MB reaches 50 editors, ms', pasteMs],
-    ['Delay in another document during the paste', duringPaste],
-  ];
+  yield ['An image of 3 MB reaches 50 editors, ms', pasteMs];
+  yield ['Delay in another document during the paste', duringPaste];
 }
 
 /** Memory comes first, while the servers hold nothing else. */
