@@ -16,6 +16,8 @@ export type ClientRequest =
   | { readonly kind: 'type'; readonly durationMs: number }
   /** Replies with the length of the first document, as a check. */
   | { readonly kind: 'length' }
+  /** Replies with the number of connections that have ended by themselves. */
+  | { readonly kind: 'countLosses' }
   /** Until `endProbe`, one editor makes an edit every few milliseconds. `endProbe` replies with their delays. */
   | { readonly kind: 'startProbe' | 'endProbe' | 'stop' };
 
@@ -110,6 +112,8 @@ async function handle(request: ClientRequest): Promise<number[]> {
     }
     case 'type':
       return [await type(request.durationMs)];
+    case 'countLosses':
+      return [editors.lostCount];
     case 'length':
       return [groups[0]?.[0]?.getText().length ?? 0];
     case 'startProbe':
@@ -126,8 +130,4 @@ async function handle(request: ClientRequest): Promise<number[]> {
 // Each provider of y-websocket listens for the end of the process.
 process.setMaxListeners(0);
 
-serve<ClientRequest, number[]>(async (request) => {
-  const result = await handle(request);
-  if (editors.losses.length > 0) throw new Error(`Connections were lost: ${editors.losses.join('; ')}`);
-  return result;
-});
+serve(handle);

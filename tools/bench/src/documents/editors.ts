@@ -11,8 +11,8 @@ export interface Deployment {
 }
 
 export class Editors {
-  /** The reason of each connection that has ended by itself. A measurement with any is not valid. */
-  readonly losses: string[] = [];
+  /** The connections that have ended by themselves, as when their document moves. Their providers reconnect. */
+  lostCount = 0;
   readonly #deployment: Deployment;
   readonly #closers: (() => void)[] = [];
 
@@ -26,7 +26,7 @@ export class Editors {
     const Yjs = system === 'ours' ? await import('yjs') : loadHocuspocus('yjs');
     const doc = new Yjs.Doc();
     let isClosed = false;
-    const onLost = (reason: string): void => void (isClosed || this.losses.push(reason));
+    const onLost = (): void => void (isClosed || this.lostCount++);
     const at = this.#closers.push(() => ((isClosed = true), provider.destroy(), doc.destroy()));
     const url = urls[at % urls.length] ?? '';
     const provider = await (system === 'ours' ? connectToOurs : connectToHocuspocus)(url, id, doc, onLost);
@@ -39,26 +39,19 @@ export class Editors {
   }
 }
 
-async function connectToOurs(url: string, id: string, doc: Y.Doc, onLost: (reason: string) => void) {
+async function connectToOurs(url: string, id: string, doc: Y.Doc, onLost: () => void) {
   const { WebsocketProvider } = await import('y-websocket');
   const provider = new WebsocketProvider(url, id, doc, {
     WebSocketPolyfill: WebSocket as never,
     disableBc: true,
   });
-  provider.on('connection-close', (event: { code: number; reason: string } | null) =>
-    onLost(event ? `${event.code} ${event.reason}` : 'timed out'),
-  );
+  provider.on('connection-close', onLost);
   return provider;
 }
 
-async function connectToHocuspocus(
-  url: string,
-  name: string,
-  document: Y.Doc,
-  onLost: (reason: string) => void,
-) {
+async function connectToHocuspocus(url: string, name: string, document: Y.Doc, onLost: () => void) {
   const { HocuspocusProvider } = loadHocuspocus('@hocuspocus/provider');
   const provider = new HocuspocusProvider({ url, name, document, WebSocketPolyfill: WebSocket });
-  provider.on('disconnect', () => onLost('disconnected'));
+  provider.on('disconnect', onLost);
   return provider;
 }

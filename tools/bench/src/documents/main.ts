@@ -50,13 +50,16 @@ console.log(`${machine()}\nLoad average: ${load()}.`);
 const available = chosenColumns.filter(isAvailable);
 const table = new Map<string, Partial<Record<Column, string>>>();
 for (const column of available) {
+  const record = (name: string, figure: string) => table.set(name, { ...table.get(name), [column]: figure });
   try {
     await withProcesses(column, async (processes) => {
       for (const workload of chosenWorkloads) {
         console.error(`… ${column}: ${workload}`);
-        for await (const [name, figure] of workloads[workload](processes, scale))
-          table.set(name, { ...table.get(name), [column]: figure });
+        for await (const [name, figure] of workloads[workload](processes, scale)) record(name, figure);
       }
+      const { clients, bystanders } = processes;
+      const counts = await Promise.all([clients, bystanders].map((one) => one.ask({ kind: 'countLosses' })));
+      record('Reconnects in the whole run', `${counts.flat().reduce((sum, count) => sum + count)}`);
     });
   } catch (error) {
     process.exitCode = 1;

@@ -1,4 +1,4 @@
-// The measurements of one column. Each yields its rows of the table, and throws if an editor loses its connection.
+// The measurements of one column. Each yields its rows of the table.
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Processes } from './deployments.ts';
 
