@@ -15,7 +15,7 @@ let lostLeaseCount = 0;
 const metrics: Metrics = {
   ...noMetrics,
   counter: (name) => ({
-    add: (added) => void (name === 'actor_leases_lost_total' && (lostLeaseCount += added)),
+    add: (added = 1) => void (name === 'actor_leases_lost_total' && (lostLeaseCount += added)),
   }),
 };
 const counter = durable(protocol('counter', { add: ask<number, number>() }), {
