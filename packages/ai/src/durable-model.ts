@@ -73,10 +73,14 @@ export function observedModel(
         }),
       wrapStream: async ({ model, params }) => ({
         stream: ReadableStream.from(
-          await call(params, whileStreaming, (params, step) => {
+          await call(params, whileStreaming, async (params, step) => {
             const observer = observe?.(step);
-            // After a failure too, so that the answer keeps the text that has arrived.
-            return collect(model, params, step, observer).finally(() => observer?.end());
+            try {
+              return await collect(model, params, step, observer);
+            } finally {
+              // After a failure too, so that the answer keeps the text that has arrived.
+              await observer?.end();
+            }
           }),
         ),
       }),

@@ -26,6 +26,8 @@ test("with a crash before and after each write, the guide's parallel sub-agents 
       const model = provider.model('openai-chat', (ms) => sleepOn(cluster, ms));
       return Support.host(cluster, { model, tools: { refund } }, { store, stateLoss: 'accepted' });
     },
+    // A crash ends `run`, so this is all the time that the restarted answer gets.
+    waitMs: 20_000,
     async run(chats) {
       refunds.clear();
       await chats
