@@ -1,81 +1,78 @@
-// Sends the reports of one active entity to one total. A change sets a reminder for the next report. A membership that
-// ends sends its last report in that same transaction.
+// Sends the reports of one active entity to one total. A change sets a reminder for the next report. A move, a reset
+// and a deletion report in their own transaction.
 //
-// The membership is an item of the entity, so that it is written, exported and restored with the state. A synchronous
-// handler can't read items, so the reporter holds a copy.
+// The ledger is an item of the entity. A synchronous handler can't read items, so the reporter holds a copy.
+//
+// While a node of df220638 runs, the reporter sends that release's reports and leaves the ledger alone, as that release
+// does. The groups make up for the difference with the next report of a share.
 
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterManager } from '@actor/cluster';
-import { collection, message } from '@actor/core';
+import { type Collection, collection, message } from '@actor/core';
 import type { AnyContext } from './extend-entity.ts';
 import { randomIdOn } from './hosting.ts';
-import {
-  firstMembershipId,
-  measure,
-  type Measurement,
-  type Membership,
-  nextMembership,
-  requireValid,
-  missedMembership,
-} from './membership.ts';
+import { measure, type Measurement, requireValid } from './measurement.ts';
+import { type Ledger, newLedger } from './member-ledger.ts';
+import { describeChange, LedgerUpdate, type ReadingsReport, readingsReportsOf } from './member-reports.ts';
 import type { AnyTotal } from './total.ts';
 
 /** The name of both a reminder and its message. */
 export const reportName = 'totals-report';
 
-const Memberships = collection<Membership>('totals-memberships');
+export const Ledgers: Collection<Ledger> = collection('totals-ledgers');
 
 export class TotalReporter {
   readonly #total: AnyTotal;
   readonly #cluster: ClusterManager;
-  readonly #loaded: Membership | Pick<Membership, 'id'>;
-  /** The membership that was derived from the loaded one, until it is reported. */
-  #derived: Membership | undefined;
-  #membership: Membership | undefined;
-  /** The membership that the last transaction has started, unless that transaction was rolled back. */
-  #started: { readonly membership: Membership; readonly at: Measurement } | undefined;
+  #ledger: Ledger | undefined;
+  /** The ledger of the last transaction that has changed the measurement, which may have been rolled back. */
+  #pending: { readonly ledger: Ledger; readonly at: Measurement } | undefined;
 
-  private constructor(total: AnyTotal, cluster: ClusterManager, loaded: Membership | Pick<Membership, 'id'>) {
+  private constructor(total: AnyTotal, cluster: ClusterManager, ledger: Ledger | undefined) {
     this.#total = total;
     this.#cluster = cluster;
-    this.#loaded = loaded;
+    this.#ledger = ledger;
   }
 
   static async load(ctx: AnyContext, total: AnyTotal, cluster: ClusterManager): Promise<TotalReporter> {
-    const stored = await ctx.collection(Memberships).get(total.name);
-    if (stored !== undefined) return new TotalReporter(total, cluster, stored);
-    // A release without memberships has scheduled this report. The entity may be new, so it must not continue the
-    // membership of a deleted one.
-    const isScheduled = (await ctx.reminders()).some(({ name }) => name === reportName);
-    return new TotalReporter(total, cluster, { id: isScheduled ? undefined : firstMembershipId });
+    return new TotalReporter(total, cluster, await ctx.collection(Ledgers).get(total.name));
   }
 
-  report(ctx: AnyContext): void {
+  report(ctx: AnyContext, isRecount: boolean): void {
     const now = measure(this.#total, ctx.state);
-    if (now.group === '') return;
-    const membership = this.#membershipAt(now);
-    this.#send(ctx, membership, now);
-    this.#store(ctx, { ...membership, reported: now.cumulative });
-    this.#derived = undefined;
+    if (now.group !== '') requireValid(this.#total, now);
+    if (!this.#sendsShares) return this.#sendReadings(ctx, [now], false);
+    const update = this.#startUpdate(ctx);
+    update.reportPresent(now, isRecount);
+    this.#sendShares(ctx, update, false);
+    // Even after a rollback this copy fits the state, because the state hasn't changed.
+    this.#ledger = update.ledger;
   }
 
   /** Call this before a handler, and the result after it. */
   observe(ctx: AnyContext): (isDeleted: boolean) => void {
     const total = this.#total;
     const before = measure(total, ctx.state);
-    const membership = this.#membershipAt(before);
+    if (isDeepStrictEqual(this.#pending?.at, before)) this.#ledger = this.#pending?.ledger;
+    this.#pending = undefined;
+    const stateWithoutLedger = this.#ledger === undefined ? { state: ctx.copy(ctx.state) } : undefined;
     return (isDeleted) => {
       const after = measure(total, ctx.state);
-      const next = nextMembership(total, before, after, () => randomIdOn(this.#cluster));
-      if (next !== undefined) this.#send(ctx, membership, before, isDeleted ? 'deleted' : 'left');
-      if (isDeleted) return this.#send(ctx, next ?? membership, after, 'deleted');
-      if (isDeepStrictEqual(before, after)) return;
-      // Validate only the new values, so that a handler can still repair an invalid state.
-      requireValid(total, after);
-      if (next !== undefined) this.#start(ctx, next, before, after);
-      else if (membership === this.#derived) this.#store(ctx, membership);
-      if (after.group === '') return;
+      if (!isDeleted && isDeepStrictEqual(before, after)) {
+        // An export of an entity must have its ledger, even if the entity has yet to join a group.
+        if (stateWithoutLedger && !isDeepStrictEqual(stateWithoutLedger.state, ctx.copy(ctx.state)))
+          ctx.collection(Ledgers).put(total.name, (this.#ledger = this.#startUpdate(ctx).ledger));
+        return;
+      }
+      const change = describeChange(total, before, after, isDeleted);
+      if (this.#sendsShares) {
+        const update = this.#startUpdate(ctx);
+        update.reportChange(change);
+        this.#sendShares(ctx, update, isDeleted);
+        this.#pending = isDeleted ? undefined : { ledger: update.ledger, at: after };
+      } else this.#sendReadings(ctx, readingsReportsOf(total, change), isDeleted);
+      if (isDeleted || after.group === '') return;
       // Use a recurring reminder, because setting it again doesn't postpone it, and it fires again after a
       // failure. Each member gets a fixed second, which spreads the reports over the minute.
       const second = hash('sha256', ctx.entityId, 'buffer').readUInt16BE() % 60;
@@ -83,47 +80,28 @@ export class TotalReporter {
     };
   }
 
-  #start(ctx: AnyContext, membership: Membership, before: Measurement, after: Measurement): void {
-    this.#started = { membership, at: after };
-    // After a reset, the group must keep counting the member. After a rollback, only the group knows the baseline.
-    const isUrgent =
-      Object.values(before.cumulative).some((value) => value !== 0) || before.group === after.group;
-    if (isUrgent) this.#send(ctx, membership, after);
-    this.#store(ctx, isUrgent ? { ...membership, reported: after.cumulative } : membership);
+  get #sendsShares(): boolean {
+    return this.#cluster.allMembersSupport('buffered-reports');
   }
 
-  /** A transaction that starts a membership changes the measurement, so the next one sees whether it was committed. */
-  #membershipAt(now: Measurement): Membership {
-    if (isDeepStrictEqual(this.#started?.at, now)) this.#membership = this.#started?.membership;
-    this.#started = undefined;
-    return (this.#membership ??= this.#resume(now));
+  #startUpdate(ctx: AnyContext): LedgerUpdate {
+    return new LedgerUpdate(this.#total, this.#ledger ?? newLedger(randomIdOn(this.#cluster)), ctx.now());
   }
 
-  /** This is not part of `load`, so that a total that throws doesn't keep the entity from starting. */
-  #resume(now: Measurement): Membership {
-    const loaded = this.#loaded;
-    if (!('group' in loaded)) return { id: loaded.id, group: now.group, baseline: {}, reported: {} };
-    this.#derived = missedMembership(this.#total, loaded, now);
-    return this.#derived ?? loaded;
+  /** A deletion ignores the backlog of a group that has fallen behind. */
+  #sendShares(ctx: AnyContext, { ledger, reports }: LedgerUpdate, isDeleted: boolean): void {
+    for (const report of reports) {
+      const { tell } = ctx.outbox(this.#total, report.share.group);
+      tell.reportShare({ member: ctx.entityId, ...report }, { ignoreBacklog: isDeleted });
+    }
+    if (!isDeleted && ledger !== this.#ledger) ctx.collection(Ledgers).put(this.#total.name, ledger);
   }
 
-  #store(ctx: AnyContext, membership: Membership): void {
-    ctx
-      .collection(Memberships)
-      .put(this.#total.name, { ...membership, id: membership.id ?? firstMembershipId });
-  }
-
-  #send(
-    ctx: AnyContext,
-    { id, baseline }: Membership,
-    measured: Measurement,
-    end?: 'left' | 'deleted',
-  ): void {
-    const { group, ...values } = end ? ({ ...measured, current: {}, hasLeft: true } as const) : measured;
-    if (group === '') return;
-    requireValid(this.#total, { group, ...values }, baseline);
-    const { report, bufferReport } = ctx.outbox(this.#total, group).tell;
-    const send = this.#cluster.allMembersSupport('buffered-reports') ? bufferReport : report;
-    send({ member: ctx.entityId, id, baseline, ...values }, { ignoreBacklog: end === 'deleted' });
+  #sendReadings(ctx: AnyContext, reports: readonly ReadingsReport[], isDeleted: boolean): void {
+    for (const { group, ...report } of reports) {
+      if (group === '') continue;
+      const { tell } = ctx.outbox(this.#total, group);
+      tell.report({ member: ctx.entityId, ...report }, { ignoreBacklog: isDeleted });
+    }
   }
 }

@@ -1,4 +1,5 @@
 // Hosts the applications of all rows on the nodes of a `testCluster`, and knows which processes take requests.
+import assert from 'node:assert/strict';
 import { type ClusterConfig, type ClusterManager, defineApp } from '@actor/cluster';
 import type { RandomStream, SimulatedRuntime } from '@actor/core/testkit';
 import { configByHost } from '../../../../packages/testkit/src/application-node.ts';
@@ -51,6 +52,17 @@ export class Deployment {
   /** Sets the equivalents of `ACTOR_MAINTENANCE` and `ACTOR_START_PAUSED` for the processes that start from now on. */
   setMode(mode: Pick<ClusterConfig, 'maintenance' | 'startPaused'>): void {
     configByHost.set(this.host, mode);
+  }
+
+  /** Ends each lease by making it `ms` older, which `test.skip` doesn't. The wall clocks stay as they are. */
+  endLeases(ms: number): void {
+    this.#removeEndedProcesses();
+    for (const { cluster } of this.#processes) {
+      const runtime = cluster.system.runtime as SimulatedRuntime;
+      runtime.jump(ms);
+      runtime.skip(-ms);
+      assert.equal(cluster.inspect().ownership?.leaseLeftMs, 0);
+    }
   }
 
   /** Runs a request inside a random process that is ready, as a load balancer would. */
