@@ -55,6 +55,9 @@ export const configByHost: WeakMap<
   Pick<ClusterConfig, 'logger' | 'maintenance' | 'startPaused'>
 > = new WeakMap();
 
+/** Prepares the runtime of each process that runs a `host` of the testkit itself, before any of its code runs. */
+export const setupByHost: WeakMap<object, (runtime: SimulatedRuntime) => void> = new WeakMap();
+
 /** An idle cluster spends its time on heartbeats and lease renewals, so the test makes them less frequent. */
 const timing = {
   heartbeatIntervalMs: 2_000,
@@ -139,6 +142,7 @@ export class ApplicationNode {
     ].filter((one) => one !== undefined);
     if (interceptors.length > 0) interceptStores(runtime, simulation, interceptors);
     globals?.guardRuntime(runtime);
+    setupByHost.get(this.release.host)?.(runtime);
     await run(async () => {
       const cluster = this.#createCluster(runtime);
       variation?.varyPlacement(cluster);

@@ -11,8 +11,8 @@ export {
 export type { TestGateway } from './gateway-access.ts';
 export * from './moved-names.ts';
 export { rehearseCommand } from './rehearsal/command.ts';
-export type { RehearsalCause, RehearsalReport } from './rehearsal/findings.ts';
 export { type RehearsalOptions, rehearse } from './rehearsal/rehearse.ts';
+export type { RehearsalCause, RehearsalOutcome, RehearsalReport } from './rehearsal/report.ts';
 export { type CalmCluster, simulate, type SimulateOptions } from './simulate.ts';
 export type { SimulationResult } from './simulation-result.ts';
 export type { SimulatedConfig } from './simulated-cluster.ts';
