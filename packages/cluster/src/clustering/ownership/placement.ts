@@ -71,22 +71,12 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
   const eligible = eligibleHosts(spec, hosts);
   if (eligible.length === 0) return [];
   const byVersion = targetHosts(spec.name, eligible, loadAdvisor?.areHostsSettled);
-  const { preferred } = byVersion;
   const counts = countShardsByHost(shards, eligible);
   const countOf = (id: number): number => counts.get(id) ?? 0;
-  // Each entity type starts at a different host, so that singletons (types with one shard) don't all land on
-  // the same one.
-  const firstIndex = homeOf(
-    spec.name,
-    preferred.map(({ nodeId }) => nodeId),
-  );
-  const candidates = [...preferred.slice(firstIndex, firstIndex + 1), ...preferred.toSpliced(firstIndex, 1)];
-  const candidatesFor = (owner: number | undefined): readonly Host[] =>
-    preferredForShard(
-      spec.name,
-      candidates,
-      hosts.find(({ id }) => id === owner),
-    );
+  const candidates = homeFirst(spec.name, byVersion.preferred);
+  const hostOf = (id: number | undefined): Host | undefined => hosts.find((host) => host.id === id);
+  const candidatesFor = (owner: number | undefined) =>
+    preferredForShard(spec.name, candidates, hostOf(owner));
   const compare = (one: number, other: number): number =>
     countOf(one) - countOf(other) || totals.of(one) - totals.of(other);
   const withFewestShards = (among: readonly Host[]): number =>
@@ -108,15 +98,10 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     counts.set(to, countOf(to) + 1);
     if (owner !== undefined && counts.has(owner)) counts.set(owner, countOf(owner) - 1);
   };
-  const force = (number: number, shard: Shard): void =>
-    move(
-      number,
-      shard,
-      withFewestShards(
-        forcedMoveTargets(input, number, { ...byVersion, preferred: candidatesFor(shard.owner) }),
-      ),
-      'forced',
-    );
+  const force = (number: number, shard: Shard): void => {
+    const targets = forcedMoveTargets(input, number, { ...byVersion, preferred: candidatesFor(shard.owner) });
+    move(number, shard, withFewestShards(targets), 'forced');
+  };
   for (const [number, shard] of shards.entries()) if (shard.owner === undefined) force(number, shard);
   const limit = moves.size + concurrentMovesMax - countActiveMoves(spec.name, shards, loadAdvisor);
   // The shards of a draining or otherwise ineligible host move first. Balancing moves would slow the drain
@@ -149,6 +134,15 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
       if (targets.length > 0) move(number, shard, withFewestShards(targets), 'count');
     }
   return [...moves.values()];
+}
+
+/** Starts each entity type at a different host, so that singletons (types with one shard) don't all land on one. */
+function homeFirst(type: string, hosts: readonly Host[]): readonly Host[] {
+  const index = homeOf(
+    type,
+    hosts.map(({ nodeId }) => nodeId),
+  );
+  return [...hosts.slice(index, index + 1), ...hosts.toSpliced(index, 1)];
 }
 
 /**
