@@ -1,6 +1,6 @@
 // Tests what `--replace` does with the data that a store has gained since the export, and what the summary says about it.
 
-import { ClusterManager } from '@actor/cluster';
+import { ClusterManager, type EntityTypeHooks } from '@actor/cluster';
 import {
   ask,
   entity,
@@ -65,6 +65,7 @@ class Bank {
   #imports = 0;
   /** True if the stores fail to remove handled messages from their queues. */
   isQueueStuck = false;
+  payeeHooks: EntityTypeHooks | undefined;
 
   constructor(layout = 'one store') {
     const create = (): StateStoreFactory => {
@@ -103,7 +104,7 @@ class Bank {
       store: this.#stores[0],
       parts: { list: ({ parts = [] }) => parts.map((id) => ({ type: 'payee', id })) },
     });
-    const payees = cluster.entities(payee, { ...options, store: this.#stores[1] });
+    const payees = cluster.entities(payee, { ...options, store: this.#stores[1], hooks: this.payeeHooks });
     await this.settle(cluster.start());
     await this.#simulation.advance(10_000);
     return { cluster, payers, payees };
@@ -115,7 +116,7 @@ class Bank {
     this.isQueueStuck = false;
     const header = { record: 'header', format: 'actor-export', version: 1, consistent: true };
     const lines = [
-      { ...header, exportId: `e${records.length}` },
+      { ...header, exportId: `e${records.length}`, createdAt: new Date(this.#runtime.wallMs() - 90_000_000) },
       ...records,
       { record: 'end', records: records.length },
     ];
@@ -288,4 +289,13 @@ test('an import that its check rejects, and an interrupted restore of one entity
   const restore = { replace: true, type: 'payer', id: 'ann' };
   await expect(bank.import(atRest, restore, true)).rejects.toThrow('interrupted');
   expect(await bank.balances(ann, bob)).toEqual([70, 30]);
+});
+
+test("the summary has each warning of the hook `beforeRestore` once, which gets the file's age", async () => {
+  const bank = new Bank();
+  bank.payeeHooks = {
+    beforeRestore: async ({ ageMs, warn }) => warn(`${Math.round(ageMs / 3_600_000)} hours old`),
+  };
+  const { warnings } = await bank.import([account(bob, 1), account('payee/eve', 2)], replace);
+  expect(warnings).toEqual(['25 hours old']);
 });

@@ -1,6 +1,6 @@
 // Lets a package that builds on entities, such as `@actor/workflow`, tell the node how to treat its entity types.
 
-import type { ActorError } from '@actor/core';
+import type { ActorError, Collection } from '@actor/core';
 import type { ObservedRun, QueueEstimate } from '@actor/core/internal';
 
 /** The entity option `hooks`. @experimental */
@@ -37,10 +37,27 @@ export interface EntityTypeHooks {
   readonly refuseRestore?: ((exported: unknown, stored: unknown) => string | undefined) | undefined;
   /** Describes the run that has this stored state, for a rehearsal. */
   readonly observeRun?: ((state: unknown, id: string) => ObservedRun) | undefined;
+  /** Runs before an import replaces an entity with an exported state. It can add items to that write, and warn. */
+  readonly beforeRestore?: ((restore: EntityRestore) => Promise<void>) | undefined;
   /** Replays the run that has this stored state without executing a step. Resolves with the mismatch, if there is one. */
   readonly replayRun?:
     | ((state: unknown, id: string) => Promise<{ readonly step: string; readonly why: string } | undefined>)
     | undefined;
+}
+
+/** The argument of {@link EntityTypeHooks.beforeRestore}. @experimental */
+export interface EntityRestore {
+  /** The age of the export in milliseconds, or `Infinity` if it is unknown. */
+  readonly ageMs: number;
+  /** Resolves with an item of the export, and with that of the stored entity. A damaged item counts as absent. */
+  readonly getItem: <T>(
+    collection: Collection<T>,
+    key: string,
+  ) => Promise<{ readonly exported: T | undefined; readonly stored: T | undefined }>;
+  /** Gives the restored entity this item. */
+  readonly putItem: <T>(collection: Collection<T>, key: string, value: T) => void;
+  /** Adds a warning to the import's result. Equal texts are shown once. */
+  readonly warn: (text: string) => void;
 }
 
 /** What a workflow run is doing. If the workflow has an `inspect` option, the console gets only `state`. @experimental */

@@ -2,7 +2,7 @@
 // must not be active.
 
 import { newMessageId } from '@actor/core/internal';
-import type { StateTimes, StoredState } from '@actor/core/plugin';
+import type { ItemChange, StateTimes, StoredState } from '@actor/core/plugin';
 import type { EntityKey } from '../../entity-engine/context/entity-parts.ts';
 import { cleanupMessage } from '../../entity-engine/collections/item-cleanup.ts';
 import { findLostItems } from '../../entity-engine/collections/lost-items.ts';
@@ -63,8 +63,9 @@ export async function restoreEntity(
   type: StoredType,
   encoder: EntityEncoder,
   record: EntityRecord,
-  { writer, attemptId, replacesMessages = false }: Attempt & { readonly writer: KeyWriter },
+  options: Attempt & { readonly writer: KeyWriter; readonly addedItems: readonly ItemChange[] },
 ): Promise<StateTimes | undefined> {
+  const { writer, addedItems, attemptId, replacesMessages = false } = options;
   const { typeStore, runtime } = type;
   const { stored } = writer;
   const times = encoder.timesOf(encoder.decodeReminders(record), stored.times);
@@ -75,7 +76,8 @@ export async function restoreEntity(
     await type.dequeueHandled?.(encoder.key, handled);
     handled = [];
   }
-  const markers = [...encoder.outboxMarkers(record, handled), createRestoreToken(attemptId, type)];
+  const withItems = addedItems.length === 0 ? record : { ...record, items: record.items ?? {} };
+  const markers = [...encoder.outboxMarkers(withItems, handled), createRestoreToken(attemptId, type)];
   const value = encoder.encodeAsSnapshot(record, markers);
   const items = (await typeStore.store.supportsOutbox()) ? typeStore.store.queueStore?.items : undefined;
   // The search also finds the items that an interrupted attempt has left behind.
@@ -84,7 +86,8 @@ export async function restoreEntity(
     ({ from }) => Buffer.compare(from, encoder.itemNames.allItemsRange.from) !== 0,
   );
   const send = [...obsolete.map((range) => cleanupMessage(range, runtime)), ...encoder.keyCleanups(record)];
-  const changes = send.length === 0 ? undefined : { send, consume: [], items: [] };
+  const changes =
+    send.length + addedItems.length === 0 ? undefined : { send, consume: [], items: addedItems };
   if (value !== undefined)
     await writer.save(value, { row: encoder.rowOf({ value, events: [] }), times, changes });
   // The sweep of the messages needs the token, also of an entity without a state.

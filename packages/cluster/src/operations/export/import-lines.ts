@@ -61,6 +61,7 @@ export async function runConcurrently(
 export class ImportTally {
   readonly uncountedTypes: string[] = [];
   readonly obsoleteParts: EntityKey[] = [];
+  readonly warnings: Set<string> = new Set();
   #repeated = 0;
   readonly #omitted = new Map<string, number>();
   readonly #counts = {
@@ -81,6 +82,7 @@ export class ImportTally {
       uncountedTypes,
       parts,
       obsoleteParts,
+      ...(this.warnings.size > 0 && { warnings: [...this.warnings] }),
     };
   }
 

@@ -39,6 +39,9 @@ export interface EntityRecord extends EntityKey {
     | undefined;
 }
 
+export const hasState = ({ state, events = [] }: EntityRecord): boolean =>
+  state !== undefined || events.length > 0;
+
 /** An event that a snapshot has replaced, and that the store has retained. */
 export interface EventRecord extends EntityKey, ExportedPart {
   readonly record: 'event';

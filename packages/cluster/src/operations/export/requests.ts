@@ -48,6 +48,8 @@ export interface ImportLine {
 export interface ImportRequest {
   /** The `exportId` of the file's header. */
   readonly exportId: string;
+  /** The `createdAt` of the file's header, in milliseconds since the epoch. */
+  readonly exportedMs?: number | undefined;
   /** A hash of the file's records, with which the node detects that a resumed import has another file. */
   readonly digest: string;
   /** A random id that is the same for all batches of one attempt. */
@@ -108,6 +110,8 @@ export interface ImportResult {
     | undefined;
   /** The entity types whose stores can't count their states at the `end`. */
   readonly uncountedTypes?: readonly string[] | undefined;
+  /** Says what the restored entities may leave wrong elsewhere. A check has no warnings. */
+  readonly warnings?: readonly string[] | undefined;
   /** The entity types whose import `abandon` has ended. */
   readonly abandonedTypes?: readonly string[] | undefined;
   /** Set if `sweep` must be continued. */

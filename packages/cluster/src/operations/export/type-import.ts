@@ -17,9 +17,16 @@ import {
 import { ImportLedger } from './import-ledger.ts';
 import { atLine, type ImportTally, type ParsedLine, runConcurrently } from './import-lines.ts';
 import { KeyWriter } from './key-writer.ts';
-import type { DataRecord, EntityRecord, EventRecord, MessageRecord } from './records.ts';
+import {
+  type DataRecord,
+  type EntityRecord,
+  type EventRecord,
+  hasState,
+  type MessageRecord,
+} from './records.ts';
 import { clearReplies, ReplyImport } from './reply-import.ts';
 import type { ImportRequest } from './requests.ts';
+import { runBeforeRestore } from './restore-hook.ts';
 import { ShardListChanges } from './shard-lists.ts';
 import { partsOf, readKey, type StoredType } from './stored-type.ts';
 
@@ -33,8 +40,6 @@ type StateLine = ParsedLine<EntityRecord | EventRecord>;
 
 const alreadyExists = (key: string): Error =>
   new Error(`${key} already exists. To overwrite it, pass --replace`);
-
-const hasState = ({ state, events = [] }: EntityRecord): boolean => state !== undefined || events.length > 0;
 
 export class TypeImport {
   readonly #options: TypeImportOptions;
@@ -192,7 +197,9 @@ export class TypeImport {
       if (isRepeat) this.#omitRepeat(typeStore.isEntityState(stored));
       if (request.isRemoval === true && typeStore.isEntityState(stored)) tally.count('removedStates');
       for (const part of findObsoleteParts(type, encoder, record, stored)) tally.obsoleteParts.push(part);
-      const times = await restoreEntity(type, encoder, record, { ...request, writer });
+      const { addedItems, warnings } = await runBeforeRestore(type, encoder, record, { ...request, stored });
+      const times = await restoreEntity(type, encoder, record, { ...request, writer, addedItems });
+      for (const warning of warnings) tally.warnings.add(warning);
       // The file's replies follow its entities.
       if (request.replace) await clearReplies(type, encoder.key);
       // A running entity looks for its replies once, so they must be there before it starts again.
