@@ -11,6 +11,7 @@ import { ActorError, type AskSpec, type Entity, type Messages, type Protocol, re
 import { optionsError } from '@actor/core/plugin';
 import { type Fields, withMatchCheck } from './match-check.ts';
 import { expiryOf } from './member-expiry.ts';
+import { restoreLedger } from './member-restore.ts';
 import { groupEntity } from './total-group.ts';
 import { type MemberMessages, requireValidTotals, withReports, withTotalMessages } from './total-member.ts';
 import type { AnyTotal, Total } from './total.ts';
@@ -60,6 +61,13 @@ export function manyEntities(cluster: ClusterManager, entity: Entity, given: obj
   const entities: FindableEntities<Protocol> = cluster.entities(hosted, {
     ...options,
     ...(all.length > 0 && {
+      hooks: {
+        ...options.hooks,
+        async beforeRestore(restore) {
+          await options.hooks?.beforeRestore?.(restore);
+          for (const one of all) await restoreLedger(one, restore);
+        },
+      },
       refuseDelete: () =>
         'its totals would keep counting it. Send it the ask "totals-delete", or call delete() on the result of manyEntities().',
     }),

@@ -23,6 +23,8 @@ const formerSharesMax = 20;
 
 export const newLedger = (id: string): Ledger => ({ id, readings: {}, moves: 0, settledMove: 0, former: [] });
 
+export const sharesOf = ({ open, former }: Ledger): readonly Share[] => (open ? [open, ...former] : former);
+
 /** Adds the change since the last readings to the share in the member's present group. */
 export function advance(
   total: AnyTotal,
@@ -82,7 +84,6 @@ export function judgeShare(
   copy: Pick<Share, 'id' | 'group' | 'move'>,
 ): 'listed' | 'settled' | 'undone' {
   if (ledger === undefined || !copy.id.startsWith(`${ledger.id}.`)) return 'settled';
-  const shares = [ledger.open, ...ledger.former];
-  if (shares.some((share) => share?.id === copy.id && share.group === copy.group)) return 'listed';
+  if (sharesOf(ledger).some((share) => share.id === copy.id && share.group === copy.group)) return 'listed';
   return copy.move <= ledger.settledMove ? 'settled' : 'undone';
 }

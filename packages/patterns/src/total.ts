@@ -45,8 +45,8 @@ export interface TotalOptions<S = unknown, C extends string = string, U extends 
    */
   readonly resetOn?: 'zero' | 'decrease' | undefined;
   /**
-   * How long a restore can correct what an entity has added before it moved or was deleted, in milliseconds. An entity
-   * that is restored from an older export can count twice.
+   * How long a restore can correct what an entity has added before it moved or was deleted, in milliseconds. An import
+   * of an older export warns if the entity may count twice.
    * @defaultValue 7_776_000_000
    */
   readonly keepMs?: number | undefined;

@@ -14,7 +14,10 @@ const hostWith = (options?: Partial<typeof Usage.options>) =>
     const recounts = callEveryMatch(cluster, meters, { name: 'recount', call: 'recount' });
     return { cluster, meters, recounts, meter: meters.get('m').ask };
   });
-const withoutTotals = defineApp({ edition: 2027 }, (cluster) => manyEntities(cluster, device, { index }));
+const withoutTotals = defineApp({ edition: 2027 }, (cluster) => ({
+  cluster,
+  ...manyEntities(cluster, device, { index }),
+}));
 type Sim = TestCluster<ReturnType<ReturnType<typeof hostWith>>>;
 
 const simulate = (body: (sim: Sim) => unknown, host = hostWith(), ...expectedErrors: RegExp[]) =>
@@ -75,6 +78,69 @@ test('a meter that is restored to a time before its first group counts once', ()
       await restore();
     }
   }));
+
+/** Exports a meter of the tenant "a" with 100 Wh under code without the total, and then deploys the total. */
+async function exportBeforeTotal(sim: Sim, options?: Partial<typeof Usage.options>) {
+  const { app } = await sim.deploy(withoutTotals);
+  await app.get('m').ask.record({ tenant: 'a', wh: 100 });
+  const restore = await exportEntity(app.cluster, 'device', 'm');
+  await sim.deploy(hostWith(options));
+  await recount(sim);
+  return () => restore(sim.app.cluster);
+}
+
+test.each([
+  ['zero', 'a'],
+  ['zero', 'b'],
+  ['decrease', 'a'],
+  ['decrease', 'b'],
+] as const)(
+  'with resetOn %s, a meter in %s counts once after restores from before the total',
+  (resetOn, tenant) =>
+    simulate(async (sim) => {
+      const restore = await exportBeforeTotal(sim, { resetOn });
+      for (const _ of [1, 2]) {
+        await sim.app.meter.record({ tenant, wh: 50 });
+        await recount(sim);
+        const warnings = await restore();
+        await sim.app.meter.record({ tenant: 'a', wh: 5 });
+        expect(await recount(sim)).toBe('1: 105 Wh, 0: 0 Wh');
+        expect(warnings).toEqual([expect.stringMatching(/if it was moved or deleted/)]);
+      }
+    }),
+);
+
+test('the import warns if it restores a deleted meter from before the total', () =>
+  simulate(async (sim) => {
+    const restore = await exportBeforeTotal(sim);
+    await sim.app.meter.erase();
+    expect(await restore()).toEqual([expect.stringMatching(/"usage" may count a restored member twice/)]);
+  }));
+
+test.each<[string, number, (app: Sim['app']) => Promise<unknown>, RegExp[]]>([
+  ['has stayed', 5_000, async () => {}, []],
+  ['was deleted recently', 0, ({ meter }) => meter.erase(), []],
+  ['was deleted long ago', 5_000, ({ meter }) => meter.erase(), [/older than keepMs/]],
+  [
+    'has moved 30 times',
+    0,
+    async ({ meter }) => {
+      for (let at = 0; at < 30; at++) await meter.record({ tenant: `other-${at}`, wh: 1 });
+    },
+    [/can't take back/],
+  ],
+])('the import of a meter that %s warns only if the total may stay wrong', (_, ageMs, change, expected) =>
+  simulate(
+    async (sim) => {
+      await sim.app.meter.record({ tenant: 'a', wh: 100 });
+      const restore = await exportEntity(sim.app.cluster, 'device', 'm');
+      await change(sim.app);
+      await sim.sleep(ageMs);
+      expect(await restore()).toEqual(expected.map((text) => expect.stringMatching(text)));
+    },
+    hostWith({ keepMs: 2_000 }),
+  ),
+);
 
 test("a restored meter's reminders are counted, so that its shard keeps looking for due ones", () =>
   simulate(async ({ app: { cluster, meter }, sleep }) => {
