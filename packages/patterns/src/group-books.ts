@@ -19,6 +19,8 @@ export interface GroupState extends ExactSums {
   isDeleted?: true | undefined;
   /** The key up to which the shares have been searched for expired ones. */
   purgedKey?: string | undefined;
+  /** The start of the newest sweep, until that has finished. */
+  sweepStartMs?: number | undefined;
 }
 
 export type GroupContext = DurableContext<AllGroupMessages, GroupState, void>;

@@ -41,6 +41,7 @@ export function groupEntity(
         ...pick(state.current, current),
         ...pick(state.isDeleted ? {} : state.cumulative, cumulative),
       }),
+      isSweeping: ({ state }) => state.sweepStartMs !== undefined,
     },
     async onStart(ctx) {
       const { buffer } = ctx.state;
@@ -63,12 +64,15 @@ export function groupEntity(
           ctx.after(readRetryMs, message('applyBuffer'));
         }),
       // The outbox puts the sweep behind the recount's reports.
-      finishRecount: (ctx) =>
-        ctx.outbox(Group, ctx.entityId).tell.sweep({ of: 'shares' }, { ignoreBacklog: true }),
-      async sweep(ctx, position) {
+      finishRecount(ctx) {
+        const startMs = (ctx.state.sweepStartMs = ctx.now());
+        ctx.outbox(Group, ctx.entityId).tell.sweep({ of: 'shares', startMs }, { ignoreBacklog: true });
+      },
+      async sweep(ctx, { startMs, ...position }) {
         await applyBuffer(ctx, Group);
         const next = await sweepPage(ctx, position, ledgerOf, keepMsOf(Group));
-        if (next !== undefined) ctx.outbox(Group, ctx.entityId).tell.sweep(next);
+        if (next !== undefined) ctx.outbox(Group, ctx.entityId).tell.sweep({ ...next, startMs });
+        else if (ctx.state.sweepStartMs === startMs) ctx.state.sweepStartMs = undefined;
       },
     },
   });

@@ -2,7 +2,8 @@
 // the ledger of the share's member. It also deletes the shares that were settled more than `keepMs` ago.
 
 import type { FindableEntities } from '@actor/cluster';
-import { type Protocol, reliable } from '@actor/core';
+import { type ActorRef, live, type Protocol, reliable, type Runtime } from '@actor/core';
+import { withTimeout } from '@actor/core/plugin';
 import {
   addDifference,
   GroupBooks,
@@ -22,12 +23,37 @@ export type LedgerReader = (member: string) => Promise<Ledger | undefined>;
 /** Each changes up to two items, in the same write as a full buffer. */
 const sweptPerWriteMax = 80;
 
-export async function sweepAllGroups(totals: Groups, signal: AbortSignal): Promise<void> {
+/** After this time the recount's step fails, and its retry starts another sweep. */
+const sweepWaitMaxMs = 900_000;
+
+/** Resolves when every group has applied the recount's reports and finished its sweep. */
+export async function sweepAllGroups(totals: Groups, runtime: Runtime, signal: AbortSignal): Promise<void> {
   for (const groups of Object.values(totals))
     await forEachFound(
       (after) => groups.find({ after }, { signal }),
-      ({ id }) => reliable(groups.get(id)).ask.finishRecount(undefined, { signal }),
+      ({ id }) => sweepGroup(groups.get(id), runtime, signal),
     );
+}
+
+async function sweepGroup(
+  group: ActorRef<Protocol<AllGroupMessages>>,
+  runtime: Runtime,
+  signal: AbortSignal,
+): Promise<void> {
+  await reliable(group).ask.finishRecount(undefined, { signal });
+  const watch = new AbortController();
+  async function awaitEnd(): Promise<void> {
+    for await (const isSweeping of live(group, { signal: watch.signal }).isSweeping())
+      if (!isSweeping) return;
+  }
+  function onTimeout(): never {
+    throw new Error(
+      `${group.address} has not finished its recount within ${sweepWaitMaxMs} ms. Check its outbox messages.`,
+    );
+  }
+  await withTimeout(awaitEnd, { runtime, timeoutMs: sweepWaitMaxMs, onTimeout, signals: [signal] }).finally(
+    () => watch.abort(),
+  );
 }
 
 /** Sweeps one page, and returns the position of the next. */

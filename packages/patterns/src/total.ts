@@ -129,13 +129,16 @@ export interface Report extends Sums {
 }
 
 export type SweepPosition = { readonly of: 'shares' | 'members'; readonly after?: string | undefined };
+/** `startMs` tells apart the sweeps of concurrent recounts. */
+type Sweep = SweepPosition & { readonly startMs: number };
 
 export type AllGroupMessages = GroupMessages<string> & {
   report: TellSpec<Report>;
   reportShare: TellSpec<ShareReport>;
   applyBuffer: TellSpec<void>;
   finishRecount: AskSpec<void, void>;
-  sweep: TellSpec<SweepPosition>;
+  sweep: TellSpec<Sweep>;
+  isSweeping: ViewSpec<void, boolean, object, false>;
 };
 
 export type AnyTotal = Protocol<AllGroupMessages> & { readonly options: TotalOptions };
@@ -165,7 +168,8 @@ export function total<M extends Messages, S, A, C extends string = never, U exte
     reportShare: tell<ShareReport>(),
     applyBuffer: tell(),
     finishRecount: ask(),
-    sweep: tell<SweepPosition>(),
+    sweep: tell<Sweep>(),
+    isSweeping: view<void, boolean>(),
   });
   return { ...Group, options: totalOptions.read(options as TotalOptions) };
 }

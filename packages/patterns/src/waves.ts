@@ -116,7 +116,11 @@ async function runCallPass(run: WaveRun, pass: CallPass, parts: Parts): Promise<
       { cause: refusal },
     );
   if (next === undefined && plan.isRecount === true)
-    await run.step('sweep', ({ signal }) => sweepAllGroups(parts.totals, signal), scan);
+    await run.step(
+      'sweep',
+      ({ signal }) => sweepAllGroups(parts.totals, parts.cluster.system.runtime, signal),
+      scan,
+    );
   if (next === undefined) return progress;
   const rest = { ...pass, progress: { ...progress, after: next }, wavesLeft: pass.wavesLeft - 1 };
   return rest.wavesLeft === 0 ? rest.progress : run.again({ callPass: rest });

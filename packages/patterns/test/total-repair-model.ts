@@ -76,7 +76,6 @@ class RepairModel {
     this.#log.push('recount');
     await this.#sim.sleep(100);
     await this.#sim.app.recounts.get('r').run({ where: {} }, { replace: true });
-    await this.#sim.sleep(1_000);
     for (const meter of this.#meters.values()) this.#see(meter);
     for (const [id, tenant] of this.#tenants)
       for (const serial of new Set([...tenant.byMeter.keys(), ...this.#present().map((one) => one.serial)])) {

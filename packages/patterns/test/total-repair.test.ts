@@ -24,9 +24,8 @@ const simulate = (body: (sim: Sim) => unknown, host = hostWith(), ...expectedErr
   testCluster({ host, standalone: true, expectedErrors }, body);
 
 /** Recounts, and resolves with the count and the energy of the tenants "a" and "b". */
-async function recount({ app, sleep }: Sim, where = {}) {
+async function recount({ app }: Sim, where = {}) {
   await app.recounts.get('r').run({ where }, { replace: true });
-  await sleep(1_000);
   const totals = await Promise.all(
     [...'ab'].map((id) => live(app.meters.totals.usage.get(id)).totals().get()),
   );
