@@ -11,6 +11,8 @@ export interface GlobalPatch {
   readonly key: string;
   /** Returns the result of a call, or undefined to call the original function. */
   readonly intercept: (called: GlobalFunction, self: unknown, args: readonly unknown[]) => unknown;
+  /** Keeps the patch after the simulation has ended, for the work that its code has left behind. */
+  readonly isPermanent?: boolean;
 }
 
 /** The property that a patched global replaces, and the patches that share it, because simulations may run concurrently. */
@@ -30,13 +32,13 @@ export class GlobalGuard {
     this.#patches = patches;
   }
 
-  /** Runs `body` with the globals patched, and restores them afterwards even if it throws. */
+  /** Runs `body` with the globals patched, and restores all but the permanent ones afterwards, even if it throws. */
   async runGuarded<T>(body: () => Promise<T>): Promise<T> {
     for (const patch of this.#patches) install(patch).patches.set(patch, this.#contexts);
     try {
       return await body();
     } finally {
-      for (const patch of this.#patches) uninstall(patch);
+      for (const patch of this.#patches) if (patch.isPermanent !== true) uninstall(patch);
     }
   }
 

@@ -148,6 +148,19 @@ test('a refusal in a handler names its message', async () => {
   ]);
 });
 
+test('work that outlives its rehearsal is still refused', async () => {
+  const { url, seen } = await startServer();
+  let endBackoff!: () => void;
+  const backoff = new Promise<void>((resolve) => (endBackoff = resolve));
+  let request: Promise<unknown> | undefined;
+  const host = plans(() => void (request = backoff.then(() => fetch(url))));
+  await rehearse({ host, file: exportPlan(), skipMs: 0 });
+  endBackoff();
+  await expect(request).rejects.toMatchObject({ cause: { message: expect.stringContaining('refuses') } });
+  expect(seen.connections).toBe(0);
+  expect(await (await fetch(url)).text()).toBe('sent');
+});
+
 test('Date.now() follows the clock of the rehearsal, and only there', async () => {
   const offsets: number[] = [];
   const host = plans((ctx) => {

@@ -1,5 +1,6 @@
 // Keeps the code of a rehearsal off the network. It guards the sockets of Node.js, which `fetch` and database drivers
 // use, so a fake that replaces `fetch` still works. The sockets of other code in the process are not affected.
+// The guard outlives its rehearsal, because a client may retry or flush on a real timer after the report is complete.
 
 import { Socket as DatagramSocket } from 'node:dgram';
 import { Socket } from 'node:net';
@@ -21,7 +22,7 @@ const realTimeTailMs = 500;
 
 export class NetworkGuard {
   readonly #allowedHosts: readonly string[];
-  readonly #findings: Findings;
+  #findings: Findings | undefined;
   readonly #caller = systemRuntime().asyncContext<Caller>();
   /** The entities and runs that have tried to use the network, as `type/id`. */
   readonly #refused = new Set<string>();
@@ -51,17 +52,20 @@ export class NetworkGuard {
     {
       owner: Socket.prototype,
       key: 'connect',
+      isPermanent: true,
       intercept: (_, self, args) => this.#connect(self as Socket, args),
     },
     // A connection may have been opened before the rehearsal, as by a pool.
     ...['_write', '_writev'].map((key): GlobalPatch => ({
       owner: Socket.prototype,
       key,
+      isPermanent: true,
       intercept: (_, self, args) => this.#write(self as Socket, args.at(-1) as (error: Error) => void),
     })),
     {
       owner: DatagramSocket.prototype,
       key: 'send',
+      isPermanent: true,
       intercept: (_, self, args) => this.#send(self as DatagramSocket, args),
     },
   ];
@@ -70,6 +74,12 @@ export class NetworkGuard {
   follow(runtime: Runtime): void {
     this.#runtime = runtime;
     if (this.#connections.size > 0) this.#pace();
+  }
+
+  /** Releases the rehearsal's data. Later connections are still refused, but not reported. */
+  detach(): void {
+    this.#findings = this.#runtime = this.#pacedRuntime = undefined;
+    this.#refused.clear();
   }
 
   hasRefused(key: string): boolean {
@@ -120,7 +130,7 @@ export class NetworkGuard {
     const host = formatTarget(target);
     const message = `A rehearsal refuses the connection to ${host}. Pass a fake for this service, or add "${host}" to allowedHosts.`;
     this.#refused.add(keyOf(caller));
-    this.#findings.suspect({ kind: 'network', ...caller, message });
+    this.#findings?.suspect({ kind: 'network', ...caller, message });
     return new Error(message);
   }
 

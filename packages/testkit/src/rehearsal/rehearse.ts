@@ -186,7 +186,9 @@ async function runGuarded<H>(
   const timeoutMs = 900_000 + 1_000 * entities.length;
   // The findings replace the checks of `testCluster`.
   const options = { host, config, timeoutMs, nodes: 1, expectedErrors: [/^/] };
-  await guard.runGuarded(() => testCluster(options, (test) => withinGuard(() => runPhases(test))));
+  await guard
+    .runGuarded(() => testCluster(options, (test) => withinGuard(() => runPhases(test))))
+    .finally(() => network.detach());
   return nowMs();
 }
 
