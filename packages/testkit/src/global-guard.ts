@@ -11,6 +11,8 @@ export interface GlobalPatch {
   readonly key: string;
   /** Returns the result of a call, or undefined to call the original function. */
   readonly intercept: (called: GlobalFunction, self: unknown, args: readonly unknown[]) => unknown;
+  /** Marks a class, and returns the arguments that `new` passes to it. */
+  readonly construct?: (args: readonly unknown[]) => readonly unknown[];
   /** Keeps the patch after the simulation has ended, for the work that its code has left behind. */
   readonly isPermanent?: boolean;
 }
@@ -21,8 +23,7 @@ interface PatchInfo {
   readonly patches: Map<GlobalPatch, readonly AsyncContext<true>[]>;
 }
 
-const patchInfoKey = Symbol('patched by @actor/testkit');
-type PatchedFunction = GlobalFunction & { readonly [patchInfoKey]?: PatchInfo };
+const infoByReplacement = new WeakMap<GlobalFunction, PatchInfo>();
 
 export class GlobalGuard {
   readonly #patches: readonly GlobalPatch[];
@@ -52,25 +53,42 @@ export class GlobalGuard {
   }
 }
 
-function install({ owner, key }: GlobalPatch): PatchInfo {
-  const original = Reflect.get(owner, key) as PatchedFunction;
-  if (original[patchInfoKey] !== undefined) return original[patchInfoKey];
+function install({ owner, key, construct }: GlobalPatch): PatchInfo {
+  const original = Reflect.get(owner, key) as GlobalFunction;
+  const installed = infoByReplacement.get(original);
+  if (installed !== undefined) return installed;
   const info: PatchInfo = { before: Object.getOwnPropertyDescriptor(owner, key), patches: new Map() };
+  const findPatch = (): GlobalPatch | undefined =>
+    [...info.patches].find(([, contexts]) => contexts.some((one) => one.get()))?.[0];
   const call: GlobalFunction = function (...args) {
-    const [patch] = [...info.patches].find(([, contexts]) => contexts.some((one) => one.get())) ?? [];
-    return patch?.intercept(call, this, args) ?? Reflect.apply(original, this, args);
+    return findPatch()?.intercept(call, this, args) ?? Reflect.apply(original, this, args);
   };
-  Object.defineProperties(call, Object.getOwnPropertyDescriptors(original));
-  Object.defineProperty(call, patchInfoKey, { value: info });
-  Object.defineProperty(owner, key, { value: call, configurable: true, enumerable: true, writable: true });
+  // A proxy shares the static members of a class, which may have patches of their own.
+  const value =
+    construct === undefined
+      ? Object.defineProperties(call, Object.getOwnPropertyDescriptors(original))
+      : new Proxy(original, {
+          apply: (_, self, args) => call.apply(self, args),
+          construct: (_, args, target) =>
+            Reflect.construct(original, findPatch()?.construct?.(args) ?? args, target) as object,
+        });
+  infoByReplacement.set(value, info);
+  Object.defineProperty(owner, key, { value, configurable: true, enumerable: true, writable: true });
+  if (construct !== undefined) linkConstructor(value);
   return info;
 }
 
 function uninstall(patch: GlobalPatch): void {
-  const { owner, key } = patch;
-  const info = (Reflect.get(owner, key) as PatchedFunction)[patchInfoKey];
+  const { owner, key, construct } = patch;
+  const info = infoByReplacement.get(Reflect.get(owner, key) as GlobalFunction);
   info?.patches.delete(patch);
   if (info === undefined || info.patches.size > 0) return;
   if (info.before === undefined) Reflect.deleteProperty(owner, key);
   else Object.defineProperty(owner, key, info.before);
+  if (construct !== undefined) linkConstructor(Reflect.get(owner, key) as GlobalFunction);
+}
+
+/** Keeps a comparison such as `value.constructor === Date` true. */
+function linkConstructor(constructor: GlobalFunction): void {
+  Reflect.set(constructor.prototype as object, 'constructor', constructor);
 }

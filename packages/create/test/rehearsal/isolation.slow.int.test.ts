@@ -172,6 +172,21 @@ test('Date.now() follows the clock of the rehearsal, and only there', async () =
   expect(Math.abs(Date.now() - new Date().getTime())).toBeLessThan(1_000);
 });
 
+test('new Date() agrees with Date.now() in concurrent rehearsals, and a failed one restores it', async () => {
+  const [RealDate, realNow] = [Date, Date.now];
+  const seen: unknown[] = [];
+  const host = plans((ctx) => {
+    class Day extends Date {}
+    const offsets = [new Date(), new Day()].map((date) => date.getTime() - ctx.now());
+    seen.push([offsets, new Date(5).getTime(), new Day() instanceof Day, new Date().constructor === Date]);
+  });
+  const options = { host, file: exportPlan(), skipMs: 0 };
+  const failing = rehearse(options, () => Promise.reject(new Error('planted')));
+  await Promise.all([rehearse(options), expect(failing).rejects.toThrow('planted')]);
+  expect(seen).toEqual(Array(2).fill([[0, 0], 5, true, true]));
+  expect([Date, Date.now, new Date().constructor]).toEqual([RealDate, realNow, RealDate]);
+});
+
 test('a foreign store is refused before it starts, even without a queue, but a wrapper of the given one works', async () => {
   const memory = memoryStateStore()();
   const start = vi.spyOn(memory, 'start');

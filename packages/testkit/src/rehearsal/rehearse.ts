@@ -8,6 +8,7 @@ import { isError, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { configByHost, setupByHost } from '../application-node.ts';
 import { GlobalGuard } from '../global-guard.ts';
 import { type TestCluster, testCluster, type TestClusterOptions } from '../test-cluster.ts';
+import { createClockPatches } from './clock-patches.ts';
 import type { Rehearsal } from './context.ts';
 import { readSample } from './export-sample.ts';
 import { Findings } from './findings.ts';
@@ -100,7 +101,7 @@ const settleMs = 60_000;
  * Tries new code on the data of an export, in a {@link testCluster} of one node whose clock starts at the export's time.
  * It loads every entity, replays every open run, delivers the waiting messages, runs `body`, and skips ahead.
  * **Handlers and steps really run**, so pass fakes. Their connections are refused, but not their files or child processes.
- * `Date.now()` follows the simulated clock. The report's warnings also go to `process.emitWarning`.
+ * `Date` follows the simulated clock. The report's warnings also go to `process.emitWarning`.
  * @throws {@link ActorError} ACTOR_ASSERTION if it finds a problem, with the {@link RehearsalReport} as `details.report`;
  * ACTOR_CONFIG_INVALID for an invalid option, file or store.
  *
@@ -152,7 +153,7 @@ async function runGuarded<H>(
   let node!: ClusterManager;
   let nowMs!: () => number;
   let withinGuard!: <R>(run: () => R) => R;
-  const guard = new GlobalGuard([...network.patches, { owner: Date, key: 'now', intercept: () => nowMs() }]);
+  const guard = new GlobalGuard([...network.patches, ...createClockPatches(() => nowMs())]);
   let phase: 'import' | 'check' | 'run' = 'import';
   const host: typeof hostApp = (cluster, store) => hostApp((node = cluster), store);
   setupByHost.set(host, (runtime) => {
