@@ -13,6 +13,7 @@ import {
   type StateStore,
   systemRuntime,
 } from '@actor/core';
+import { workObservers } from '@actor/core/internal';
 import { optionRules as rules, OptionTable, pause } from '@actor/core/plugin';
 import { type SimulatedRuntime, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
@@ -23,6 +24,7 @@ import type { CalledEntities, WorkflowMessages } from '../contract/run.ts';
 import { WorkflowNode } from '../worker/workflow-node.ts';
 import type { Workflow } from '../contract/workflow.ts';
 import { workflows, type Workflows } from '../workflows.ts';
+import type { FailureObserver } from './failure-observer.ts';
 
 interface TestNodeOptions {
   readonly workflows: readonly Workflow[];
@@ -33,6 +35,7 @@ interface TestNodeOptions {
   readonly edition: Edition | undefined;
   readonly patienceMs: number;
   readonly crashAt: number;
+  readonly failures: FailureObserver;
 }
 
 /** How long the node's reminders may take to notice that the clock has jumped ahead. */
@@ -70,6 +73,7 @@ export class TestNode implements AsyncDisposable {
 
   private constructor(options: TestNodeOptions) {
     this.#options = options;
+    workObservers.set(this.#runtime, options.failures);
     this.#cluster = new ClusterManager({
       clusterName: 'test',
       nodeName: 'test',
@@ -338,7 +342,9 @@ export class TestNode implements AsyncDisposable {
         const isOfRun = kinds.some((kind) => key.startsWith(kind));
         if (!isOfRun || (this.writeCount += 1) !== this.#options.crashAt) return write(key, ...rest);
         this.#crashedRunKey = key;
-        return Promise.reject(new ActorError('ACTOR_LEASE_LOST', 'The test injected a crash at this write.'));
+        const crash = new ActorError('ACTOR_LEASE_LOST', 'The test injected a crash at this write.');
+        this.#options.failures.excuse(crash);
+        return Promise.reject(crash);
       };
     const load = store.load.bind(store);
     return Object.assign(store, {

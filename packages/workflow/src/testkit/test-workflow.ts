@@ -3,11 +3,12 @@
 
 import type { Edition } from '@actor/cluster';
 import { messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin';
-import type { Actor, Asks, Messages, Protocol } from '@actor/core';
+import { type Actor, ActorError, type Asks, type Messages, type Protocol } from '@actor/core';
 import { type ArgsOption, withArgs } from '../contract/args.ts';
 import type { CalledEntities, WorkflowMessages } from '../contract/run.ts';
 import type { Workflow } from '../contract/workflow.ts';
 import type { Workflows } from '../workflows.ts';
+import { FailureObserver } from './failure-observer.ts';
 import { TestNode } from './test-node.ts';
 
 export interface TestTools {
@@ -42,6 +43,17 @@ export interface TestOptions {
    * @defaultValue false
    */
   readonly crashes?: boolean | undefined;
+  /**
+   * Fails the test if a run gets stuck, if a step, a hook or a handler throws anything but a refusal or a `FinalError`,
+   * or if `crashes` finds no write. Otherwise these only print a warning.
+   * @defaultValue false
+   */
+  readonly strict?: boolean | undefined;
+  /**
+   * Patterns for the errors that the test causes on purpose.
+   * @defaultValue []
+   */
+  readonly expectedErrors?: readonly RegExp[] | undefined;
   /**
    * Other workflows to run on the node, such as children. Pass a workflow that has dependencies as
    * `{ workflow, args }`.
@@ -92,11 +104,16 @@ const testOptions: OptionTable<
     rule: rules.listOf(rules.that(isEntity, 'an entity type, or { entity, args }')),
     default: [],
   },
+  expectedErrors: {
+    rule: rules.listOf(rules.that((value) => value instanceof RegExp, 'a regular expression')),
+    default: [],
+  },
   others: {
     rule: rules.listOf(rules.that(isOtherWorkflow, 'a workflow, or { workflow, args }')),
     default: [],
   },
   patienceMs: { rule: rules.duration(0), default: 1_000 },
+  strict: { rule: rules.flag, default: false },
 });
 
 /**
@@ -105,6 +122,7 @@ const testOptions: OptionTable<
  * wait.
  * @returns The number of crashes that were injected.
  * @throws the scenario's error. After an injected crash, it is wrapped in an error that names the write.
+ * @throws {@link ActorError} ACTOR_ASSERTION for what the option `strict` finds.
  *
  * @example
  * await testWorkflow(order, async (orders) => assert.equal(await orders.get('7').run({ items: ['ink'] }), 'shipped'), { crashes: true });
@@ -114,7 +132,8 @@ export async function testWorkflow<M extends WorkflowMessages, A = void>(
   scenario: Scenario<M>,
   ...[options]: [A] extends [void] ? [options?: TestOptions] : [options: TestOptions & ArgsOption<NoInfer<A>>]
 ): Promise<{ readonly crashes: number }> {
-  const { crashes, others, entities, edition, patienceMs, args } = testOptions.read(options);
+  const { crashes, others, entities, edition, patienceMs, args, strict, expectedErrors } =
+    testOptions.read(options);
   const workflows = [
     withArgs(workflow as Workflow<M>, args),
     ...others.map((other) => ('body' in other ? other : withArgs(other.workflow, other.args))),
@@ -124,13 +143,22 @@ export async function testWorkflow<M extends WorkflowMessages, A = void>(
       ? { actor: one.entity as Actor, args: one.args }
       : { actor: one as Actor, args: undefined },
   );
+  const warnings = new Set<string>();
+  const report = (problem: string): void => {
+    if (strict) throw new ActorError('ACTOR_ASSERTION', problem);
+    // oxlint-disable-next-line no-console -- every test runner shows the console
+    if (!warnings.has(problem)) console.warn(`testWorkflow would fail with strict: true. ${problem}`);
+    warnings.add(problem);
+  };
   const runScenario = async (crashAt: number): Promise<number> => {
+    const failures = new FailureObserver(expectedErrors);
     await using node = await TestNode.start({
       workflows,
       entities: entityTypes,
       edition,
       patienceMs,
       crashAt,
+      failures,
     });
     await scenario(node.runsOf(workflow.protocol), {
       sleep: (ms) => node.sleep(ms),
@@ -139,15 +167,15 @@ export async function testWorkflow<M extends WorkflowMessages, A = void>(
       entities: (protocol) => node.entitiesOf(protocol),
       crashAt,
     });
+    const advice =
+      'The application had errors. If the test causes them on purpose, list them in expectedErrors.';
+    if (failures.lines.size > 0) report([advice, ...failures.lines].join('\n  '));
     return node.writeCount;
   };
   const writes = await runScenario(0);
   if (!crashes) return { crashes: 0 };
   if (writes === 0)
-    // oxlint-disable-next-line no-console -- every test runner shows the console
-    console.warn(
-      'testWorkflow: the test checked no crash, because no run made a write. Start a run, or remove crashes: true.',
-    );
+    report('The test checked no crash, because no run made a write. Start a run, or remove crashes: true.');
   for (let crashAt = 1; crashAt <= writes; crashAt += 1) {
     await runScenario(crashAt).catch((cause: unknown) => {
       throw new Error(`With a crash at write ${crashAt} of ${writes}: ${messageOf(cause)}`, { cause });

@@ -11,7 +11,7 @@ import { Cart } from './protocol.ts';
 const input = { orderId: 'ada-1', cents: 500, cartId: 'ada' };
 const FakeCart = protocol('cart', { closeOrder: Cart.messages.closeOrder });
 const entities = [durable(FakeCart, { state: () => ({}), on: { closeOrder() {} } })];
-const options = { entities, args: () => ({ payments }), edition: 2027 } as const;
+const options = { entities, args: () => ({ payments }), edition: 2027, strict: true } as const;
 
 // Every test runs the same simulation and gets the same idempotency keys, so reset the fake provider.
 beforeEach(() => payments.reset());
@@ -66,7 +66,7 @@ test('an order is stuck at its payment while the provider is down, and a retry r
       await ref.tell.shipped();
       assert.equal(await ref.result(), 'ada-1 is on its way');
     },
-    options,
+    { ...options, expectedErrors: [/unavailable/] },
   );
 });
 
@@ -85,7 +85,7 @@ test('cancelling a stuck order refunds a charge whose reply was lost', async (t)
       await ref.cancel('given up');
       await assert.rejects(ref.result(), /given up/);
     },
-    options,
+    { ...options, expectedErrors: [/timed out/] },
   );
   assert.equal(refund.mock.callCount(), 1);
 });
