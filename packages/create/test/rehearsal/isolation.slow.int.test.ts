@@ -148,6 +148,19 @@ test('a refusal in a handler names its message', async () => {
   ]);
 });
 
+test('work that outlives its rehearsal is still refused', async () => {
+  const { url, seen } = await startServer();
+  let endBackoff!: () => void;
+  const backoff = new Promise<void>((resolve) => (endBackoff = resolve));
+  let request: Promise<unknown> | undefined;
+  const host = plans(() => void (request = backoff.then(() => fetch(url))));
+  await rehearse({ host, file: exportPlan(), skipMs: 0 });
+  endBackoff();
+  await expect(request).rejects.toMatchObject({ cause: { message: expect.stringContaining('refuses') } });
+  expect(seen.connections).toBe(0);
+  expect(await (await fetch(url)).text()).toBe('sent');
+});
+
 test('Date.now() follows the clock of the rehearsal, and only there', async () => {
   const offsets: number[] = [];
   const host = plans((ctx) => {
@@ -157,6 +170,21 @@ test('Date.now() follows the clock of the rehearsal, and only there', async () =
   await rehearse({ host, file: exportPlan() });
   expect([new Set(offsets), offsets.length < 30]).toEqual([new Set([0]), true]);
   expect(Math.abs(Date.now() - new Date().getTime())).toBeLessThan(1_000);
+});
+
+test('new Date() agrees with Date.now() in concurrent rehearsals, and a failed one restores it', async () => {
+  const [RealDate, realNow] = [Date, Date.now];
+  const seen: unknown[] = [];
+  const host = plans((ctx) => {
+    class Day extends Date {}
+    const offsets = [new Date(), new Day()].map((date) => date.getTime() - ctx.now());
+    seen.push([offsets, new Date(5).getTime(), new Day() instanceof Day, new Date().constructor === Date]);
+  });
+  const options = { host, file: exportPlan(), skipMs: 0 };
+  const failing = rehearse(options, () => Promise.reject(new Error('planted')));
+  await Promise.all([rehearse(options), expect(failing).rejects.toThrow('planted')]);
+  expect(seen).toEqual(Array(2).fill([[0, 0], 5, true, true]));
+  expect([Date, Date.now, new Date().constructor]).toEqual([RealDate, realNow, RealDate]);
 });
 
 test('a foreign store is refused before it starts, even without a queue, but a wrapper of the given one works', async () => {
