@@ -358,6 +358,7 @@ export class Deployment {
       transport: this.#transport,
       joinAddresses: ['gateway', ...this.#workers].map((host) => ({ host, port: 1 })),
       logger: this.#logger({}),
+      ...(!engine.isReleased && { entitiesMaxBytes: this.#settings.entitiesMaxBytes }),
       ...(this.screening && { interceptors: [this.screening.createInterceptor(worker)] }),
       ...(this.#settings.hasDatabaseConsensus && { consensus: this.#consensusTables.consensus }),
       ...(this.#settings.hasRaft && {

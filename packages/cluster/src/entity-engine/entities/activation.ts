@@ -14,13 +14,16 @@ import { assert, isError, messageOf } from '@actor/core/plugin';
 import { QueuedDelivery } from '../outbox/queued-delivery.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import { Delivery } from '../reminders/delivery.ts';
-import type { EntityReminders } from '../reminders/entity-reminders.ts';
+import type { EntityReminders, RemindedEntity } from '../reminders/entity-reminders.ts';
+import type { Reminders } from '../reminders/reminders.ts';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
 import { EntityTransactions } from '../transactions/entity-transactions.ts';
+import type { WritingEntity } from '../transactions/group-write.ts';
 import { recordArrival } from '../reminders/arrivals.ts';
 import type { EntityMail, MailReceiver } from './entity-mail.ts';
 import { ExpiryGate, isExpiryCheck } from '../reminders/expiry-gate.ts';
 import type { Backlog } from '../shedding/backlog.ts';
+import type { Resident } from './memory-limit.ts';
 import { readOnlyError, ReadOnlyMode } from './read-only-mode.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
@@ -33,7 +36,6 @@ export interface ActivationOptions extends EntityLocation {
   readonly isAwaited: boolean;
   readonly isLoadedForCleanup?: boolean | undefined;
   readonly isNotified?: boolean | undefined;
-  readonly reminders: EntityReminders | undefined;
   readonly backlog: Backlog;
   readonly work?: WorkMeter | undefined;
 }
@@ -41,6 +43,12 @@ export interface ActivationOptions extends EntityLocation {
 /** The host that an activation belongs to. */
 export interface ActivationHost {
   readonly context: TypeContext;
+  /** Undefined if the entity type has no store. */
+  readonly reminders: Reminders | undefined;
+  /** True if the type's entities may be passivated before their idle timeout, to free memory. */
+  readonly mayPassivateEarly: boolean;
+  /** Called when the entity's state has been loaded or written, with the size of its snapshot and events. */
+  onStateResized(activation: Activation, storedBytes: number): void;
   /** Connects an entity whose state has been loaded to the outbox. */
   createMail(activation: Activation, state: EntityState): EntityMail;
   /** Resolves with true if an outbox message that was sent before the deadline may still wait for the entity. */
@@ -76,7 +84,7 @@ export function notLoadedError(cause: unknown): ActorError {
   return new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { cause, outcome: 'none' });
 }
 
-export class Activation implements Tenure, MailReceiver {
+export class Activation implements Tenure, MailReceiver, Resident, RemindedEntity, WritingEntity {
   readonly entityId: string;
   readonly shard: Shard;
   /**
@@ -96,6 +104,8 @@ export class Activation implements Tenure, MailReceiver {
   readonly work: WorkMeter | undefined;
   /** The time of the entity's last message, on the monotonic clock. */
   lastUsedMs: number;
+  queuedMs = 0;
+  countedBytes = 0;
   /** The error that prevented the entity from starting. */
   startFailure: { readonly error: unknown } | undefined = undefined;
   /**
@@ -152,7 +162,7 @@ export class Activation implements Tenure, MailReceiver {
     this.shard = options.shard;
     this.lastUsedMs = options.nowMs;
     this.isInLeavingShard = options.isInLeavingShard ?? false;
-    this.reminders = options.reminders;
+    this.reminders = host.reminders?.forEntity({ id: options.id, shard: options.shard }, this);
     this.backlog = options.backlog;
     this.work = options.work;
     this.isLoadedForCleanup = options.isLoadedForCleanup ?? false;
@@ -167,6 +177,19 @@ export class Activation implements Tenure, MailReceiver {
 
   get epoch(): number | undefined {
     return this.shard.epoch;
+  }
+
+  /** False once the host has removed this activation. */
+  get isCurrent(): boolean {
+    return this.shard.activations.get(this.entityId) === this;
+  }
+
+  get isStarting(): boolean {
+    return this.#actor?.isStarting === true;
+  }
+
+  get changes(): EntityMail['changes'] | undefined {
+    return this.mail?.changes;
   }
 
   get callsWaitSinceMs(): number | undefined {
@@ -258,15 +281,15 @@ export class Activation implements Tenure, MailReceiver {
   openTransactions(owner: TransactionOwner): TransactionStore {
     const state = this.#loadedState;
     assert(state !== undefined, 'only an entity that has been loaded runs transactions');
-    const [changes, ensureChanges] = [() => this.mail?.changes, () => this.stager()];
+    const { store, format, index } = state.storage;
     return new EntityTransactions({
       owner,
       state,
       reminders: this.reminders,
-      changes,
-      ensureChanges,
-      rejectWrite: () => this.rejectWrite(),
-      ...state.storage,
+      entity: this,
+      store,
+      format,
+      index,
     });
   }
 
@@ -473,6 +496,16 @@ export class Activation implements Tenure, MailReceiver {
     const actor = this.#actor;
     if (this.mail?.inbox?.isBusy === true || this.#expiryGate?.hasDelayedForStash === true) return true;
     return actor?.isIdle !== true || actor.isWorking || actor.isKeptAlive === true || this.waiting > 0;
+  }
+
+  tryPassivate(): boolean {
+    if (!this.#host.mayPassivateEarly || this.isBusy || this.#actor?.hasAttachments === true) return false;
+    this.end({ kind: 'passivated' });
+    return true;
+  }
+
+  onStateResized(storedBytes: number): void {
+    this.#host.onStateResized(this, storedBytes);
   }
 
   /** The entity's actor, or undefined if it has not started. */

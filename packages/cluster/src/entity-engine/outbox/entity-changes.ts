@@ -14,7 +14,7 @@ import {
   type TakenMessage,
 } from '@actor/core/internal';
 import type { ItemChange, MessageContent, MessageRef, NewMessage } from '@actor/core/plugin';
-import type { ChangeContributor, Commit } from '../persistence/commit.ts';
+import type { ChangeContributor, ChangeSize, Commit } from '../persistence/commit.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import { writeTokenPrefix } from '../persistence/stored-entry.ts';
 import type { QueueStore } from '../persistence/store-adapter.ts';
@@ -27,10 +27,15 @@ import { type ItemSource, type PageRequest, readItem, readItemPage } from '../co
 import { KeyArchive } from '../deduplication/key-archive.ts';
 import { findLostItems } from '../collections/lost-items.ts';
 import { createFailureMessage } from './message-codec.ts';
-import { decodeOutboxMarker, encodeOutboxMarker, type HandledMessage } from '../persistence/outbox-marker.ts';
+import {
+  decodeOutboxMarker,
+  encodeOutboxMarker,
+  type HandledMessage,
+  type KeyArchiveMetadata,
+} from '../persistence/outbox-marker.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
-import { changeOverheadBytes, changesMaxBytes, freeItemBytes, StagedChanges } from './staged-changes.ts';
+import { changeOverheadBytes, changesMaxBytes, freeItemSize, StagedChanges } from './staged-changes.ts';
 import { StoredReplies } from '../deduplication/stored-replies.ts';
 import { requireEntityId } from '../context/entity-address.ts';
 import type { EntityTypeOutbox } from './entity-type-outbox.ts';
@@ -57,20 +62,22 @@ interface HandledEntry {
 }
 
 export class EntityChanges implements ChangeStager, ChangeContributor {
-  readonly movedKeys: KeyArchive;
+  /** Undefined until the entity has moved a key, or is about to. */
+  movedKeys: KeyArchive | undefined;
   readonly #context: EntityTypeOutbox;
   readonly #entityKey: string;
   readonly #state: EntityState;
   #stagedChanges: StagedChanges | undefined;
+  // Most entities never use most of these collections, so each is created with its first entry.
   /** The item changes of the writes in flight, oldest first. */
-  readonly #itemsInFlight = new Set<ReadonlyMap<string, ItemChange>>();
+  #itemsInFlight: Set<ReadonlyMap<string, ItemChange>> | undefined;
   /** The queued messages that have been passed to the actor, by receipt. */
-  readonly #deliveries = new Map<string, QueuedDelivery>();
+  #deliveries: Map<string, QueuedDelivery> | undefined;
   /** The queued messages that the next write consumes, as requested with `consumeWithNextWrite`. */
   #deliveriesToConsume: QueuedDelivery[] | undefined;
   /** The messages that the entity has handled but that may still be in their queues, by id. */
-  readonly #handledMessagesById = new Map<string, HandledEntry>();
-  #appendCountsByCollection: Map<string, number>;
+  #handledMessagesById: Map<string, HandledEntry> | undefined;
+  #appendCountsByCollection: Map<string, number> | undefined;
   /** The append counts of the transactions that have finished, which may not be part of a write yet. */
   #detachedAppendCounts: Map<string, number> | undefined;
   #itemGenerationId: string | undefined;
@@ -79,37 +86,44 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   #itemNames: ItemNames | undefined;
   #replies: StoredReplies | undefined;
   /** The messages that remove the items of a damaged state. They are sent when the entity is deleted. */
-  #lostItemCleanups: readonly NewMessage[] = [];
+  #lostItemCleanups: readonly NewMessage[] | undefined;
 
   /** @param key - the entity's key, `type/id` */
   constructor(context: EntityTypeOutbox, key: string, state: EntityState) {
-    const {
-      generation,
-      appended = {},
-      handled = [],
-      keys,
-      handover,
-    } = decodeOutboxMarker(state.outboxMarker);
+    const { generation, appended, handled = [], keys, handover } = decodeOutboxMarker(state.outboxMarker);
     this.#context = context;
     this.#entityKey = key;
     this.#state = state;
     this.#itemGenerationId = generation;
     this.#hasHandover = handover === true;
     this.#hasItems = generation !== undefined;
-    this.#appendCountsByCollection = new Map(Object.entries(appended));
-    for (const message of handled) this.#handledMessagesById.set(message.id, { message, isStored: true });
+    this.#appendCountsByCollection = appended && new Map(Object.entries(appended));
+    for (const message of handled) this.#addHandled({ message, isStored: true });
+    if (keys !== undefined) this.movedKeys = this.#createKeyArchive(keys);
+  }
+
+  #addHandled(entry: HandledEntry): void {
+    (this.#handledMessagesById ??= new Map()).set(entry.message.id, entry);
+  }
+
+  ensureMovedKeys(): KeyArchive {
+    return (this.movedKeys ??= this.#createKeyArchive(undefined));
+  }
+
+  #createKeyArchive(stored: KeyArchiveMetadata | undefined): KeyArchive {
+    const context = this.#context;
     const archiveOptions = {
-      entityId: parseEntityKey(key).id,
+      entityId: parseEntityKey(this.#entityKey).id,
       runtime: context.runtime,
       policy: context.keyPolicy,
       items: context.queueStore()?.items,
-      valueMaxBytes: state.valueMaxBytes,
+      valueMaxBytes: this.#state.valueMaxBytes,
       names: (): ItemNames => {
         this.#hasItems = true;
         return this.#currentItemNames;
       },
     };
-    this.movedKeys = new KeyArchive(archiveOptions, keys);
+    return new KeyArchive(archiveOptions, stored);
   }
 
   get staged(): StagedChanges | undefined {
@@ -118,29 +132,25 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID if the store has no items. */
   get replies(): StoredReplies {
-    const { runtime, payloads, keyPolicy: policy } = this.#context;
     const { items } = this.#requireQueueStore('A reliable ask');
-    return (this.#replies ??= new StoredReplies({
-      entityKey: this.#entityKey,
-      runtime,
-      policy,
-      payloads,
-      items,
-    }));
+    return (this.#replies ??= new StoredReplies(this.#context, this.#entityKey, items));
   }
 
-  /** The number of bytes that one more item and its cleanup message may add to the next write. */
-  get freeItemBytes(): number {
-    return freeItemBytes(this.#stagedChanges, this.#state.valueMaxBytes);
+  /** Returns true if the receipt is that of the last reliable ask that had no stored reply. */
+  isNewAsk(receipt: string): boolean {
+    return this.#replies?.newAskReceipt === receipt;
+  }
+
+  /** The size that one more item and its cleanup message may add to the next write. */
+  get freeItemSize(): ChangeSize {
+    return freeItemSize(this.#stagedChanges, this.#state.valueMaxBytes);
   }
 
   get outboxMarker(): string | undefined {
     if (!this.#hasItems) return this.outboxMarkerAfterDeletion;
-    const appended =
-      this.#appendCountsByCollection.size > 0
-        ? Object.fromEntries(this.#appendCountsByCollection)
-        : undefined;
-    const keys = this.movedKeys.record;
+    const counts = this.#appendCountsByCollection;
+    const appended = counts?.size ? Object.fromEntries(counts) : undefined;
+    const keys = this.movedKeys?.record;
     return encodeOutboxMarker({
       generation: this.#itemGenerationId,
       appended,
@@ -151,7 +161,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   }
 
   get outboxMarkerAfterDeletion(): string | undefined {
-    return this.#handledMessagesById.size === 0 ? undefined : encodeOutboxMarker({ handled: this.handled });
+    return this.#handledMessagesById?.size ? encodeOutboxMarker({ handled: this.handled }) : undefined;
   }
 
   /**
@@ -159,7 +169,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    * again.
    */
   get handled(): readonly HandledMessage[] {
-    return [...this.#handledMessagesById.values()].map(({ message }) => message);
+    return [...(this.#handledMessagesById?.values() ?? [])].map(({ message }) => message);
   }
 
   /**
@@ -167,7 +177,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    * queues.
    */
   get durablyHandledMessages(): readonly HandledMessage[] {
-    return [...this.#handledMessagesById.values()].flatMap(({ message, isStored }) =>
+    return [...(this.#handledMessagesById?.values() ?? [])].flatMap(({ message, isStored }) =>
       isStored ? message : [],
     );
   }
@@ -177,14 +187,15 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    * stored list.
    */
   forgetHandledMessage(id: string): void {
-    this.#handledMessagesById.delete(id);
+    this.#handledMessagesById?.delete(id);
   }
 
   /** Lets the entity's writes consume a queued message, until the returned function is called. */
   trackDelivery(delivery: QueuedDelivery): () => void {
     const receipt = queuedReceipt(delivery.key);
-    this.#deliveries.set(receipt, delivery);
-    return () => void this.#deliveries.delete(receipt);
+    const deliveries = (this.#deliveries ??= new Map());
+    deliveries.set(receipt, delivery);
+    return () => void deliveries.delete(receipt);
   }
 
   send(type: string, id: string, message: MessageContent, protocol?: Protocol): void {
@@ -212,7 +223,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   appendItem(collection: Collection<unknown>, value: unknown): string {
     const { name } = collection;
     const unstored = this.#stagedChanges?.appended.get(name) ?? this.#detachedAppendCounts?.get(name);
-    const count = (unstored ?? this.#appendCountsByCollection.get(name) ?? 0) + 1;
+    const count = (unstored ?? this.#appendCountsByCollection?.get(name) ?? 0) + 1;
     const key = appendedKeyOf(count);
     this.putItem(collection, key, value);
     this.#stagedChanges?.appended.set(name, count);
@@ -221,11 +232,13 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   putItem(collection: Collection<unknown>, key: string, value: unknown): void {
     this.#context.announceCollection(collection);
-    this.#stageItem(collection.name, key, encodeItem(this.#context.payloads, collection, value));
+    const { payloads } = this.#context;
+    const encoded = encodeItem(payloads, collection, value);
+    this.#stageItem(collection.name, key, encoded, payloads.countedBytesOf(value, encoded));
   }
 
   deleteItem(collection: Collection<unknown>, key: string): void {
-    this.#stageItem(collection.name, key, undefined);
+    this.#stageItem(collection.name, key, undefined, 0);
   }
 
   get hasHandover(): boolean {
@@ -269,12 +282,12 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     return this.#context.searchQueues({
       receiver: this.#entityKey,
       name,
-      exceptIds: [...this.#handledMessagesById.keys()],
+      exceptIds: [...(this.#handledMessagesById?.keys() ?? [])],
     });
   }
 
   takeOver(receipt: string): TakenMessage {
-    const delivery = this.#deliveries.get(receipt);
+    const delivery = this.#deliveries?.get(receipt);
     if (delivery === undefined) throw deliveryEndedError();
     if (delivery.startOptions?.onEnd !== undefined) this.#requireQueueStore('A run with onEnd');
     const sender = delivery.startOptions && parseEntityKey(delivery.message.sender);
@@ -304,7 +317,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   /** Frees the entity's share of the memory for key filters. Call it when the activation has ended. */
   release(): void {
     this.#cancelConsumption();
-    this.movedKeys.release();
+    this.movedKeys?.release();
     this.#replies?.release();
   }
 
@@ -336,7 +349,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     { refusal, reply }: Pick<FinishedTransaction, 'refusal' | 'reply'>,
     hasState: boolean,
   ): { readonly outcome: MessageOutcome; readonly report?: StagedChanges } {
-    const delivery = this.#deliveries.get(receipt);
+    const delivery = this.#deliveries?.get(receipt);
     if (delivery === undefined) throw deliveryEndedError();
     const { codec } = this.#context;
     const failure =
@@ -350,7 +363,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   take(all: Iterable<string>): Commit | undefined {
     const staged = this.#stagedChanges;
-    if (staged === undefined && this.#deliveries.size === 0) return undefined;
+    if (staged === undefined && !this.#deliveries?.size) return undefined;
     const receipts = [...all];
     const keys: string[] = [];
     const consumed = this.#deliveriesToConsume ?? [];
@@ -359,7 +372,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
         keys.push(receipt);
         continue;
       }
-      const delivery = this.#deliveries.get(receipt);
+      const delivery = this.#deliveries?.get(receipt);
       // A handler that saves twice passes its receipt twice, and only the first write consumes the message.
       if (delivery !== undefined && delivery.write === undefined) consumed.push(delivery);
     }
@@ -403,7 +416,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     const staged = new StagedChanges();
     const report = createFailureMessage(message, failure, this.#context.runtime);
     staged.messages.push(report);
-    staged.bytes = report.content.length + changeOverheadBytes;
+    staged.bytes = staged.countedBytes = report.content.length + changeOverheadBytes;
     return staged;
   }
 
@@ -420,7 +433,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     const cleanup = cleanupMessage(this.#currentItemNames.allItemsRange, runtime);
     const { send: staged = [], consume = [], items = [] } = commit?.changes ?? {};
     const replies = items.filter(({ name }) => ItemNames.generationOf(name) === replyGeneration);
-    const send = [...staged, ...this.#lostItemCleanups];
+    const send = [...staged, ...(this.#lostItemCleanups ?? [])];
     return {
       changes: { send: [...send, cleanup], consume, items: replies },
       receipts: commit?.receipts ?? [],
@@ -441,14 +454,17 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   ): Commit {
     const send = staged?.messages ?? [];
     const stagedItems = staged !== undefined && staged.items.size > 0 ? staged.items : undefined;
-    const items = stagedItems === undefined ? [] : [...stagedItems.values()];
+    const items =
+      stagedItems === undefined
+        ? []
+        : Array.from(stagedItems.values(), ({ name, value }) => ({ name, value }));
     const hadItems = this.#hasItems;
     const countsBefore = stagedItems && new Map(this.#appendCountsByCollection);
     if (stagedItems !== undefined) {
       for (const [collection, count] of staged?.appended ?? [])
-        this.#appendCountsByCollection.set(collection, count);
+        (this.#appendCountsByCollection ??= new Map()).set(collection, count);
       this.#hasItems = true;
-      this.#itemsInFlight.add(stagedItems);
+      (this.#itemsInFlight ??= new Set()).add(stagedItems);
     }
     const consume: MessageRef[] = [];
     const handled: HandledEntry[] = [];
@@ -458,7 +474,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
       if (isConsumed) consume.push({ sequence, id });
       else handled.push({ message: { source: delivery.source, sequence, id, failure }, isStored: false });
     }
-    for (const entry of handled) this.#handledMessagesById.set(entry.message.id, entry);
+    for (const entry of handled) this.#addHandled(entry);
     let isSettled = false;
     return {
       changes: send.length + consume.length + items.length > 0 ? { send, consume, items } : undefined,
@@ -468,7 +484,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
       onStored: () => {
         if (isSettled) return;
         isSettled = true;
-        if (stagedItems !== undefined) this.#itemsInFlight.delete(stagedItems);
+        if (stagedItems !== undefined) this.#itemsInFlight?.delete(stagedItems);
         for (const entry of handled) entry.isStored = true;
         this.#context.onSent(send);
         for (const { delivery } of outcomes) delivery.endWrite(undefined);
@@ -478,8 +494,8 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
         if (!(error instanceof StatementsFailedError)) return;
         // The entity continues, and no later transaction has built on this one.
         for (const { delivery } of outcomes) delivery.cancelWrite();
-        for (const { message } of handled) this.#handledMessagesById.delete(message.id);
-        if (stagedItems !== undefined) this.#itemsInFlight.delete(stagedItems);
+        for (const { message } of handled) this.#handledMessagesById?.delete(message.id);
+        if (stagedItems !== undefined) this.#itemsInFlight?.delete(stagedItems);
         this.#appendCountsByCollection = countsBefore ?? this.#appendCountsByCollection;
         this.#detachedAppendCounts = undefined;
         this.#hasItems = hadItems;
@@ -487,25 +503,29 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     };
   }
 
-  #stageItem(collection: string, key: string, value: Uint8Array | undefined): void {
+  #stageItem(collection: string, key: string, value: Uint8Array | undefined, countedBytes: number): void {
     this.#requireQueueStore('ctx.collection()');
     requireItemKey('key', key);
     // An entity that has never had an item has none to delete.
     if (value === undefined && this.#itemGenerationId === undefined) return;
     const name = this.#currentItemNames.of(collection, key);
     const earlier = this.#stagedChanges?.items.get(toMapKey(name));
-    const growth =
-      (value?.length ?? 0) + (earlier === undefined ? name.length : -(earlier.value?.length ?? 0));
-    this.#reserveWriteCapacity(earlier === undefined ? 1 : 0, growth).items.set(toMapKey(name), {
-      name,
-      value,
-    });
+    const bytes = value?.length ?? 0;
+    const staged =
+      earlier === undefined
+        ? this.#reserveWriteCapacity(1, name.length + bytes, name.length + countedBytes)
+        : this.#reserveWriteCapacity(
+            0,
+            bytes - (earlier.value?.length ?? 0),
+            countedBytes - earlier.countedBytes,
+          );
+    staged.items.set(toMapKey(name), { name, value, countedBytes });
   }
 
   /** Checks that the next write has room for more changes, and returns the staged ones. */
-  #reserveWriteCapacity(count: number, bytes: number): StagedChanges {
+  #reserveWriteCapacity(count: number, bytes: number, countedBytes = bytes): StagedChanges {
     const staged = this.#stagedChanges ?? new StagedChanges();
-    staged.reserve(count, bytes, this.#state.valueMaxBytes);
+    staged.reserve(count, { bytes, countedBytes }, this.#state.valueMaxBytes);
     return (this.#stagedChanges = staged);
   }
 
@@ -517,12 +537,12 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   /** The latest change to each item that the store may not have yet. */
   get #unsavedItems(): ReadonlyMap<string, ItemChange> {
     const staged = this.#stagedChanges?.items ?? new Map<string, ItemChange>();
-    if (this.#itemsInFlight.size === 0) return staged;
+    if (!this.#itemsInFlight?.size) return staged;
     return new Map([...this.#itemsInFlight, staged].flatMap((items) => [...items]));
   }
 
   get #isHandlingQueuedMessage(): boolean {
-    return [...this.#deliveries.values()].some(({ isInHandler }) => isInHandler);
+    return [...(this.#deliveries?.values() ?? [])].some(({ isInHandler }) => isInHandler);
   }
 
   #requireQueueStore(feature: string): QueueStore {

@@ -58,8 +58,8 @@ export interface ChangeContributor {
    * again.
    */
   readonly outboxMarkerAfterDeletion: string | undefined;
-  /** The deduplication keys that are stored as items. */
-  readonly movedKeys: MovedKeys;
+  /** The deduplication keys that are stored as items. Undefined if there are none. */
+  readonly movedKeys: MovedKeys | undefined;
   /**
    * Removes the unsaved outbox messages and collection changes, and returns them for the next write. Returns
    * undefined if that write doesn't involve the outbox or a collection.
@@ -108,4 +108,12 @@ export function enqueueCommit<T>(
     failed(error);
     return Promise.reject(error);
   }
+}
+
+/** The size of some messages and items of a write. */
+export interface ChangeSize {
+  /** The size that the store receives. */
+  readonly bytes: number;
+  /** The size that is the same on every store. See `StateFormat.countedBytesOf`. */
+  readonly countedBytes: number;
 }

@@ -1,0 +1,4 @@
+export { socketHandlers } from './handlers.ts';
+export { socketMessages } from './messages.ts';
+export { SocketServer } from './socket-server.ts';
+export { type Socket, Sockets } from './sockets.ts';
