@@ -7,7 +7,7 @@ test.each(rows)('with a crash after each write, %s (%s)', async (_, provider, on
   const { writes } = await withChat(one, provider);
   for (const [index, write] of writes.entries()) {
     try {
-      const crashed = await withChat(one, provider, index);
+      const crashed = await withChat(one, provider, { index, writes });
       expect(crashed.writes[index]).toBe(write);
       expectSame(one, { ...plain, ...one.differsAfterCrash?.(plain, crashed.outcome) }, crashed.outcome);
     } catch (error) {

@@ -4,6 +4,7 @@ import type { Client } from '@actor/client';
 import type { ClusterManager } from '@actor/cluster';
 import { type StateStoreFactory, systemRuntime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
+import type { SimulatedRuntime } from '@actor/core/testkit';
 import { gateway } from '@actor/gateway';
 import { sleepOn, testCluster } from '@actor/testkit';
 import { testClient } from '@actor/testkit/client';
@@ -17,7 +18,8 @@ import {
   type UIMessage,
 } from 'ai';
 import { expect, onTestFinished, vi } from 'vitest';
-import { CrashingStore } from '../../../testkit/src/crashing-store.ts';
+import { CrashInjector } from '../../../testkit/src/crash-points.ts';
+import { interceptRequests } from '../../../testkit/src/store-requests.ts';
 import { connectChat } from '../../src/client/index.ts';
 import { chat, durableModel, durableTools, stepOf } from '../../src/index.ts';
 import { MockProvider, type Model, type ProviderName, type Sleep } from '../providers/mock-provider.ts';
@@ -182,39 +184,35 @@ function signSynchronously(): void {
   onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
 }
 
-/** Runs a case in simulated time. The node crashes after the write with the index `crashAfter`, and restarts. */
+/** Runs a case in simulated time. With `crash`, the node crashes after that write of an earlier run, and restarts. */
 export async function withChat(
   one: Case,
   provider: ProviderName,
-  crashAfter = -1,
+  crash?: { index: number; writes: readonly string[] },
 ): Promise<{ outcome: Outcome; writes: readonly string[] }> {
-  const [trial, store] = [new Trial(one, 40), new CrashingStore()];
-  await store.memory.start();
+  const [trial, injector] = [new Trial(one, 40), new CrashInjector(crash && { when: 'after', ...crash })];
   signSynchronously();
-  let [crash, restarting, outcome] = [() => {}, Promise.resolve(), undefined as Outcome | undefined];
+  let [restarting, outcome] = [Promise.resolve(), undefined as Outcome | undefined];
   await testCluster(
     {
       standalone: true,
       expectedErrors: [/a step failed/, /an answer failed/],
-      host(cluster) {
+      host(cluster, store) {
         const sleep: Sleep = (ms, signal) => sleepOn(cluster, ms, signal);
-        const connected = store.connect({ when: 'after', index: crashAfter }, () => crash());
-        return host(trial, cluster, () => connected, trial.provider.model(provider, sleep), sleep);
+        const interceptor = injector.interceptorOf(cluster.system.runtime as SimulatedRuntime);
+        const crashing: StateStoreFactory = (context) => interceptRequests(store(context), interceptor);
+        return host(trial, cluster, crashing, trial.provider.model(provider, sleep), sleep);
       },
       gateway: (web) => web,
     },
     async (test) => {
-      crash = () => void (restarting = test.crash());
-      outcome = await trial.use(
-        tabsOf(() => testClient(test, { token: 'ada' })),
-        test.sleep,
-        true,
-      );
-      crash = () => {};
+      const open = tabsOf(() => testClient(test, { token: 'ada' }));
+      const kill = () => void (restarting = test.crash());
+      outcome = await injector.during(kill, () => trial.use(open, test.sleep, true));
       await restarting;
     },
   );
-  return { outcome: outcome as Outcome, writes: store.writes };
+  return { outcome: outcome as Outcome, writes: injector.writes };
 }
 
 export function expectSame({ differs }: Case, plain: Outcome, durable: Outcome): void {
