@@ -115,6 +115,13 @@ export class AnswerWriter {
     this.#writtenCount = Math.max(this.#writtenCount, count);
   }
 
+  /** Writes the chunks if they include a tool call. Any other chunk can wait, and would replace a model's draft. */
+  async flushCalls(step: RunStepContext): Promise<void> {
+    await this.#drainStreams();
+    const unwritten = this.#chunks.slice(this.#writtenCount);
+    if (unwritten.some(({ type }) => type === 'tool-input-available')) await this.flush(step);
+  }
+
   /** Runs the body of a tool, and writes the chunks that arrive meanwhile. The next step repeats a failed write. */
   async showProgress(step: RunStepContext, body: () => unknown): Promise<unknown> {
     const ended = new AbortController();

@@ -96,7 +96,7 @@ export async function runTurn(
   if (messageId !== undefined) writer.add({ type: 'start', messageId });
   try {
     const result = await answer({
-      run,
+      run: withCallsWritten(run, writer),
       chatId,
       body,
       messages: JSON.parse(Buffer.concat(slices).toString()) as StoredMessage[],
@@ -123,6 +123,23 @@ export async function runTurn(
   flush();
   await Promise.all(flushes);
   return failure;
+}
+
+/**
+ * Returns a run whose steps first write the open tool calls. A tool that hasn't passed through `turn.tools`, such as a
+ * sub-agent, has its effects in such steps, and a stopped answer must not lack its call.
+ */
+function withCallsWritten(run: Run<TurnMessages>, writer: AnswerWriter): Run<TurnMessages> {
+  const step: Run['step'] = (name, work, options) => {
+    const confirmStored = writer.mark();
+    async function attempt(context: RunStepContext) {
+      confirmStored();
+      await writer.flushCalls(context);
+      return work(context);
+    }
+    return run.step(name, attempt as typeof work, options);
+  };
+  return new Proxy(run, { get: (_, name): unknown => (name === 'step' ? step : Reflect.get(run, name)) });
 }
 
 function chunksOf(

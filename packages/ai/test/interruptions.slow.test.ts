@@ -1,7 +1,9 @@
 // Tests answers that are stopped, interrupted by a deploy, or unable to continue.
-import { createUIMessageStream, toUIMessageStream } from 'ai';
+import { convertToModelMessages, createUIMessageStream, streamText, tool, toUIMessageStream } from 'ai';
 import { expect, test } from 'vitest';
+import { z } from 'zod';
 import { seeds } from '../../testkit/test/seeds.ts';
+import { durableModel } from '../src/index.ts';
 import { inWorld, outline } from './chat-world.ts';
 import { words } from './scripted-model.ts';
 
@@ -16,6 +18,27 @@ test('a tool that finishes after Stop has its result in the transcript, and one 
     await tab.stop();
     await tab.sendMessage({ text: '1' });
     expect(JSON.stringify(script.calls[1]?.prompt)).toMatch(/may have taken effect.*paid/);
+  }));
+
+test("a sub-agent's call is shown while it runs, and after Stop the model learns that it may have taken effect", () =>
+  inWorld(alone, async ({ open, until, script, code }) => {
+    code.answer = async (turn, model) => {
+      const inner = { model: durableModel(turn.run, model, { name: 'inner' }), prompt: '50' };
+      const delegate = tool({
+        inputSchema: z.object({}),
+        execute: () => streamText({ ...inner, onError() {} }).text,
+      });
+      const messages = await convertToModelMessages(turn.messages);
+      return streamText({ model: turn.model(model), tools: { delegate }, messages, onError() {} });
+    };
+    const tab = open();
+    void tab.sendMessage({ text: '1 delegate' });
+    await until(() => script.calls.length === 2);
+    await until(() => outline(tab.lastMessage).length === 2);
+    expect(outline(tab.lastMessage)).toEqual([text(1, 1), 'input-available']);
+    await tab.stop();
+    await tab.sendMessage();
+    expect(JSON.stringify(script.calls[2]?.prompt)).toContain('may have taken effect');
   }));
 
 test("after Stop, the next prompt has neither empty text nor the provider's ids of the aborted response", () =>
