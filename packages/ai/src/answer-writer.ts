@@ -3,12 +3,11 @@
 import { Buffer } from 'node:buffer';
 import type { Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import type { DurableFeed, Feeds } from '@actor/patterns';
+import type { DurableFeed } from '@actor/patterns';
 import { FinalError, type Run, type RunStepContext } from '@actor/workflow';
 import type { ToolSet, UIMessageChunk } from 'ai';
 import { type AnswerItem, isPreliminary } from './answer-feed.ts';
 import { isTextPart, type ModelPart, type Observer, pushMerged } from './durable-model.ts';
-import type { LateResult } from './transcript.ts';
 
 export const answerMaxBytes = 400_000;
 /** Preliminary results replace each other, so they don't count towards the answer's size. */
@@ -20,7 +19,6 @@ export const sizeOf = (value: unknown): number => Buffer.byteLength(JSON.stringi
 export class AnswerWriter {
   /** False if the application makes the UI message stream itself, which may hide reasoning and results. */
   showsAll = false;
-  readonly addLateResult: (result: LateResult) => Promise<void>;
   /** The final chunks so far, and their positions. Only a step may write, so they wait here for the next one. */
   readonly #chunks: UIMessageChunk[] = [];
   readonly #positions: (number | null)[] = [];
@@ -41,24 +39,11 @@ export class AnswerWriter {
   readonly #runtime: Runtime;
   readonly #append: (step: RunStepContext, item: AnswerItem) => Promise<unknown>;
 
-  constructor(
-    Feed: DurableFeed<string>,
-    run: Pick<Run, 'id' | 'outcomeCount'>,
-    runtime: Runtime,
-    feeds?: Feeds<string>,
-  ) {
+  constructor(Feed: DurableFeed<string>, run: Pick<Run, 'id' | 'outcomeCount'>, runtime: Runtime) {
     this.#run = run;
     this.#runtime = runtime;
     this.#append = ({ entities }, item) =>
       entities(Feed).get(run.id).ask.append(JSON.stringify(item), { timeoutMs: 60_000 });
-    // An aborted step can't use its own `entities`. If this write fails, the outcome stays unknown.
-    this.addLateResult = async (result) => {
-      if (this.showsAll)
-        await feeds
-          ?.get(run.id)
-          .ask.append(JSON.stringify(result))
-          .catch(() => {});
-    };
   }
 
   get #position(): number {

@@ -6,7 +6,7 @@ import type { FindableEntities } from '@actor/cluster';
 import { type AskOptions, live, type Protocol } from '@actor/core';
 import type { Feeds } from '@actor/patterns';
 import type { Workflows } from '@actor/workflow';
-import type { ChatMessages } from './transcript.ts';
+import type { ChatMessages, LateResult } from './transcript.ts';
 import type { TurnMessages } from './turn.ts';
 
 interface Parts {
@@ -15,10 +15,31 @@ interface Parts {
   readonly feeds: Feeds<string>;
 }
 
+/** A feed is deleted this long after its answer has been stored. Readers may start during the first half. */
+export const feedKeepMs = 120_000;
 const labelMaxLength = 256;
 
 export const labelOf = (chatId: string): string =>
   chatId.length <= labelMaxLength ? chatId : createHash('sha256').update(chatId).digest('hex');
+
+/**
+ * Writes the result of an aborted step, which can't use its own `entities`. A tool can outlive its answer and its
+ * chat, and must not leave its output in a feed that has been deleted.
+ */
+export async function addLateResult(
+  { chats, feeds }: Pick<Parts, 'chats' | 'feeds'>,
+  { chatId, answerId }: { chatId: string; answerId: string },
+  result: LateResult,
+): Promise<void> {
+  async function isAwaited(): Promise<boolean> {
+    const { isAnswering, revision } = await live(chats.get(chatId)).transcript().get();
+    return isAnswering && answerId === `${chatId}/${revision}`;
+  }
+  if (!(await isAwaited())) return;
+  await feeds.get(answerId).ask.append(JSON.stringify(result));
+  // A deletion may have come in between. If the answer has been stored instead, its readers still need the feed.
+  if (!(await isAwaited())) await feeds.get(answerId).tell.end({ keepMs: feedKeepMs });
+}
 
 export async function deleteChat(
   { chats, runs, feeds }: Parts,

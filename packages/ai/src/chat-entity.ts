@@ -7,7 +7,7 @@ import { durable, type DurableContext, type Entity, live, message, type Protocol
 import type { DurableFeed, Feeds } from '@actor/patterns';
 import type { ResultOf, Workflows } from '@actor/workflow';
 import { followAnswer } from './answer-feed.ts';
-import { labelOf } from './chat-deletion.ts';
+import { feedKeepMs, labelOf } from './chat-deletion.ts';
 import type { AllMessages } from './chat-protocol.ts';
 import { removedBy, withRequest } from './chat-request.ts';
 import { buildAnswer, readWritten } from './ended-answer.ts';
@@ -47,8 +47,6 @@ type Args = {
 };
 type Context = DurableContext<AllMessages, State, Args>;
 
-/** A feed is deleted this long after its answer has been stored. Readers may start during the first half. */
-const feedKeepMs = 120_000;
 const runCheckMs = 30_000;
 
 export const chatIndex: IndexOptions<State, { user: string | undefined; updatedMs: number }> = {

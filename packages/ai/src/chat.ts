@@ -3,7 +3,7 @@
 import type { ClusterManager, FindableEntities } from '@actor/cluster';
 import { ask, type Protocol, protocol, systemRuntime, type Runtime, type User } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import { feed, type Feeds } from '@actor/patterns';
+import { feed } from '@actor/patterns';
 import {
   type AppWorkflowsOptions,
   type Fit,
@@ -16,7 +16,7 @@ import {
   workflows,
 } from '@actor/workflow';
 import { AnswerWriter } from './answer-writer.ts';
-import { deleteChat } from './chat-deletion.ts';
+import { addLateResult, deleteChat } from './chat-deletion.ts';
 import { chatEntity, chatIndex } from './chat-entity.ts';
 import { chatProtocol } from './chat-protocol.ts';
 import type { ChatMessages } from './transcript.ts';
@@ -105,12 +105,18 @@ export function chat<D = void>(
   });
   // The chat shortens `keepMs` once it has stored the answer, and the size of an answer limits its items.
   const Feed = feed<string>(`${name}-feed`, { keepMs: deadlineMs + 86_400_000, itemsMax: 1_000_000 });
-  const workflowOf = (deps: D, runtime: Runtime, feeds?: Feeds<string>) =>
+  const workflowOf = (deps: D, runtime: Runtime, hosted?: Parameters<typeof addLateResult>[0]) =>
     workflow(
       Turn,
       (run, input) => {
-        const writer = new AnswerWriter(Feed, run, runtime, feeds);
-        return runTurn(run, input, { Chat, writer }, (turn) => answer(turn, deps));
+        const writer = new AnswerWriter(Feed, run, runtime);
+        const ids = { chatId: input.chatId, answerId: run.id };
+        return runTurn(
+          run,
+          input,
+          { Chat, writer, addLateResult: async (result) => hosted && addLateResult(hosted, ids, result) },
+          (turn) => answer(turn, deps),
+        );
       },
       { strict: true, deadlineMs, version },
     );
@@ -128,15 +134,19 @@ export function chat<D = void>(
     const args = () => ({ cluster, feeds, runs, Feed, Turn, keepMs });
     cluster.entities(chatEntity(Chat), { ...hosting, index: chatIndex, args });
     const chats = cluster.entities<Protocol<ChatMessages>, ReturnType<typeof chatIndex.fields>>(Chat);
-    const runs: Chats['runs'] = workflows(cluster, workflowOf(deps, cluster.system.runtime, feeds), {
-      ...runDefaults,
-      ...given,
-      // The chat is busy until its run ends, and its user can't wait for an operator.
-      async onStuck(run) {
-        await onStuck?.(run);
-        await runs.get(run.id).cancel('The run was stuck.');
+    const runs: Chats['runs'] = workflows(
+      cluster,
+      workflowOf(deps, cluster.system.runtime, { chats, feeds }),
+      {
+        ...runDefaults,
+        ...given,
+        // The chat is busy until its run ends, and its user can't wait for an operator.
+        async onStuck(run) {
+          await onStuck?.(run);
+          await runs.get(run.id).cancel('The run was stuck.');
+        },
       },
-    });
+    );
     return {
       ...chats,
       delete: (id, options) => deleteChat({ chats, runs, feeds }, id, options),

@@ -16,7 +16,7 @@ import { type AttachmentOptions, withAttachments } from './attachments.ts';
 import { type ModelStepOptions, observedModel } from './durable-model.ts';
 import { observedTools, type ToolStepOptions } from './durable-tools.ts';
 import { withoutSdkContent } from './redaction.ts';
-import type { StoredMessage } from './transcript.ts';
+import type { LateResult, StoredMessage } from './transcript.ts';
 
 /**
  * The protocol of an answer's run. If the answer has failed, its result has a `text` for the user, and a
@@ -58,10 +58,16 @@ export const sliceBytes = 60_000;
 export const failureText = 'The answer failed. Try again.';
 export type SliceMessages = { slice: ViewSpec<number, Uint8Array, object, false> };
 
+interface TurnParts {
+  readonly Chat: Protocol<SliceMessages>;
+  readonly writer: AnswerWriter;
+  readonly addLateResult: (result: LateResult) => Promise<void>;
+}
+
 export async function runTurn(
   run: Run<TurnMessages>,
   { chatId, messageId, bytes, body }: InputOf<TurnMessages>,
-  { Chat, writer }: { Chat: Protocol<SliceMessages>; writer: AnswerWriter },
+  { Chat, writer, addLateResult }: TurnParts,
   answer: (turn: Turn) => Answer | PromiseLike<Answer>,
 ): Promise<ResultOf<TurnMessages>> {
   const slices: Uint8Array[] = [];
@@ -104,7 +110,10 @@ export async function runTurn(
         observedModel({ step }, withAttachments(model, loadAttachment), options, writer.draft),
       tools(tools, options) {
         writer.declareTools(tools);
-        return observedTools({ step: toolStep }, tools, options, writer.addLateResult);
+        return observedTools({ step: toolStep }, tools, options, async (result) => {
+          // If this write fails, the outcome stays unknown.
+          if (writer.showsAll) await addLateResult(result).catch(() => {});
+        });
       },
     });
     writer.showsAll = 'stream' in result;

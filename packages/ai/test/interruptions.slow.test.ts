@@ -187,6 +187,28 @@ test('a chat that is deleted in mid-answer stays empty, and can be used again', 
     expect(tab.outlines).toEqual([['1'], [text(2, 1)]]);
   }));
 
+test('a tool that returns after its chat was deleted stores nothing', () =>
+  inWorld({ ...alone, expectedErrors: [/a step failed/] }, async ({ open, until, cluster, code }) => {
+    let finish: ((output: string) => void) | undefined;
+    const slow = tool({
+      inputSchema: z.object({}),
+      execute: () => new Promise((resolve) => (finish = resolve)),
+    });
+    code.answer = (turn, model) =>
+      streamText({
+        model: turn.model(model),
+        tools: turn.tools({ slow }, { timeoutMs: 5_000 }),
+        prompt: '1 slow',
+      });
+    void open().sendMessage({ text: '1' });
+    await until(() => finish);
+    await cluster.app.delete('ada/one');
+    await cluster.sleep(150_000);
+    finish?.('x'.repeat(100_000));
+    await cluster.sleep(1_000);
+    expect(cluster.storedBytes()).toBeLessThan(50_000);
+  }));
+
 test('a tab that opens late in a long answer catches up without rendering each earlier word', () =>
   inWorld(alone, async ({ open, until, script }) => {
     script.pauseMs = 100;
