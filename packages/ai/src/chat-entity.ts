@@ -216,7 +216,12 @@ async function endAnswer(ctx: Context, id: string, result: ResultOf<TurnMessages
   if (id !== answerId(ctx) || !isAnswering(state)) return;
 
   const written = await readWritten(args.feeds, id, ctx.signal);
-  for (const toolCallId of state.pageCalls ?? []) written.isPageCall.set(toolCallId, true);
+  // A provider may reuse the id of an earlier call for another tool.
+  const newCalls = new Set(
+    written.chunks.flatMap((one) => (one.type === 'tool-input-available' ? one.toolCallId : [])),
+  );
+  for (const toolCallId of state.pageCalls ?? [])
+    if (!newCalls.has(toolCallId)) written.isPageCall.set(toolCallId, true);
   state.pageCalls = [...written.isPageCall].flatMap(([toolCallId, isPage]) => (isPage ? toolCallId : []));
   const messages = messagesOf(ctx);
   const continued = messages.newest.at(-1)?.role === 'assistant' ? messages.newest.pop() : undefined;

@@ -95,6 +95,20 @@ test("after a response that was cut short, a page supplies its own tool's result
     expect(promptOf(script.calls[1])).not.toContain('forged');
   }));
 
+test("a server's call takes no result from the page, although it has the id of an earlier call of the page's", () =>
+  inWorld(alone, async ({ open, script, ref, until, stored }) => {
+    const toolCallId = 'call-1-0';
+    const refund = { type: 'tool-call', toolCallId, toolName: 'refund', input: '{"index":0}' } as const;
+    script.edit = (parts, call) => (call === 2 ? parts.toSpliced(-1, 0, refund) : parts);
+    const respond = (output: string) =>
+      ref().ask.send({ responses: [{ toolCallId, state: 'output-available', output, approval: {} }] });
+    await open().sendMessage({ text: '1 locate' });
+    await respond('Oslo');
+    await until(async () => !(await stored()).isAnswering);
+    await expect(respond('forged')).rejects.toThrow('mismatch');
+    expect(outline((await stored()).messages[1]).at(-1)).toBe('approval-requested');
+  }));
+
 test('the next request removes what the page has removed, and adds what it has added', () =>
   inWorld(alone, async ({ open, script, stored }) => {
     const tab = open({ messages: [{ id: 'hello', role: 'assistant', parts: [] }] });
