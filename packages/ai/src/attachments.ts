@@ -18,6 +18,10 @@ export interface AttachmentOptions {
 
 export const attachmentScheme = 'attachment:';
 
+/** Returns false for an attachment whose key the SDK would change or reject when it parses the URL. */
+export const isKeyPreserved = (url: string): boolean =>
+  !url.startsWith(attachmentScheme) || (URL.canParse(url) && new URL(url).href === url);
+
 export function withAttachments(
   given: LanguageModel,
   load: AttachmentOptions['loadAttachment'],

@@ -15,7 +15,7 @@ import {
 import type { ResultOf } from '@actor/workflow';
 import type { UIMessageChunk } from 'ai';
 import { z } from 'zod/v4';
-import { attachmentScheme } from './attachments.ts';
+import { attachmentScheme, isKeyPreserved } from './attachments.ts';
 import type { ChatMessages, ChatRequest, StoredMessage, Transcript } from './transcript.ts';
 import type { SliceMessages, TurnMessages } from './turn.ts';
 
@@ -38,7 +38,10 @@ const file = z.object({
   type: z.literal('file'),
   mediaType: z.string(),
   filename: z.string().optional(),
-  url: z.string().regex(new RegExp(`^(data:|${attachmentScheme})`)),
+  url: z
+    .string()
+    .regex(new RegExp(`^(data:|${attachmentScheme})`))
+    .refine(isKeyPreserved),
 });
 const text = z.object({ type: z.literal('text'), text: z.string() });
 const data = z.object({ type: z.string().startsWith('data-'), id: z.string().optional(), data: body });
@@ -46,7 +49,12 @@ const userMessage = z.object({
   id,
   role: z.literal('user'),
   parts: z
-    .array(z.union([text, file, data], 'must be text, data, or a file with a data: or attachment: URL'))
+    .array(
+      z.union(
+        [text, file, data],
+        'must be text, data, or a file with a data: or attachment: URL (percent-encode its key)',
+      ),
+    )
     .min(1),
   metadata: body,
 });

@@ -165,6 +165,19 @@ test('a request from a stale page removes nothing, even after that page has adde
     expect((await stored()).messages).toHaveLength(6);
   }));
 
+test.each(['Füße.png', '/ada/../photo.png', '//not a host'])(
+  'the attachment key %s is refused, because a URL would not preserve it',
+  (key) =>
+    inWorld(alone, async ({ open, stored }) => {
+      const tab = open();
+      await tab.sendMessage({ files: [{ type: 'file', mediaType: 'image/png', url: `attachment:${key}` }] });
+      expect([tab.error?.message, (await stored()).messages]).toEqual([
+        expect.stringContaining('percent-encode'),
+        [],
+      ]);
+    }),
+);
+
 test('a photo in the storage of the application reaches the model, but not the store', () =>
   inWorld(failing, async ({ open, code, script, cluster }) => {
     const photo = new Uint8Array(5_000_000);
