@@ -3,7 +3,7 @@
 
 import { createHash } from 'node:crypto';
 import type { FindableEntities } from '@actor/cluster';
-import { type AskOptions, live, type Protocol } from '@actor/core';
+import { type AskOptions, live, type Protocol, reliable } from '@actor/core';
 import type { Feeds } from '@actor/patterns';
 import type { Workflows } from '@actor/workflow';
 import type { ChatMessages, LateResult } from './transcript.ts';
@@ -38,7 +38,7 @@ export async function addLateResult(
   if (!(await isAwaited())) return;
   await feeds.get(answerId).ask.append(JSON.stringify(result));
   // A deletion may have come in between. If the answer has been stored instead, its readers still need the feed.
-  if (!(await isAwaited())) await feeds.get(answerId).tell.end({ keepMs: feedKeepMs });
+  if (!(await isAwaited())) await reliable(feeds.get(answerId)).tell.end({ keepMs: feedKeepMs });
 }
 
 export async function deleteChat(
