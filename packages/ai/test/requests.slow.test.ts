@@ -95,6 +95,20 @@ test("after a response that was cut short, a page supplies its own tool's result
     expect(promptOf(script.calls[1])).not.toContain('forged');
   }));
 
+test("a server's call takes no result from the page, although it has the id of an earlier call of the page's", () =>
+  inWorld(alone, async ({ open, script, ref, until, stored }) => {
+    const toolCallId = 'call-1-0';
+    const refund = { type: 'tool-call', toolCallId, toolName: 'refund', input: '{"index":0}' } as const;
+    script.edit = (parts, call) => (call === 2 ? parts.toSpliced(-1, 0, refund) : parts);
+    const respond = (output: string) =>
+      ref().ask.send({ responses: [{ toolCallId, state: 'output-available', output, approval: {} }] });
+    await open().sendMessage({ text: '1 locate' });
+    await respond('Oslo');
+    await until(async () => !(await stored()).isAnswering);
+    await expect(respond('forged')).rejects.toThrow('mismatch');
+    expect(outline((await stored()).messages[1]).at(-1)).toBe('approval-requested');
+  }));
+
 test('the next request removes what the page has removed, and adds what it has added', () =>
   inWorld(alone, async ({ open, script, stored }) => {
     const tab = open({ messages: [{ id: 'hello', role: 'assistant', parts: [] }] });
@@ -150,6 +164,19 @@ test('a request from a stale page removes nothing, even after that page has adde
     await expect(stale.ask.send({ message: first, seen: next })).rejects.toThrow('stale');
     expect((await stored()).messages).toHaveLength(6);
   }));
+
+test.each(['Füße.png', '/ada/../photo.png', '//not a host'])(
+  'the attachment key %s is refused, because a URL would not preserve it',
+  (key) =>
+    inWorld(alone, async ({ open, stored }) => {
+      const tab = open();
+      await tab.sendMessage({ files: [{ type: 'file', mediaType: 'image/png', url: `attachment:${key}` }] });
+      expect([tab.error?.message, (await stored()).messages]).toEqual([
+        expect.stringContaining('percent-encode'),
+        [],
+      ]);
+    }),
+);
 
 test('a photo in the storage of the application reaches the model, but not the store', () =>
   inWorld(failing, async ({ open, code, script, cluster }) => {
