@@ -1,39 +1,12 @@
 // Tests the documents on three simulated nodes.
-import { type ActorRef, withHeaders } from '@actor/core';
-import { type TestCluster, testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import * as Y from 'yjs';
 import { seeds } from '../../../packages/testkit/test/seeds.ts';
 import { documentMaxBytes } from '../src/contract.ts';
-import { app, type Handles, saveVersion, socketLimits } from '../src/server/app.ts';
+import { saveVersion } from '../src/server/app.ts';
 import { cursorsFrame, updateFrame } from '../src/server/frames.ts';
-import type { Document } from '../src/server/protocol.ts';
-import { SimulatedEditor } from './simulated-editor.ts';
-import { bytesOf, simulatedNodes } from './simulated-nodes.ts';
-
-interface World {
-  readonly cluster: TestCluster<Handles>;
-  readonly deploy: () => Promise<unknown>;
-  readonly as: (user: string) => ActorRef<typeof Document>;
-  readonly open: (user: string, node?: number) => SimulatedEditor;
-}
-
-/** Ada owns the document, Bob may edit it, and Eve may read it. */
-function withDocument(
-  body: (world: World) => Promise<void>,
-  options: { seed?: number; seeds?: number; expectedErrors?: RegExp[] } = {},
-) {
-  const { host, connect } = simulatedNodes(app, socketLimits);
-  return testCluster({ host, ...options }, async (cluster) => {
-    const as = (subject: string) => withHeaders(cluster.app.documents.get('a'), { subject });
-    await as('ada').ask.create('Notes');
-    await as('ada').ask.share({ user: 'bob', access: 'editor' });
-    await as('ada').ask.share({ user: 'eve', access: 'reader' });
-    const open = (subject: string, node = 1) =>
-      new SimulatedEditor(() => connect(node, ({ documents }) => ({ entity: documents.get('a'), subject })));
-    await body({ cluster, deploy: () => cluster.deploy(host), as, open });
-  });
-}
+import { withDocument } from './document-world.ts';
+import { bytesOf } from './simulated-nodes.ts';
 
 const imagesOf = ({ doc }: { doc: Y.Doc }) => doc.getArray<Uint8Array>('images');
 
@@ -97,35 +70,32 @@ test("a cursor carries its user's real name, can't be moved by another user, and
   }));
 
 test('a malformed frame or update closes only its own socket, and the document still loads', () =>
-  withDocument(
-    async ({ cluster, open }) => {
-      // This update can be decoded, but its one string follows an item that its own client has not created yet.
-      const unappliable = Uint8Array.of(1, 1, 5, 0, 0x84, 5, 9, 1, 120, 0);
-      const frames = [
-        'text',
-        Uint8Array.of(0, 2, 200),
-        updateFrame(Uint8Array.of(9, 9)),
-        updateFrame(unappliable),
-      ];
-      const [ada, faulty] = [open('ada'), frames.map(() => open('bob'))];
-      frames.forEach((frame, at) => faulty[at]?.socket.write(frame));
-      await cluster.sleep(100);
-      ada.type('after');
-      await cluster.sleep(100);
-      expect([ada, ...faulty].map(({ socket }) => socket.closeCode)).toEqual([
-        undefined,
-        4400,
-        4400,
-        4400,
-        4400,
-      ]);
-      await cluster.crash();
-      const fresh = open('eve');
-      await cluster.sleep(15_000);
-      expect(fresh.words).toEqual(['<after>']);
-    },
-    { expectedErrors: [/Yjs could not apply/] },
-  ));
+  withDocument(async ({ cluster, open }) => {
+    // This update can be decoded, but its one string follows an item that its own client has not created yet.
+    const unappliable = Uint8Array.of(1, 1, 5, 0, 0x84, 5, 9, 1, 120, 0);
+    const frames = [
+      'text',
+      Uint8Array.of(0, 2, 200),
+      updateFrame(Uint8Array.of(9, 9)),
+      updateFrame(unappliable),
+    ];
+    const [ada, faulty] = [open('ada'), frames.map(() => open('bob'))];
+    frames.forEach((frame, at) => faulty[at]?.socket.write(frame));
+    await cluster.sleep(100);
+    ada.type('after');
+    await cluster.sleep(100);
+    expect([ada, ...faulty].map(({ socket }) => socket.closeCode)).toEqual([
+      undefined,
+      4400,
+      4400,
+      4400,
+      4400,
+    ]);
+    await cluster.crash();
+    const fresh = open('eve');
+    await cluster.sleep(15_000);
+    expect(fresh.words).toEqual(['<after>']);
+  }));
 
 test('compaction keeps the store small, a reconnect stores nothing, and a version keeps its content', () =>
   withDocument(async ({ cluster, as, open }) => {
@@ -213,3 +183,23 @@ test.each(seeds({ first: 1, count: 10, always: 1 }))(
       { seed, seeds: 1 },
     ),
 );
+
+test('formats, embeds and deletions that were made offline and out of order are accepted', () =>
+  withDocument(async ({ cluster, open }) => {
+    const [ada, bob] = [open('ada', 1), open('bob', 2)];
+    ada.socket.terminate();
+    const [other, updates] = [new Y.Doc(), [] as Uint8Array[]];
+    other.on('update', (update) => updates.push(update));
+    for (const word of ['<a>', '<b>', '<c>'])
+      other.getText('text').insert(0, word, { link: 'https://a.example/1,2' });
+    for (const update of updates.filter((_, at) => at !== 1)) Y.applyUpdate(ada.doc, update);
+    ada.text.insertEmbed(1, { image: 'data:image/png;base64,AAAA' }, { width: '10' });
+    ada.text.format(0, 2, { header: 1, link: null });
+    ada.text.delete(2, 1);
+    ada.reconnectIfClosed();
+    await cluster.sleep(500);
+    for (const update of updates) Y.applyUpdate(ada.doc, update);
+    await cluster.sleep(500);
+    expect([ada.socket.closeCode, bob.text.toDelta()]).toEqual([undefined, ada.text.toDelta()]);
+    expect(bob.words).toContain('<c>');
+  }));

@@ -9,6 +9,7 @@ import { roleOf } from './access.ts';
 import * as frames from './frames.ts';
 import { append, compactIfDue, load, requestCompaction, storedBytesOf, tryApply } from './log.ts';
 import type { Context } from './protocol.ts';
+import { inspectUpdate } from './updates.ts';
 
 type Editor = Socket<frames.Cursor>;
 
@@ -37,9 +38,11 @@ export const editingHandlers = {
       if (message.kind === 'cursors') return moveCursor(ctx, socket, message.cursors);
       // A reader's updates don't close its socket, because Yjs itself sends some when it removes redundant formatting.
       if (message.kind === 'unknown' || role === 'reader') return;
+      const inspected = inspectUpdate(message.update);
+      if (inspected === undefined) return sockets.close(ctx, socket, rejections.invalid);
       if (message.kind === 'missingUpdates' && Y.snapshotContainsUpdate(Y.snapshot(doc), message.update))
         return;
-      const maxBytes = documentMaxBytes + (message.onlyDeletes ? deletionReserveBytes : 0);
+      const maxBytes = documentMaxBytes + (inspected.onlyDeletes ? deletionReserveBytes : 0);
       if (storedBytesOf(ctx) + ctx.local.arrivingBytes + message.update.length <= maxBytes)
         return edit(ctx, socket, doc, message.update);
       // Only a compaction frees the space of deleted content.

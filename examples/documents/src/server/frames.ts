@@ -20,14 +20,13 @@ export type Message =
       /** A client sends `missingUpdates` after each connect, usually with nothing new. */
       readonly kind: 'missingUpdates' | 'update';
       readonly update: Uint8Array;
-      readonly onlyDeletes: boolean;
     }
   | { readonly kind: 'cursors'; readonly cursors: readonly Cursor[] }
   | { readonly kind: 'unknown' };
 
 const cursorMaxLength = 2_000;
 
-/** Returns undefined if the frame is malformed. */
+/** Returns undefined if the frame is malformed. It doesn't read an update, which is left to `inspectUpdate`. */
 export function parseFrame(frame: Uint8Array): Message | undefined {
   try {
     const reader = decoding.createDecoder(frame);
@@ -39,8 +38,7 @@ export function parseFrame(frame: Uint8Array): Message | undefined {
     const body = decoding.readVarUint8Array(reader);
     if (step === stateVector) return Y.decodeStateVector(body) && { kind: 'stateVector', vector: body };
     if (step !== missingUpdates && step !== update) return undefined;
-    const onlyDeletes = Y.decodeUpdate(body).structs.length === 0;
-    return { kind: step === update ? 'update' : 'missingUpdates', update: body, onlyDeletes };
+    return { kind: step === update ? 'update' : 'missingUpdates', update: body };
   } catch {
     return undefined;
   }

@@ -19,8 +19,8 @@ export const storedBytesOf = ({ state }: Context): number =>
   (state.snapshot?.sizeBytes ?? 0) + state.log.bytes;
 
 /**
- * Returns false if Yjs rejects a stored update, which only a faulty client sends. Throwing would make the document
- * impossible to load.
+ * Returns false if Yjs rejects a stored update, although it has passed `inspectUpdate`. Throwing would make the
+ * document impossible to load.
  */
 export function tryApply(ctx: Context, doc: Y.Doc, update: Uint8Array): boolean {
   try {
