@@ -1,5 +1,5 @@
 // Tests the documents on three simulated nodes.
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import * as Y from 'yjs';
 import { seeds } from '../../../packages/testkit/test/seeds.ts';
 import { documentMaxBytes } from '../src/contract.ts';
@@ -202,4 +202,27 @@ test('formats, embeds and deletions that were made offline and out of order are 
     await cluster.sleep(500);
     expect([ada.socket.closeCode, bob.text.toDelta()]).toEqual([undefined, ada.text.toDelta()]);
     expect(bob.words).toContain('<c>');
+  }));
+
+test('opening a document encodes no image again, and shows no deleted content', () =>
+  withDocument(async ({ cluster, open }) => {
+    const [ada, image] = [open('ada'), 'é'.repeat(20_000)];
+    ada.type('secret');
+    ada.text.insertEmbed(0, { image });
+    ada.text.delete(1, 8);
+    ada.type('public');
+    await cluster.sleep(500);
+    const stringify = vi.spyOn(JSON, 'stringify');
+    onTestFinished(() => stringify.mockRestore());
+    const [eve, frames] = [open('eve'), [] as Uint8Array[]];
+    const { onFrame } = eve.socket;
+    // The client encodes what it applies, so it gets the frames later.
+    eve.socket.onFrame = (frame) => frames.push(frame as Uint8Array);
+    await cluster.sleep(500);
+    const encodedImages = stringify.mock.calls.filter(([value]) => value?.image === image);
+    stringify.mockRestore();
+    expect(encodedImages.length).toBe(0);
+    frames.forEach(onFrame);
+    expect(eve.text.toDelta()).toEqual([{ insert: { image } }, { insert: '<public>' }]);
+    expect(Buffer.concat(frames).includes('secret')).toBe(false);
   }));

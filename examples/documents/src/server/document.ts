@@ -1,10 +1,10 @@
 // The entity of one document. It combines access, editing and the log, and adds the saved versions.
 
 import { durable, refuse } from '@actor/core';
-import * as Y from 'yjs';
 import { adoptBlob, blobHandlers, deleteBlob, streamBlob } from '../blobs/index.ts';
 import { accessHandlers, requireRole, userOf } from './access.ts';
 import { editingHandlers } from './editing.ts';
+import { encodeDocument } from './encoding.ts';
 import { load, logHandlers } from './log.ts';
 import { Document, local, state } from './protocol.ts';
 
@@ -39,7 +39,7 @@ export const document = durable(Document, {
 
     async content(ctx) {
       requireRole(ctx, 'editor');
-      return Y.encodeStateAsUpdate(await load(ctx));
+      return encodeDocument(await load(ctx));
     },
 
     addVersion(ctx, blob) {

@@ -3,6 +3,7 @@
 import * as decoding from 'lib0/decoding';
 import * as encoding from 'lib0/encoding';
 import * as Y from 'yjs';
+import { encodeDocument } from './encoding.ts';
 
 const [sync, awareness] = [0, 1];
 const [stateVector, missingUpdates, update] = [0, 1, 2];
@@ -69,7 +70,7 @@ export const stateVectorFrame = (doc: Y.Doc): Uint8Array =>
   frameOf([sync, stateVector], Y.encodeStateVector(doc));
 
 export const missingUpdatesFrame = (doc: Y.Doc, vector: Uint8Array): Uint8Array =>
-  frameOf([sync, missingUpdates], Y.encodeStateAsUpdate(doc, vector));
+  frameOf([sync, missingUpdates], encodeDocument(doc, vector));
 
 export const updateFrame = (bytes: Uint8Array): Uint8Array => frameOf([sync, update], bytes);
 

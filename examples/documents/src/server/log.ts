@@ -4,6 +4,7 @@
 import { collection } from '@actor/core';
 import * as Y from 'yjs';
 import { adoptBlob, type BlobRef, deleteBlob, readBlob, writeBlob } from '../blobs/index.ts';
+import { applyUpdate, encodeDocument } from './encoding.ts';
 import { type Context, Document, type LogRange } from './protocol.ts';
 
 const Log = collection<Uint8Array | BlobRef>('log');
@@ -24,7 +25,7 @@ export const storedBytesOf = ({ state }: Context): number =>
  */
 export function tryApply(ctx: Context, doc: Y.Doc, update: Uint8Array): boolean {
   try {
-    Y.applyUpdate(doc, update);
+    applyUpdate(doc, update);
     return true;
   } catch (error) {
     ctx.log.warn({ err: error }, 'skipped an update that Yjs could not apply');
@@ -52,7 +53,7 @@ export async function load(ctx: Context): Promise<Y.Doc> {
   if (ctx.local.doc) return ctx.local.doc;
   const { snapshot, log } = ctx.state;
   const doc = new Y.Doc();
-  if (snapshot) Y.applyUpdate(doc, await readBlob(ctx, snapshot));
+  if (snapshot) applyUpdate(doc, await readBlob(ctx, snapshot));
   doc.on('afterTransaction', (transaction) => (ctx.local.deletedBytes += deletedBytesOf(transaction)));
   for (let next = log.first; next < log.next;) {
     const after = next === 0 ? undefined : keyOf(next - 1);
@@ -90,7 +91,7 @@ export const logHandlers = {
   async compact(ctx: Context): Promise<void> {
     const log = ctx.copy(ctx.state.log);
     if (log.first === log.next || ctx.local.compactAtMs === Infinity) return;
-    const snapshot = Y.encodeStateAsUpdate(await load(ctx));
+    const snapshot = encodeDocument(await load(ctx));
     ctx.afterCommit(async () => {
       ctx.local.compactAtMs = Infinity;
       ctx.local.deletedBytes = 0;
