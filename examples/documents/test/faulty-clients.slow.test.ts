@@ -56,3 +56,18 @@ test.each<[string, (client: number) => Uint8Array]>([
     { seeds: 1 },
   ),
 );
+
+test.each([
+  ['too many cursors', [1], encode(10_000, repeat(10_000, encode(1, 1, '{}')))],
+  ['a huge state vector', [0, 0], encode(600_000, repeat(600_000, encode(1, 1)))],
+])("a reader's frame with %s closes its socket", (_, header, body) =>
+  withDocument(
+    async ({ cluster, open }) => {
+      const eve = open('eve');
+      eve.socket.write(encode(...header, body.length, body));
+      await cluster.sleep(1_000);
+      expect(eve.socket.closeCode).toBe(4400);
+    },
+    { seeds: 1 },
+  ),
+);

@@ -26,6 +26,10 @@ export type Message =
   | { readonly kind: 'unknown' };
 
 const cursorMaxLength = 2_000;
+/** The provider echoes the cursors of all other sockets in one frame. */
+const cursorsMax = 2_000;
+/** A vector has about seven bytes for each tab that has ever edited the document. */
+const vectorMaxBytes = 2 ** 20;
 
 /** Returns undefined if the frame is malformed. It doesn't read an update, which is left to `inspectUpdate`. */
 export function parseFrame(frame: Uint8Array): Message | undefined {
@@ -37,6 +41,7 @@ export function parseFrame(frame: Uint8Array): Message | undefined {
     if (type !== sync) return { kind: 'unknown' };
     const step = decoding.readVarUint(reader);
     const body = decoding.readVarUint8Array(reader);
+    if (step === stateVector && body.length > vectorMaxBytes) return undefined;
     if (step === stateVector) return Y.decodeStateVector(body) && { kind: 'stateVector', vector: body };
     if (step !== missingUpdates && step !== update) return undefined;
     return { kind: step === update ? 'update' : 'missingUpdates', update: body };
@@ -48,7 +53,9 @@ export function parseFrame(frame: Uint8Array): Message | undefined {
 function readCursors(bytes: Uint8Array): Cursor[] {
   const reader = decoding.createDecoder(bytes);
   const cursors: Cursor[] = [];
-  for (let left = decoding.readVarUint(reader); left > 0; left--) {
+  const count = decoding.readVarUint(reader);
+  if (count > cursorsMax) throw new RangeError(`A frame has ${count} cursors.`);
+  while (cursors.length < count) {
     const [client, clock] = [decoding.readVarUint(reader), decoding.readVarUint(reader)];
     const json = decoding.readVarString(reader);
     const state: unknown = json.length <= cursorMaxLength ? JSON.parse(json) : undefined;
