@@ -2,7 +2,7 @@
 import * as encoding from 'lib0/encoding';
 import { expect, test } from 'vitest';
 import * as Y from 'yjs';
-import { updateFrame } from '../src/server/frames.ts';
+import { stateVectorFrame, updateFrame } from '../src/server/frames.ts';
 import { withDocument } from './document-world.ts';
 
 /** Numbers and strings are written as Yjs writes them, and bytes as they are. */
@@ -71,3 +71,15 @@ test.each([
     { seeds: 1 },
   ),
 );
+
+test('a reader that keeps asking for the whole document gets it once', () =>
+  withDocument(async ({ cluster, open }) => {
+    open('ada').type('x'.repeat(10_000));
+    await cluster.sleep(100);
+    const eve = open('eve');
+    let bytes = 0;
+    eve.socket.onFrame = (frame) => (bytes += frame.length);
+    eve.socket.write(...Array.from({ length: 20 }, () => stateVectorFrame(eve.doc)));
+    await cluster.sleep(1_000);
+    expect(Math.round(bytes / 10_000)).toBe(1);
+  }));

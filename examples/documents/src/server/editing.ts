@@ -33,8 +33,7 @@ export const editingHandlers = {
       if (!doc || !role) return sockets.close(ctx, socket, rejections.forbidden);
       const message = typeof frame === 'string' ? undefined : frames.parseFrame(frame);
       if (message === undefined) return sockets.close(ctx, socket, rejections.invalid);
-      if (message.kind === 'stateVector')
-        return sockets.send(ctx, socket, () => frames.missingUpdatesFrame(doc, message.vector));
+      if (message.kind === 'stateVector') return sync(ctx, socket, doc, message.vector);
       if (message.kind === 'cursors') return moveCursor(ctx, socket, message.cursors);
       // A reader's updates don't close its socket, because Yjs itself sends some when it removes redundant formatting.
       if (message.kind === 'unknown' || role === 'reader') return;
@@ -67,6 +66,14 @@ export const editingHandlers = {
     showUpdate(ctx);
   },
 };
+
+/** Replies once, because a reply may be the whole document. Broadcasts keep the socket up to date from then on. */
+function sync(ctx: Context, socket: Editor, doc: Y.Doc, vector: Uint8Array): void {
+  const { sockets, synced } = ctx.local;
+  if (synced.has(socket)) return;
+  synced.add(socket);
+  sockets.send(ctx, socket, () => frames.missingUpdatesFrame(doc, vector));
+}
 
 function edit(ctx: Context, author: Editor, doc: Y.Doc, update: Uint8Array): void {
   if (update.length > partBytes) return editInParts(ctx, author, doc, update);

@@ -12,7 +12,7 @@ import {
   titleMaxLength,
   type VersionInfo,
 } from '../contract.ts';
-import { socketMessages, Sockets } from '../sockets/index.ts';
+import { type Socket, socketMessages, Sockets } from '../sockets/index.ts';
 import type { Cursor } from './frames.ts';
 
 type Forbidden = { forbidden: void };
@@ -73,6 +73,8 @@ export interface Local {
   /** Has every stored update, and no other. It is loaded on first use. */
   doc: Y.Doc | undefined;
   readonly sockets: Sockets<Cursor>;
+  /** The sockets that have asked for the updates that they lack. */
+  readonly synced: WeakSet<Socket<Cursor>>;
   /** The large updates that are being written as blobs. Each function shows its update once that is adopted. */
   readonly arriving: Map<string, (ctx: Context) => void>;
   arrivingBytes: number;
@@ -86,6 +88,7 @@ export const local = (): Local => ({
   doc: undefined,
   // Half of the queue has room for two editors who each load a full document.
   sockets: new Sockets({ queueMaxBytes: 4 * documentMaxBytes }),
+  synced: new WeakSet(),
   arriving: new Map(),
   arrivingBytes: 0,
   deletedBytes: 0,
