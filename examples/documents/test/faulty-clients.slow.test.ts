@@ -83,3 +83,16 @@ test('a reader that keeps asking for the whole document gets it once', () =>
     await cluster.sleep(1_000);
     expect(Math.round(bytes / 10_000)).toBe(1);
   }));
+
+test("one user can't take all sockets of a document", () =>
+  withDocument(
+    async ({ cluster, open }) => {
+      const eves = Array.from({ length: 101 }, () => open('eve'));
+      await cluster.sleep(1_000);
+      const ada = open('ada');
+      await cluster.sleep(100);
+      expect([ada, ...eves].flatMap(({ socket }) => socket.closeCode ?? [])).toEqual([1013]);
+      expect(ada.socket.closeCode).toBeUndefined();
+    },
+    { seeds: 1 },
+  ));

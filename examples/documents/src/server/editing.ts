@@ -15,12 +15,19 @@ type Editor = Socket<frames.Cursor>;
 
 /** A full document still accepts this much of updates that only delete, so that its users can make room. */
 const deletionReserveBytes = 2 ** 20;
+/** Otherwise one reader could take all sockets of a document, and lock its owner out. */
+const userSocketsMax = 100;
 
 export const editingHandlers = {
   ...socketHandlers<Context, frames.Cursor>({
     async open(ctx, socket) {
       const { sockets } = ctx.local;
       if (!roleOf(ctx)) return sockets.close(ctx, socket, rejections.forbidden);
+      if (sockets.all().filter(({ subject }) => subject === socket.subject).length >= userSocketsMax)
+        return sockets.close(ctx, socket, {
+          code: 1013,
+          reason: 'This document is open in too many of your tabs.',
+        });
       sockets.send(ctx, socket, frames.stateVectorFrame(await load(ctx)));
       sockets.send(ctx, socket, frames.cursorsFrame(sockets.all().flatMap(({ data }) => data ?? [])));
       // A move or a crash may have interrupted a compaction.
