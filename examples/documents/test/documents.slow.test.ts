@@ -226,3 +226,25 @@ test('opening a document encodes no image again, and shows no deleted content', 
     expect(eve.text.toDelta()).toEqual([{ insert: { image } }, { insert: '<public>' }]);
     expect(Buffer.concat(frames).includes('secret')).toBe(false);
   }));
+
+test('an edit that fits once deleted content is compacted is not rejected for good', () =>
+  withDocument(
+    async ({ cluster, open }) => {
+      const ada = open('ada');
+      for (const share of [0.85, 0.12]) {
+        imagesOf(ada).push([bytesOf(documentMaxBytes * share)]);
+        await cluster.sleep(5_000);
+      }
+      imagesOf(ada).delete(1);
+      imagesOf(ada).push([bytesOf(documentMaxBytes * 0.06)]);
+      for (let tries = 0; tries < 20; tries++) {
+        await cluster.sleep(200);
+        expect(ada.socket.closeCode).not.toBe(4413);
+        ada.reconnectIfClosed();
+      }
+      const eve = open('eve');
+      await cluster.sleep(3_000);
+      expect(imagesOf(eve).length).toBe(2);
+    },
+    { seeds: 1 },
+  ));

@@ -15,6 +15,8 @@ type Editor = Socket<frames.Cursor>;
 
 /** A full document still accepts this much of updates that only delete, so that its users can make room. */
 const deletionReserveBytes = 2 ** 20;
+/** The provider reconnects after this, and sends its update again. */
+const makingRoom = { code: 1013, reason: 'The document is making room for your change.' };
 /** Otherwise one reader could take all sockets of a document, and lock its owner out. */
 const userSocketsMax = 100;
 
@@ -49,11 +51,12 @@ export const editingHandlers = {
       if (message.kind === 'missingUpdates' && Y.snapshotContainsUpdate(Y.snapshot(doc), message.update))
         return;
       const maxBytes = documentMaxBytes + (inspected.onlyDeletes ? deletionReserveBytes : 0);
-      if (storedBytesOf(ctx) + ctx.local.arrivingBytes + message.update.length <= maxBytes)
-        return edit(ctx, socket, doc, message.update);
+      const excessBytes = storedBytesOf(ctx) + message.update.length - maxBytes;
+      if (excessBytes + ctx.local.arrivingBytes <= 0) return edit(ctx, socket, doc, message.update);
       // Only a compaction frees the space of deleted content.
       requestCompaction(ctx);
-      sockets.close(ctx, socket, rejections.full);
+      const mayFitSoon = excessBytes <= ctx.local.deletedBytes || ctx.local.compactAtMs === Infinity;
+      sockets.close(ctx, socket, mayFitSoon ? makingRoom : rejections.full);
     },
 
     close(ctx, { data: cursor }) {
