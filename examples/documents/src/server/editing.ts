@@ -9,17 +9,27 @@ import { roleOf } from './access.ts';
 import * as frames from './frames.ts';
 import { append, compactIfDue, load, requestCompaction, storedBytesOf, tryApply } from './log.ts';
 import type { Context } from './protocol.ts';
+import { inspectUpdate } from './updates.ts';
 
 type Editor = Socket<frames.Cursor>;
 
 /** A full document still accepts this much of updates that only delete, so that its users can make room. */
 const deletionReserveBytes = 2 ** 20;
+/** The provider reconnects after this, and sends its update again. */
+const makingRoom = { code: 1013, reason: 'The document is making room for your change.' };
+/** Otherwise one reader could take all sockets of a document, and lock its owner out. */
+const userSocketsMax = 100;
 
 export const editingHandlers = {
   ...socketHandlers<Context, frames.Cursor>({
     async open(ctx, socket) {
       const { sockets } = ctx.local;
       if (!roleOf(ctx)) return sockets.close(ctx, socket, rejections.forbidden);
+      if (sockets.all().filter(({ subject }) => subject === socket.subject).length >= userSocketsMax)
+        return sockets.close(ctx, socket, {
+          code: 1013,
+          reason: 'This document is open in too many of your tabs.',
+        });
       sockets.send(ctx, socket, frames.stateVectorFrame(await load(ctx)));
       sockets.send(ctx, socket, frames.cursorsFrame(sockets.all().flatMap(({ data }) => data ?? [])));
       // A move or a crash may have interrupted a compaction.
@@ -32,19 +42,21 @@ export const editingHandlers = {
       if (!doc || !role) return sockets.close(ctx, socket, rejections.forbidden);
       const message = typeof frame === 'string' ? undefined : frames.parseFrame(frame);
       if (message === undefined) return sockets.close(ctx, socket, rejections.invalid);
-      if (message.kind === 'stateVector')
-        return sockets.send(ctx, socket, () => frames.missingUpdatesFrame(doc, message.vector));
+      if (message.kind === 'stateVector') return sync(ctx, socket, doc, message.vector);
       if (message.kind === 'cursors') return moveCursor(ctx, socket, message.cursors);
       // A reader's updates don't close its socket, because Yjs itself sends some when it removes redundant formatting.
       if (message.kind === 'unknown' || role === 'reader') return;
+      const inspected = inspectUpdate(message.update);
+      if (inspected === undefined) return sockets.close(ctx, socket, rejections.invalid);
       if (message.kind === 'missingUpdates' && Y.snapshotContainsUpdate(Y.snapshot(doc), message.update))
         return;
-      const maxBytes = documentMaxBytes + (message.onlyDeletes ? deletionReserveBytes : 0);
-      if (storedBytesOf(ctx) + ctx.local.arrivingBytes + message.update.length <= maxBytes)
-        return edit(ctx, socket, doc, message.update);
+      const maxBytes = documentMaxBytes + (inspected.onlyDeletes ? deletionReserveBytes : 0);
+      const excessBytes = storedBytesOf(ctx) + message.update.length - maxBytes;
+      if (excessBytes + ctx.local.arrivingBytes <= 0) return edit(ctx, socket, doc, message.update);
       // Only a compaction frees the space of deleted content.
       requestCompaction(ctx);
-      sockets.close(ctx, socket, rejections.full);
+      const mayFitSoon = excessBytes <= ctx.local.deletedBytes || ctx.local.compactAtMs === Infinity;
+      sockets.close(ctx, socket, mayFitSoon ? makingRoom : rejections.full);
     },
 
     close(ctx, { data: cursor }) {
@@ -64,6 +76,14 @@ export const editingHandlers = {
     showUpdate(ctx);
   },
 };
+
+/** Replies once, because a reply may be the whole document. Broadcasts keep the socket up to date from then on. */
+function sync(ctx: Context, socket: Editor, doc: Y.Doc, vector: Uint8Array): void {
+  const { sockets, synced } = ctx.local;
+  if (synced.has(socket)) return;
+  synced.add(socket);
+  sockets.send(ctx, socket, () => frames.missingUpdatesFrame(doc, vector));
+}
 
 function edit(ctx: Context, author: Editor, doc: Y.Doc, update: Uint8Array): void {
   if (update.length > partBytes) return editInParts(ctx, author, doc, update);

@@ -3,6 +3,7 @@
 import * as decoding from 'lib0/decoding';
 import * as encoding from 'lib0/encoding';
 import * as Y from 'yjs';
+import { encodeDocument } from './encoding.ts';
 
 const [sync, awareness] = [0, 1];
 const [stateVector, missingUpdates, update] = [0, 1, 2];
@@ -20,14 +21,17 @@ export type Message =
       /** A client sends `missingUpdates` after each connect, usually with nothing new. */
       readonly kind: 'missingUpdates' | 'update';
       readonly update: Uint8Array;
-      readonly onlyDeletes: boolean;
     }
   | { readonly kind: 'cursors'; readonly cursors: readonly Cursor[] }
   | { readonly kind: 'unknown' };
 
 const cursorMaxLength = 2_000;
+/** The provider echoes the cursors of all other sockets in one frame. */
+const cursorsMax = 2_000;
+/** A vector has about seven bytes for each tab that has ever edited the document. */
+const vectorMaxBytes = 2 ** 20;
 
-/** Returns undefined if the frame is malformed. */
+/** Returns undefined if the frame is malformed. It doesn't read an update, which is left to `inspectUpdate`. */
 export function parseFrame(frame: Uint8Array): Message | undefined {
   try {
     const reader = decoding.createDecoder(frame);
@@ -37,10 +41,10 @@ export function parseFrame(frame: Uint8Array): Message | undefined {
     if (type !== sync) return { kind: 'unknown' };
     const step = decoding.readVarUint(reader);
     const body = decoding.readVarUint8Array(reader);
+    if (step === stateVector && body.length > vectorMaxBytes) return undefined;
     if (step === stateVector) return Y.decodeStateVector(body) && { kind: 'stateVector', vector: body };
     if (step !== missingUpdates && step !== update) return undefined;
-    const onlyDeletes = Y.decodeUpdate(body).structs.length === 0;
-    return { kind: step === update ? 'update' : 'missingUpdates', update: body, onlyDeletes };
+    return { kind: step === update ? 'update' : 'missingUpdates', update: body };
   } catch {
     return undefined;
   }
@@ -49,7 +53,9 @@ export function parseFrame(frame: Uint8Array): Message | undefined {
 function readCursors(bytes: Uint8Array): Cursor[] {
   const reader = decoding.createDecoder(bytes);
   const cursors: Cursor[] = [];
-  for (let left = decoding.readVarUint(reader); left > 0; left--) {
+  const count = decoding.readVarUint(reader);
+  if (count > cursorsMax) throw new RangeError(`A frame has ${count} cursors.`);
+  while (cursors.length < count) {
     const [client, clock] = [decoding.readVarUint(reader), decoding.readVarUint(reader)];
     const json = decoding.readVarString(reader);
     const state: unknown = json.length <= cursorMaxLength ? JSON.parse(json) : undefined;
@@ -71,7 +77,7 @@ export const stateVectorFrame = (doc: Y.Doc): Uint8Array =>
   frameOf([sync, stateVector], Y.encodeStateVector(doc));
 
 export const missingUpdatesFrame = (doc: Y.Doc, vector: Uint8Array): Uint8Array =>
-  frameOf([sync, missingUpdates], Y.encodeStateAsUpdate(doc, vector));
+  frameOf([sync, missingUpdates], encodeDocument(doc, vector));
 
 export const updateFrame = (bytes: Uint8Array): Uint8Array => frameOf([sync, update], bytes);
 
