@@ -33,14 +33,14 @@ const whole = <T>() => z.unknown() as StandardSchema<T>;
 const [id, toolCallId] = [z.string().min(1), z.string()];
 const body = z.unknown().optional();
 const approval = z.object({ reason: z.string().optional() }).optional();
-// The SDK would download any other URL on the server.
+// The SDK would download any other URL on the server. It would print a `data:` URL without a comma to the console.
 const file = z.object({
   type: z.literal('file'),
   mediaType: z.string(),
   filename: z.string().optional(),
   url: z
     .string()
-    .regex(new RegExp(`^(data:|${attachmentScheme})`))
+    .regex(new RegExp(`^(data:[^,]*,|${attachmentScheme})`))
     .refine(isKeyPreserved),
 });
 const text = z.object({ type: z.literal('text'), text: z.string() });

@@ -178,6 +178,14 @@ test.each(['Füße.png', '/ada/../photo.png', '//not a host'])(
     }),
 );
 
+test('a data: URL without data is refused, because the SDK would print it', () =>
+  inWorld(alone, async ({ open, stored }) => {
+    const tab = open();
+    await tab.sendMessage({ files: [{ type: 'file', mediaType: 'image/png', url: 'data:secret' }] });
+    expect(tab.error).toMatchObject({ code: 'ACTOR_PAYLOAD_INVALID' });
+    expect((await stored()).messages).toEqual([]);
+  }));
+
 test('a photo in the storage of the application reaches the model, but not the store', () =>
   inWorld(failing, async ({ open, code, script, cluster }) => {
     const photo = new Uint8Array(5_000_000);
