@@ -255,7 +255,8 @@ test('items are migrated if their collection is passed, and listed as left out o
     version: 2,
     migrate: (old: number) => (old < 1_099 ? old : fail('no')),
   });
-  const { causes } = await failureOf(rehearse({ host, file, collections: [Ledger] }));
+  const { causes, notTried } = await failureOf(rehearse({ host, file, collections: [Ledger] }));
+  expect(notTried).toEqual([expect.stringContaining('the shape of items in "ledger" of wallet')]);
   expect(causes).toMatchObject([
     { kind: 'unreadable', ids: ['ada'], message: expect.stringContaining('"2099"') },
   ]);

@@ -37,8 +37,10 @@ export async function importSample(cluster: ClusterManager, rehearsal: Rehearsal
     if (record === 'message') findings.tried.messages += 1;
     if (record !== 'item') continue;
     const { collection } = JSON.parse(text) as { readonly collection: string };
-    if (!collections.some(({ name }) => name === collection))
-      findings.skip(`items in "${collection}" of ${type}, which the option "collections" lacks`, 1);
+    const items = `items in "${collection}" of ${type}`;
+    if (collections.some(({ name }) => name === collection))
+      findings.skip(`the shape of ${items}, which were only migrated; read them through a handler`, 1);
+    else findings.skip(`${items}, which the option "collections" lacks`, 1);
   }
 }
 
