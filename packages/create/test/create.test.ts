@@ -160,6 +160,7 @@ const frameworks = new Set([
   ...['react', 'svelte', 'vue'],
   ...['@nestjs/common', '@nestjs/core', 'express', 'fastify'],
   ...['drizzle-orm', 'kysely', 'pg'],
+  ...['@actor/ai', 'ai'],
 ]);
 
 /** The guides that build on a generated project. The basic API starts from an empty folder. */

@@ -4,11 +4,8 @@ import { app } from './app.ts';
 import { payments } from './payments.ts'; // #if workflow
 
 // #if workflow
-await rehearseCommand({
-  host: (cluster, store) => app(cluster, store, { payments }),
-  strict: true,
-  expectedCancellations: ['order.declined'],
-});
+const checks = { strict: true, expectedCancellations: ['order.declined'] };
+await rehearseCommand({ host: (cluster, store) => app(cluster, store, { payments }), ...checks });
 // #else
 await rehearseCommand({ host: app, strict: true });
 // #end

@@ -5,11 +5,8 @@ import { payments } from './payments.ts'; // #if workflow
 
 const db = fakePostgres();
 // #if workflow
-await rehearseCommand({
-  host: (cluster) => app(cluster, db.state, { db, payments }),
-  strict: true,
-  expectedCancellations: ['order.declined'],
-});
+const checks = { strict: true, expectedCancellations: ['order.declined'] };
+await rehearseCommand({ host: (cluster) => app(cluster, db.state, { db, payments }), ...checks });
 // #else
 await rehearseCommand({ host: (cluster) => app(cluster, db.state, { db }), strict: true });
 // #end
