@@ -2,6 +2,7 @@
 // shutdown time.
 
 import { readFileSync } from 'node:fs';
+import { productionShutdown } from '@actor/core/internal';
 import { describe, expect, test } from 'vitest';
 import { command, manifest, read, yaml } from './recipe.ts';
 
@@ -14,9 +15,7 @@ const variables = new Set(
 const ops = (file: string): string =>
   readFileSync(new URL(`../../../packages/ops/src/${file}`, import.meta.url), 'utf8');
 const adminPort = Number(/port: \{.*default: ([\d_]+)/.exec(ops('admin.ts'))?.[1]?.replace('_', ''));
-const deadlineMs = Number(
-  /deadlineMs: \{.*default: ([\d_]+)/.exec(ops('stop-on-signal.ts'))?.[1]?.replace('_', ''),
-);
+const { deadlineMs } = productionShutdown;
 const exitTimeoutMs = Number(
   /exitTimeoutMs = ([\d_]+)/.exec(ops('stop-on-signal.ts'))?.[1]?.replace('_', ''),
 );
