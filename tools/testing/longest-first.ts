@@ -7,7 +7,7 @@ const longFiles = [
   /\/released\/test\/(all-releases|stores|upgrade|programs|outbox-on-stores)\.nightly\./,
   /\/sim\/test\/(disk|transport)\.nightly\./,
   /\/patterns\/test\/[^/]+\.nightly\./,
-  /\/(sim\/test\/containment|workflow\/test\/schedules\.sim)\.slow\./,
+  /\/(sim\/test\/(containment|table\/[^/]+)|workflow\/test\/schedules\.sim)\.slow\./,
 ];
 
 export class LongestFirst extends BaseSequencer {

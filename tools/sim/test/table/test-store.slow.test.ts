@@ -1,0 +1,3 @@
+import { testColumns } from './columns.ts';
+
+testColumns('test store');
