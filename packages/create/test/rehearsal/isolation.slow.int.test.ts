@@ -1,7 +1,7 @@
 // Tests that a rehearsal touches no server and no store but its own. Each server here is the test's own, on loopback.
 
 import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { createServer, get } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { defineApp } from '@actor/cluster';
@@ -113,12 +113,12 @@ test('a fake in place of fetch works, and so do the connections of other code in
   const { url } = await startServer();
   const realFetch = fetch;
   using _ = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response());
-  const started = vi.fn();
+  const progress = new EventEmitter();
   const rehearsal = rehearseStep(() => fetch(url).then(({ ok }) => ok), {
     strict: true,
-    onProgress: started,
+    onProgress: (text: string) => text.startsWith('Importing') && progress.emit('importing'),
   });
-  await vi.waitUntil(() => started.mock.calls.length > 1, { interval: 1 });
+  await once(progress, 'importing');
   expect(await (await realFetch(url)).text()).toBe('sent');
   expect((await rehearsal).runs).toMatchObject([{ outcome: 'done', count: 2 }]);
 });
