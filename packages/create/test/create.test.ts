@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { installFromNpm } from '../../../tools/release/install-commands.mjs';
 import { packages, root } from '../../../tools/workspace.ts';
 import { features } from '../src/arguments.ts';
 import { createProject } from '../src/create.ts';
@@ -168,7 +169,7 @@ const guides = readdirSync(join(root, 'docs/guides')).filter((guide) => guide !=
 
 /** The packages that each guide imports. */
 const guideImports = guides.flatMap((guide) => {
-  const text = readFileSync(join(root, 'docs/guides', guide), 'utf8');
+  const text = installFromNpm(readFileSync(join(root, 'docs/guides', guide), 'utf8'));
   const installs = [...text.matchAll(/npm install ([^`\n]+)/g)].flatMap(([, names = '']) =>
     names.split(' ').map((name) => name.replace(/(?<=.)@.*/, '')),
   );
