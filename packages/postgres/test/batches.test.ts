@@ -10,10 +10,11 @@ import { Batcher } from '../src/store/batcher.ts';
  */
 function setUp() {
   const simulation = new Simulation();
+  const runtime = simulation.runtime('one');
   const sent: string[] = [];
   const ends: (() => void)[] = [];
   const batches = new Batcher({
-    runtime: simulation.runtime('one'),
+    runtime,
     async run(items: readonly { readonly id: Buffer; readonly sentBytes?: number }[]) {
       const ids = items.map(({ id }) => id.toString());
       sent.push(ids.join(' '));
@@ -27,7 +28,21 @@ function setUp() {
     for (const one of ends.splice(0)) one();
     await simulation.advance(1);
   };
-  return { simulation, sent, add, end };
+  /** Runs `count` iterations of the event loop that each compute for 1 ms. */
+  const keepBusy = (count: number, onIteration = (_left: number) => {}) =>
+    runtime.macrotask(() => {
+      runtime.work(1);
+      onIteration(count);
+      if (count > 1) keepBusy(count - 1, onIteration);
+    });
+  /** Sends two concurrent requests, and waits for their results. */
+  const warmUp = async () => {
+    void add('a');
+    void add('b');
+    await end();
+    sent.length = 0;
+  };
+  return { simulation, sent, add, end, keepBusy, warmUp };
 }
 
 test('items that arrive while two batches are in flight are combined into the next batch, in order', async () => {
@@ -51,6 +66,41 @@ test('concurrent requests are combined into batches, and a burst of 100 is split
   for (let turn = 0; turn < 2; turn += 1) await end();
   await many;
   expect(sent.slice(4).map((ids) => ids.split(' ').length)).toEqual([50, 50]);
+});
+
+test('on a busy node, requests of different event loop iterations share a batch', async () => {
+  const { simulation, sent, add, keepBusy, warmUp } = setUp();
+  await warmUp();
+  keepBusy(3, (left) => void add(`${left}`));
+  await simulation.advance(4);
+  expect(sent).toEqual(['3 2 1']);
+});
+
+test('on a node that stays busy, a request waits for 10 ms, or until eight are queued', async () => {
+  const { simulation, sent, add, keepBusy, warmUp } = setUp();
+  await warmUp();
+  keepBusy(100);
+  void add('c');
+  await simulation.advance(8);
+  expect(sent).toEqual([]);
+  await simulation.advance(3);
+  expect(sent).toEqual(['c']);
+  for (let id = 1; id <= 8; id += 1) void add(`${id}`);
+  await simulation.advance(2);
+  expect(sent).toEqual(['c', '1 2 3 4 5 6 7 8']);
+});
+
+test('a request does not wait on an idle node, or on a busy one without concurrent requests', async () => {
+  const { simulation, sent, add, end, keepBusy, warmUp } = setUp();
+  await warmUp();
+  void add('c');
+  await simulation.advance(0.01);
+  expect(sent).toEqual(['c']);
+  await end();
+  keepBusy(400);
+  await simulation.advance(300);
+  void add('d');
+  expect(sent).toEqual(['c', 'd']);
 });
 
 test('a batch never has two items for one entity and stops at the size limit', async () => {
