@@ -76,6 +76,8 @@ class ColumnRun implements Score {
 /** Returns the flags of a contender's process, which the Node.js servers that it forks inherit. */
 function nodeFlagsOf({ warmUpOperations }: Workload, { profileDir }: RunOptions): string[] {
   const flags = ['--expose-gc'];
+  // `serve` sets this flag, and the manual recommends it to applications without `serve`.
+  if (process.versions.v8.startsWith('13.6.')) flags.push('--external-memory-accounted-in-global-limit');
   // V8's memory reducer shrinks the heap of an idle process, which is then slower for many rounds. After a
   // long warm-up that would favor the slowest contender, because the others are idle until it is done.
   if (warmUpOperations !== undefined) flags.push('--no-memory-reducer');
