@@ -51,7 +51,7 @@ function defineSupport({ ai, corePlugin }: Packages, script: Script, keys: Set<s
   });
 }
 
-test.each(seeds({ first: 1, count: 2, always: 1 }))(
+test.each(seeds({ first: 1, count: 2 }))(
   'no message, text or tool call is lost or repeated (seed %i)',
   { timeout: 900_000 },
   async (seed) => {

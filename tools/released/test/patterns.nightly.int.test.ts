@@ -101,7 +101,7 @@ function createNodes(simulation: Simulation, log: string[]) {
   });
 }
 
-test.each(seeds({ first: 1, count: 2, always: 1 }))(
+test.each(seeds({ first: 1, count: 2 }))(
   'totals, feeds, queues, locks and undo logs stay right (seed %i)',
   { timeout: 900_000 },
   async (seed) => {

@@ -1,4 +1,4 @@
-// Long sequences of calls on one array that was read only in part, which model.test.ts doesn't generate.
+// Long sequences of calls on one array that was read only in part, which model.slow.test.ts doesn't generate.
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';

@@ -24,7 +24,7 @@ export async function runSeed(seed: number): Promise<void> {
   let run: Run;
   await simulate({
     seed,
-    replayCommand: `SEED=${seed} pnpm test:slow clients.sim`,
+    replayCommand: `SEED=${seed} pnpm test:nightly files clients.sim`,
     faults: { faults: scenario.faults },
     // Shorter intervals would spend most of the run on heartbeats.
     config: { heartbeatIntervalMs: 500, electionTimeoutMs: 1_500, ...(scenario.hasRaft && { consensus }) },

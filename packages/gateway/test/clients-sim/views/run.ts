@@ -36,7 +36,7 @@ export async function runViewSeed(seed: number, counts: Counts): Promise<void> {
   let run!: Run;
   const { stats } = await simulate({
     seed,
-    replayCommand: `SEED=${seed} pnpm test:slow clients.sim -t views`,
+    replayCommand: `SEED=${seed} pnpm test:nightly files clients.sim -t views`,
     faults: { faults: scenario.faults },
     durationMs: scenario.calmMs + 17_000,
     config: {

@@ -55,7 +55,7 @@ function createHost(histories: Map<string, Instance[]>) {
     });
 }
 
-test.each(seeds({ first: 1, count: 20, always: 1 }))(
+test.each(seeds({ first: 1, count: 20 }))(
   'each instance continues where the last one ended, unless that one crashed (seed %i)',
   { timeout: 300_000 },
   async (seed) => {

@@ -99,7 +99,7 @@ test('a response of 64,000 tokens is stored whole, at the end of a long chat', (
     expect(reloaded.error).toBeUndefined();
   }));
 
-test.each(seeds({ first: 4, count: 10, always: 1 }))(
+test.each(seeds({ first: 4, count: 10 }))(
   'seed %i: in a rolling deploy, no tab waits five seconds for its next word',
   (seed) =>
     inWorld({ seed }, async ({ open, ref, cluster, deploy, until, script }) => {

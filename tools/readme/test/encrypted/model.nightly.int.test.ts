@@ -80,7 +80,7 @@ const app = defineApp({ edition: 2027 }, (cluster) => ({
   copies: workflows(cluster, copy),
 }));
 
-test.each(seeds({ first: 1, count: 20, always: 1 }))(
+test.each(seeds({ first: 1, count: 20 }))(
   'data from before and after the wrapper was added survives crashes and deploys (seed %i)',
   async (seed) => {
     let isEncrypted = false;

@@ -6,7 +6,7 @@ import { seeds } from '../../testkit/test/seeds.ts';
 import { workflow } from '../src/index.ts';
 import { day, ids, Job, World } from './world.ts';
 
-test.each(seeds({ first: 1, count: 30, always: 1 }))(
+test.each(seeds({ first: 1, count: 30 }))(
   'each occurrence starts one run, with the time and the input that status() has shown (seed %i)',
   async (seed) => {
     const dice = new Simulation({ seed }).runtime('dice');

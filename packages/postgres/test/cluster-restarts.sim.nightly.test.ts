@@ -6,7 +6,7 @@ import { run, shortLeaseMs } from './simulated-cluster.ts';
 import { SimulatedDatabase } from './simulated-database.ts';
 
 describe('five nodes with consensus through a database', () => {
-  test.each(seeds({ first: 301, count: 8, always: 1 }))(
+  test.each(seeds({ first: 301, count: 8 }))(
     'all cluster invariants hold under random faults and database restarts, with seed %i',
     async (seed) => {
       const { violations, epochs } = await run(seed, { reconfigure: seed % 2 === 1 }, { restarts: true });

@@ -1,7 +1,6 @@
 // Sweeps the length of a network cut, to cover every order in which the two sides can reach their verdicts.
 import type { Member } from '@actor/core';
 import { describe, expect, test } from 'vitest';
-import { isNightly } from '../../../testkit/test/seeds.ts';
 import { Mesh, settings } from './mesh.ts';
 
 type Direction = 'both ways' | 'from the first side' | 'to the first side';
@@ -60,14 +59,14 @@ describe.each<Direction>(['both ways', 'from the first side', 'to the first side
     const hasNodeOf = (side: string, restarted: string): boolean =>
       [...side].some((id) => restarted.includes(id));
 
-    test.each(['a|bc', 'c|ab', 'ad|bce', ...(isNightly ? ['a|bcd', 'de|abc'] : [])])(
+    test.each(['a|bc', 'c|ab', 'ad|bce', 'a|bcd', 'de|abc'])(
       'never restarts the larger side of %s',
       (sides) => {
         expect(sweep(sides, (restarted) => hasNodeOf(sides.split('|')[1] ?? '', restarted))).toEqual([]);
       },
     );
 
-    test.each(['a|b', 'ab|cd', ...(isNightly ? ['bc|ad'] : [])])(
+    test.each(['a|b', 'ab|cd', 'bc|ad'])(
       'restarts at most one side of %s',
       (sides) => {
         const isWrong = (restarted: string): boolean =>

@@ -1,6 +1,5 @@
 // Sweeps the length of a network cut, to cover every order in which the two sides can reach their verdicts.
 import { describe, expect, test } from 'vitest';
-import { isNightly } from '../../testkit/test/seeds.ts';
 import { profiles } from '../src/core/index.ts';
 import { Group, type Node } from './group.ts';
 import { groupOf } from './members.ts';
@@ -64,7 +63,7 @@ describe.each<Direction>(['both ways', 'from the first side', 'to the first side
     const hasNodeOf = (side: string, restarted: string): boolean =>
       [...side].some((id) => restarted.includes(id));
 
-    test.each(['a|bc', 'ad|bce', ...(isNightly ? ['a|bcd', 'adf|bceg'] : [])])(
+    test.each(['a|bc', 'ad|bce', 'a|bcd', 'adf|bceg'])(
       'never restarts the larger side of %s',
       (sides) => {
         expect(sweep(sides, (restarted) => hasNodeOf(sides.split('|')[1] ?? '', restarted))).toEqual([]);

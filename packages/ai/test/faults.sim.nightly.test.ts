@@ -53,7 +53,7 @@ test("an answer's history fits its own code, and not code with another step", as
   expect(await Changed.fits(history)).toMatchObject({ ok: false, step: 'model' });
 });
 
-test.each(seeds({ first: 1, count: 20, always: 2 }))(
+test.each(seeds({ first: 1, count: 20 }))(
   'seed %i: through crashes, deploys, retries, reloads and stops, every tab agrees with a list of the expected answers',
   (seed) =>
     inWorld({ seed, expectedErrors: [/ended early/, /To see the message/] }, async (world) => {

@@ -172,7 +172,7 @@ describe('locks', () => {
     expect(await measureCrash(world, follower.name)).toBeLessThan(500);
   });
 
-  test.each(seeds({ first: 1, count: 100, always: 2 }))(
+  test.each(seeds({ first: 1, count: 100 }))(
     'a lock never has two holders while sidecars crash, with seed %i',
     async (seed) => {
       const world = await start({}, seed);

@@ -254,7 +254,7 @@ describe('a quiet entity remembers the key', () => {
   });
 });
 
-test.each(seeds({ first: 1, count: 10, always: 1 }))(
+test.each(seeds({ first: 1, count: 10 }))(
   'each run pays once and ends, through crashes, a deploy and retries on later days (seed %i)',
   async (seed) => {
     let isMailDown = true;
