@@ -1,13 +1,13 @@
-// In a new checkout, Vitest knows no durations and starts the largest files first. The longest nightly files
+// In a new checkout, Vitest knows no durations and starts the largest files first. The longest files
 // are small, so they would start last and run on while the other workers are idle.
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 const longFiles = [
-  /\/(nemesis|mutations|bench|seeds|cluster\.sim|planned\.sim|outbox\/guarantees|bad-disk\/random)\.nightly\./,
+  /\/(sim\/test\/table\/[^/]+|released\/test\/(data|data-fleet|latest-release)|readme|serve)\.slow\./,
+  /\/(nemesis|mutations|bench|seeds|ledger|variants|existing-app|outbox\/guarantees)\.nightly\./,
+  /\/(cluster\.sim|lasting|impaired-node|parity-crashes|reminders\/reminders|stalled-disk)\.nightly\./,
   /\/released\/test\/(all-releases|stores|upgrade|programs|outbox-on-stores)\.nightly\./,
-  /\/sim\/test\/(disk|transport)\.nightly\./,
-  /\/patterns\/test\/[^/]+\.nightly\./,
-  /\/(sim\/test\/(containment|table\/[^/]+)|workflow\/test\/schedules\.sim)\.slow\./,
+  /\/patterns\/test\/([^/]+\.sim|large-group)\.nightly\./,
 ];
 
 export class LongestFirst extends BaseSequencer {

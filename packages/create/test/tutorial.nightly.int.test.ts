@@ -7,18 +7,11 @@ import { beforeAll, expect, test } from 'vitest';
 import { listFiles, read } from '../../../tools/workspace.ts';
 import { GeneratedApps } from './generated-apps.int.ts';
 import { linkWorkspace } from './installs.int.ts';
+import { files } from './manual-files.int.ts';
 import { Readme } from './readme.int.ts';
 import { get, patiently } from './shopping.int.ts';
 
 const tutorial = read('docs/start/tutorial.md');
-const pages = listFiles('docs').filter((path) => path.endsWith('.md'));
-const files = new Map(
-  pages
-    .flatMap((path) => [
-      ...read(path).matchAll(/^```\w+\n(?:\/\/|<!--) ((?:src|public)\/\S+).*\n([^]*?)^```$/gm),
-    ])
-    .map(([, name = '', code = '']) => [name, code]),
-);
 
 const apps = new GeneratedApps({ tickets: ['web'] }, linkWorkspace);
 const folder = apps.folderOf('tickets');
@@ -27,14 +20,6 @@ beforeAll(() => {
   for (const name of /^rm (.*)$/m.exec(tutorial)?.[1]?.split(' ') ?? []) rmSync(join(folder, name));
   for (const [name, code] of files) writeFileSync(join(folder, name), code);
   apps.runScript('tickets', 'build');
-});
-
-test('the tutorial shows every file of the example, without its opening comment', () => {
-  const paths = ['src', 'public'].flatMap((name) => listFiles(`examples/tickets/${name}`));
-  for (const path of paths.filter((one) => !one.endsWith('demo.ts')))
-    expect(files.get(path.slice('examples/tickets/'.length)), path).toBe(
-      read(path).replace(/^(\/\/.*\n)+\n/, ''),
-    );
 });
 
 test("the tutorial's test passes", () => {

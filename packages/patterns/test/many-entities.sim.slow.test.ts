@@ -15,7 +15,7 @@ test.each(seeds(range))('a total is exact through moves, deletions and faults (s
   checkTotal({ seed, size: 8, changes: 12 }),
 );
 
-test.each(seeds({ first: 1, count: 40, always: 2 }))(
+test.each(seeds({ first: 1, count: 40, always: 1 }))(
   'a recount makes a total exact after restores, resets and rollbacks (seed %i)',
   (seed) => checkRepairs(seed),
 );

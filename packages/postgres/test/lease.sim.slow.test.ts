@@ -53,7 +53,7 @@ function injectFault(
   random.pick(faults)();
 }
 
-test.each(seeds({ first: 1, count: 100, always: 2 }))(
+test.each(seeds({ first: 1, count: 100, always: 1 }))(
   'a lock never has two holders, with late statements and nodes that lack the table of leases, with seed %i',
   async (seed) => {
     const database = new SimulatedDatabase();

@@ -5,7 +5,7 @@ import { simulate } from '../src/index.ts';
 import { seeds } from './seeds.ts';
 
 describe('clusters of two to seven nodes under random faults', () => {
-  test.each(seeds({ first: 101, count: 16, always: 3 }))(
+  test.each(seeds({ first: 101, count: 16, always: 1 }))(
     'the messaging, death watch and healing guarantees hold with seed %i',
     async (seed) => {
       const nodes = 2 + (seed % 6);

@@ -1,54 +1,11 @@
 import { actor, protocol, tell } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { LinkedDatabase } from '../src/lasting/database.ts';
+import { expect, test } from 'vitest';
 import { Deployment, shardCount, shardsOf } from '../src/lasting/deployment.ts';
 import { drawPlan } from '../src/lasting/plan.ts';
-import { simulateLasting } from '../src/lasting/simulate.ts';
+import { testReadyNodesServe } from './ready-nodes.ts';
 
-test('a gossip node behind a very slow link makes no healthy node restart', async () => {
-  const size = { fault: 'slow-peers', nodes: 3, faultsMs: 90_000 };
-  const job = { simulation: 'lasting', seed: 710_178_740_493, size } as const;
-  expect((await simulateLasting(job)).failure).toBeUndefined();
-});
-
-test('a replica behind a lossy link doesn’t make its node flap', async () => {
-  const job = { simulation: 'lasting', seed: 77, size: { faultsMs: 20_000 } } as const;
-  expect((await simulateLasting(job)).failure).toBeUndefined();
-});
-
-// The nightly run draws everything, and holds each fault for five minutes.
-test.each([
-  { backend: 'memory', fault: 'broken-peer', victim: 'store-leader' },
-  { backend: 'disk', fault: 'stalled-replica', victim: 'store-leader' },
-  { backend: 'database', fault: 'no-receive-database', victim: 'control-leader' },
-  { backend: 'database', fault: 'broken-database', victim: 'all' },
-  { backend: 'mixed', fault: 'read-only-database', victim: 'follower' },
-])('ready nodes serve during the fault $fault on $victim with the backend $backend', async (choices) => {
-  const size = { ...choices, nodes: 3, faultsMs: 45_000 };
-  const { failure, counts } = await simulateLasting({ simulation: 'lasting', seed: 1, size });
-  expect(failure).toBeUndefined();
-  expect(counts?.['acknowledged calls']).toBeGreaterThan(100);
-});
-
-test.each([
-  { backend: 'database', fault: 'broken-peer' },
-  { backend: 'database', fault: 'no-send-peer', victim: 'follower' },
-  { backend: 'mixed', fault: 'broken-database', victim: 'control-leader' },
-])('one of two nodes gives up during the fault $fault, and stays away', async (choices) => {
-  const size = { ...choices, nodes: 2, faultsMs: 55_000 };
-  expect((await simulateLasting({ simulation: 'lasting', seed: 1, size })).failure).toBeUndefined();
-});
-
-test('the leadership of two nodes stays in place over a lossy link, so that one gives up in time', async () => {
-  const size = { nodes: 2, backend: 'database', faultsMs: 60_000 };
-  expect((await simulateLasting({ simulation: 'lasting', seed: 8_019, size })).failure).toBeUndefined();
-});
-
-test('a node that joins over a slow link fails no call, and finishes', async () => {
-  const size = { fault: 'slow-join', backend: 'disk', nodes: 3, faultsMs: 30_000 };
-  expect((await simulateLasting({ simulation: 'lasting', seed: 7, size })).failure).toBeUndefined();
-});
+testReadyNodesServe([{ backend: 'memory', fault: 'broken-peer', victim: 'store-leader' }]);
 
 /** Starts nodes whose consensus is in the database. */
 async function startNodes(nodes: number) {
@@ -111,34 +68,4 @@ test('a follower that is cut off from the leader is not ready, although it is th
   }
   heal();
   await simulation.runUntil(() => follower.cluster.health().ready, { withinMs: 60_000 });
-});
-
-test('no node gives up in a deploy while a row is locked', async () => {
-  const size = { backend: 'database', fault: 'locked-row', nodes: 3, deploy: true };
-  const { failure, counts } = await simulateLasting({ simulation: 'lasting', seed: 2, size });
-  expect(failure).toBeUndefined();
-  expect(counts?.['runs without the protection']).toBeGreaterThan(0);
-});
-
-test('a locked row spreads to healthy nodes if their probes wait in the pool', async () => {
-  const connect = Reflect.get(LinkedDatabase.prototype, 'connect');
-  const spy = vi.spyOn(LinkedDatabase.prototype, 'connect');
-  spy.mockImplementation(function (this: LinkedDatabase, ...given) {
-    return { ...connect.apply(this, given), ping: undefined };
-  });
-  onTestFinished(() => spy.mockRestore());
-  const size = { backend: 'database', fault: 'locked-row', victim: 'follower', nodes: 3 };
-  const { failure } = await simulateLasting({ simulation: 'lasting', seed: 1, size });
-  expect(failure).toContain('nobody gives up');
-  expect(failure).toContain('bystanders fare no worse');
-});
-
-test('nodes follow their store through a failover, a deploy and a copy', async () => {
-  const { failure, counts } = await simulateLasting({
-    simulation: 'lasting',
-    seed: 5,
-    size: { copies: true },
-  });
-  expect(failure).toBeUndefined();
-  expect(counts).toMatchObject({ failover: 1, copy: 1 });
 });
