@@ -10,7 +10,8 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-latest
-    timeout-minutes: 240
+    # Ten minutes more than tools/testing/nightly.mjs gives a part.
+    timeout-minutes: ${{ github.event_name == 'schedule' && 100 || 190 }}
     strategy:
       fail-fast: false
       matrix:
@@ -27,7 +28,7 @@ jobs:
       - run: echo "$PWD/node_modules/.bin" >> "$GITHUB_PATH"
       - run: pnpm test:nightly ${{ matrix.part }}
         env:
-          # Only a scheduled run takes one night's share of the full sizes.
+          # Only a scheduled run takes one night's share of the seeds, mutations, releases and sizes.
           NIGHT: ${{ github.event_name != 'schedule' && 'all' || '' }}
           # A release must not pass because a missing program made its tests skip.
           REQUIRE_CHROMIUM: 1

@@ -1,16 +1,14 @@
 // Packs every package as it would be published and checks the tarballs: publint for the manifest and its files, attw for the types
 // that a user's compiler finds. Both run in this process, because starting them for each package takes longer than the checks.
-import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/core';
 import { problemKindInfo } from '@arethetypeswrong/core/problems';
 import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
+import { packPackages } from './pack-packages.mjs';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
 // Neither tool knows that Node.js gives `require()` the ES modules, so both report the ES module types as wrong
 // for the CommonJS files. A second set of types would make each class incompatible with itself.
 const isAboutRequire = ({ code, args }) =>
@@ -37,9 +35,7 @@ async function typeProblems(bytes) {
 
 const folder = mkdtempSync(join(tmpdir(), 'actor-pack-'));
 try {
-  // Only pnpm applies `publishConfig.exports`.
-  const pack = ['-r', '--filter', './packages/*', 'pack', '--pack-destination', folder];
-  execFileSync(join(root, 'node_modules', '.bin', 'pnpm'), pack, { cwd: root, encoding: 'utf8' });
+  packPackages(folder);
   for (const name of readdirSync(folder)) {
     const bytes = new Uint8Array(readFileSync(join(folder, name)));
     const problems = [...(await manifestProblems(bytes)), ...(await typeProblems(bytes))];

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../workspace.ts';
+import { packPackages } from './pack-packages.mjs';
 
 /** Runs a command and returns its stdout. If it fails, throws an error with all of its output. */
 export function run(cwd: string, command: string, ...args: readonly string[]): string {
@@ -25,7 +26,7 @@ export function pack(folder: string): readonly string[] {
   if (packed) cpSync(packed, folder, { recursive: true });
   else {
     run(root, tool('tsc'), '-b');
-    run(root, tool('pnpm'), '-r', '--filter', './packages/*', 'pack', '--pack-destination', folder);
+    packPackages(folder);
   }
   return readdirSync(folder).map((name) => join(folder, name));
 }

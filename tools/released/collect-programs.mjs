@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { importPattern, relativeImportsOf } from '../testing/imports.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const read = (path) => readFileSync(join(root, path), 'utf8');
@@ -16,29 +17,29 @@ const trackedFiles = (...patterns) =>
 
 /** Matches the path of a public entry point, such as `packages/core/src/testkit/index.ts` for `@actor/core/testkit`. */
 const matchEntryPoint = (path) => /^packages\/([\w-]+)\/src\/(?:(\w+)\/)?index\.ts$/.exec(path);
-const importPattern = /(\bfrom|\bimport\(?)(\s*)'([^']+)'/g;
 
 /** Returns, by path, the tests, examples and documentation code blocks that import only the public API, as user code does. */
 export function collectPrograms() {
-  const paths = trackedFiles('packages/*/test/**/*.ts', 'examples/*/src/**/*.ts', 'examples/*/test/**/*.ts');
+  const paths = trackedFiles(
+    'packages/*/test/**/*.ts',
+    'packages/testkit/test/rotation.mjs',
+    'examples/*/src/**/*.ts',
+    'examples/*/test/**/*.ts',
+  );
   const sources = new Map(paths.map((path) => [path, read(path)]));
-  const relativeImports = (path) =>
-    [...sources.get(path).matchAll(importPattern)]
-      .filter(([, , , name]) => name.startsWith('.'))
-      .map(([, , , name]) => normalize(join(dirname(path), name)));
   // A file that imports an excluded file is excluded too, so repeat until no more files are removed.
   for (let size = 0; size !== sources.size;) {
     size = sources.size;
-    for (const path of [...sources.keys()])
-      if (!relativeImports(path).every((target) => sources.has(target) || matchEntryPoint(target)))
+    for (const [path, text] of [...sources])
+      if (!relativeImportsOf(path, text).every((target) => sources.has(target) || matchEntryPoint(target)))
         sources.delete(path);
   }
   const rewritten = [...sources].map(([path, text]) => {
-    const program = text.replaceAll(importPattern, (whole, word, space, name) => {
+    const program = text.replaceAll(importPattern, (whole, keyword, name) => {
       const [, packageName, subpath] = matchEntryPoint(normalize(join(dirname(path), name))) ?? [];
       return packageName === undefined
         ? whole
-        : `${word}${space}'@actor/${packageName}${subpath ? `/${subpath}` : ''}'`;
+        : `${keyword}'@actor/${packageName}${subpath ? `/${subpath}` : ''}'`;
     });
     return [path, program];
   });

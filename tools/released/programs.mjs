@@ -14,8 +14,9 @@ import { dirname, join } from 'node:path';
 import { argv } from 'node:process';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
+import { tonightsShare } from '../../packages/testkit/test/rotation.mjs';
 import { collectPrograms } from './collect-programs.mjs';
-import { repeatedTests } from './repeated-tests.mjs';
+import { repeatedTests, withEarlierNames } from './repeated-tests.mjs';
 
 const folder = dirname(fileURLToPath(import.meta.url));
 const compilerOptions = {
@@ -27,6 +28,7 @@ const compilerOptions = {
   declarationMap: false,
   sourceMap: false,
   isolatedDeclarations: false,
+  allowJs: true,
   allowImportingTsExtensions: true,
   rewriteRelativeImportExtensions: false,
 };
@@ -209,6 +211,13 @@ export const releases = () => readFileSync(join(folder, 'releases.txt'), 'utf8')
 
 export const latestRelease = () => releases().at(-1) ?? '';
 
+/**
+ * Returns true for the latest release, and for tonight's share of the earlier ones.
+ * @param {string} release
+ */
+export const runsTonight = (release) =>
+  release === latestRelease() || tonightsShare(releases().slice(0, -1)).includes(release);
+
 /** Returns the decompressed content of one fixture file of a release. */
 export const released = (release, file) =>
   brotliDecompressSync(readFileSync(join(folder, 'releases', release, file)));
@@ -295,12 +304,14 @@ if (argv[1] === fileURLToPath(import.meta.url)) {
   const isRelease = releases().includes(first);
   const filters = isRelease || first === undefined ? rest : [first, ...rest];
   // The other suites run today's tests. A release that is named runs whole.
-  let newerPrograms = isRelease ? {} : collectPrograms();
+  let newerPrograms = isRelease ? {} : withEarlierNames(collectPrograms());
   for (const release of isRelease ? [first] : releases().toReversed()) {
-    const [target, programs] = [unpack(release), programsOf(release)];
+    const programs = programsOf(release);
     // With a filter, dropping the repeated files could leave a release without tests, which Vitest reports as a failure.
     const repeated = filters.length === 0 ? repeatedTests(programs, newerPrograms) : [];
     newerPrograms = programs;
+    if (!isRelease && !runsTonight(release)) continue;
+    const target = unpack(release);
     const args = ['run', '--config', join(folder, 'vitest.programs.config.ts'), '--dir', target];
     args.push('--testNamePattern', `^(?!.*(${outdatedTestsOf(release).join('|')}))`);
     for (const path of repeated) rmSync(join(target, 'src', path));

@@ -1,7 +1,5 @@
 // Finds the test files that several releases share, so that `pnpm released` runs each of them once.
-import { posix } from 'node:path';
-
-const relativeImport = /(?:\bfrom|\bimport\(?)\s*'(\.[^']+)'/g;
+import { filesReachedFrom } from '../testing/imports.mjs';
 
 /**
  * Returns the paths of the test files that are the same in both releases, as is every file that they import.
@@ -9,14 +7,19 @@ const relativeImport = /(?:\bfrom|\bimport\(?)\s*'(\.[^']+)'/g;
  * @param {Record<string, string>} others - those of the other release
  */
 export function repeatedTests(programs, others) {
-  const isRepeated = (test) => {
-    const paths = new Set([test]);
-    for (const path of paths) {
-      if (programs[path] === undefined || programs[path] !== others[path]) return false;
-      for (const [, name] of programs[path].matchAll(relativeImport))
-        paths.add(posix.join(posix.dirname(path), name));
-    }
-    return true;
-  };
-  return Object.keys(programs).filter((path) => path.endsWith('.test.ts') && isRepeated(path));
+  const isSame = (path) => programs[path] !== undefined && programs[path] === others[path];
+  return Object.keys(programs).filter(
+    (path) => path.endsWith('.test.ts') && filesReachedFrom(path, programs).every(isSame),
+  );
+}
+
+/**
+ * Adds each test file under the names that it had in an earlier suite, so that a moved file still counts as repeated.
+ * @param {Record<string, string>} programs
+ */
+export function withEarlierNames(programs) {
+  const renamed = Object.entries(programs).flatMap(([path, source]) =>
+    ['', '.slow'].map((suite) => [path.replace(/\.(slow|nightly)(?=\.test\.ts$)/, suite), source]),
+  );
+  return { ...Object.fromEntries(renamed), ...programs };
 }

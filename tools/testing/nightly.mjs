@@ -5,9 +5,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { tonight } from '../../packages/testkit/test/rotation.mjs';
+import { packPackages } from '../release/pack-packages.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const partTimeoutMs = 4 * 60 * 60_000;
 const reporters = ['--reporter=default', '--reporter=./tools/reporting/slowest.mjs'];
 const vitest = (mode) => ['vitest', 'run', '--mode', mode, ...reporters];
 
@@ -28,11 +29,9 @@ if (chosen !== undefined && !Object.hasOwn(parts, chosen)) {
 }
 
 // All parts get the same night, even if the run passes midnight.
-const NIGHT = process.env.NIGHT || String(new Date().getUTCDay());
-if (!/^([0-6]|all)$/.test(NIGHT)) {
-  console.error(`NIGHT must be 0 (Sunday) to 6 or "all", but it is "${NIGHT}".`);
-  process.exit(1);
-}
+process.env.NIGHT ||= String(new Date().getUTCDay());
+const night = tonight();
+const partTimeoutMs = (night === 'all' ? 180 : 90) * 60_000;
 
 // The tests start thousands of processes that load the same modules. Node.js 20 ignores the variable.
 const NODE_COMPILE_CACHE = mkdtempSync(join(tmpdir(), 'actor-compile-cache-'));
@@ -40,7 +39,7 @@ process.once('exit', () => rmSync(NODE_COMPILE_CACHE, { recursive: true, force: 
 
 /** Runs a command, and returns true if it succeeds. */
 function run([command, ...args], variables = {}) {
-  const env = { ...process.env, NIGHT, NODE_COMPILE_CACHE, SLOWEST_FILES: 'Infinity', ...variables };
+  const env = { ...process.env, NODE_COMPILE_CACHE, SLOWEST_FILES: 'Infinity', ...variables };
   const { status, error } = spawnSync(command, args, {
     cwd: root,
     env,
@@ -54,18 +53,21 @@ function run([command, ...args], variables = {}) {
 /** Packs the packages once for all tests that install them, and then runs the command. */
 function runWithTarballs(command) {
   const folder = mkdtempSync(join(tmpdir(), 'actor-tarballs-'));
-  const pack = ['-r', '--filter', './packages/*', 'pack', '--pack-destination', folder];
-  const { status } = spawnSync('pnpm', pack, { cwd: root, stdio: 'ignore', timeout: 900_000 });
-  // If packing fails, each of those tests packs for itself and reports the error.
-  const hasPassed = run(command, status === 0 ? { TEST_TARBALLS: folder } : {});
-  rmSync(folder, { recursive: true });
-  return hasPassed;
+  try {
+    packPackages(folder);
+    return run(command, { TEST_TARBALLS: folder });
+  } catch {
+    // Each test that needs the tarballs then packs for itself, and reports the error.
+    return run(command);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
 }
 
 const secondsSince = (startMs) => Math.round((performance.now() - startMs) / 1_000);
 const results = [];
 for (const name of chosen === undefined ? Object.keys(parts) : [chosen]) {
-  console.log(`\n=== ${name}, NIGHT=${NIGHT}`);
+  console.log(`\n=== ${name}, NIGHT=${night}`);
   const startMs = performance.now();
   // A filter may select no test that needs the tarballs.
   const hasPassed =
@@ -73,4 +75,4 @@ for (const name of chosen === undefined ? Object.keys(parts) : [chosen]) {
   if (!hasPassed) process.exitCode = 1;
   results.push(`=== ${name}: ${hasPassed ? 'passed in' : 'FAILED after'} ${secondsSince(startMs)}s`);
 }
-console.log(`\n${results.join('\n')}\n=== total: ${secondsSince(0)}s with NIGHT=${NIGHT}`);
+console.log(`\n${results.join('\n')}\n=== total: ${secondsSince(0)}s with NIGHT=${night}`);

@@ -1,24 +1,22 @@
 // Finds the tests that can behave differently at night: those that take seeds from `seeds.ts` or fast-check.
-import { posix } from 'node:path';
+import { listFiles, read } from '../workspace.ts';
+import { filesReachedFrom, specifiersIn } from './imports.mjs';
 
-const seedSources = ['fast-check', 'packages/testkit/test/seeds.ts'];
-const importPattern = /(?:\bfrom|\bimport\(?)\s*'([^']+)'/g;
+type Sources = Readonly<Record<string, string>>;
 
-/**
- * Returns the test files that import no source of seeds, neither directly nor through a helper.
- *
- * @param files - the paths of all tests and their helpers
- */
-export function unseededTests(files: readonly string[], read: (path: string) => string): string[] {
-  const importsOf = (path: string): string[] =>
-    [...read(path).matchAll(importPattern)].map(([, name = '']) =>
-      name.startsWith('.') ? posix.join(path, '..', name) : name,
-    );
-  const imports = new Map(files.map((path) => [path, importsOf(path)]));
-  function isSeeded(test: string): boolean {
-    const reached = new Set([test]);
-    for (const path of reached) for (const target of imports.get(path) ?? []) reached.add(target);
-    return seedSources.some((source) => reached.has(source));
-  }
-  return files.filter((path) => path.endsWith('.test.ts') && !isSeeded(path));
+/** Returns the sources of all tests and their helpers, by path. */
+export const testSources = (): Sources =>
+  Object.fromEntries(
+    listFiles()
+      .filter((path) => /\.(ts|mjs)$/.test(path) && !/^packages\/[^/]+\/src\//.test(path))
+      .map((path) => [path, read(path)]),
+  );
+
+/** Returns the test files that import no source of seeds, neither directly nor through a helper. */
+export function unseededTests(sources: Sources): string[] {
+  const hasSeeds = (path: string): boolean =>
+    path === 'packages/testkit/test/seeds.ts' || specifiersIn(sources[path] ?? '').includes('fast-check');
+  return Object.keys(sources).filter(
+    (path) => path.endsWith('.test.ts') && !filesReachedFrom(path, sources).some(hasSeeds),
+  );
 }

@@ -1,8 +1,8 @@
 // Selects test files by their names alone: `NAME[.slow|.nightly][.int].test.ts`. The first suffix names the suite,
 // and a file without one is in the quick suite. `.int` marks a file that does real I/O.
-import { listFiles, packages, privateWorkspaces, read } from '../workspace.ts';
+import { packages, privateWorkspaces } from '../workspace.ts';
 import { built, fromSource, mostlyWaiting, type Project, simulated } from './projects.ts';
-import { unseededTests } from './seeded-tests.ts';
+import { testSources, unseededTests } from './seeded-tests.ts';
 
 type Suite = 'quick' | 'slow' | 'nightly';
 
@@ -46,8 +46,7 @@ export const unitTests = (selection: Selection): Project[] => [
 
 /** Returns the projects of the quick and slow unit tests that use seeds. */
 export function seededTests(env: Record<string, string>): Project[] {
-  const files = listFiles().filter((path) => path.endsWith('.ts'));
-  return unitTests({ suites: ['quick', 'slow'], without: unseededTests(files, read), env });
+  return unitTests({ suites: ['quick', 'slow'], without: unseededTests(testSources()), env });
 }
 
 /** Returns the project of the selected tests that do real I/O. */

@@ -7,7 +7,7 @@ import { createReadStream, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
-import { isFullSizeOn } from '../../testkit/test/rotation.ts';
+import { isFullSizeOn } from '../../testkit/test/rotation.mjs';
 import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { buildImage, type Image, type Variables } from './containers.int.ts';
 import { GeneratedApps, kill, type RunningApp } from './generated-apps.int.ts';

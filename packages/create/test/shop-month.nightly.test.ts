@@ -4,7 +4,7 @@
 
 import { reliable } from '@actor/core';
 import { expect, test } from 'vitest';
-import { isFullSizeOn } from '../../testkit/test/rotation.ts';
+import { isFullSizeOn } from '../../testkit/test/rotation.mjs';
 import { seatCents } from '../../../examples/tickets/src/protocol.ts';
 import { SimulatedShop } from './simulated-shop.ts';
 

@@ -63,12 +63,9 @@ describe.each<Direction>(['both ways', 'from the first side', 'to the first side
     const hasNodeOf = (side: string, restarted: string): boolean =>
       [...side].some((id) => restarted.includes(id));
 
-    test.each(['a|bc', 'ad|bce', 'a|bcd', 'adf|bceg'])(
-      'never restarts the larger side of %s',
-      (sides) => {
-        expect(sweep(sides, (restarted) => hasNodeOf(sides.split('|')[1] ?? '', restarted))).toEqual([]);
-      },
-    );
+    test.each(['a|bc', 'ad|bce', 'a|bcd', 'adf|bceg'])('never restarts the larger side of %s', (sides) => {
+      expect(sweep(sides, (restarted) => hasNodeOf(sides.split('|')[1] ?? '', restarted))).toEqual([]);
+    });
 
     test.each(['a|b', 'ab|cd'])('restarts at most one side of %s', (sides) => {
       const isWrong = (restarted: string): boolean =>

@@ -2,7 +2,7 @@ import { defineApp } from '@actor/cluster';
 import { live, type StateStoreFactory } from '@actor/core';
 import { sleepOn, testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
-import { isFullSizeOn } from '../../testkit/test/rotation.ts';
+import { isFullSizeOn } from '../../testkit/test/rotation.mjs';
 import { manyEntities } from '../src/index.ts';
 import { inBatches, withSlowWrites } from './faults.ts';
 import { device, Usage } from './fleet.ts';

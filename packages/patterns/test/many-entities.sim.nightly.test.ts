@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import { isFullSizeOn } from '../../testkit/test/rotation.ts';
+import { isFullSizeOn } from '../../testkit/test/rotation.mjs';
 import { checkBulkCall } from './bulk-model.ts';
 import { checkTotal } from './total-model.ts';
 

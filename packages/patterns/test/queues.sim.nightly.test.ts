@@ -4,7 +4,7 @@ import { ask, protocol, reliable } from '@actor/core';
 import { sleepOn, testCrashes } from '@actor/testkit';
 import { FinalError, workflow, workflows } from '@actor/workflow';
 import { expect, test, vi } from 'vitest';
-import { isFullSizeOn } from '../../testkit/test/rotation.ts';
+import { isFullSizeOn } from '../../testkit/test/rotation.mjs';
 import { fairQueue, feed, mutex, oneAtATime } from '../src/index.ts';
 import { inBatches, withFaults } from './faults.ts';
 

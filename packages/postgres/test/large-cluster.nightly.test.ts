@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { isFullSizeOn } from '../../testkit/test/rotation.ts';
+import { isFullSizeOn } from '../../testkit/test/rotation.mjs';
 import { startLargeCluster } from './large-cluster.ts';
 
 const nodeCount = isFullSizeOn('Thursday') ? 100 : 40;

@@ -1,11 +1,12 @@
 // Chooses the seeds of a simulation test. The range is fixed, so that a new failure is caused by a code
-// change. `.ci/run` runs the first few seeds, and `pnpm test:nightly` all of them. SEED=7 runs only that seed,
-// and RUNS=1000 runs that many random seeds, which appear in the test names.
+// change. `.ci/run` runs the first few seeds, and `pnpm test:nightly` all of them within a week. SEED=7 runs only that
+// seed, and RUNS=1000 runs that many random seeds, which appear in the test names.
+import { tonightsShare } from './rotation.mjs';
 
 interface Range {
   readonly first: number;
   readonly count: number;
-  /** The number of seeds that `.ci/run` runs. A nightly file omits it, and runs all of them. */
+  /** The number of seeds that `.ci/run` runs. A nightly file omits it. */
   readonly always?: number;
 }
 
@@ -18,5 +19,5 @@ export function seeds({ first, count, always }: Range): number[] {
   if (RUNS !== undefined)
     return Array.from({ length: Number(RUNS) }, () => Math.floor(Math.random() * 2 ** 31));
   const all = Array.from({ length: count }, (_, index) => first + index);
-  return isNightly ? all : all.slice(0, always);
+  return isNightly ? tonightsShare(all) : all.slice(0, always);
 }

@@ -3,13 +3,13 @@
 // when the execution was abandoned. If links only stall, that call is handled before the run's next execution starts.
 // Some executions leave an error unhandled. None of those gives the run its result, and no error reaches the process.
 
-import { env } from 'node:process';
 import { replicatedState } from '@actor/cluster';
 import { ask, durable, type Interceptor, protocol } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { fileStorage, raft } from '@actor/raft';
 import { type Fault, simulate } from '@actor/testkit';
 import { expect, test } from 'vitest';
+import { seeds } from '../../testkit/test/seeds.ts';
 import { workflow, workflows } from '../src/index.ts';
 import { ids, Job } from './world.ts';
 
@@ -40,7 +40,6 @@ interface Execution {
 }
 
 const runIds = ids(4);
-const seeds = Array.from({ length: Number(env['RUNS'] ?? 10) }, (_, at) => at + 1);
 
 /** Each stall is too short to end a lease. */
 const stalls = Array.from({ length: 30 }, (_, at): Fault => ({
@@ -49,7 +48,9 @@ const stalls = Array.from({ length: 30 }, (_, at): Fault => ({
   atMs: 5_000 + at * 800,
   forMs: 700,
 }));
-const cases = seeds.flatMap((seed) => ['failures', 'stalls'].map((mode) => ({ seed, mode })));
+const cases = seeds({ first: 1, count: 10 }).flatMap((seed) =>
+  ['failures', 'stalls'].map((mode) => ({ seed, mode })),
+);
 
 test.each(cases)('an abandoned execution sends nothing more ($mode, seed $seed)', async ({ seed, mode }) => {
   const executions: Execution[] = [];

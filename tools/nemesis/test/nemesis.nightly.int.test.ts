@@ -1,23 +1,23 @@
 // Runs of `pnpm nemesis` with replaced disks, and with deploys from a release.
 import { expect, test } from 'vitest';
 import { hasPostgres } from '../../../packages/postgres/test/server.int.ts';
+import { releasesWith, runsTonight } from '../../released/programs.mjs';
 import { nemesis, timeoutMs } from './command.int.ts';
+
+const deploys = releasesWith('packages.mjs.br')
+  .filter(runsTonight)
+  .flatMap((release) =>
+    [release === 'da64e3d6' ? 'raft' : 'raft --disk', 'postgres'].map(
+      (backend) => `${backend} --minutes 1 --release ${release}`,
+    ),
+  );
 
 test
   .skipIf(!hasPostgres)
   .for([
     'raft --minutes 1 --rate 100 --external-store --faults wipe,replace,database-restart,disk-full,drop-connections',
     'raft --minutes 1 --disk --faults kill-snapshot-receiver,kill-snapshot-senders,kill-all,disk-full',
-    'raft --minutes 1 --release da64e3d6',
-    'postgres --minutes 1 --release da64e3d6',
-    'raft --minutes 1 --disk --release e2d6e482',
-    'postgres --minutes 1 --release e2d6e482',
-    'raft --minutes 1 --disk --release 0b41224a',
-    'postgres --minutes 1 --release 0b41224a',
-    'raft --minutes 1 --disk --release a5a7a689',
-    'postgres --minutes 1 --release a5a7a689',
-    'raft --minutes 1 --disk --release df220638',
-    'postgres --minutes 1 --release df220638',
+    ...deploys,
   ])('pnpm nemesis %s finds no violation', { timeout: timeoutMs }, async (args, context) => {
   const { status, output } = await nemesis(args, context);
   expect(status, output).toBe(0);

@@ -6,6 +6,7 @@ import type { Fixture } from '../data/fixture.ts';
 import { sendQuestion } from '../data/fleet/chats.ts';
 import type { ObservedFleet } from '../data/fleet/write.ts';
 import type { Backend } from '../data/nodes.ts';
+import { runsTonight } from '../programs.mjs';
 import { describeFixtures, eventually, longTimeout } from './data-copy.ts';
 import { expectTotals, testBulkCalls } from './data-fleet-chargers.ts';
 import { openFleet } from './data-fleet-copy.ts';
@@ -49,4 +50,4 @@ function testThreeDaysLater(fixture: Fixture<ObservedFleet>, backend: Backend): 
   testBulkCalls(copy);
 }
 
-describeFixtures('three days later', testThreeDaysLater, { app: 'fleet' });
+describeFixtures('three days later', testThreeDaysLater, { app: 'fleet', isWanted: runsTonight });

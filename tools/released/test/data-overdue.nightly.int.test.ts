@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { dayMs } from '../data/application.ts';
 import type { Fixture } from '../data/fixture.ts';
 import type { Backend } from '../data/nodes.ts';
+import { runsTonight } from '../programs.mjs';
 import { testBookings, testBookingsThreeDaysLater, testMails } from './data-bookings.ts';
 import { describeFixtures, eventually, longTimeout, open } from './data-copy.ts';
 import { testMetersThreeDaysLater } from './data-meters.ts';
@@ -85,4 +86,4 @@ function testThreeDaysLater(fixture: Fixture, backend: Backend, release: string)
   testBookingsThreeDaysLater(copy);
 }
 
-describeFixtures('three days later', testThreeDaysLater);
+describeFixtures('three days later', testThreeDaysLater, { isWanted: runsTonight });

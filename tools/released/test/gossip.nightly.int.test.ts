@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { released, releases } from '../programs.mjs';
+import { released, releases, runsTonight } from '../programs.mjs';
 
 interface Report {
   readonly event: string;
@@ -52,7 +52,7 @@ class NodeProcess {
   }
 }
 
-test.each(releases())(
+test.each(releases().filter(runsTonight))(
   'gossip nodes of release %s and current nodes discover each other and detect each other’s crashes',
   async (release) => {
     const releasedProgram = join(folder, `${release}.mjs`);

@@ -7,10 +7,12 @@ import { type StateStore, systemFiles, systemRuntime } from '@actor/core';
 import { realTime, stateIndexSuite, stateQueueSuite } from '@actor/core/testkit';
 import { lmdbStateStore } from '@actor/storage-lmdb';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { releasedLmdbStore, releases } from '../programs.mjs';
+import { releasedLmdbStore, releases, runsTonight } from '../programs.mjs';
 
 const releasesWithoutIndex = ['e5a0424', '7e99e9b5'];
-const releasesWithIndex = releases().filter((release) => !releasesWithoutIndex.includes(release));
+const releasesWithIndex = releases().filter(
+  (release) => runsTonight(release) && !releasesWithoutIndex.includes(release),
+);
 const releasesWithQueue = releasesWithIndex.filter((release) => release !== '7561df54');
 
 const context = { runtime: systemRuntime(), files: systemFiles(), clusterName: 'test' };

@@ -5,7 +5,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packages, root } from '../../workspace.ts';
-import { releases, unpack } from '../programs.mjs';
+import { releases, runsTonight, unpack } from '../programs.mjs';
 
 const tsc = (...args: readonly string[]): string =>
   spawnSync(join(root, 'node_modules/.bin/tsc'), args, { cwd: root, encoding: 'utf8' }).stdout;
@@ -19,7 +19,9 @@ const wrongPayloads: Readonly<Record<string, readonly string[]>> = {
   '7e99e9b5': ['reminders.test.ts(426,78): error TS2345', 'reminders.test.ts(435,62): error TS2554'],
 };
 
-test.each(releases())('programs written for release %s compile against the current packages', (release) => {
+const chosen = releases().filter(runsTonight);
+
+test.each(chosen)('programs written for release %s compile against the current packages', (release) => {
   expect(tsc('-b', ...packages.map(({ path }) => path))).toBe('');
   const folder = unpack(release);
   // One thread needs half the CPU time, because each thread would check the shared types again.

@@ -5,7 +5,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { packages, root } from '../../workspace.ts';
-import { releasesWith, unpackProject } from '../programs.mjs';
+import { releasesWith, runsTonight, unpackProject } from '../programs.mjs';
 
 const tsc = join(root, 'node_modules/.bin/tsc');
 
@@ -18,7 +18,9 @@ function run(cwd: string, command: string, ...args: readonly string[]): string {
 
 beforeAll(() => void run(root, tsc, '-b', ...packages.map(({ path }) => path)));
 
-describe.each(releasesWith('projects.json.br'))('the generated project of release %s', (release) => {
+const chosen = releasesWith('projects.json.br').filter(runsTonight);
+
+describe.each(chosen)('the generated project of release %s', (release) => {
   // Each feature is on in two of these variants and off in the other two.
   test.each(['raft', 'raft-web-workflow', 'postgres-web', 'postgres-workflow'])(
     'compiles and passes its tests (%s)',

@@ -17,7 +17,7 @@ import { installOrders } from '../data/orders.ts';
 import { installPurchases } from '../data/purchases.ts';
 import { installTrips } from '../data/trips.ts';
 import { installWallets } from '../data/wallets.ts';
-import { releasedPackages } from '../programs.mjs';
+import { releasedPackages, runsTonight } from '../programs.mjs';
 
 const parts = [install, installOrders, installPurchases, installMeters, installTrips, installBookings];
 
@@ -57,7 +57,7 @@ async function exportWith(release: string, types: readonly string[]): Promise<st
 }
 
 // Release 7561df54 has no export.
-test.each(releasesWithData('lmdb').filter((one) => one !== '7561df54'))(
+test.each(releasesWithData('lmdb').filter((one) => one !== '7561df54' && runsTonight(one)))(
   'the export of release %s is rehearsed',
   async (release) => {
     const environment: Environment = { version: 3, calls: [] };

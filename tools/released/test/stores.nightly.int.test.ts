@@ -9,13 +9,14 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { time } from '../../../packages/cluster/test/processes/process-world.int.ts';
 import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
 import { ShopNode } from '../../../packages/postgres/test/shop-node.int.ts';
-import { released, releases } from '../programs.mjs';
+import { released, releases, runsTonight } from '../programs.mjs';
 
 const currentProgram = fileURLToPath(new URL('../store-node.mjs', import.meta.url));
 const hasStore = (release: string): boolean =>
   existsSync(new URL(`../releases/${release}/store-node.mjs.br`, import.meta.url));
 const cases = releases()
   .filter(hasStore)
+  .filter(runsTonight)
   .flatMap((release) => ['PostgreSQL', 'Raft'].map((consensus) => ({ release, consensus })));
 const names = ['a', 'b', 'c'];
 const keys = Array.from({ length: 12 }, (_, key) => `till-${key}`);

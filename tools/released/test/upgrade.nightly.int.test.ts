@@ -11,19 +11,14 @@ import {
   slowFailover,
 } from '../../../packages/cluster/test/processes/entity-world.int.ts';
 import { time } from '../../../packages/cluster/test/processes/process-world.int.ts';
-import { isFullSizeOn } from '../../../packages/testkit/test/rotation.ts';
-import { released, releases } from '../programs.mjs';
+import { isFullSizeOn } from '../../../packages/testkit/test/rotation.mjs';
+import { latestRelease, released, releases, runsTonight } from '../programs.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'upgrade-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 const nodes = [0, 1, 2];
 const keys = ['one', 'two', 'three'];
 const timeoutMs = 30_000;
-
-beforeAll(() => {
-  if (!isFullSizeOn('Tuesday')) vi.stubEnv('SNAPSHOT_AFTER_BYTES', String(4 * 2 ** 20));
-  return () => vi.unstubAllEnvs();
-});
 
 /** Patches the bundle of a released node, which has a silent logger, so that it appends its errors to the file at `path`. */
 function withErrorLog(program: string, path: string): string {
@@ -32,11 +27,17 @@ function withErrorLog(program: string, path: string): string {
   return program.replace(/(\(\{dir:[\w$]+\}\)\}\),)logger:([\w$]+)/, `$1${logger}`);
 }
 
-describe.each(releases())('the replicated states of release %s', (release) => {
+describe.each(releases().filter(runsTonight))('the replicated states of release %s', (release) => {
   const releasedProgram = join(folder, `${release}.mjs`);
   const hasIndex = !['e5a0424', '7e99e9b5'].includes(release);
   const hasQueue = hasIndex && release !== '7561df54';
   let world: EntityWorld;
+  beforeAll(() => {
+    // An earlier release runs on only one night, so it always has the full size.
+    if (release === latestRelease() && !isFullSizeOn('Tuesday'))
+      vi.stubEnv('SNAPSHOT_AFTER_BYTES', String(4 * 2 ** 20));
+    return () => vi.unstubAllEnvs();
+  });
   beforeAll(async () => {
     writeFileSync(releasedProgram, released(release, 'node.mjs.br'));
     world = await EntityWorld.open(slowFailover);

@@ -4,7 +4,7 @@ import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { pid } from 'node:process';
 import { threadId } from 'node:worker_threads';
 import type * as currentEngine from '@actor/workflow';
-import { released } from '../programs.mjs';
+import { released, runsTonight } from '../programs.mjs';
 
 export type Engine = typeof currentEngine;
 
@@ -27,3 +27,5 @@ export const releasedEngines = {
   a5a7a689: await importEngine('a5a7a689'),
   df220638: await importEngine('df220638'),
 };
+
+export const tonightsEngines = Object.entries(releasedEngines).filter(([release]) => runsTonight(release));

@@ -9,7 +9,7 @@ import * as current from '@actor/workflow';
 import { describe, expect, test } from 'vitest';
 import { simulatedTime } from '../../../packages/testkit/test/simulated-time.ts';
 import { releases } from '../programs.mjs';
-import { type Engine, releasedEngines } from './workflow-engines.ts';
+import { type Engine, tonightsEngines } from './workflow-engines.ts';
 
 const Job = protocol('job', { run: ask<string, unknown>(), go: tell() });
 const everyMinute = { cron: '* * * * *' };
@@ -38,7 +38,7 @@ function createCluster() {
   return { simulation, settle, times, start, deploy };
 }
 
-describe.each(Object.entries(releasedEngines))('with release %s', (release, released) => {
+describe.each(tonightsEngines)('with release %s', (release, released) => {
   const hasTimes = releases().indexOf(release) >= releases().indexOf('df220638');
 
   test('its schedule has a time after the upgrade, which a run keeps through a round after a rollback', async () => {

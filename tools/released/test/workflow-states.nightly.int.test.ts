@@ -4,7 +4,7 @@ import * as currentEngine from '@actor/workflow';
 import { describe, expect, test } from 'vitest';
 import { Job } from '../../../packages/workflow/test/world.ts';
 import { App, type Body, type Faults, minuteMs } from './workflow-app.ts';
-import { type Engine, releasedEngines } from './workflow-engines.ts';
+import { type Engine, tonightsEngines } from './workflow-engines.ts';
 
 interface Scenario {
   readonly body: Body;
@@ -363,7 +363,7 @@ async function expectToContinue(scenario: Scenario, from: Engine, to: Engine, st
   expect([app.calls, app.repeatedEffects, await app.isStrict()]).toEqual([calls, [], false]);
 }
 
-describe.each(Object.entries(releasedEngines))('release %s', (release, releasedEngine) => {
+describe.each(tonightsEngines)('release %s', (release, releasedEngine) => {
   describe.each([
     ['after an upgrade', undefined],
     ['after an upgrade that adds strict: true', true],

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
+import { tonightsShare } from '../../../packages/testkit/test/rotation.mjs';
 
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 
@@ -25,9 +26,10 @@ export function sim(...args: readonly string[]): CommandResult {
   return { status, stdout, stderr };
 }
 
-/** Runs a simulation with a range of seeds, each of which must pass. */
+/** Runs a simulation with tonight's share of a range of seeds, each of which must pass. */
 export function expectSeedsToPass(range: { first: number; count: number }, ...args: readonly string[]): void {
-  const { status, stdout } = sim(...args, '--first-seed', `${range.first}`, '--seeds', `${range.count}`);
-  expect(stdout).toMatch(new RegExp(`^${range.count} seeds, 0 failed\\.`, 'm'));
+  const seeds = tonightsShare(Array.from({ length: range.count }, (_, index) => range.first + index));
+  const { status, stdout } = sim(...args, '--first-seed', `${seeds[0]}`, '--seeds', `${seeds.length}`);
+  expect(stdout).toMatch(new RegExp(`^${seeds.length} seeds, 0 failed\\.`, 'm'));
   expect(status).toBe(0);
 }

@@ -7,6 +7,7 @@ import { memory, memoryFabric } from '@actor/transport-memory';
 import { workflow, workflows } from '@actor/workflow';
 import { expect, onTestFinished, test } from 'vitest';
 import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
+import { tonightsShare } from '../../../packages/testkit/test/rotation.mjs';
 
 const Mail = protocol('mail', { run: ask<number[], unknown>() });
 const patiently = { timeout: 60_000 };
@@ -14,7 +15,7 @@ const stepCount = 60;
 
 test
   .skipIf(!hasPostgres)
-  .each([1, 3].flatMap((nodeCount) => [5, 15, 60].map((seconds) => ({ nodeCount, seconds }))))(
+  .each([1, 3].flatMap((nodeCount) => tonightsShare([5, 15, 60]).map((seconds) => ({ nodeCount, seconds }))))(
   'with $nodeCount nodes, a stop of $seconds s repeats no finished step on the same node',
   async ({ nodeCount, seconds }) => {
     const server = new PostgresServer();

@@ -1,5 +1,6 @@
 // Tests the ledger simulation's command, and checks that its rules reject ledgers that are known to be wrong.
 import { describe, expect, test } from 'vitest';
+import { runsTonight } from '../../released/programs.mjs';
 import { checkHistory } from '../src/ledger/history-check.ts';
 import { type Execution, Ledger, type RunRecord } from '../src/ledger/ledger.ts';
 import { completionsOf } from '../src/ledger/model.ts';
@@ -59,10 +60,11 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
     expect(status).toBe(0);
   });
 
-  test.each([
+  test.each<[string, string[]]>([
     ["today's code", []],
-    ['a deploy from a5a7a689 and its rollback', ['--release', 'a5a7a689']],
-    ['a deploy from df220638 and its rollback', ['--release', 'df220638']],
+    ...['a5a7a689', 'df220638']
+      .filter(runsTonight)
+      .map((name): [string, string[]] => [`a deploy from ${name} and its rollback`, ['--release', name]]),
   ])('with %s, the ledger simulation passes outages, rejected messages and queued jobs', (_, args) => {
     const { status, stdout } = ledgerSim(
       '--first-seed',

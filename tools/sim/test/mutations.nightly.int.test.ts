@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
+import { tonightsShare } from '../../../packages/testkit/test/rotation.mjs';
 import { read, root } from '../../workspace.ts';
 import { type Mutation, mutations } from './mutations.ts';
 
@@ -45,7 +46,7 @@ function failureOf(
 /** The runs that have passed without a bug. Several mutations share a run and a seed. */
 const passedRuns = new Set<string>();
 
-test.for(mutations.map((one) => [one.guarantee, one.bug, one] as const))(
+test.for(tonightsShare(mutations).map((one) => [one.guarantee, one.bug, one] as const))(
   '%s: a run fails if %s',
   { timeout: 900_000 },
   async ([, , mutation], { signal }) => {

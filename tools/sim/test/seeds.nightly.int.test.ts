@@ -1,6 +1,6 @@
 // Simulation tests that need many runs or long ones.
 import { describe, expect, test } from 'vitest';
-import { isFullSizeOn } from '../../../packages/testkit/test/rotation.ts';
+import { isFullSizeOn } from '../../../packages/testkit/test/rotation.mjs';
 import type { Outcome } from '../src/job.ts';
 import { expectSeedsToPass, newerLedgerFeatures, sim, timeoutMs } from './command.int.ts';
 
@@ -32,8 +32,8 @@ test(
 );
 
 test(
-  'the gossip guarantees hold in small groups under faults for more seeds',
-  () => expectSeedsToPass({ first: 101, count: 29 }, 'gossip'),
+  'the gossip guarantees hold in small groups under faults',
+  () => expectSeedsToPass({ first: 100, count: 30 }, 'gossip'),
   timeoutMs,
 );
 

@@ -66,14 +66,11 @@ describe.each<Direction>(['both ways', 'from the first side', 'to the first side
       },
     );
 
-    test.each(['a|b', 'ab|cd', 'bc|ad'])(
-      'restarts at most one side of %s',
-      (sides) => {
-        const isWrong = (restarted: string): boolean =>
-          sides.split('|').every((side) => hasNodeOf(side, restarted));
-        expect(sweep(sides, isWrong)).toEqual([]);
-      },
-    );
+    test.each(['a|b', 'ab|cd', 'bc|ad'])('restarts at most one side of %s', (sides) => {
+      const isWrong = (restarted: string): boolean =>
+        sides.split('|').every((side) => hasNodeOf(side, restarted));
+      expect(sweep(sides, isWrong)).toEqual([]);
+    });
   },
 );
 

@@ -1,11 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { seeds } from '../../../testkit/test/seeds.ts';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
 import { counter, failuresOfCalls } from '../replicated-store/counters.ts';
 import { World } from '../world.ts';
 
 const isMoving = (node: ClusterManager): boolean => node.inspect().shards.some(({ leaving }) => leaving > 0);
 
-test.each([1, 2, 3])(
+test.each(seeds({ first: 1, count: 3 }))(
   'a move that a change of leader interrupts does not wait for a lease (seed %i)',
   async (seed) => {
     const world = new World(seed);

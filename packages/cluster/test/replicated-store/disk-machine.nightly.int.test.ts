@@ -15,6 +15,7 @@ import { encodeRow, encodeTimes, type ListingChange, type ReplicaStorage } from 
 import { RandomStream } from '@actor/core/testkit';
 import { lmdbReplica, simulatedReplica } from '@actor/storage-lmdb';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { seeds } from '../../../testkit/test/seeds.ts';
 import { DiskStateMachine } from '../../src/entity-engine/replicated-store/disk-machine.ts';
 import {
   decodeIndexResult,
@@ -190,7 +191,9 @@ async function* split(bytes: Uint8Array, length: number): AsyncIterable<Uint8Arr
   for (let start = 0; start < bytes.length; start += length) yield bytes.subarray(start, start + length);
 }
 
-test.each([1, 2])('commits, restarts and snapshots change no result, seed %i', async (seed) => {
+const seedRange = { first: 1, count: 2 };
+
+test.each(seeds(seedRange))('commits, restarts and snapshots change no result, seed %i', async (seed) => {
   const random = new RandomStream(seed);
   const model: StateMachine = new EntityStateMachine();
   const steady = await open(simulatedReplica({ dir: `${root}/steady` }));

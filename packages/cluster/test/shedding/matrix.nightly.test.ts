@@ -1,11 +1,12 @@
 import { test } from 'vitest';
+import { tonightsShare } from '../../../testkit/test/rotation.mjs';
 import { type Cell, cellClaim, checkCell } from './matrix.ts';
 
+const sizes = [5, 10, 40].flatMap((seconds) => [3, 10].map((factor) => ({ factor, seconds })));
 const cells: Cell[] = [];
 for (const handler of ['writes', 'reads a collection', 'saves explicitly'] as const)
   for (const entities of [1, 600])
-    for (const factor of [3, 10])
-      for (const seconds of [5, 10, 40]) cells.push({ handler, entities, factor, seconds });
+    for (const size of tonightsShare(sizes)) cells.push({ handler, entities, ...size });
 
 test.each(cells)(cellClaim, checkCell);
 

@@ -1,13 +1,11 @@
-// Runs clusters under random network and machine faults, one test for each seed. `SEED=7 RUNS=1` replays one
-// seed.
+// Runs clusters under random network and machine faults, one test for each seed. `SEED=7` replays one seed.
 
 import { expect, test } from 'vitest';
+import { seeds } from '../../../testkit/test/seeds.ts';
 import { World } from '../world.ts';
 
 const names = 'abcde';
 const pauseMaxMs = 20_000;
-const firstSeed = Number(process.env['SEED'] ?? 1);
-const seeds = Array.from({ length: Number(process.env['RUNS'] ?? 6) }, (_, index) => firstSeed + index);
 
 /** Injects a random fault, and returns a function that heals it. */
 function injectRandomFault(world: World, random: { next(): number }): () => void {
@@ -43,7 +41,7 @@ function injectRandomFault(world: World, random: { next(): number }): () => void
   }
 }
 
-test.each(seeds)(
+test.each(seeds({ first: 1, count: 6 }))(
   'after random faults, the cluster converges and its membership stays stable (seed %i)',
   async (seed) => {
     const world = new World(seed);

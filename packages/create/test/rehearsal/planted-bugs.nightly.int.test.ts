@@ -7,7 +7,7 @@ import { postgres } from '@actor/postgres';
 import { fakePostgres, rehearse, testCluster } from '@actor/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, onTestFinished, test } from 'vitest';
-import { isFullSizeOn } from '../../../testkit/test/rotation.ts';
+import { isFullSizeOn } from '../../../testkit/test/rotation.mjs';
 import { run } from '../../../ops/src/cli/run.ts';
 import { hasPostgres, PostgresServer } from '../../../postgres/test/server.int.ts';
 import { createPath, exportAfter, failureOf } from './exports.int.ts';

@@ -1,3 +1,4 @@
+import { isFullSizeOn } from '../../../testkit/test/rotation.mjs';
 import { testRandomDamage } from './trials.int.ts';
 
-testRandomDamage(300);
+testRandomDamage(isFullSizeOn('Saturday') ? 300 : 40);
