@@ -9,6 +9,7 @@ import type { Counter, Logger, Runtime } from '@actor/core';
 import type { PeerIdentity } from '@actor/core/plugin';
 import type { LoadReport } from '../load/load-report.ts';
 import { consecutiveMeasurementsMin, lightLoadThreshold, type LoadRules } from '../load/load-rules.ts';
+import type { EntityTypeSpec } from './entity-type-spec.ts';
 import type { Host } from './host.ts';
 import { HostLoads, shardKey } from '../load/host-loads.ts';
 import { eligibleHosts, type MoveReason, type LoadAdvisor } from './placement.ts';
@@ -22,7 +23,8 @@ import {
 } from '../load/rebalance-plan.ts';
 import type { ShardTable } from './shard-table.ts';
 import type { Move } from './table-command.ts';
-import { preferredForShard, type TargetHosts, targetHosts } from './target-hosts.ts';
+import { preferredForShard, targetHosts } from './target-hosts.ts';
+import { memoize } from '../../primitives/memoize.ts';
 
 export interface BalancerOptions {
   readonly table: Pick<ShardTable, 'hosts' | 'types' | 'shards'>;
@@ -236,21 +238,22 @@ export class Balancer implements LoadAdvisor {
     }
     if ([...measured.values()].every(({ low }) => low < rules.minLoad)) return [];
     const isAnySaturated = [...measured.values()].some(({ low }) => low > saturatedLoad);
-    const hostsByType = new Map<string, TargetHosts>();
+    const targetsOf = memoize((spec: EntityTypeSpec) => {
+      const { capable, preferred } = targetHosts(spec.name, eligibleHosts(spec, hosts), this.areHostsSettled);
+      return memoize((owner: number) => {
+        const allowed = isAnySaturated
+          ? capable
+          : preferredForShard(spec.name, preferred, table.hosts.get(owner));
+        return new Set(allowed.map(({ id }) => id));
+      });
+    });
     for (const { type: name, number, host, load } of this.#loads.shards) {
       const [spec, shard] = [table.types.get(name), table.shards(name)[number]];
       // Never move a singleton (an entity type with one shard) for load: applications rely on it staying on
       // its node.
       if (spec === undefined || spec.shards === 1 || shard?.owner !== host) continue;
       if (shard.next !== undefined || this.#isInCooldown(name, number)) continue;
-      const byVersion =
-        hostsByType.get(name) ?? targetHosts(name, eligibleHosts(spec, hosts), this.areHostsSettled);
-      hostsByType.set(name, byVersion);
-      const allowed = isAnySaturated
-        ? byVersion.capable
-        : preferredForShard(name, byVersion.preferred, table.hosts.get(host));
-      const targets = new Set(allowed.map(({ id }) => id));
-      measured.get(host)?.shards.push({ type: name, number, load, targets });
+      measured.get(host)?.shards.push({ type: name, number, load, targets: targetsOf(spec)(host) });
     }
     for (const { shards } of measured.values()) shards.sort((one, other) => other.load - one.load);
     return [...measured.values()];

@@ -9,7 +9,7 @@ import { ShardTotals, countShardsByHost } from './shard-totals.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
 import { hostsEntityType, type Host, noStateVersion, stateVersionOf } from './host.ts';
 import type { Move } from './table-command.ts';
-import { preferredForShard, type TargetHosts, targetHosts } from './target-hosts.ts';
+import { type OwnerTargets, targetHosts, targetsByOwner } from './target-hosts.ts';
 
 /** The maximum number of concurrent moves for one entity type. */
 export const concurrentMovesMax = 8;
@@ -74,9 +74,7 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
   const counts = countShardsByHost(shards, eligible);
   const countOf = (id: number): number => counts.get(id) ?? 0;
   const candidates = homeFirst(spec.name, byVersion.preferred);
-  const hostOf = (id: number | undefined): Host | undefined => hosts.find((host) => host.id === id);
-  const candidatesFor = (owner: number | undefined) =>
-    preferredForShard(spec.name, candidates, hostOf(owner));
+  const targetsFor = targetsByOwner(spec.name, { ...byVersion, preferred: candidates }, hosts);
   const compare = (one: number, other: number): number =>
     countOf(one) - countOf(other) || totals.of(one) - totals.of(other);
   const withFewestShards = (among: readonly Host[]): number =>
@@ -99,7 +97,7 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
     if (owner !== undefined && counts.has(owner)) counts.set(owner, countOf(owner) - 1);
   };
   const force = (number: number, shard: Shard): void => {
-    const targets = forcedMoveTargets(input, number, { ...byVersion, preferred: candidatesFor(shard.owner) });
+    const targets = forcedMoveTargets(input, number, targetsFor(shard.owner));
     move(number, shard, withFewestShards(targets), 'forced');
   };
   for (const [number, shard] of shards.entries()) if (shard.owner === undefined) force(number, shard);
@@ -126,7 +124,7 @@ export function planPlacement(input: PlacementInput): readonly Move[] {
       if (moves.size >= limit) break;
       if (owner === undefined || next !== undefined || moves.has(number) || countOf(owner) <= keptCount)
         continue;
-      const targets = candidatesFor(owner).filter(
+      const targets = targetsFor(owner).preferred.filter(
         ({ id }) =>
           improvesBalance(owner, id) &&
           loadAdvisor?.allowsCountBalancingMove(spec.name, number, owner, id) !== false,
@@ -145,21 +143,15 @@ function homeFirst(type: string, hosts: readonly Host[]): readonly Host[] {
   return [...hosts.slice(index, index + 1), ...hosts.toSpliced(index, 1)];
 }
 
-/**
- * Returns the hosts that may take a shard that has to move: the preferred ones, unless it would saturate all of them.
- * The other capable hosts then take a part, and so do those that run the same version as the shard's owner.
- */
+/** Returns the hosts that may take a shard that has to move: the preferred ones, unless it would saturate all of them. */
 function forcedMoveTargets(
-  { spec, shards, hosts, loadAdvisor }: PlacementInput,
+  { spec, loadAdvisor }: PlacementInput,
   number: number,
-  { preferred, capable, stateReaders }: TargetHosts,
+  { preferred, ifSaturated }: OwnerTargets,
 ): readonly Host[] {
   if (loadAdvisor === undefined) return preferred;
   const areSaturated = preferred.every(({ id }) => loadAdvisor.wouldSaturate?.(spec.name, number, id));
-  if (!areSaturated) return loadAdvisor.hostsWithCapacity(spec.name, number, preferred);
-  const version = hosts.find(({ id }) => id === shards[number]?.owner)?.appVersion;
-  const peers = stateReaders.filter(({ appVersion }) => appVersion === version);
-  return loadAdvisor.hostsWithCapacity(spec.name, number, [...new Set([...preferred, ...capable, ...peers])]);
+  return loadAdvisor.hostsWithCapacity(spec.name, number, areSaturated ? ifSaturated : preferred);
 }
 
 /** Returns the number of the entity type's moves that are in progress and not postponed. */

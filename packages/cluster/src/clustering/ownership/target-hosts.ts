@@ -1,6 +1,7 @@
 // Decides which hosts may get an entity type's shards while several versions of the application run. What a host can
 // read is a requirement. How new it is, is only a preference, which saves moves to nodes that a deploy will replace.
 
+import { memoize } from '../../primitives/memoize.ts';
 import { type Host, readerVersionOf, stateVersionOf } from './host.ts';
 
 /** Each list is a subset of the one before it, and keeps the order of the hosts. */
@@ -38,6 +39,27 @@ export function targetHosts(type: string, eligible: readonly Host[], areHostsSet
     capable: stateReaders.filter((host) => capable.has(host)),
     preferred: stateReaders.filter((host) => preferred.has(host)),
   };
+}
+
+/** The hosts that may get the shards which one owner has. */
+export interface OwnerTargets {
+  readonly preferred: readonly Host[];
+  /** The preferred hosts, the other capable ones, and those that run the same version as the owner. */
+  readonly ifSaturated: readonly Host[];
+}
+
+/** Returns a function from an owner's host id to its targets, which it computes once for each owner. */
+export function targetsByOwner(
+  type: string,
+  targets: TargetHosts,
+  hosts: readonly Host[],
+): (ownerId: number | undefined) => OwnerTargets {
+  return memoize((ownerId) => {
+    const owner = hosts.find(({ id }) => id === ownerId);
+    const preferred = preferredForShard(type, targets.preferred, owner);
+    const peers = targets.stateReaders.filter(({ appVersion }) => appVersion === owner?.appVersion);
+    return { preferred, ifSaturated: [...new Set([...preferred, ...targets.capable, ...peers])] };
+  });
 }
 
 /**
