@@ -29,6 +29,11 @@ export interface ShardRecord {
   readonly atMs: number;
 }
 
+interface LoadTotals {
+  readonly all: number;
+  readonly byEntityType: ReadonlyMap<string, number>;
+}
+
 /** A shard that appears in no report for this many intervals counts as idle. */
 const intervalsUntilShardIdle = 6;
 const warmUpIntervalCount = 6;
@@ -41,8 +46,8 @@ export class HostLoads {
   readonly speeds: HostSpeeds = new HostSpeeds();
   readonly #hosts = new Map<number, HostRecord>();
   readonly #shards = new Map<string, ShardRecord>();
-  /** The cached total load of each entity type. It is reset by every change and computed on demand. */
-  #totalLoadByEntityType: Map<string, number> | undefined;
+  /** The cached sums of the shards' loads. They are reset by every change and computed on demand. */
+  #totals: LoadTotals | undefined;
 
   /** Returns the host's load, or undefined if the host hasn't reported yet. */
   loadOf(host: number): Readonly<HostLoad> | undefined {
@@ -55,7 +60,7 @@ export class HostLoads {
   }
 
   get totalShardLoad(): number {
-    return [...this.#loadByEntityType().values()].reduce((sum, load) => sum + load, 0);
+    return this.#sumLoads().all;
   }
 
   /** The shards that have been busy recently. */
@@ -70,7 +75,7 @@ export class HostLoads {
   /** Estimates the load of an unmeasured shard as the average over the `count` shards of its entity type. */
   estimateShardLoad(type: string, number: number, count: number, nowMs: number): void {
     if (this.hasShardLoad(type, number)) return;
-    const load = (this.#loadByEntityType().get(type) ?? 0) / count;
+    const load = (this.#sumLoads().byEntityType.get(type) ?? 0) / count;
     if (load > 0) this.#shards.set(shardKey(type, number), { type, number, host: noHost, load, atMs: nowMs });
   }
 
@@ -106,7 +111,7 @@ export class HostLoads {
     const isNew = number <= recentlyBusyIntervalCount && busyKinds.length === 0;
     const lastingLoad = isNew ? shards.reduce((sum, [, , shardLoad]) => sum + shardLoad, 0) : load;
     Object.assign(host, { number, load: lastingLoad, shards, recent, reportedAtMs: nowMs });
-    this.#totalLoadByEntityType = undefined;
+    this.#totals = undefined;
     for (const [type, shard, reported] of shards) {
       const key = shardKey(type, shard);
       const known = this.#shards.get(key);
@@ -134,14 +139,15 @@ export class HostLoads {
     }
     for (const [key, { atMs }] of this.#shards)
       if (nowMs - atMs > intervalsUntilShardIdle * intervalMs) this.#shards.delete(key);
-    this.#totalLoadByEntityType = undefined;
+    this.#totals = undefined;
     this.speeds.update(new Map(Array.from(this.#hosts, ([id, { shards }]) => [id, shards])));
   }
 
-  #loadByEntityType(): ReadonlyMap<string, number> {
-    if (this.#totalLoadByEntityType !== undefined) return this.#totalLoadByEntityType;
-    const totals = new Map<string, number>();
-    for (const { type, load } of this.shards) totals.set(type, (totals.get(type) ?? 0) + load);
-    return (this.#totalLoadByEntityType = totals);
+  #sumLoads(): LoadTotals {
+    if (this.#totals !== undefined) return this.#totals;
+    const byEntityType = new Map<string, number>();
+    for (const { type, load } of this.shards) byEntityType.set(type, (byEntityType.get(type) ?? 0) + load);
+    const all = [...byEntityType.values()].reduce((sum, load) => sum + load, 0);
+    return (this.#totals = { all, byEntityType });
   }
 }
