@@ -111,10 +111,10 @@ export const describeImpairment = ({ description, evidence }: Problem): string =
   `This node is impaired, because ${description}. ${evidence}`;
 
 /** Returns the health warning of an impaired node that has not withdrawn. */
-export const impairmentWarning = (problem: Problem, probeTimeoutMs: number): string =>
-  probeTimeoutMs === Infinity
-    ? `${describeImpairment(problem)} It doesn't give up, because probeTimeoutMs is Infinity.`
-    : `${describeImpairment(problem)} It keeps any entities, because too few other nodes can run them.`;
+export const impairmentWarning = (problem: Problem, mayGiveUp: boolean): string =>
+  mayGiveUp
+    ? `${describeImpairment(problem)} It keeps any entities, because too few other nodes can run them.`
+    : `${describeImpairment(problem)} It doesn't give up, because probeTimeoutMs is Infinity.`;
 
 export const sharedOutageWarning = (cause: ActorError | undefined): string =>
   `No node can run entities, singletons or locks, because the database of the consensus is unavailable.${cause ? ` ${cause.message}` : ''}`;

@@ -121,6 +121,11 @@ export class SelfCheck {
     return this.#problem;
   }
 
+  /** False if the protection is off. The node then still probes and reports its problem. */
+  get mayGiveUp(): boolean {
+    return this.#timeoutMs < Infinity;
+  }
+
   /** True if this node has witnesses, and they have not recently done better. */
   get isAsGoodAsOthers(): boolean {
     return this.#options.peers().length > 0 && this.#behindCount === 0 && !this.#verdict.isImpaired;
@@ -164,12 +169,8 @@ export class SelfCheck {
     this.#watches.get(logName)?.startRound(this.#logCheck(), false);
   }
 
-  get #isOn(): boolean {
-    return this.#timeoutMs < Infinity;
-  }
-
   get #roundMs(): number {
-    return this.#isOn ? this.#timeoutMs : defaultRoundMs;
+    return this.mayGiveUp ? this.#timeoutMs : defaultRoundMs;
   }
 
   get #behindCount(): number {
@@ -178,7 +179,7 @@ export class SelfCheck {
 
   /** A node that won't give up reports no failures, so that the other end of a broken link gives up. */
   get #reportedCount(): number {
-    return this.#behindCount > 0 && this.#isOn && this.#options.isReplaceable() ? this.#behindCount : 0;
+    return this.#behindCount > 0 && this.mayGiveUp && this.#options.isReplaceable() ? this.#behindCount : 0;
   }
 
   #wait(ms: number, then: () => void): void {
@@ -334,7 +335,7 @@ export class SelfCheck {
         `Its probe of "${name}" ${this.#watches.get(name)?.failure}, ${describe(this.#witnesses.testimoniesOn(name))}.`;
       const description = shown.map((check) => check.description).join(', and ');
       this.#problem = { code: shown[0].code, description, evidence: shown.map(explain).join(' ') };
-      if (this.#isOn) this.#options.onImpaired(this.#problem);
+      if (this.mayGiveUp) this.#options.onImpaired(this.#problem);
     } else if (!this.#verdict.isImpaired && this.#problem !== undefined) {
       this.#problem = undefined;
       this.#options.onRecovered();
