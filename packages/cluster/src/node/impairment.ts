@@ -4,6 +4,7 @@
 import { ActorError, type Consensus, type Member, type NodeId } from '@actor/core';
 import type { PluginContext } from '@actor/core/plugin';
 import type { CompleteConfig } from '../config/config.ts';
+import { configOptions } from '../config/config-check.ts';
 import type { Check } from '../clustering/impairment/check.ts';
 import { type PeerHost, type Problem, SelfCheck } from '../clustering/impairment/self-check.ts';
 import { witnessFeature } from '../clustering/impairment/witnesses.ts';
@@ -54,6 +55,7 @@ export function createSelfCheck(options: ImpairmentOptions): SelfCheck {
     runtime,
     channel: context.channel('witness', 'control'),
     timeoutMs: () => config().probeTimeoutMs,
+    defaultTimeoutMs: configOptions.rows.probeTimeoutMs.default,
     leaseMs: () => config().leaseMs,
     checks: () => [leaseCheck(), ...storeChecks()],
     peers: () => {

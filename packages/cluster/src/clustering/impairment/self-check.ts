@@ -40,6 +40,8 @@ export interface SelfCheckOptions {
    * gives up.
    */
   readonly timeoutMs: () => number;
+  /** The length of a round on a node that never gives up. It still probes, because other nodes need it as a witness. */
+  readonly defaultTimeoutMs: number;
   readonly leaseMs: () => number;
   /** Returns the checks other than those of links and the log. */
   readonly checks: () => readonly Check[];
@@ -62,11 +64,6 @@ export interface SelfCheckOptions {
   readonly onRecovered: () => void;
 }
 
-/**
- * The length of a round on a node that never gives up. It still probes, because other nodes need it as a
- * witness.
- */
-const defaultRoundMs = 500;
 /** The number of rounds for which a result counts as recent. */
 const recentRounds = 6;
 /**
@@ -170,7 +167,7 @@ export class SelfCheck {
   }
 
   get #roundMs(): number {
-    return this.mayGiveUp ? this.#timeoutMs : defaultRoundMs;
+    return this.mayGiveUp ? this.#timeoutMs : this.#options.defaultTimeoutMs;
   }
 
   get #behindCount(): number {
@@ -296,12 +293,12 @@ export class SelfCheck {
       // because returning must be harder than staying, or a fault near the threshold would make the node
       // flap.
       const isOnProbation = this.#verdict.isImpaired && watch.behind !== undefined;
-      if (check === undefined || (this.#round > watch.untilRound && !isOnProbation && !watch.isProbing)) {
+      const isWanted = this.#round <= watch.untilRound || isOnProbation;
+      if (check === undefined || (!isWanted && !watch.isProbing)) {
         this.#watches.delete(name);
         continue;
       }
-      if (this.#round <= watch.untilRound || isOnProbation)
-        watch.startRound(check, isOnProbation || check.isProbedInSeries === true);
+      if (isWanted) watch.startRound(check, isOnProbation || check.isProbedInSeries === true);
       if (this.#round - watch.lateRound <= rememberedRounds) late.push(check);
     }
     if (late.length === 0) return;
