@@ -1,27 +1,26 @@
 // The one place where a node decides that it is impaired: that it keeps failing at work which other nodes
 // complete.
-// - A node probes the checks whose work is late, and asks a few witnesses to probe them too.
-// - It is behind on a check if its own probe fails while more witnesses are quick than fail. A shared fault
-//   thus impairs no node. Neither does the link to a node that is starting, which a copy may fill.
-// - Of the nodes that are behind, the one that is behind on most checks gives up, or else the newer end of a
-//   link.
+// - In each round, a node probes the checks whose work is late, and asks a few witnesses to probe them too.
+// - It is behind on a check if its own probe fails while the witnesses do better (see comparison.ts). The link to
+//   a node that is starting doesn't count, because a copy may fill it.
+// - The time for which it is behind adds up to a verdict (see verdict.ts).
 
 import type { ActorErrorCode, NodeId, Runtime, Timer } from '@actor/core';
 import type { Channel } from '@actor/core/plugin';
-import { isLate, noProgress, type Progress } from '../../primitives/progress.ts';
+import { isLate, noProgress } from '../../primitives/progress.ts';
 import { type Check, RecentDurations, rememberedRounds, Watch } from './check.ts';
+import {
+  areMoreQuickThanLate,
+  chooseWitnesses,
+  describeTestimonies,
+  doMostFail,
+  givesUpFirst,
+  isQuick,
+  type PeerHost,
+  testifiedDurationMs,
+} from './comparison.ts';
 import { Verdict } from './verdict.ts';
-import { logName, type ReceivedTestimony, type Testimony, Witnesses } from './witnesses.ts';
-
-/** Another node that may own entities. */
-export interface PeerHost {
-  readonly nodeId: NodeId;
-  /** True if it registered in the shard table before this node did. */
-  readonly isOlder: boolean;
-  readonly types: readonly string[];
-  /** The messages that this node has sent to it, and those that it has acknowledged. */
-  readonly progress: Progress;
-}
+import { logName, type Testimony, Witnesses } from './witnesses.ts';
 
 /** The work at which an impaired node fails. */
 export interface Problem {
@@ -72,7 +71,6 @@ const recentRounds = 6;
  */
 const relayRounds = 4;
 const roundsPerIdleProbe = 2;
-const witnessesMax = 4;
 /**
  * The number of event loop turns that a probe may need, for example to take a connection and run a
  * transaction.
@@ -107,7 +105,7 @@ export class SelfCheck {
         behindCount: this.#reportedCount,
         turnMs: Math.round(this.#turnMs),
         ...(options.isStarting() && { isStarting: true }),
-        isLogSlow: !this.#isQuick(this.#logWaits.longestMs ?? 0),
+        isLogSlow: !isQuick(this.#logWaits.longestMs ?? 0, this.#roundMs),
       }),
       testify: (name) => this.#testify(name),
     });
@@ -224,12 +222,10 @@ export class SelfCheck {
       this.#isRecent(watch.lateRound) &&
       check.peer !== undefined &&
       check.peer === this.#options.leader();
-    const quickCount = testimonies.filter(({ slowestMs }) => this.#isQuick(slowestMs)).length;
-    const lateCount = testimonies.filter(({ slowestMs }) => slowestMs === undefined).length;
     const isPeerStarting =
       this.#isStarting(check.peer) || testimonies.some((one) => one.isPeerStarting === true);
     const isCounted = hasFailed && !isPeerStarting;
-    if (isCounted && (isLeaderUnreachable || quickCount > lateCount)) {
+    if (isCounted && (isLeaderUnreachable || areMoreQuickThanLate(testimonies, this.#roundMs))) {
       const period = this.#isRecent(watch.behind?.untilRound) ? watch.behind : undefined;
       watch.behind = { fromRound: period?.fromRound ?? this.#round, untilRound: this.#round };
     }
@@ -262,10 +258,7 @@ export class SelfCheck {
     const patienceMs = Math.max(survivedLeaseFraction * this.#options.leaseMs(), relayRounds * roundMs);
     const patience = { patienceMs, holdsLock: this.#options.holdsLock() };
     // An impaired node recovers only if its probes pass, or if the witnesses say that theirs fail too.
-    const isShared = ({ name }: Check): boolean => {
-      const testimonies = this.#witnesses.testimoniesOn(name);
-      return 2 * testimonies.filter(({ isFailing }) => isFailing === true).length > testimonies.length;
-    };
+    const isShared = ({ name }: Check): boolean => doMostFail(this.#witnesses.testimoniesOn(name));
     if (counted.length > 0 && (verdict.isImpaired || !peers.some((peer) => this.#goesFirst(peer)))) {
       // The consensus reports a stall only after a delay, so the fault is already older than this round.
       if (counted[0]?.name === logName) verdict.recordLastingFault(patience);
@@ -274,15 +267,12 @@ export class SelfCheck {
     this.#report(failed.filter(({ name }) => this.#watches.get(name)?.behind !== undefined));
   }
 
-  /**
-   * Returns true if a host should give up before this node. It may be what makes this node late, for example
-   * as its leader.
-   */
   #goesFirst({ nodeId, isOlder }: PeerHost): boolean {
-    const relayed = this.#witnesses.testimoniesOn(linkName(nodeId)).map((one) => one.peerBehindCount ?? 0);
-    const count = Math.max(this.#witnesses.conditionOf(nodeId).behindCount, ...relayed);
-    const isNewerEnd = !isOlder && this.#isRecent(this.#watches.get(linkName(nodeId))?.behind?.untilRound);
-    return count > this.#reportedCount || (count === this.#reportedCount && count > 0 && isNewerEnd);
+    const link = linkName(nodeId);
+    return givesUpFirst(this.#witnesses.conditionOf(nodeId), this.#witnesses.testimoniesOn(link), {
+      behindCount: this.#reportedCount,
+      isNewerEnd: !isOlder && this.#isRecent(this.#watches.get(link)?.behind?.untilRound),
+    });
   }
 
   #startProbes(peers: readonly PeerHost[]): void {
@@ -312,13 +302,11 @@ export class SelfCheck {
     if (check === undefined) return undefined;
     const { durations, failure } = this.#watch(name, recentRounds);
     if (durations.longestMs === undefined) return undefined;
-    // If all logs are slow, reads are quick on the nodes whose write happens to end first, although they do
-    // no better.
     const logMs = check.usesLog === true ? (this.#logWaits.longestMs ?? 0) : 0;
-    const isDiscredited = durations.longestMs === Infinity || !this.#isQuick(logMs);
+    const slowestMs = testifiedDurationMs(durations.longestMs, logMs, this.#roundMs);
     return {
       check: name,
-      ...(!isDiscredited && { slowestMs: Math.ceil(Math.max(durations.longestMs, logMs)) }),
+      ...(slowestMs !== undefined && { slowestMs }),
       ...(failure !== undefined && { isFailing: true }),
       peerBehindCount: check.peer === undefined ? 0 : this.#witnesses.conditionOf(check.peer).behindCount,
       ...(this.#isStarting(check.peer) && { isPeerStarting: true }),
@@ -329,7 +317,7 @@ export class SelfCheck {
     const shown = failed.slice(0, 3);
     if (this.#verdict.isImpaired && shown[0] !== undefined) {
       const explain = ({ name }: Check): string =>
-        `Its probe of "${name}" ${this.#watches.get(name)?.failure}, ${describe(this.#witnesses.testimoniesOn(name))}.`;
+        `Its probe of "${name}" ${this.#watches.get(name)?.failure}, ${describeTestimonies(this.#witnesses.testimoniesOn(name))}.`;
       const description = shown.map((check) => check.description).join(', and ');
       this.#problem = { code: shown[0].code, description, evidence: shown.map(explain).join(' ') };
       if (this.mayGiveUp) this.#options.onImpaired(this.#problem);
@@ -337,14 +325,6 @@ export class SelfCheck {
       this.#problem = undefined;
       this.#options.onRecovered();
     }
-  }
-
-  /**
-   * A witness is quick at half of the limit, so that nodes which are all close to the limit don't accuse each
-   * other.
-   */
-  #isQuick(ms: number = Infinity): boolean {
-    return ms <= this.#roundMs / 2;
   }
 
   #isStarting(peer: NodeId | undefined): boolean {
@@ -374,7 +354,7 @@ export class SelfCheck {
   }
 
   #logCheck(): Check {
-    const isSlow = this.#isDiskStalled || !this.#isQuick(this.#options.logWaitMs());
+    const isSlow = this.#isDiskStalled || !isQuick(this.#options.logWaitMs(), this.#roundMs);
     return {
       name: logName,
       usesLog: true,
@@ -390,24 +370,3 @@ export class SelfCheck {
 }
 
 const linkName = (nodeId: NodeId): string => `link ${nodeId}`;
-
-/** Returns the leader and a few hosts, preferably those that have the stores in question. */
-function chooseWitnesses(
-  peers: readonly PeerHost[],
-  leader: NodeId | undefined,
-  late: readonly Check[],
-): Set<NodeId> {
-  // Hosts that registered just before this node come first, so that each host is the witness of few others.
-  const rank = ({ types, isOlder }: PeerHost): number =>
-    2 * Number(late.some(({ type }) => type !== undefined && types.includes(type))) + Number(isOlder);
-  const hosts = peers.toSorted((a, b) => rank(a) - rank(b)).slice(-witnessesMax);
-  // If there are only two hosts, a leader without entities can be the witness of their link.
-  return new Set([...hosts.map(({ nodeId }) => nodeId), ...(leader === undefined ? [] : [leader])]);
-}
-
-function describe(testimonies: readonly ReceivedTestimony[]): string {
-  const times = testimonies.map(({ nodeId, slowestMs }) =>
-    slowestMs === undefined ? `${nodeId} was late` : `${nodeId} took ${slowestMs} ms`,
-  );
-  return times.length === 0 ? 'and no other node has a result' : `while ${times.join(', ')}`;
-}
