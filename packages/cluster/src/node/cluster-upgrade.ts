@@ -87,23 +87,23 @@ export async function excludeOldReleasesForStore(
   node: ClusterChangeContext,
 ): Promise<boolean> {
   const { runtime, logger } = node.settings.config;
-  const ownership = node.coordination?.ownership;
+  const changes = node.coordination?.ownership.clusterChanges;
   const deadline = { untilMs: runtime.monotonicMs() + handshakeTimeoutMs };
   if (when === 'now') return excludeOldReleases(level, node, deadline).then(() => true);
-  if (ownership === undefined) return false;
+  if (changes === undefined) return false;
   // Bring this node's copy of the shard table up to date first. An outdated copy may not list the nodes of
   // older releases yet, so an existing cluster would be mistaken for a new one.
-  await ownership.catchUp();
-  const isNew = (): boolean => ownership.compatibilityWith(level) === 'new';
+  await changes.catchUp();
+  const isNew = (): boolean => changes.compatibilityWith(level) === 'new';
   // A node that crashed right after it started may never have completed a handshake with this node. Its
   // release is still known if it registered in the shard table.
-  const isReleaseUnknown = (nodeId: NodeId): boolean => !ownership.isRegisteredWithSupport(nodeId, level);
+  const isReleaseUnknown = (nodeId: NodeId): boolean => !changes.isRegisteredWithSupport(nodeId, level);
   const unknown = (): readonly NodeId[] =>
     isNew() ? filterPeersByUpgradeSupport(node, level, 'unknown').filter(isReleaseUnknown) : [];
   const unresponsive = await pollUntilNoNodesRemain(unknown, runtime, deadline.untilMs, undefined);
-  if (!isNew()) return ownership.compatibilityWith(level) === 'upgraded';
+  if (!isNew()) return changes.compatibilityWith(level) === 'upgraded';
   if (filterPeersByUpgradeSupport(node, level, 'unsupported').length > 0) return false;
-  if (unresponsive.length === 0) return 'version' in (await ownership.upgrade(level, {}));
+  if (unresponsive.length === 0) return 'version' in (await changes.upgrade(level, {}));
   logger.warn(
     { nodes: unresponsive },
     'some members of the new cluster did not report their release; replicated states are not upgraded until cluster.upgrade() is called',
@@ -115,7 +115,7 @@ export async function excludeOldReleasesForStore(
 export function createPatchGate(node: ClusterChangeContext): () => boolean {
   let isAttempted = false;
   return () => {
-    const compatibility = node.coordination?.ownership.compatibilityWith(patchUpgradeLevel);
+    const compatibility = node.coordination?.ownership.clusterChanges.compatibilityWith(patchUpgradeLevel);
     if (compatibility === 'new' && !isAttempted) {
       isAttempted = true;
       // After a failure, such as the loss of the quorum, the next call tries again.
@@ -136,7 +136,7 @@ async function excludeOldReleases(
   deadline: Deadline,
 ): Promise<void> {
   node.requireIncarnation();
-  if (node.coordination?.ownership?.compatibilityWith(level) === 'upgraded') return;
+  if (node.coordination?.ownership.clusterChanges.compatibilityWith(level) === 'upgraded') return;
   const unknown = (): readonly NodeId[] =>
     filterPeersByUpgradeSupport(node, level, 'unsupported').length > 0
       ? []
@@ -156,13 +156,13 @@ async function tryExclude(
   node: ClusterChangeContext,
   { untilMs, signal }: Deadline,
 ): Promise<Record<'outdated' | 'unresponsive', readonly NodeId[]>> {
-  const ownership = node.coordination?.ownership;
-  if (ownership?.compatibilityWith(level) === 'upgraded') return { outdated: [], unresponsive: [] };
+  const changes = node.coordination?.ownership.clusterChanges;
+  if (changes?.compatibilityWith(level) === 'upgraded') return { outdated: [], unresponsive: [] };
   const outdated = filterPeersByUpgradeSupport(node, level, 'unsupported');
   const unresponsive = filterPeersByUpgradeSupport(node, level, 'unknown');
   if (outdated.length > 0 || unresponsive.length > 0) return { outdated, unresponsive };
   const timeoutMs = Math.max(1, untilMs - node.settings.config.runtime.monotonicMs());
-  const result = await ownership?.upgrade(level, { timeoutMs, signal });
+  const result = await changes?.upgrade(level, { timeoutMs, signal });
   return { outdated: result !== undefined && 'outdated' in result ? result.outdated : [], unresponsive };
 }
 

@@ -4,7 +4,6 @@
 
 import {
   type ActorError,
-  type AgreedSettings,
   type CapacityUsage,
   type Consensus,
   type Counter,
@@ -12,23 +11,17 @@ import {
   type Logger,
   type Metadata,
   type NodeId,
-  type ProposeOptions,
   type Runtime,
   type Unsubscribe,
 } from '@actor/core';
-import {
-  assert,
-  type Channel,
-  type LeaseTable,
-  type PeerIdentity,
-  type PluginContext,
-} from '@actor/core/plugin';
+import { type Channel, type LeaseTable, type PeerIdentity, type PluginContext } from '@actor/core/plugin';
 import type { ClusterSettingsState } from './agreement.ts';
 import { applicationValueFeature } from './application-value.ts';
 import { decodeReport, type LoadReport } from '../load/load-report.ts';
 import type { LoadRules } from '../load/load-rules.ts';
 import type { NodeLoad } from '../load/node-load.ts';
 import { Balancer } from './balancer.ts';
+import { ClusterChanges } from './cluster-changes.ts';
 import { Coordinator } from './coordinator.ts';
 import { hostLeasesFeature, LeaseLengths } from './lease-lengths.ts';
 import { decodeLease, type LeaseMessage } from './lease-message.ts';
@@ -39,7 +32,7 @@ import { ShardMoves } from './shard-moves.ts';
 import type { Owner, Ownership } from './ownership.ts';
 import type { OwnershipInspection } from './ownership-inspection.ts';
 import type { PeerReleases } from './peer-releases.ts';
-import { type ClusterChangeResult, type CompatibilityState, ShardTable } from './shard-table.ts';
+import { ShardTable } from './shard-table.ts';
 import type { ChangedTypes, EntityTypeSpec } from './entity-type-spec.ts';
 import {
   type Host,
@@ -51,7 +44,7 @@ import {
 } from './host.ts';
 import { bindingOf, type StoreBindings } from './store-binding.ts';
 import { decode, encode, type TableCommand, tableVersion } from './table-command.ts';
-import { indexUpgradeLevel, type UpgradeLevel } from './upgrade-level.ts';
+import { indexUpgradeLevel } from './upgrade-level.ts';
 import { StaleEpochs, raiseEpochFeature } from './stale-epochs.ts';
 import { RestartRecovery, type RestartRecoveryOptions } from './restart-recovery.ts';
 import { LeaseHolder, type LeaseHolderOptions } from './lease-holder.ts';
@@ -80,14 +73,13 @@ interface IncarnationServices
   readonly load: NodeLoad | undefined;
 }
 
-type ProposalLimits = Pick<ProposeOptions, 'timeoutMs' | 'signal'>;
-
 export class AgreedOwnership implements Ownership, LockOwnership {
   readonly locks: Locks;
   readonly leaseLengths: LeaseLengths;
+  readonly clusterChanges: ClusterChanges;
   readonly storeBindings: StoreBindings = {
     of: (type) => bindingOf(this.table.types.get(type)),
-    catchUp: () => this.catchUp(),
+    catchUp: () => this.clusterChanges.catchUp(),
     offer: async (type, binding) => this.#leaseHolder?.offerBinding(type, binding),
     servingHosts: (type) =>
       [...this.table.hosts.values()].filter(
@@ -96,7 +88,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
           hostsEntityType(host, type) &&
           stateVersionOf(host, type) !== noStateVersion,
       ),
-    mayLackShardCounts: () => this.compatibilityWith(indexUpgradeLevel) === 'mixed',
+    mayLackShardCounts: () => this.table.compatibilityWith(indexUpgradeLevel) === 'mixed',
   };
   readonly #runtime: Runtime;
   readonly #logger: Logger;
@@ -179,6 +171,11 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       mayLead: (nodeId) => this.#consensus?.nodes().some((node) => node.nodeId === nodeId) === true,
       onLeaseShortened: () => this.#leaseHolder?.renewer.renew(),
     });
+    this.clusterChanges = new ClusterChanges({
+      table: this.table,
+      consensus: () => this.#consensus,
+      configuredLeaseMs: this.#configuredLeaseMs,
+    });
     this.locks = new Locks(this, context.runtime);
     this.#staleEpochs = new StaleEpochs({
       table: this.table,
@@ -206,56 +203,6 @@ export class AgreedOwnership implements Ownership, LockOwnership {
    */
   get #leaseMs(): number {
     return Math.min(this.#options.leaseMs(), this.leaseLengths.ownMs);
-  }
-
-  /** The nodes that may still hold a lease granted under earlier settings. */
-  get nodesWithOldLeases(): readonly NodeId[] {
-    return this.table.agreement.behind.flatMap((id) => this.table.hosts.get(id)?.nodeId ?? []);
-  }
-
-  /** Changes the cluster-wide settings. @throws {@link ActorError} if the proposal fails. */
-  changeClusterSettings(settings: AgreedSettings, limits: ProposalLimits): Promise<ClusterChangeResult> {
-    return this.#proposeClusterChange(
-      { do: 'amend', since: 3, settings, leaseMs: this.#configuredLeaseMs },
-      limits,
-    );
-  }
-
-  compatibilityWith(level: UpgradeLevel): CompatibilityState {
-    return this.table.compatibilityWith(level);
-  }
-
-  /** Waits until this node's table has every committed command. @throws {@link ActorError} if there is no quorum. */
-  async catchUp(): Promise<void> {
-    await this.#consensus?.read({ level: 'linearizable' });
-  }
-
-  /**
-   * Returns true if the node has registered in the shard table, and its release is new enough for the given
-   * step of `cluster.upgrade()`.
-   */
-  isRegisteredWithSupport(nodeId: NodeId, level: UpgradeLevel): boolean {
-    return [...this.table.hosts.values()].some((host) => host.nodeId === nodeId && host.knows >= level);
-  }
-
-  /**
-   * Commits the `upgrade` command, which permanently excludes nodes whose release is too old for the given
-   * upgrade level.
-   * @throws {@link ActorError} if the proposal fails.
-   */
-  upgrade(level: UpgradeLevel, limits: ProposalLimits): Promise<ClusterChangeResult> {
-    return this.#proposeClusterChange({ do: 'upgrade', since: level }, limits);
-  }
-
-  async #proposeClusterChange(command: TableCommand, limits: ProposalLimits): Promise<ClusterChangeResult> {
-    const receipt = await this.#consensus?.propose(encode(command), limits);
-    assert(receipt?.kind === 'committed', 'the consensus has total order');
-    // A leader that runs an older library release doesn't know this command, and returns no result for it.
-    return (
-      decode<ClusterChangeResult | null>(receipt.result) ?? {
-        outdated: [this.#consensus?.leader() ?? 'the leader'],
-      }
-    );
   }
 
   inspect(): OwnershipInspection {

@@ -1,0 +1,79 @@
+// Commits the changes that concern the whole cluster to the shard table: its settings and its upgrade level. It also
+// tells which nodes are not ready for such a change, or have not applied it.
+
+import type { AgreedSettings, Consensus, NodeId, ProposeOptions } from '@actor/core';
+import { assert } from '@actor/core/plugin';
+import type { ClusterChangeResult, CompatibilityState, ShardTable } from './shard-table.ts';
+import { decode, encode, type TableCommand } from './table-command.ts';
+import type { UpgradeLevel } from './upgrade-level.ts';
+
+type ProposalLimits = Pick<ProposeOptions, 'timeoutMs' | 'signal'>;
+
+export interface ClusterChangesOptions {
+  readonly table: ShardTable;
+  /** Returns the consensus, or undefined before it has been started. */
+  readonly consensus: () => Consensus | undefined;
+  /** The `leaseMs` of this node's config. */
+  readonly configuredLeaseMs: number;
+}
+
+export class ClusterChanges {
+  readonly #options: ClusterChangesOptions;
+
+  constructor(options: ClusterChangesOptions) {
+    this.#options = options;
+  }
+
+  /** The nodes that may still hold a lease granted under earlier settings. */
+  get nodesWithOldLeases(): readonly NodeId[] {
+    const { agreement, hosts } = this.#options.table;
+    return agreement.behind.flatMap((id) => hosts.get(id)?.nodeId ?? []);
+  }
+
+  /** Changes the cluster-wide settings. @throws {@link ActorError} if the proposal fails. */
+  changeSettings(settings: AgreedSettings, limits: ProposalLimits): Promise<ClusterChangeResult> {
+    return this.#propose(
+      { do: 'amend', since: 3, settings, leaseMs: this.#options.configuredLeaseMs },
+      limits,
+    );
+  }
+
+  compatibilityWith(level: UpgradeLevel): CompatibilityState {
+    return this.#options.table.compatibilityWith(level);
+  }
+
+  /** Waits until this node's table has every committed command. @throws {@link ActorError} if there is no quorum. */
+  async catchUp(): Promise<void> {
+    await this.#options.consensus()?.read({ level: 'linearizable' });
+  }
+
+  /**
+   * Returns true if the node has registered in the shard table, and its release is new enough for the given
+   * step of `cluster.upgrade()`.
+   */
+  isRegisteredWithSupport(nodeId: NodeId, level: UpgradeLevel): boolean {
+    return [...this.#options.table.hosts.values()].some(
+      (host) => host.nodeId === nodeId && host.knows >= level,
+    );
+  }
+
+  /**
+   * Commits the `upgrade` command, which permanently excludes nodes whose release is too old for the given
+   * upgrade level.
+   * @throws {@link ActorError} if the proposal fails.
+   */
+  upgrade(level: UpgradeLevel, limits: ProposalLimits): Promise<ClusterChangeResult> {
+    return this.#propose({ do: 'upgrade', since: level }, limits);
+  }
+
+  async #propose(command: TableCommand, limits: ProposalLimits): Promise<ClusterChangeResult> {
+    const receipt = await this.#options.consensus()?.propose(encode(command), limits);
+    assert(receipt?.kind === 'committed', 'the consensus has total order');
+    // A leader that runs an older library release doesn't know this command, and returns no result for it.
+    return (
+      decode<ClusterChangeResult | null>(receipt.result) ?? {
+        outdated: [this.#options.consensus()?.leader() ?? 'the leader'],
+      }
+    );
+  }
+}
