@@ -17,7 +17,6 @@ import {
 import { type Channel, type LeaseTable, type PeerIdentity, type PluginContext } from '@actor/core/plugin';
 import type { ClusterSettingsState } from './agreement.ts';
 import { applicationValueFeature } from './application-value.ts';
-import { decodeReport, type LoadReport } from '../load/load-report.ts';
 import type { LoadRules } from '../load/load-rules.ts';
 import type { NodeLoad } from '../load/node-load.ts';
 import { Balancer } from './balancer.ts';
@@ -25,7 +24,8 @@ import { ClusterChanges } from './cluster-changes.ts';
 import { Coordinator } from './coordinator.ts';
 import { hostLeasesFeature, LeaseLengths } from './lease-lengths.ts';
 import { decodeLease, type LeaseMessage } from './lease-message.ts';
-import { LoadReporter, loadReportsFeature } from '../load/load-reporter.ts';
+import { LoadExchange } from './load-exchange.ts';
+import { loadReportsFeature } from '../load/load-reporter.ts';
 import { lockRequestsMax, type LockHolder } from './lock-queues.ts';
 import { type LockOwnership, Locks } from './locks.ts';
 import { ShardMoves } from './shard-moves.ts';
@@ -77,6 +77,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   readonly locks: Locks;
   readonly leaseLengths: LeaseLengths;
   readonly clusterChanges: ClusterChanges;
+  readonly loadExchange: LoadExchange;
   readonly storeBindings: StoreBindings = {
     of: (type) => bindingOf(this.table.types.get(type)),
     catchUp: () => this.clusterChanges.catchUp(),
@@ -93,7 +94,6 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   readonly #runtime: Runtime;
   readonly #logger: Logger;
   readonly #channel: Channel;
-  readonly #reportChannel: Channel;
   readonly #lostLeases: Counter;
   readonly #balancer: Balancer;
   readonly #options: AgreedOwnershipOptions;
@@ -115,7 +115,6 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   readonly #hostLossListeners = new Set<(host: Host) => void>();
   readonly #staleEpochs: StaleEpochs;
   readonly #shardMoves: ShardMoves;
-  readonly #features: PluginContext['features'];
   #consensus: Consensus | undefined;
   #leaseTable: LeaseTable | undefined;
   #nodeId: NodeId | undefined;
@@ -123,7 +122,6 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   #withdrawal: Withdrawal | undefined;
   #restartRecovery: RestartRecovery | undefined;
   #load: NodeLoad | undefined;
-  #loadReporter: LoadReporter | undefined;
   /** A random id for this process, shared by all its incarnations. */
   #processId: string | undefined;
   readonly #registeredEntityTypes = new Set<string>();
@@ -143,12 +141,8 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#runtime = context.runtime;
     this.#logger = context.logger;
     this.#channel = context.channel('leases', 'control');
-    this.#features = context.features;
-    this.#features?.offer(raiseEpochFeature);
-    this.#features?.offer(loadReportsFeature);
-    this.#features?.offer(applicationValueFeature);
-    this.#features?.offer(hostLeasesFeature);
-    this.#reportChannel = context.channel('load-reports', 'control');
+    for (const feature of [raiseEpochFeature, loadReportsFeature, applicationValueFeature, hostLeasesFeature])
+      context.features?.offer(feature);
     this.#balancer = new Balancer({
       table: this.table,
       rules,
@@ -158,6 +152,13 @@ export class AgreedOwnership implements Ownership, LockOwnership {
         'actor_shard_moves_total',
         'The number of shards that this node has moved as the leader.',
       ),
+    });
+    this.loadExchange = new LoadExchange({
+      context,
+      balancer: this.#balancer,
+      leader: () => this.#consensus?.leader(),
+      hostId: () => this.hostId,
+      onPlacementDue: (types) => this.#coordinator?.reconcile(types),
     });
     this.#lostLeases = context.metrics.counter(
       'actor_leases_lost_total',
@@ -253,14 +254,14 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       onLeaderElected: () => {
         // No lease is granted during an election, so half of the lease may have passed.
         this.#leaseHolder?.renewer.renew();
-        this.#loadReporter?.send(true);
+        this.loadExchange.report(true);
       },
     });
     this.#coordinator = coordinator;
     this.#subscriptions = [
       this.#channel.onLink(({ nodeId: other }, isUp) => this.#options.peers.setLinked(other, isUp)),
       this.#channel.receive((from, bytes) => this.#receive(from, bytes)),
-      this.#reportChannel.receive((from, bytes) => this.#onLoadReport(from, decodeReport(bytes))),
+      this.loadExchange.listen(),
     ];
     coordinator.start();
   }
@@ -281,17 +282,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     const seat = endpoint && { ...endpoint, process: this.#processId ?? '' };
     const host = { ...hostInfo, ...(seat && { seat }), ...(load && { tellsLoad: true }) };
     this.#load = load;
-    this.#loadReporter =
-      load &&
-      new LoadReporter({
-        nodeId: host.nodeId,
-        load,
-        channel: this.#reportChannel,
-        features: this.#features,
-        leader: () => consensus.leader(),
-        host: () => this.hostId,
-        reportToSelf: (report) => this.#onLoadReport(host, report),
-      });
+    this.loadExchange.startIncarnation(host, load);
     this.#restartRecovery = new RestartRecovery({
       table: this.table,
       host,
@@ -337,11 +328,6 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#leaseHolder?.updateMetadata(metadata);
   }
 
-  /** Sends the latest load measurement to the leader, unless it was already sent. */
-  reportLoad(): void {
-    this.#loadReporter?.send();
-  }
-
   /** Ends the current incarnation. @param isClean - True if all of its entities have stopped. */
   endIncarnation(isClean: boolean): void {
     const isFree = isClean && !this.locks.isAnyHeld;
@@ -349,7 +335,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     // Stop restart recovery, which removes this node's earlier processes from the shard table. It treats them
     // as dead because this process holds their port, and this process is about to close that port.
     this.#restartRecovery = undefined;
-    this.#loadReporter = undefined;
+    this.loadExchange.endIncarnation();
     this.#leaseHolder?.stop();
     this.#leaseHolder = undefined;
   }
@@ -534,7 +520,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#leaseHolder?.adoptCollections(this.table.hosts.values(), types);
     this.#withdrawal?.review();
     this.#restartRecovery?.probeOtherIncarnations();
-    this.reportLoad();
+    this.loadExchange.report();
     this.#coordinator?.reconcile(types);
     for (const name of types ?? this.table.types.keys()) {
       const group = this.table.types.get(name)?.group;
@@ -548,12 +534,6 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     if (message?.kind === 'renew') void this.#coordinator?.handleRenewal(from, message);
     else if (message !== undefined && from.nodeId === this.#consensus?.leader())
       this.#leaseHolder?.renewer.handleReply(message);
-  }
-
-  #onLoadReport(from: Pick<PeerIdentity, 'nodeId' | 'incarnation'>, report: LoadReport | undefined): void {
-    if (report === undefined) this.#logger.debug({ peer: from.nodeId }, 'rejected an invalid load report');
-    const types = report && this.#balancer.recordReport(from, report);
-    if (types !== undefined && types.size > 0) this.#coordinator?.reconcile(types);
   }
 
   #decodeLeaseMessage(bytes: Uint8Array): LeaseMessage | undefined {
