@@ -21,7 +21,7 @@ import {
   type WorkMeter,
   type TriedView,
 } from '@actor/core/internal';
-import { assert, pause } from '@actor/core/plugin';
+import { assert } from '@actor/core/plugin';
 import { Activation, type ActivationHost, type ActivationOptions } from './activation.ts';
 import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import { recordArrival } from '../reminders/arrivals.ts';
@@ -46,6 +46,7 @@ import { ShardDrains, type ShardDrainsOptions } from './shard-drains.ts';
 import { ShardHandover } from './shard-handover.ts';
 import { type Replacement, StateLoader } from './state-loader.ts';
 import type { RequestHandler } from './system-requests.ts';
+import { runTrialStart } from './trial-start.ts';
 import { UnreadableStates } from '../persistence/unreadable-states.ts';
 import type { TypeContext } from '../context/type-context.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
@@ -78,7 +79,6 @@ export interface EntityHostOptions extends TypeContext<Activation>, Pick<ShardDr
 const waitingMessagesMax = 10_000;
 /** The longest time until a singleton that has stopped is activated again. */
 const singletonRestartMs = 5_000;
-const trialStartTimeoutMs = 30_000;
 
 export class EntityHost implements LocalEntities, ActivationHost {
   readonly #options: EntityHostOptions;
@@ -348,34 +348,10 @@ export class EntityHost implements LocalEntities, ActivationHost {
     for (const activation of this.activations()) activation.forceStop();
   }
 
-  /**
-   * Starts an entity and computes its views. It stops the entity again, unless that was active or is remembered.
-   * Rejects if the entity can't start.
-   */
-  async tryStart(id: string, number: number): Promise<readonly TriedView[]> {
-    const { runtime, config } = this.#options;
+  /** See {@link runTrialStart}. */
+  tryStart(id: string, number: number): Promise<readonly TriedView[]> {
     const shard = this.#shardForAutoActivation(number);
-    if (shard === undefined)
-      throw new ActorError(
-        'ACTOR_NO_ROUTE',
-        'This node does not own the entity. Check the "where" of its type.',
-      );
-    const wasActive = shard.activations.has(id);
-    const loading = wasActive ? undefined : this.#activate(id, { shard });
-    const activation = this.find(id, number);
-    await loading;
-    // The actor starts in a later turn of the dispatcher.
-    await pause(runtime, 1);
-    const deadlineMs = runtime.monotonicMs() + trialStartTimeoutMs;
-    for (let waitMs = 1; activation?.actor?.isStarting === true; waitMs *= 2) {
-      if (runtime.monotonicMs() > deadlineMs)
-        throw new ActorError('ACTOR_ASK_TIMEOUT', `onStart has not ended after ${trialStartTimeoutMs} ms.`);
-      await pause(runtime, waitMs);
-    }
-    if (activation?.startFailure !== undefined) throw activation.startFailure.error;
-    const views = activation?.actor?.tryViews?.() ?? [];
-    if (!config.remember && !wasActive) activation?.end({ kind: 'passivated' });
-    return views;
+    return runTrialStart(this.#options, shard, id, (owned) => this.#activate(id, { shard: owned }));
   }
 
   /** Kills the entities that are still running. Their waiting messages are routed again. */
