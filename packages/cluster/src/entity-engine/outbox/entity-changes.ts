@@ -9,7 +9,6 @@ import {
   isOfQueuedMessage,
   newMessageId,
   queuedCancelName,
-  queuedReceipt,
   StatementsFailedError,
   type TakenMessage,
 } from '@actor/core/internal';
@@ -35,6 +34,7 @@ import {
 } from '../persistence/outbox-marker.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
+import { type HandledEntry, type MessageOutcome, ReceivedMessages } from './received-messages.ts';
 import { changeOverheadBytes, changesMaxBytes, freeItemSize, StagedChanges } from './staged-changes.ts';
 import { StoredReplies } from '../deduplication/stored-replies.ts';
 import { requireEntityId } from '../context/entity-address.ts';
@@ -42,24 +42,6 @@ import type { EntityTypeOutbox } from './entity-type-outbox.ts';
 
 /** An upper estimate of what a failed message adds to the stored state, apart from its failure. */
 const handledMessageOverheadBytes = 1_000;
-
-/** The stored outcome of a queued message that the entity has handled. */
-export interface MessageOutcome {
-  readonly delivery: QueuedDelivery;
-  /**
-   * True if the write deletes the message. Otherwise it records the message as handled, and a later queue
-   * update deletes the message or replaces it with the report of its failure.
-   */
-  readonly isConsumed: boolean;
-  /** The encoded reason why the message was not applied, or the reply to an ask, for that later update. */
-  readonly failure?: string | undefined;
-}
-
-interface HandledEntry {
-  readonly message: HandledMessage;
-  /** True once a write has recorded the message as handled. */
-  isStored: boolean;
-}
 
 export class EntityChanges implements ChangeStager, ChangeContributor {
   /** Undefined until the entity has moved a key, or is about to. */
@@ -71,12 +53,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   // Most entities never use most of these collections, so each is created with its first entry.
   /** The item changes of the writes in flight, oldest first. */
   #itemsInFlight: Set<ReadonlyMap<string, ItemChange>> | undefined;
-  /** The queued messages that have been passed to the actor, by receipt. */
-  #deliveries: Map<string, QueuedDelivery> | undefined;
-  /** The queued messages that the next write consumes, as requested with `consumeWithNextWrite`. */
-  #deliveriesToConsume: QueuedDelivery[] | undefined;
-  /** The messages that the entity has handled but that may still be in their queues, by id. */
-  #handledMessagesById: Map<string, HandledEntry> | undefined;
+  #received: ReceivedMessages | undefined;
   #appendCountsByCollection: Map<string, number> | undefined;
   /** The append counts of the transactions that have finished, which may not be part of a write yet. */
   #detachedAppendCounts: Map<string, number> | undefined;
@@ -98,12 +75,12 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     this.#hasHandover = handover === true;
     this.#hasItems = generation !== undefined;
     this.#appendCountsByCollection = appended && new Map(Object.entries(appended));
-    for (const message of handled) this.#addHandled({ message, isStored: true });
+    for (const message of handled) this.#ensureReceived().addHandled({ message, isStored: true });
     if (keys !== undefined) this.movedKeys = this.#createKeyArchive(keys);
   }
 
-  #addHandled(entry: HandledEntry): void {
-    (this.#handledMessagesById ??= new Map()).set(entry.message.id, entry);
+  #ensureReceived(): ReceivedMessages {
+    return (this.#received ??= new ReceivedMessages());
   }
 
   ensureMovedKeys(): KeyArchive {
@@ -161,7 +138,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   }
 
   get outboxMarkerAfterDeletion(): string | undefined {
-    return this.#handledMessagesById?.size ? encodeOutboxMarker({ handled: this.handled }) : undefined;
+    return this.#received?.hasHandled === true ? encodeOutboxMarker({ handled: this.handled }) : undefined;
   }
 
   /**
@@ -169,7 +146,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    * again.
    */
   get handled(): readonly HandledMessage[] {
-    return [...(this.#handledMessagesById?.values() ?? [])].map(({ message }) => message);
+    return this.#received?.handled ?? [];
   }
 
   /**
@@ -177,9 +154,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    * queues.
    */
   get durablyHandledMessages(): readonly HandledMessage[] {
-    return [...(this.#handledMessagesById?.values() ?? [])].flatMap(({ message, isStored }) =>
-      isStored ? message : [],
-    );
+    return this.#received?.durablyHandled ?? [];
   }
 
   /**
@@ -187,15 +162,12 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    * stored list.
    */
   forgetHandledMessage(id: string): void {
-    this.#handledMessagesById?.delete(id);
+    this.#received?.forgetHandled(id);
   }
 
   /** Lets the entity's writes consume a queued message, until the returned function is called. */
   trackDelivery(delivery: QueuedDelivery): () => void {
-    const receipt = queuedReceipt(delivery.key);
-    const deliveries = (this.#deliveries ??= new Map());
-    deliveries.set(receipt, delivery);
-    return () => void deliveries.delete(receipt);
+    return this.#ensureReceived().track(delivery);
   }
 
   send(type: string, id: string, message: MessageContent, protocol?: Protocol): void {
@@ -203,7 +175,8 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     // The handler of a queued message may exceed the backlog limit. Otherwise two entities with full backlogs
     // that send to each other could never work off their messages. The cancellation of a workflow run may
     // exceed it too, because a run that is stuck never reduces its backlog.
-    const mayExceed = (): boolean => this.#isHandlingQueuedMessage || message.name === queuedCancelName;
+    const mayExceed = (): boolean =>
+      this.#received?.isAnyInHandler === true || message.name === queuedCancelName;
     if (this.#context.isBacklogFull(receiver, this.#entityKey) && !mayExceed())
       throw backlogFullError(receiver);
     this.sendBeyondLimit(type, id, message, protocol);
@@ -282,41 +255,19 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     return this.#context.searchQueues({
       receiver: this.#entityKey,
       name,
-      exceptIds: [...(this.#handledMessagesById?.keys() ?? [])],
+      exceptIds: this.handled.map(({ id }) => id),
     });
   }
 
   takeOver(receipt: string): TakenMessage {
-    const delivery = this.#deliveries?.get(receipt);
-    if (delivery === undefined) throw deliveryEndedError();
-    if (delivery.startOptions?.onEnd !== undefined) this.#requireQueueStore('A run with onEnd');
-    const sender = delivery.startOptions && parseEntityKey(delivery.message.sender);
-    const requireUnconsumed = (): void => {
-      if (delivery.closed || delivery.write !== undefined) throw deliveryEndedError();
-    };
-    return {
-      sentMs: delivery.message.sentMs,
-      sender: sender && { kind: sender.type, id: sender.id },
-      startOptions: delivery.startOptions,
-      requireUnconsumed,
-      consumeWithNextWrite: () => {
-        requireUnconsumed();
-        delivery.startWrite();
-        (this.#deliveriesToConsume ??= []).push(delivery);
-      },
-    };
-  }
-
-  /** Ends the deliveries that wait for a write which will never start. Their messages stay in the queues. */
-  #cancelConsumption(): void {
-    for (const delivery of this.#deliveriesToConsume ?? [])
-      delivery.endWrite({ error: deliveryEndedError() });
-    this.#deliveriesToConsume = undefined;
+    const message = this.#ensureReceived().takeOver(receipt);
+    if (message.startOptions?.onEnd !== undefined) this.#requireQueueStore('A run with onEnd');
+    return message;
   }
 
   /** Frees the entity's share of the memory for key filters. Call it when the activation has ended. */
   release(): void {
-    this.#cancelConsumption();
+    this.#received?.cancelConsumption();
     this.movedKeys?.release();
     this.#replies?.release();
   }
@@ -326,7 +277,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   }
 
   discard(): void {
-    this.#cancelConsumption();
+    this.#received?.cancelConsumption();
     this.#stagedChanges = undefined;
   }
 
@@ -349,8 +300,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     { refusal, reply }: Pick<FinishedTransaction, 'refusal' | 'reply'>,
     hasState: boolean,
   ): { readonly outcome: MessageOutcome; readonly report?: StagedChanges } {
-    const delivery = this.#deliveries?.get(receipt);
-    if (delivery === undefined) throw deliveryEndedError();
+    const delivery = this.#ensureReceived().requireDelivery(receipt);
     const { codec } = this.#context;
     const failure =
       refusal === undefined && delivery.isAsk
@@ -363,21 +313,12 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   take(all: Iterable<string>): Commit | undefined {
     const staged = this.#stagedChanges;
-    if (staged === undefined && !this.#deliveries?.size) return undefined;
+    if (staged === undefined && this.#received?.hasDeliveries !== true) return undefined;
     const receipts = [...all];
-    const keys: string[] = [];
-    const consumed = this.#deliveriesToConsume ?? [];
-    for (const receipt of receipts) {
-      if (!isOfQueuedMessage(receipt)) {
-        keys.push(receipt);
-        continue;
-      }
-      const delivery = this.#deliveries?.get(receipt);
-      // A handler that saves twice passes its receipt twice, and only the first write consumes the message.
-      if (delivery !== undefined && delivery.write === undefined) consumed.push(delivery);
-    }
+    const keys = receipts.filter((receipt) => !isOfQueuedMessage(receipt));
+    const consumed = this.#received?.takeConsumed(receipts) ?? [];
     if (staged === undefined && consumed.length === 0 && keys.length === receipts.length) return undefined;
-    this.#stagedChanges = this.#deliveriesToConsume = undefined;
+    this.#stagedChanges = undefined;
     const outcomes = consumed.map((delivery) => ({ delivery, isConsumed: delivery.isInOwnStore }));
     return this.createCommit(staged, outcomes, keys);
   }
@@ -474,7 +415,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
       if (isConsumed) consume.push({ sequence, id });
       else handled.push({ message: { source: delivery.source, sequence, id, failure }, isStored: false });
     }
-    for (const entry of handled) this.#addHandled(entry);
+    for (const entry of handled) this.#ensureReceived().addHandled(entry);
     let isSettled = false;
     return {
       changes: send.length + consume.length + items.length > 0 ? { send, consume, items } : undefined,
@@ -494,7 +435,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
         if (!(error instanceof StatementsFailedError)) return;
         // The entity continues, and no later transaction has built on this one.
         for (const { delivery } of outcomes) delivery.cancelWrite();
-        for (const { message } of handled) this.#handledMessagesById?.delete(message.id);
+        for (const { message } of handled) this.forgetHandledMessage(message.id);
         if (stagedItems !== undefined) this.#itemsInFlight?.delete(stagedItems);
         this.#appendCountsByCollection = countsBefore ?? this.#appendCountsByCollection;
         this.#detachedAppendCounts = undefined;
@@ -541,10 +482,6 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     return new Map([...this.#itemsInFlight, staged].flatMap((items) => [...items]));
   }
 
-  get #isHandlingQueuedMessage(): boolean {
-    return [...(this.#deliveries?.values() ?? [])].some(({ isInHandler }) => isInHandler);
-  }
-
   #requireQueueStore(feature: string): QueueStore {
     const store = this.#context.queueStore();
     if (store !== undefined) return store;
@@ -558,9 +495,4 @@ function backlogFullError(receiver: string): ActorError {
   return new ActorError('ACTOR_MAILBOX_FULL', why, {
     details: { actor: `entity://${receiver}`, capacity: backlogMax, isBacklogFull: true },
   });
-}
-
-function deliveryEndedError(): ActorError {
-  const why = "A queued message can't be consumed after its delivery has ended.";
-  return new ActorError('ACTOR_TERMINATED', why, { outcome: 'none' });
 }

@@ -1,7 +1,7 @@
 // Holds what consecutive transactions of a `durable()` entity store besides the state. A group's content is the
 // contents of its transactions, merged in order.
 
-import type { MessageOutcome } from '../outbox/entity-changes.ts';
+import type { MessageOutcome } from '../outbox/received-messages.ts';
 import { replyOverheadBytes, type StagedChanges } from '../outbox/staged-changes.ts';
 import type { EncodedReply } from '../deduplication/stored-replies.ts';
 import type { ReminderChange } from '../reminders/reminder.ts';
