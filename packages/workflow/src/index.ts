@@ -17,7 +17,7 @@ export type {
   WaitOptions,
   CancelOptions,
   DeleteOptions,
-} from './handle/run-handle.ts';
+} from './contract/run-handle.ts';
 export {
   type RunControls,
   runProtocol,

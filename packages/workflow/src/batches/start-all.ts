@@ -8,7 +8,8 @@ import { startRetryMaxMs } from '../history/starts.ts';
 import { serializedByteLength, type ValueCodec } from '../history/values.ts';
 import { validatePayload, type RunRef } from '../handle/messages.ts';
 import { retryStart } from '../handle/retry-ask.ts';
-import { toStartTime, delayOptions, type StartOptions } from '../handle/run-handle.ts';
+import type { StartOptions } from '../contract/run-handle.ts';
+import { toStartTime, delayOptions } from '../handle/call-options.ts';
 import { newToken } from '../handle/token.ts';
 import { batchId, runIdAt } from '../handle/batch-ids.ts';
 

@@ -7,7 +7,8 @@ import { LimitProtocol, type LimitStatus } from './limit-actor.ts';
 import { pauseUnsupportedError } from './pause-switch.ts';
 import { getPausesEntityRef } from './pauses.ts';
 import { retryAsk } from '../handle/retry-ask.ts';
-import { waitOptions, type WaitOptions } from '../handle/run-handle.ts';
+import type { WaitOptions } from '../contract/run-handle.ts';
+import { waitOptions } from '../handle/call-options.ts';
 
 /**
  * A handle to one limit, which applies across all workflows and nodes. Each call is retried if the limit

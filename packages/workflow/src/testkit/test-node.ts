@@ -19,7 +19,7 @@ import { type SimulatedRuntime, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { WorkflowDirectory } from '../handle/directory.ts';
 import type { LiveOptions, LiveView } from '@actor/core';
-import type { RunHandle } from '../handle/run-handle.ts';
+import type { RunHandle } from '../contract/run-handle.ts';
 import type { CalledEntities, WorkflowMessages } from '../contract/run.ts';
 import { WorkflowNode } from '../worker/workflow-node.ts';
 import type { Workflow } from '../contract/workflow.ts';
