@@ -24,7 +24,7 @@ import {
   type WorkflowRunRound,
   batchSizeMax,
 } from '../history/history.ts';
-import type { Child } from '../replay/run-api.ts';
+import type { Child } from '../replay/run-services.ts';
 import { timeMaxMs } from '../history/step-options.ts';
 import { restoreError } from '../history/values.ts';
 import type { ChildAddress, RunHistory, RunStatus, RunView } from '../contract/status.ts';

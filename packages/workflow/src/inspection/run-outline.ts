@@ -2,7 +2,7 @@
 
 import type { RunOutline } from '@actor/cluster';
 import { hasEnded, type History } from '../history/history.ts';
-import { resolveChildRun } from '../replay/run-api.ts';
+import { resolveChildRun } from '../replay/child-steps.ts';
 import { listUnreportedChildren } from '../runs/children.ts';
 
 export function outlineRun(workflow: string, id: string, history: Readonly<History>): RunOutline {

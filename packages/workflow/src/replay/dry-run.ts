@@ -5,7 +5,8 @@ import type { Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { emptyHistory, type Receipt } from '../history/history.ts';
 import { Replay, type ReplayInput } from './replay.ts';
-import { RunApi, type RoundOptions, type RunServices } from './run-api.ts';
+import { RunApi } from './run-api.ts';
+import type { RoundOptions, RunServices } from './run-services.ts';
 import type { ValueCodec } from '../history/values.ts';
 
 export interface DryRunOptions extends Omit<RoundOptions, 'services'> {

@@ -7,7 +7,7 @@ import { isDetachedChild } from '../history/detached-children.ts';
 import { findChildAddress, findChildOutcome, type History, mayHaveStarted } from '../history/history.ts';
 import { buildIdempotencyKey, isStrict } from '../history/keys.ts';
 import type { Replay, StepRequest, StepWork } from './replay.ts';
-import { RunApi } from './run-api.ts';
+import { createUndoOfChildren } from './child-steps.ts';
 import type { SchedulerOptions } from './scheduler-types.ts';
 import { hasSideEffects, parseStepId, stepIdOf } from '../history/step-id.ts';
 import type { UndoableStep } from './undo.ts';
@@ -46,6 +46,6 @@ export function readRecordedStep(options: SchedulerOptions, id: string): Undoabl
   // A child that has reported its end may have been deleted since.
   if (findChildOutcome(history, key) !== undefined && !isDetachedChild(history, key))
     return { ...step, request: {} };
-  const undo = (): StepWork => RunApi.createUndoOfChildren(options, [{ ...child, key }]);
+  const undo = (): StepWork => createUndoOfChildren(options, [{ ...child, key }]);
   return { ...step, request: { child, undo } };
 }

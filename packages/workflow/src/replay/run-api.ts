@@ -2,7 +2,7 @@
 // request to the replay, and turns the matching history entry into a value or an error. It runs no steps
 // itself.
 
-import { ActorError, type Protocol, type RunTags } from '@actor/core';
+import { ActorError, type Protocol } from '@actor/core';
 import { bindOnRead, catchUnhandledRejections, runAsUndo } from '@actor/core/internal';
 import { optionsError, shown } from '@actor/core/plugin';
 import type {
@@ -14,27 +14,19 @@ import type {
   StepContext,
   StepOptions,
 } from '../contract/run.ts';
-import type { ChildAddress, HistoryEntry, RunStatus } from '../contract/status.ts';
+import type { HistoryEntry } from '../contract/status.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
-import { requireProtocol, type Workflow } from '../contract/workflow.ts';
-import type { HistoryBounds } from '../history/bounds.ts';
+import { requireProtocol } from '../contract/workflow.ts';
 import type { Call } from '../history/calls.ts';
-import { type DetachedChild, isDetachedChild } from '../history/detached-children.ts';
+import { type ChildOutcome, childStepOptions, ChildSteps } from './child-steps.ts';
 import { type Ask, createEntityCalls } from './entity-calls.ts';
-import {
-  childOutcomeMessageName,
-  findChildAddress,
-  findChildOutcome,
-  type History,
-  type ParentRunAddress,
-  type Receipt,
-  type WorkflowRunRound,
-} from '../history/history.ts';
+import { childOutcomeMessageName, type History, type Receipt } from '../history/history.ts';
 import { MessagePromise } from './message-promise.ts';
 import type { Replay, Step, StepRequest, StepWork } from './replay.ts';
 import type { RunHooks } from './run-hooks.ts';
 import { CallPromise, RunPromise, type SettleCallback } from './run-promise.ts';
-import { type StepIdentity, stepIdOf } from '../history/step-id.ts';
+import type { RoundOptions } from './run-services.ts';
+import type { StepIdentity } from '../history/step-id.ts';
 import {
   callOptions,
   childOptions,
@@ -44,51 +36,7 @@ import {
   untilOptions,
 } from '../history/step-options.ts';
 import { UndoAttempt } from './undo-attempt.ts';
-import { restoreError, truncate, type Serialized, type ValueCodec } from '../history/values.ts';
-
-export interface Child {
-  readonly workflow: string;
-  readonly id: string;
-  readonly parent: ParentRunAddress;
-}
-
-export const resolveChildRun = ({ workflow, id }: ChildAddress, parent: ParentRunAddress): Child => ({
-  workflow,
-  id: id ?? `${truncate(parent.id, 40)}/${parent.key}`,
-  parent,
-});
-
-/** The services that the `run` object needs from the node that it runs on. */
-export interface RunServices {
-  readonly values: ValueCodec;
-  /**
-   * Returns true if the calling code runs inside the body of a step. `token` identifies the round of the run
-   * that the step must belong to.
-   */
-  isInStep(token: string): boolean;
-  /** Reads the view `method` of an entity once, with the parameters in `payload`. */
-  readView(protocol: Protocol, read: Call, signal: AbortSignal): Promise<unknown>;
-  startChild(
-    child: Child,
-    input: unknown,
-    signal: AbortSignal,
-    tags: RunTags,
-  ): Promise<{ readonly isDeleted?: boolean }>;
-  /**
-   * Cancels a child, or the unfinished descendants of a child that is done. Resolves once they have ended, or
-   * immediately if the child does not exist.
-   */
-  cancelChild(child: Child, signal: AbortSignal): Promise<RunStatus>;
-}
-
-/** These options identify a round of a run, and supply the code, services and limits with which it runs. */
-export interface RoundOptions {
-  readonly workflow: Workflow;
-  readonly id: string;
-  readonly round: WorkflowRunRound;
-  readonly services: RunServices;
-  readonly bounds: HistoryBounds;
-}
+import { restoreError, type Serialized } from '../history/values.ts';
 
 export interface RunApiOptions extends RoundOptions {
   readonly replay: Replay;
@@ -107,16 +55,15 @@ export interface RunApiOptions extends RoundOptions {
   readonly onUnhandled: (error: unknown) => void;
 }
 
-/** The outcome of a child, as its parent stores it. */
-export type ChildOutcome = Pick<RunStatus, 'result' | 'cancelled' | 'error'>;
-
-const internalStepOptions = { limit: undefined, priority: 0, isInternal: true };
-
-/** The step options for starting or cancelling a child, which is retried for about 15 minutes. */
-const childStepOptions = { retry: { max: 20 }, timeoutMs: 600_000, ...internalStepOptions };
-
 /** The step options of a read, whose request has a timeout of its own. */
-const readStepOptions = { retry: undefined, timeoutMs: Infinity, ...internalStepOptions, isRead: true };
+const readStepOptions = {
+  retry: undefined,
+  timeoutMs: Infinity,
+  limit: undefined,
+  priority: 0,
+  isInternal: true,
+  isRead: true,
+};
 
 const ignore = (): void => {};
 
@@ -367,38 +314,11 @@ export class RunApi {
   child(name: string, protocol: Protocol, input: unknown, options?: ChildOptions<unknown>): Promise<unknown> {
     requireProtocol(protocol);
     const { id, undo } = childOptions.read(options);
-    const { services, workflow, round, history } = this.#options;
+    const { services, history } = this.#options;
     const { values } = services;
     const serialized = this.#serialize(input, `The input of "${name}"`);
     const child = { workflow: protocol.name, id };
-    const parent = { workflow: workflow.protocol.name, id: this.id };
-    const childAt = (own: StepIdentity, key: string): Child =>
-      resolveChildRun(findChildAddress(history, stepIdOf(own)) ?? child, { ...parent, key });
-    const cancel = async (own: StepIdentity, context: RunUndoContext): Promise<void> => {
-      // Use the child's outcome if it has already reported one, because the child's entity may have been
-      // deleted since.
-      const known = values.read(findChildOutcome(history, context.key)) as ChildOutcome | undefined;
-      if (known !== undefined && isDetachedChild(history, context.key))
-        await services.cancelChild(childAt(own, context.key), context.signal);
-      const status = known ?? (await services.cancelChild(childAt(own, context.key), context.signal));
-      const isDone = 'state' in status ? status.state === 'done' : status.cancelled === undefined;
-      if (isDone) await undo?.(status.result, context);
-    };
-    const start = async (own: StepIdentity, { key, signal }: StepContext): Promise<void> => {
-      // A child that has reported its outcome may have been deleted since, and starting it would then run it
-      // a second time.
-      if (findChildOutcome(history, key) !== undefined) return;
-      const { isDeleted } = await services.startChild(childAt(own, key), values.read(serialized), signal, {
-        subject: round.startedBy,
-        label: round.label,
-      });
-      // A child is deleted only after its report, so a run that lacks the report was restored.
-      if (isDeleted === true && findChildOutcome(history, key) === undefined)
-        throw new WorkflowError(
-          'WORKFLOW_DELETED',
-          `The child "${name}" was just deleted, and this run lacks its result. A retry starts it again in a few minutes.`,
-        );
-    };
+    const steps = new ChildSteps(this.#options, history, child);
     const { answer, step } = this.#requestStep(
       {
         kind: 'child',
@@ -409,9 +329,10 @@ export class RunApi {
         work: (own) => ({
           ...childStepOptions,
           key: this.#options.keyOf(own),
-          body: (context) => start(own, context),
+          body: (context) => steps.start(own, serialized, context),
         }),
-        undo: (own) => this.#createUndoWork(own, childStepOptions, (context) => cancel(own, context)),
+        undo: (own) =>
+          this.#createUndoWork(own, childStepOptions, (context) => steps.cancel(own, context, undo)),
       },
       () => undefined,
       () => ended,
@@ -431,20 +352,6 @@ export class RunApi {
       () => this.#requestStep({ kind: 'result', name, accepts }, result, () => ended).answer,
     );
     return ended;
-  }
-
-  /** Returns the work that cancels children for which the code has no step, newest first. */
-  static createUndoOfChildren(
-    { workflow, id, round, services }: RoundOptions,
-    children: readonly DetachedChild[],
-  ): StepWork {
-    const body = async ({ signal }: StepContext): Promise<void> => {
-      for (const child of children.toReversed()) {
-        const parent = { workflow: workflow.protocol.name, id, key: child.key };
-        await services.cancelChild(resolveChildRun(child, parent), signal);
-      }
-    };
-    return { ...childStepOptions, key: `${round.token}-earlier-children`, body };
   }
 
   again(input: unknown): Promise<never> {

@@ -3,7 +3,7 @@
 import type { Call } from '../history/calls.ts';
 import type { Change, History, Summary } from '../history/history.ts';
 import type { StepWork } from './replay.ts';
-import type { RoundOptions } from './run-api.ts';
+import type { RoundOptions } from './run-services.ts';
 import type { StepIdentity } from '../history/step-id.ts';
 
 export interface SchedulerOptions extends RoundOptions {

@@ -36,7 +36,8 @@ import {
   type Task,
   thrownBy,
 } from './scheduler-types.ts';
-import { RunApi, type RunApiOptions } from './run-api.ts';
+import { createUndoOfChildren } from './child-steps.ts';
+import type { RunApiOptions } from './run-api.ts';
 import type { RunRules, RunRulesFactory } from './run-rules.ts';
 import { hashCall, hashValue } from './sent.ts';
 import { describeStep, stepIdOf, type StepIdentity, parseStepId } from '../history/step-id.ts';
@@ -631,7 +632,7 @@ export class Scheduler {
       this.#replay,
       (id) =>
         this.#endsWithoutCode ? readRecordedStep(this.#options, id) : this.#rules.findRecordedStep(id),
-      (children) => RunApi.createUndoOfChildren(this.#options, children),
+      (children) => createUndoOfChildren(this.#options, children),
     );
   }
 

@@ -12,7 +12,8 @@ import {
 } from '../history/history.ts';
 import { buildIdempotencyKey } from '../history/keys.ts';
 import { allEntriesInOrder } from '../history/retry.ts';
-import { type Child, resolveChildRun } from '../replay/run-api.ts';
+import { resolveChildRun } from '../replay/child-steps.ts';
+import type { Child } from '../replay/run-services.ts';
 import type { Scheduler } from '../replay/scheduler.ts';
 import { stepIdOf, parseStepId } from '../history/step-id.ts';
 import type { CancelReply, CancelRequest } from '../handle/messages.ts';

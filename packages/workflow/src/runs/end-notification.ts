@@ -1,7 +1,7 @@
 // Reports that a run has ended to its parent, or that it is stuck to the application's `onStuck` callback.
 
 import { childOutcomeMessageName } from '../history/history.ts';
-import type { ChildOutcome } from '../replay/run-api.ts';
+import type { ChildOutcome } from '../replay/child-steps.ts';
 import type { RunStatus } from '../contract/status.ts';
 import { Attempt } from '../steps/attempt.ts';
 import { abandonChildren, type ParentRun } from './children.ts';

@@ -19,7 +19,7 @@ import { WorkflowDirectory } from '../handle/directory.ts';
 import type { HistoryBounds } from '../history/bounds.ts';
 import type { Call } from '../history/calls.ts';
 import { hasEnded } from '../history/history.ts';
-import type { Child, RunServices } from '../replay/run-api.ts';
+import type { Child, RunServices } from '../replay/run-services.ts';
 import { ValueCodec } from '../history/values.ts';
 import { NodeSlots } from '../limits/node-slots.ts';
 import type { RunRef, StartReply } from '../handle/messages.ts';
