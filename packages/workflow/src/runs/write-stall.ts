@@ -18,8 +18,8 @@ interface WritingRun {
   readonly isStartingStep: boolean;
   /** True if the run is waiting for a write of its history. */
   readonly isWriting: boolean;
-  /** True if the run is about to move or stop. */
-  readonly isStopping: boolean;
+  /** True if the run has been asked to move or stop, even if a running step has postponed that. */
+  readonly isStopRequested: boolean;
   /** Makes the steps that have not started release their permits and slots. They start after the write. */
   withdrawWaitingSteps(): void;
 }
@@ -58,7 +58,8 @@ export class WriteStall implements WriteRepeater {
 
   mustRepeat(error: unknown): boolean {
     const run = this.#run;
-    const mayHaveStoredStart = run.isWriting && run.isStartingStep && !run.isStopping && isUnconfirmed(error);
+    const mayHaveStoredStart =
+      run.isWriting && run.isStartingStep && !run.isStopRequested && isUnconfirmed(error);
     const mustRepeat = !this.#isClosed && (run.wouldRepeatStep || mayHaveStoredStart);
     if (!run.isWriting) return mustRepeat;
     this.#isReloadDue = !mustRepeat;
@@ -69,7 +70,7 @@ export class WriteStall implements WriteRepeater {
     if (this.#failingSinceMs === undefined)
       run.log.warn({ err: error }, 'failed to store a run; the write is repeated so that no step runs twice');
     const failingMs = nowMs - (this.#failingSinceMs ??= nowMs);
-    if (failingMs >= requestWaitMaxMs || run.isStopping || storeFailureOf(error) === 'full')
+    if (failingMs >= requestWaitMaxMs || run.isStopRequested || storeFailureOf(error) === 'full')
       this.#stall(error);
     return true;
   }

@@ -255,7 +255,7 @@ export class StepExecution {
     if (owner.waitForTurn !== undefined) await owner.waitForTurn();
     // If the process was suspended, the node's lease may have expired without the run having been stopped
     // yet. Another node may own the run by now, so wait until the run stops or the lease is renewed.
-    while ((!owner.isOwner || !node.gate.isOpen) && this.#isNeeded)
+    while ((!owner.mayRunSteps || !node.gate.isOpen) && this.#isNeeded)
       await (node.gate.isOpen ? pause(node.runtime, leasePollMs) : this.#waitForGate());
     return true;
   }

@@ -80,7 +80,7 @@ function bindEntities(
   // A process that was suspended can send before a timer has noticed that the lease has expired.
   const lease = {
     get isHeld() {
-      return owner.isOwner;
+      return owner.mayRunSteps;
     },
   };
   return createEntityCalls(protocol, ({ to, method }, payload, given) => {

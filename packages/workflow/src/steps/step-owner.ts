@@ -15,7 +15,7 @@ export interface StepOwner {
   /**
    * False while the node has no lease, in which case another node may own the run, and just before a reload.
    */
-  readonly isOwner: boolean;
+  readonly mayRunSteps: boolean;
   /** True if the run is executed inside a batch. A batch records the starts of its steps itself. */
   readonly isInBatch?: boolean;
   /** Resolves when all changes made so far are stored. */
