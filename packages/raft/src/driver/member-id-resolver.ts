@@ -132,8 +132,7 @@ export class MemberIdResolver {
         const joinable = conflicts.find(({ kind }) => kind !== 'diverged');
         if (joinable !== undefined) return joinable;
         diverged ??= conflicts[0];
-        const areAllKnown = context.areCandidatesKnown?.() !== false && dialer.haveAllResponded;
-        if (areAllKnown && reports.peersWithoutReport.length === 0) return diverged;
+        if (dialer.haveAllResponded && reports.peersWithoutReport.length === 0) return diverged;
         if (runtime.monotonicMs() >= untilMs) break;
       }
     } finally {

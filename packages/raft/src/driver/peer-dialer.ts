@@ -53,8 +53,9 @@ export class PeerDialer {
     for (const dial of this.#dialStates.values()) if (dial.nextDialMs < Infinity) dial.nextDialMs = 0;
   }
 
-  /** Whether every address has responded or is this node's own. */
+  /** Whether discovery has reported the addresses, and each has responded or is this node's own. */
   get haveAllResponded(): boolean {
+    if (this.#options.context.areCandidatesKnown?.() === false) return false;
     return this.listedNodes.every(({ nodeId }) => nodeId !== undefined);
   }
 
