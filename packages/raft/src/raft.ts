@@ -1,5 +1,5 @@
 // The Raft consensus plugin. It replicates one state machine across all nodes of a cluster, plus any number
-// of named groups that the application adds.
+// of named groups that the application adds. This file is its API, and raft-node.ts starts and stops its components.
 import {
   ActorError,
   type BackupOptions,
@@ -24,8 +24,6 @@ import {
 } from '@actor/core';
 import {
   type ConsensusContext,
-  isError,
-  messageOf,
   onAbort,
   optionsError,
   pause,
@@ -36,45 +34,12 @@ import {
   startOptions,
 } from '@actor/core/plugin';
 import { BackupSource } from './backup/backup-source.ts';
-import { configuration } from './core/configuration.ts';
 import { openChannels } from './driver/channels.ts';
-import { type GroupClient, requireReadLevel } from './driver/group-client.ts';
-import { Disk } from './driver/disk.ts';
-import { MemberIdResolver } from './driver/member-id-resolver.ts';
-import { BootstrapDriver } from './driver/bootstrap-driver.ts';
-import { requireBootstrapExpect } from './driver/bootstrap-requirement.ts';
 import { discardLog } from './driver/discard-log.ts';
-import { GroupHost } from './driver/group-host.ts';
-import type { HostedGroup } from './driver/hosted-group.ts';
-import { controlGroup } from './driver/replica.ts';
-import { LeaderTracker, stoppedError } from './driver/leader-tracker.ts';
-import { buildOwnReport } from './driver/own-report.ts';
-import { PeerReports } from './driver/peer-reports.ts';
-import { formatMemberAddress } from './members/member-address.ts';
-import { decodeConfiguration, encodeConfiguration } from './driver/log-codec.ts';
-import type { InitialClusterState } from './members/bootstrap-message.ts';
-import { readBootstrapTime } from './members/bootstrap-time.ts';
-import {
-  withElectionTimeout,
-  applyOptionChanges,
-  type ResolvedRaftOptions,
-  resolveOptions,
-  type TickTiming,
-  toTickTiming,
-  type RaftOptions,
-} from './options.ts';
-
-interface CallOptionsReader<Options> {
-  readonly read: (options: Options | undefined) => NoInfer<Options> & { readonly timeoutMs: number };
-}
-
-/** The objects that `start()` creates before the groups are opened. */
-interface StartupComponents {
-  readonly disk: Disk;
-  readonly owner: MemberIdResolver;
-  readonly reports: PeerReports;
-  readonly place: string;
-}
+import { requireReadLevel } from './driver/group-client.ts';
+import { stoppedError } from './driver/leader-tracker.ts';
+import { invalidOptionError, RaftNode } from './raft-node.ts';
+import { type ResolvedRaftOptions, resolveOptions, type RaftOptions } from './options.ts';
 
 /** The guarantees that Raft provides with any options. */
 export interface RaftGuarantees {
@@ -119,41 +84,27 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   readonly guarantees: RaftGuarantees;
   readonly supportsMachineStorage = true;
   readonly #context: ConsensusContext;
-  #options: ResolvedRaftOptions;
-  readonly #configuredTiming: TickTiming;
-  #tickTiming: TickTiming;
-  readonly #leaderTracker: LeaderTracker;
+  readonly #node: RaftNode;
   readonly #backups: BackupSource;
   readonly #namedGroups = new Map<string, Promise<ConsensusGroup>>();
-  /** Aborts when the node stops, or its start is cancelled. */
-  readonly #stopController = new AbortController();
-  #disk: Disk | undefined;
-  #bootstrapDriver: BootstrapDriver | undefined;
-  #peerReports: PeerReports | undefined;
-  #groupHost: GroupHost | undefined;
-  #controlGroup: HostedGroup | undefined;
-  #clusterId: string | undefined;
-  #bootstrapTime = readBootstrapTime(undefined);
-  #startPromise: Promise<void> | undefined;
-  #controlGroupOpenPromise: Promise<void> | undefined;
-  #stopPromise: Promise<void> | undefined;
 
   /** @internal Use `raft()`. */
   constructor(context: ConsensusContext, options: ResolvedRaftOptions) {
     this.#context = context;
-    this.#options = options;
-    this.#configuredTiming = toTickTiming(options, context.timing);
-    this.#tickTiming = this.#configuredTiming;
+    this.#node = new RaftNode(context, options);
     const reads = options.lease
       ? (['linearizable', 'lease', 'stale'] as const)
       : (['linearizable', 'stale'] as const);
     this.guarantees = { order: 'total', reads, leader: 'elected', membership: 'agreed' };
-    this.#leaderTracker = new LeaderTracker(context);
     this.#backups = new BackupSource({
       context,
       waitForGroups: (limits) =>
-        this.#withControlClient(proposeOptions, limits, async () => this.#groupHost?.groups ?? new Map()),
-      electionTimeoutMs: () => this.#tickTiming.electionTimeoutMs,
+        this.#node.withControlClient(
+          proposeOptions,
+          limits,
+          async () => this.#node.groupHost?.groups ?? new Map(),
+        ),
+      electionTimeoutMs: () => this.#node.tickTiming.electionTimeoutMs,
       bootstrapTime: () => this.foundedUs ?? this.foundedMs ?? 0,
     });
     openChannels(context);
@@ -168,9 +119,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   start(options: StartOptions = {}): Promise<void> {
     const issues = startOptions.issues(options);
     if (issues.length > 0) return Promise.reject(optionsError(issues));
-    if (this.#stopPromise !== undefined) return Promise.reject(stoppedError());
-    this.#startPromise ??= this.#start(startOptions.read(options));
-    return this.#startPromise;
+    return this.#node.start(startOptions.read(options));
   }
 
   /**
@@ -183,7 +132,8 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    */
   async leave(options: StopOptions = {}): Promise<void> {
     const { deadlineMs } = pluginStopOptions.read(options);
-    if (this.#stopPromise !== undefined || (await this.#groupHost?.leave(deadlineMs)) !== false) return;
+    if (this.#node.stopPromise !== undefined || (await this.#node.groupHost?.leave(deadlineMs)) !== false)
+      return;
     const { nodeId, logger } = this.#context;
     const effect = this.nodes().some((member) => member.nodeId === nodeId && member.isVoter)
       ? 'it counts as a voter until an observer replaces it'
@@ -197,29 +147,23 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    */
   stop(options: StopOptions = {}): Promise<void> {
     const issues = pluginStopOptions.issues(options);
-    if (issues.length === 0) this.#stopPromise ??= this.#stop(pluginStopOptions.read(options).deadlineMs);
-    return this.#stopPromise ?? Promise.reject(optionsError(issues));
+    if (issues.length === 0) return this.#node.stop(pluginStopOptions.read(options).deadlineMs);
+    return this.#node.stopPromise ?? Promise.reject(optionsError(issues));
   }
 
   /** Stops at once, and erases this node's log. The cluster calls this method. See {@link Consensus}. */
   async discard(): Promise<void> {
-    void this.#groupHost?.stopImmediately(stoppedError('unknown'));
+    void this.#node.groupHost?.stopImmediately(stoppedError('unknown'));
     await this.stop();
-    await discardLog(this.#options.storage(this.#context), this.#context, this.#clusterId ?? '');
+    await discardLog(this.#node.options.storage(this.#context), this.#context, this.#node.clusterId ?? '');
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }
 
-  prepareChange({ options, agreed }: PluginChange): () => void {
-    const next = applyOptionChanges(this.#options, options);
-    const tickTiming = withElectionTimeout(this.#configuredTiming, next, agreed.electionTimeoutMs);
-    return () => {
-      this.#options = next;
-      this.#tickTiming = tickTiming;
-      this.#groupHost?.applyOptions(next, tickTiming);
-    };
+  prepareChange(change: PluginChange): () => void {
+    return this.#node.prepareChange(change);
   }
 
   /**
@@ -231,7 +175,9 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    * const { index, result } = await consensus.propose(Buffer.from('hello'));
    */
   propose(value: Uint8Array, options?: ProposeOptions): Promise<CommittedReceipt> {
-    return this.#withControlClient(proposeOptions, options, (client, rest) => client.propose(value, rest));
+    return this.#node.withControlClient(proposeOptions, options, (client, rest) =>
+      client.propose(value, rest),
+    );
   }
 
   /**
@@ -245,9 +191,9 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   async read(options?: ReadOptions): Promise<Uint8Array> {
     // Validate the read level here only while the cluster is still bootstrapping. After that, the group's
     // client validates it.
-    if (this.#controlGroup === undefined)
+    if (this.#node.controlGroup === undefined)
       requireReadLevel(this.guarantees.reads, readOptions.read(options).level);
-    return this.#withControlClient(readOptions, options, (client, rest) => client.read(rest));
+    return this.#node.withControlClient(readOptions, options, (client, rest) => client.read(rest));
   }
 
   /**
@@ -259,27 +205,29 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    * await consensus.propose(value, { session: { id, serial: 1 } });
    */
   openSession(options?: Pick<ProposeOptions, 'signal' | 'timeoutMs'>): Promise<number> {
-    return this.#withControlClient(proposeOptions, options, (client, timeout) => client.openSession(timeout));
+    return this.#node.withControlClient(proposeOptions, options, (client, timeout) =>
+      client.openSession(timeout),
+    );
   }
 
   status(): ConsensusStatus {
-    return this.#leaderTracker.status;
+    return this.#node.leaderTracker.status;
   }
 
   leader(): NodeId | undefined {
-    return this.#controlGroup?.client.leader();
+    return this.#node.controlGroup?.client.leader();
   }
 
   events(options?: FeedOptions): Feed<ConsensusEvent> {
-    return this.#leaderTracker.events(options);
+    return this.#node.leaderTracker.events(options);
   }
 
   get clusterId(): string | undefined {
-    return this.#clusterId;
+    return this.#node.clusterId;
   }
 
   get foundedMs(): number | undefined {
-    return this.#bootstrapTime.ms;
+    return this.#node.bootstrapTime.ms;
   }
 
   /**
@@ -287,58 +235,58 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    * release bootstrapped the cluster. See {@link Consensus}.
    */
   get foundedUs(): number | undefined {
-    return this.#bootstrapTime.us;
+    return this.#node.bootstrapTime.us;
   }
 
   /** Whether a node that knew no other address bootstrapped the cluster. See {@link Consensus}. */
   get isProvisional(): boolean {
-    return this.#disk?.identity.founding?.charter?.isProvisional === true;
+    return this.#node.disk?.identity.founding?.charter?.isProvisional === true;
   }
 
   /** Whether this node's log survives a restart. It is undefined until the log is open. */
   get isDurable(): boolean | undefined {
-    return this.#disk?.log.durable;
+    return this.#node.disk?.log.durable;
   }
 
   /** The connected nodes that belong to a separately bootstrapped cluster. */
   get foreignNodeIds(): readonly NodeId[] {
-    return this.#peerReports?.foreignNodeIds ?? [];
+    return this.#node.peerReports?.foreignNodeIds ?? [];
   }
 
   /** Sentences about the addresses that this node waits for, or about an option that is unsafe to keep. */
   get warnings(): readonly string[] {
-    if (this.#options.forceBootstrap) return [forcedBootstrapWarning];
-    return [this.#bootstrapDriver?.waitWarning ?? []].flat();
+    if (this.#node.options.forceBootstrap) return [forcedBootstrapWarning];
+    return [this.#node.bootstrapDriver?.waitWarning ?? []].flat();
   }
 
   /** Whether this node's disk says that the cluster is paused. See {@link Consensus}. */
   get isPauseStored(): boolean {
-    return this.#disk?.identity.isPaused === true;
+    return this.#node.disk?.identity.isPaused === true;
   }
 
   /** Records on this node's disk whether the cluster is paused. The cluster calls this method. */
   async storePause(isPaused: boolean): Promise<void> {
-    const { signal } = this.#stopController;
+    const signal = this.#node.stopSignal;
     // The journal of a stopped node never completes a write.
     if (signal.aborted) return;
     await new Promise<void>((resolve) => {
       const unlisten = onAbort(signal, resolve);
-      void Promise.resolve(this.#disk?.identity.savePause(isPaused)).then(resolve).finally(unlisten);
+      void Promise.resolve(this.#node.disk?.identity.savePause(isPaused)).then(resolve).finally(unlisten);
     });
   }
 
   /** Leaves the leadership and the vote in each group to other nodes while this node is impaired. The cluster calls this method. */
   setImpaired(isImpaired: boolean): void {
-    this.#groupHost?.setImpaired(isImpaired);
+    this.#node.groupHost?.setImpaired(isImpaired);
   }
 
   /** Returns how long this node has been waiting for a write to its log. The cluster calls this method. */
   logWaitMs(): number {
-    return this.#groupHost?.logWaitMs ?? 0;
+    return this.#node.groupHost?.logWaitMs ?? 0;
   }
 
   nodes(): readonly ConsensusNode[] {
-    return this.#controlGroup?.members.list() ?? [];
+    return this.#node.controlGroup?.members.list() ?? [];
   }
 
   /**
@@ -346,11 +294,11 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    * and after the node stops.
    */
   inspect(): readonly GroupInspection[] {
-    return this.#leaderTracker.status === 'stopped' ? [] : (this.#groupHost?.inspect() ?? []);
+    return this.#node.leaderTracker.status === 'stopped' ? [] : (this.#node.groupHost?.inspect() ?? []);
   }
 
   capacity(): readonly CapacityUsage[] {
-    return [...(this.#disk?.capacity() ?? []), ...(this.#groupHost?.capacity() ?? [])];
+    return [...(this.#node.disk?.capacity() ?? []), ...(this.#node.groupHost?.capacity() ?? [])];
   }
 
   /**
@@ -358,7 +306,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    * stopped. See {@link Consensus}.
    */
   get isSettled(): boolean {
-    return this.#groupHost?.joinedGroupCount === 1 + this.#namedGroups.size;
+    return this.#node.groupHost?.joinedGroupCount === 1 + this.#namedGroups.size;
   }
 
   /**
@@ -367,8 +315,15 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    * while a peer follows a different leader or too few nodes may vote to bootstrap the cluster.
    */
   get trouble(): ActorError | undefined {
-    const shortage = this.#leaderTracker.isQuorumLost ? this.#bootstrapDriver?.voterShortage : undefined;
-    return this.#disk?.writeError ?? this.#groupHost?.stateLoss ?? this.#peerReports?.conflict ?? shortage;
+    const shortage = this.#node.leaderTracker.isQuorumLost
+      ? this.#node.bootstrapDriver?.voterShortage
+      : undefined;
+    return (
+      this.#node.disk?.writeError ??
+      this.#node.groupHost?.stateLoss ??
+      this.#node.peerReports?.conflict ??
+      shortage
+    );
   }
 
   /**
@@ -387,7 +342,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
         nodeId,
         `the node at that address is ${found.nodeId}, not ${nodeId}`,
       );
-    await this.#withControlClient(proposeOptions, undefined, (client, timeout) =>
+    await this.#node.withControlClient(proposeOptions, undefined, (client, timeout) =>
       client.commit({ kind: 'unbar', nodeId }, timeout),
     );
     await this.#pollUntil(`node ${nodeId} to join the cluster`, () => this.#hasMember(nodeId));
@@ -401,7 +356,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    * the removal was not confirmed in time. The node is then removed as soon as the others have a quorum without it.
    */
   async removeNode(nodeId: NodeId): Promise<void> {
-    await this.#withControlClient(proposeOptions, undefined, async (client, timeout) => {
+    await this.#node.withControlClient(proposeOptions, undefined, async (client, timeout) => {
       if (this.nodes().every((member) => member.nodeId === nodeId))
         throw invalidOptionError('nodeId', nodeId, `${nodeId} can't be removed because it is the only node`);
       if (!this.nodes().some((member) => member.nodeId !== nodeId && this.#mayVote(member)))
@@ -428,7 +383,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
       const reason = `The Raft group "${name}" is already open on this node. Call replicate() only once for each name.`;
       return Promise.reject(new ActorError('ACTOR_NAME_TAKEN', reason, { details: { name } }));
     }
-    const group = this.#replicate(name, machine);
+    const group = this.#node.openGroup(name, machine);
     this.#namedGroups.set(name, group);
     group.catch(() => this.#namedGroups.delete(name));
     return group;
@@ -446,214 +401,18 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
     return this.#backups.stream(options);
   }
 
-  async #start({ signal }: StartOptions): Promise<void> {
-    const context = this.#context;
-    const { runtime, nodeId, addresses, logger } = context;
-    const onFailure = (error: unknown): void => this.#onFatalError(error);
-    const unlisten = signal && onAbort(signal, () => this.#stopController.abort());
-    try {
-      const { storage, peers } = this.#options;
-      const disk = await Disk.open({ context, storage, signal, onFailure });
-      this.#disk = disk;
-      if (!disk.log.durable)
-        logger.warn(
-          {},
-          'the Raft log is in memory and is lost if a majority of the nodes stops at the same time; use `fileStorage` to persist it',
-        );
-      const { charter } = disk.identity.founding ?? {};
-      if (charter === undefined) requireBootstrapExpect(this.#options, context);
-      signal?.throwIfAborted();
-      if (this.#stopPromise !== undefined) return;
-      const place = formatMemberAddress({ nodeId, address: addresses.own() });
-      const owner = new MemberIdResolver({ disk, context, peers });
-      const reports = new PeerReports({
-        nodeId: this.#context.nodeId,
-        runtime,
-        logger,
-        own: () => buildOwnReport(disk, owner.memberIdClaim, this.#groupHost?.buildGroupReports() ?? []),
-        electionMs: () => 2 * this.#tickTiming.electionTimeoutMs,
-      });
-      this.#peerReports = reports;
-      const openControlGroup = (chosen: InitialClusterState): Promise<void> =>
-        (this.#controlGroupOpenPromise ??= this.#openControlGroup(chosen, { disk, owner, reports, place }));
-      this.#bootstrapDriver = new BootstrapDriver({
-        context,
-        options: this.#options,
-        identity: disk.identity,
-        reports,
-        place,
-        isLeaderless: () => this.leader() === undefined,
-        chosen: (chosen) => void (charter === undefined && openControlGroup(chosen).catch(onFailure)),
-        onReport: (peer, report) => this.#groupHost?.checkPeerReport(peer, report),
-      });
-      this.#bootstrapDriver.start();
-      if (charter === undefined) this.#leaderTracker.start();
-      // Opening the control group has to wait until this node has asked its peers whether its disk is
-      // outdated. Their addresses come from discovery, which the cluster runs only after this `start()` has
-      // resolved. Awaiting the group here would therefore block the start, so open it in the background.
-      else if (owner.memberIdClaim !== 'running' && context.areCandidatesKnown?.() === false)
-        openControlGroup(charter).catch(onFailure);
-      else await openControlGroup(charter);
-      signal?.throwIfAborted();
-    } catch (error) {
-      // A concurrent stop() is already waiting for this start, so calling it again here would deadlock.
-      if (this.#stopPromise === undefined) {
-        this.#startPromise = undefined;
-        await this.stop();
-      }
-      throw error;
-    } finally {
-      unlisten?.();
-    }
-  }
-
-  /** Opens the control group, once the cluster's initial state is known. */
-  async #openControlGroup(
-    { clusterId, foundedMs, configuration: initialConfiguration }: InitialClusterState,
-    { disk, owner, reports, place }: StartupComponents,
-  ): Promise<void> {
-    const { signal } = this.#stopController;
-    if (signal.aborted) return;
-    this.#clusterId = clusterId;
-    this.#bootstrapTime = readBootstrapTime(foundedMs);
-    await owner.resolveMemberId(reports, signal);
-    if (signal.aborted) return;
-    const { machine } = this.#context;
-    const host = new GroupHost({
-      context: this.#context,
-      options: this.#options,
-      tickTiming: this.#tickTiming,
-      disk,
-      clusterId,
-      place,
-      onWatermarks: (watermarks) => this.#bootstrapDriver?.shareWatermarks(watermarks),
-      reports,
-      onFailure: (error) => this.#onFatalError(error),
-    });
-    this.#groupHost = host;
-    const groupOptions = {
-      number: controlGroup,
-      machine,
-      configuration: initialConfiguration,
-      leaderTracker: this.#leaderTracker,
-    };
-    this.#controlGroup = await host.open(groupOptions);
-  }
-
-  async #stop(deadlineMs: number): Promise<void> {
-    this.#stopController.abort();
-    await this.#startPromise?.catch(() => {});
-    // Stop the Raft groups before the bootstrap driver, because they still need it while they stop. A
-    // stopping leader hands over to another node. This node follows the new leader only after receiving its
-    // status report, and those reports arrive through the bootstrap driver.
-    await this.#groupHost?.stop(deadlineMs);
-    this.#bootstrapDriver?.stop();
-    this.#leaderTracker.stop();
-    await this.#controlGroupOpenPromise?.catch(() => {});
-    await this.#disk?.close();
-  }
-
-  /**
-   * Stops the node after a disk failure or a broken invariant. Acknowledged entries remain on the other
-   * nodes.
-   */
-  #onFatalError(cause: unknown): void {
-    if (this.#stopPromise !== undefined) return;
-    const error = isError(cause) ? cause : new Error(messageOf(cause));
-    this.#context.logger.error({ err: error }, 'Raft stopped on this node after a fatal error');
-    this.#leaderTracker.publish({ kind: 'failed', error });
-    const reason = new ActorError(
-      'ACTOR_NODE_STOPPED',
-      'Raft stopped on this node after a fatal error. See the cause for details.',
-      {
-        cause,
-        outcome: 'unknown',
-      },
-    );
-    void this.#groupHost?.stopImmediately(reason);
-    this.stop().catch(() => {});
-  }
-
-  async #replicate(name: string, machine: StateMachine): Promise<ConsensusGroup> {
-    // A node reads the groups' initial members from the control group's snapshot file, before any machine is open.
-    if (this.#context.machine.storage !== undefined)
-      throw invalidOptionError('name', name, "named groups need the plugin's own machine to be in memory");
-    const [host, named] = await this.#withControlClient(
-      proposeOptions,
-      undefined,
-      async (client, timeout) => {
-        const { core, replica } = this.#requiredControlGroup.group;
-        if (replica.group(name) === undefined) {
-          const { voters, places } = core.committedConfiguration;
-          const initialConfiguration = encodeConfiguration(configuration(voters, [], places));
-          await client.commit({ kind: 'make-group', name, configuration: initialConfiguration }, timeout);
-        }
-        // This node may not have applied the command that created the group yet.
-        await client.catchUp(timeout ?? {});
-        return [this.#groupHost, replica.group(name)];
-      },
-    );
-    if (named === undefined || host === undefined) throw stoppedError();
-    const initialConfiguration = decodeConfiguration(named.configuration);
-    const leaderTracker = new LeaderTracker(this.#context);
-    const { client } = await host.open({
-      number: named.number,
-      machine,
-      configuration: initialConfiguration,
-      leaderTracker,
-    });
-    return client;
-  }
-
   #mayVote({ nodeId, isVoter }: ConsensusNode): boolean {
     if (isVoter) return true;
-    if (this.#groupHost?.isPermanentObserver(nodeId) === true) return false;
+    if (this.#node.groupHost?.isPermanentObserver(nodeId) === true) return false;
     // Observers need not be connected to each other, so this node may not know that the member is one too.
     return (
       this.#context.isPermanentObserver !== true ||
-      this.#peerReports?.connectedNodeIds.includes(nodeId) === true
+      this.#node.peerReports?.connectedNodeIds.includes(nodeId) === true
     );
   }
 
   #hasMember(nodeId: NodeId): boolean {
     return this.nodes().some((member) => member.nodeId === nodeId);
-  }
-
-  get #requiredControlGroup(): HostedGroup {
-    if (this.#controlGroup === undefined) throw stoppedError();
-    return this.#controlGroup;
-  }
-
-  /**
-   * Runs `body` with the client of the control group. Before the cluster is bootstrapped, it validates the
-   * options and then waits for a leader.
-   */
-  #withControlClient<O extends Pick<ProposeOptions, 'signal' | 'timeoutMs'>, T>(
-    table: CallOptionsReader<O>,
-    options: NoInfer<O> | undefined,
-    body: (client: GroupClient, options: O | undefined) => Promise<T>,
-  ): Promise<T> {
-    return this.#controlGroup === undefined
-      ? this.#runAfterBootstrap(table, options, body)
-      : body(this.#controlGroup.client, options);
-  }
-
-  async #runAfterBootstrap<O extends Pick<ProposeOptions, 'signal' | 'timeoutMs'>, T>(
-    table: CallOptionsReader<O>,
-    given: O | undefined,
-    body: (client: GroupClient, options: O) => Promise<T>,
-  ): Promise<T> {
-    const options = table.read(given);
-    if (this.#startPromise === undefined && this.#stopPromise === undefined)
-      throw new ActorError('ACTOR_NODE_NOT_STARTED', 'Raft has not been started. Call start() first.');
-    const { runtime } = this.#context;
-    const { timeoutMs, signal } = options;
-    const untilMs = runtime.monotonicMs() + timeoutMs;
-    await this.#leaderTracker.waitForLeader({ timeoutMs, signal });
-    return body(this.#requiredControlGroup.client, {
-      ...options,
-      timeoutMs: Math.max(1, untilMs - runtime.monotonicMs()),
-    });
   }
 
   async #pollUntil(what: string, isTrue: () => boolean): Promise<void> {
@@ -669,6 +428,3 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
     }
   }
 }
-
-const invalidOptionError = (path: string, value: unknown, reason: string): ActorError =>
-  new ActorError('ACTOR_CONFIG_INVALID', `${path}: ${reason}.`, { details: { path, value } });
