@@ -105,6 +105,10 @@ export class Raft {
     if (this.#currentCampaign === undefined) return 'follower';
     return this.#currentCampaign.isPreVote ? 'pre-candidate' : 'candidate';
   }
+  /** The target of the leadership transfer in progress, or `nobody`. */
+  get transferee(): PeerId {
+    return this.#leadership?.transferee ?? nobody;
+  }
   /** The active configuration: the last one in the log, whether committed or not. */
   get configuration(): Configuration {
     return this.#log.configuration;

@@ -69,7 +69,6 @@ export class Group {
   /** The ticks for which the state machine's storage has kept this replica from taking or applying entries. */
   #blockedTicks = 0;
   #isBroadcastScheduled = false;
-  #lastSuccessor: { readonly id: PeerId | undefined; readonly untilMs: number } | undefined;
   #isStopped = false;
 
   constructor(options: GroupOptions) {
@@ -368,8 +367,8 @@ export class Group {
   }
 
   /**
-   * Returns the best target for a leadership transfer among the eligible voters. A healthy target is kept for an
-   * election timeout, because it may already be campaigning, and a second candidate could split the vote.
+   * Returns the best target for a leadership transfer among the eligible voters. The target of a transfer in progress
+   * stays while it is healthy, because it may already be campaigning, and a second candidate could split the vote.
    */
   findSuccessor(isEligible: (id: PeerId) => boolean): PeerId | undefined {
     const { core } = this;
@@ -380,10 +379,7 @@ export class Group {
     const isHealthy = (id: PeerId): boolean =>
       isResponsive(id) && this.#options.isLinked(id) && isEligible(id);
     const voters = core.configuration.voters.filter(isHealthy).sort((a, b) => match(b) - match(a));
-    const [nowMs, last] = [this.#options.runtime.monotonicMs(), this.#lastSuccessor];
-    if (last?.id !== undefined && nowMs < last.untilMs && voters.includes(last.id)) return last.id;
-    this.#lastSuccessor = { id: voters[0], untilMs: nowMs + this.#options.electionTimeoutMs };
-    return voters[0];
+    return voters.includes(core.transferee) ? core.transferee : voters[0];
   }
 
   /**
