@@ -243,12 +243,15 @@ export abstract class Activity<C extends Child<C>> implements Caller {
     reason: unknown = terminatedError(this.address, 'stops'),
     abortController: AbortController = this.abortController(),
   ): void {
-    // The abort listeners run as this actor's code. If they send a message, its sender must be this actor,
-    // even if another actor triggered the abort.
+    this.runListener(() => abortController.abort(reason));
+  }
+
+  /** Runs a listener as this actor's code, so that this actor is the sender of its messages even if another triggered it. */
+  protected runListener(body: () => void): void {
     const { kernel } = this;
     const before = kernel.currentCaller;
     kernel.currentCaller = this;
-    this.kernel.runIsolated(() => abortController.abort(reason));
+    kernel.runIsolated(body);
     kernel.currentCaller = before;
   }
 }

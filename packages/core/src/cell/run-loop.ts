@@ -96,13 +96,7 @@ export abstract class RunLoop extends TreeNode implements Runnable {
     lazy.stoppingController = true;
     lazy.stopCallbacks = undefined;
     if (stoppingController !== true) this.abort(undefined, stoppingController);
-    if (stopCallbacks === undefined) return;
-    // The stop callbacks run as this actor's code. If they send a message, its sender must be this actor,
-    // even if another actor triggered the stop.
-    const before = this.kernel.currentCaller;
-    this.kernel.currentCaller = this;
-    for (const body of stopCallbacks) this.kernel.runIsolated(body);
-    this.kernel.currentCaller = before;
+    if (stopCallbacks !== undefined) for (const body of stopCallbacks) this.runListener(body);
   }
 
   protected isTearingDown(): boolean {

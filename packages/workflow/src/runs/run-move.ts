@@ -2,14 +2,14 @@
 // the next activation starts the others. The run sets a reminder that should wake it there.
 //
 // If that reminder fires while a step is still running here, the move is postponed: the workflow function
-// continues on this node until the running steps end, so that its other branches aren't blocked.
+// continues on this node, so that its other branches aren't blocked. That lasts until the running steps end, or
+// the entity is asked to stop again.
 
 import { backoffMs } from '@actor/core/plugin';
 import type { StepExecution } from '../steps/execution.ts';
 import type { WorkflowNode } from '../worker/workflow-node.ts';
 
 const stoppingWakeBackoff = { minMs: 20, maxMs: 5_000 };
-const shutdownCheckIntervalMs = 1_000;
 
 export class RunMove {
   /** True while the run starts no steps. */
@@ -29,8 +29,11 @@ export class RunMove {
     this.#onStopping = onStopping;
   }
 
+  /** Makes the run start no more steps, even if its move was postponed. */
   readonly prepare = (): void => {
+    if (this.isStopping) return;
     this.isStopping = true;
+    this.#postponingSteps = undefined;
     for (const execution of this.#executions) execution.stop();
     this.#onStopping();
   };
@@ -51,24 +54,6 @@ export class RunMove {
   }
 
   handleStepEnd(execution: StepExecution): void {
-    if (this.#postponingSteps?.delete(execution) && this.#postponingSteps.size === 0) this.#endPostponement();
-  }
-
-  /**
-   * Stops a run whose move is postponed if its node is shutting down. The entity's stop signal can't do that,
-   * because it fires only once and has already fired for the move.
-   */
-  checkForShutdown(): void {
-    if (this.#postponingSteps !== undefined && this.#node.isLeaving) this.#endPostponement();
-  }
-
-  /** The time within which the run must call `checkForShutdown` again. */
-  get checkDelayMs(): number {
-    return this.#postponingSteps === undefined ? Infinity : shutdownCheckIntervalMs;
-  }
-
-  #endPostponement(): void {
-    this.#postponingSteps = undefined;
-    this.prepare();
+    if (this.#postponingSteps?.delete(execution) && this.#postponingSteps.size === 0) this.prepare();
   }
 }

@@ -21,13 +21,13 @@ export class RunTimer {
     return this.#pending !== undefined;
   }
 
-  /** Sets, keeps or cancels the timer. Returns true if it set a new one, which it doesn't in a paused cluster. */
-  update(scheduler: Scheduler | undefined, dueMs: number, nowMs: number): boolean {
+  /** Sets, keeps or cancels the timer. It sets no new one in a paused cluster. */
+  update(scheduler: Scheduler | undefined, dueMs: number, nowMs: number): void {
     const replayProgress = scheduler?.replayProgressCounter;
     const key = replayProgress ?? (dueMs - nowMs <= inMemoryWaitMaxMs ? dueMs : undefined);
-    if (key === this.#pending?.key) return false;
+    if (key === this.#pending?.key) return;
     this.cancel();
-    if (key === undefined || !this.#node.gate.isOpen) return false;
+    if (key === undefined || !this.#node.gate.isOpen) return;
     const timer = this.#node.runtime.after(
       scheduler === undefined || replayProgress === undefined
         ? Math.max(0, dueMs - nowMs)
@@ -40,7 +40,6 @@ export class RunTimer {
       },
     );
     this.#pending = { timer, key };
-    return true;
   }
 
   cancel(): void {
