@@ -5,23 +5,17 @@
 // continues on this node, so that its other branches aren't blocked. That lasts until the running steps end, or
 // the entity is asked to stop again.
 
-import { backoffMs } from '@actor/core/plugin';
 import type { StepExecution } from '../steps/execution.ts';
 import type { WorkflowNode } from '../worker/workflow-node.ts';
-
-const stoppingWakeBackoff = { minMs: 20, maxMs: 5_000 };
 
 export class RunMove {
   /** True while the run starts no steps. */
   isStopping = false;
-  /** The earliest time for the run's reminder. */
-  earliestWakeMs: number = -Infinity;
   readonly #node: WorkflowNode;
   readonly #executions: ReadonlySet<StepExecution>;
   readonly #onStopping: () => void;
   /** The running steps that have postponed the move. It is undefined unless the move is postponed. */
   #postponingSteps: Set<StepExecution> | undefined;
-  #wakeCount = 0;
 
   constructor(node: WorkflowNode, executions: ReadonlySet<StepExecution>, onStopping: () => void) {
     this.#node = node;
@@ -38,19 +32,17 @@ export class RunMove {
     this.#onStopping();
   };
 
+  /** True if the run is stopping, and a wake-up would not postpone that. */
+  get isFinal(): boolean {
+    return this.isStopping && (this.#executions.size === 0 || this.#node.isLeaving);
+  }
+
   /** Handles a wake-up message. Returns true if that has postponed the move. */
-  handleWake(isReminder: boolean): boolean {
-    if (!this.isStopping) return false;
-    if (this.#executions.size > 0 && !this.#node.isLeaving) {
-      this.#postponingSteps = new Set(this.#executions);
-      this.isStopping = false;
-      return true;
-    }
-    // A stopping run sets its reminder again. If that fired at once, the run would never be idle, and so
-    // never stop.
-    if (isReminder)
-      this.earliestWakeMs = this.#node.nowMs + backoffMs(stoppingWakeBackoff, ++this.#wakeCount);
-    return false;
+  handleWake(): boolean {
+    if (!this.isStopping || this.isFinal) return false;
+    this.#postponingSteps = new Set(this.#executions);
+    this.isStopping = false;
+    return true;
   }
 
   handleStepEnd(execution: StepExecution): void {
