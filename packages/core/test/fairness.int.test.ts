@@ -1,5 +1,14 @@
 // Tests with real timers and a real event loop that a flood of messages starves neither.
-import { ActorSystem, actor, ask, protocol, type Runtime, systemRuntime, tell } from '@actor/core';
+import {
+  type ActorError,
+  ActorSystem,
+  actor,
+  ask,
+  protocol,
+  type Runtime,
+  systemRuntime,
+  tell,
+} from '@actor/core';
 import { expect, onTestFinished, test } from 'vitest';
 
 const Flood = protocol('flood', { again: tell(), next: ask<void, boolean>() });
@@ -48,6 +57,31 @@ test('a timer fires every few messages during back-to-back asks', async () => {
   const { ref, runs } = startFlood(system);
   while (await ref.ask.next());
   expect(median(runs)).toBeLessThan(10);
+});
+
+test.each([
+  ['a full mailbox', 'ACTOR_MAILBOX_FULL'],
+  ['a stopped actor', 'ACTOR_TERMINATED'],
+])('the event loop turns while a caller repeats an ask that %s rejects', async (_, code) => {
+  await using system = new ActorSystem();
+  let release = (): void => {};
+  const released = new Promise<void>((resolve) => (release = resolve));
+  const blocked = actor(Flood, {
+    mailbox: { capacity: 1, overflow: 'reject' },
+    on: { again: () => released, next: () => true },
+  });
+  const ref = system.spawn(blocked);
+  if (code === 'ACTOR_TERMINATED') await system.stopActor(ref);
+  let hasTurned = false;
+  setImmediate(() => (hasTurned = true));
+  const codes = new Set<unknown>();
+  for (let tries = 0; tries < 20_000; tries += 1) {
+    if (hasTurned) break;
+    ref.tell.again();
+    await ref.ask.next().catch((error: ActorError) => codes.add(error.code));
+  }
+  release();
+  expect([hasTurned, ...codes]).toEqual([true, code]);
 });
 
 test('a finished ask leaves no timer that would keep the process alive', async () => {

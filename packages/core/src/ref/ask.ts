@@ -96,7 +96,7 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
     if (!this.close()) return;
     this.kernel.meter?.recordAskSuccess(this);
     this.onAnswer?.({ value });
-    if (this.cause?.isRunning === true) this.resumeHandler(this.resolvePromise, value);
+    if (this.cause?.isRunning === true) this.resumeCaller(this.resolvePromise, value);
     else this.resolvePromise(value);
   }
 
@@ -104,11 +104,14 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
     if (!this.close()) return;
     this.kernel.meter?.recordAskFailure(this, error.code);
     this.onAnswer?.({ error });
-    if (this.cause?.isRunning === true) this.resumeHandler(this.rejectPromise, error);
+    // An ask that never left its queue may have been rejected as it was sent. A caller that retries without a pause
+    // must use up the dispatcher's turn, or it would block the event loop, and with it the cause of the rejection.
+    if (this.cause?.isRunning === true || this.stage === 'queued')
+      this.resumeCaller(this.rejectPromise, error);
     else this.rejectPromise(error);
   }
 
-  private resumeHandler(settle: (result: unknown) => void, result: unknown): void {
+  private resumeCaller(settle: (result: unknown) => void, result: unknown): void {
     this.kernel.dispatcher.resumeWithReply(() => settle(result));
   }
 
