@@ -283,19 +283,21 @@ export class EntityHost implements LocalEntities, ActivationHost {
   }
 
   #refuseExcess(id: string, envelope: Envelope): void {
-    const { runtime, refuse } = this.#options;
     const why = new ActorError('ACTOR_MAILBOX_FULL', 'too many messages are waiting for the entity to start');
-    // A local caller that retries without a pause would otherwise block the event loop, and the entity would never start.
-    if (envelope.reply === undefined) refuse(id, envelope, why);
-    else runtime.macrotask(() => refuse(id, envelope, why));
+    this.#rejectForBacklog(envelope, () => this.#options.refuse(id, envelope, why));
   }
 
   #shed(id: string, envelope: Envelope): void {
-    const { type, localSystem, runtime } = this.#options;
+    const { type, localSystem } = this.#options;
     const address = entityAddress({ type, id });
     localSystem.discard(envelope, address, 'overloaded');
-    // A local caller that retries without a pause would otherwise block the event loop, and the overload would never end.
-    runtime.macrotask(() => envelope.reply?.reject(overloadedError(address)));
+    this.#rejectForBacklog(envelope, () => envelope.reply?.reject(overloadedError(address)));
+  }
+
+  /** A backlog needs the event loop to shrink, so a caller that retries at once gets one attempt in each iteration. */
+  #rejectForBacklog({ reply }: Envelope, reject: () => void): void {
+    if (reply === undefined) reject();
+    else this.#options.runtime.macrotask(reject);
   }
 
   /** Stops the entities whose shard is lost or leaving, and releases the shards that are empty. Call it after each change of ownership. */
