@@ -2,9 +2,12 @@
 
 /** The limits and timeouts of messaging between nodes. */
 export interface RemotingLimits {
-  /** The maximum number of unacknowledged bytes per peer. Beyond it, sends to that peer are rejected. */
+  /**
+   * The maximum number of unacknowledged bytes per peer, for each kind of traffic. Beyond it, messages to that peer are
+   * rejected, and streams wait.
+   */
   readonly windowMaxBytes: number;
-  /** The maximum number of unacknowledged frames per peer. Beyond it, sends to that peer are rejected. */
+  /** The maximum number of unacknowledged frames with messages per peer. Beyond it, messages to that peer are rejected. */
   readonly windowMaxFrames: number;
   /**
    * The maximum bytes of out-of-order frames that are buffered per peer. Further frames are dropped, and the
@@ -84,7 +87,7 @@ export const defaultRemotingLimits: RemotingLimits = {
 };
 
 /**
- * Returns how many bytes may be queued for a peer before replies are dropped. This is more than the send
+ * Returns how many bytes of replies may be queued for a peer before more are dropped. This is more than the send
  * window: a full window rejects messages and pauses streams, but a reply that is already computed has to be
  * queued, and it may be as large as a frame. Payloads that wait to be sent in parts count only for other large replies.
  */
@@ -95,7 +98,8 @@ export function repliesMaxBytes({ windowMaxBytes, frameMaxBytes }: RemotingLimit
 /**
  * Returns how many bytes may be queued for an unresponsive peer before its session is reset. On top of the
  * limit for replies, it allows one more frame for the reply that crosses that limit. It also allows two send
- * windows for control envelopes, such as stream credit and error replies, which can't be dropped.
+ * windows for control envelopes, such as stream credit and error replies, which can't be dropped. Messages and stream
+ * values don't count, because they have windows of their own.
  */
 export function backlogMaxBytes(limits: RemotingLimits): number {
   return repliesMaxBytes(limits) + limits.frameMaxBytes + 2 * limits.windowMaxBytes;

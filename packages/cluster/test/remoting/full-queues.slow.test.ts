@@ -10,16 +10,20 @@ const [largeBytes, mediumBytes] = [300_000, 100_000];
 const Source = protocol('source', {
   make: ask<number, Uint8Array>(),
   follow: stream<readonly number[], Uint8Array>(),
+  take: ask<Uint8Array, number>(),
   stop: tell(),
 });
 
 async function open() {
   const world = new World({ limits, conditions: { delayMinMs: 5, delayMeanMs: 5 } });
   const [a, b] = await world.pair();
-  const seen = { yielded: 0, ended: 0 };
+  const seen = { made: 0, yielded: 0, ended: 0 };
   const source = actor(Source, {
     on: {
-      make: (_, length) => new Uint8Array(length),
+      make(_, length) {
+        seen.made += 1;
+        return new Uint8Array(length);
+      },
       async *follow(_, lengths) {
         try {
           for (const length of lengths) {
@@ -30,11 +34,14 @@ async function open() {
           seen.ended += 1;
         }
       },
+      take: (_, { length }) => length,
       stop: (ctx) => ctx.stop(),
     },
   });
   const local = b.system.spawn(source, { name: 'source' });
   const ref = a.system.ref(Source, b.at('source'));
+  a.system.spawn(source, { name: 'source' });
+  const back = b.system.ref(Source, a.at('source'));
   await world.sim.settle(ref.ask.make(0));
   const codeOf = (error: unknown): unknown => isActorError(error) && error.code;
   const make = (length: number): Promise<unknown> =>
@@ -49,7 +56,9 @@ async function open() {
     }
     return got;
   };
-  return { sim: world.sim, local, seen, make, follow };
+  /** Sends a message in the direction of the replies and the streams' values. */
+  const upload = (length: number): Promise<unknown> => back.ask.take(new Uint8Array(length)).catch(codeOf);
+  return { sim: world.sim, local, seen, make, follow, upload };
 }
 
 const times = <T>(count: number, create: () => T): T[] => Array.from({ length: count }, create);
@@ -106,3 +115,53 @@ test('a stream that is cancelled while it waits for room stops its handler', asy
   expect(await sim.settle(make(largeBytes))).toBe(largeBytes);
   expect([seen.ended, seen.yielded < 50]).toEqual([40, true]);
 });
+
+const sizes = [100, mediumBytes, largeBytes];
+
+test.each([largeBytes, mediumBytes])('replies of %i bytes get no message rejected', async (length) => {
+  const { sim, seen, make, upload } = await open();
+  const downloads = Promise.all(times(30, () => make(length)));
+  await sim.runUntil(() => seen.made > 30);
+  expect(await sim.settle(Promise.all(sizes.map(upload)))).toEqual(sizes);
+  await sim.settle(downloads);
+});
+
+test.each([largeBytes, mediumBytes])(
+  'streams of %i bytes get no message rejected, and delay none until they end',
+  async (length) => {
+    const { sim, seen, follow, upload } = await open();
+    const all = Promise.all(times(4, () => follow(times(16, () => length))));
+    await sim.runUntil(() => seen.yielded > 8);
+    expect(await sim.settle(Promise.all(sizes.map(upload)))).toEqual(sizes);
+    expect(seen.ended).toBe(0);
+    await sim.settle(all);
+  },
+);
+
+test('medium messages that fill their window are rejected, and others arrive', async () => {
+  const { sim, upload } = await open();
+  const uploads = times(10, () => upload(mediumBytes));
+  expect(await sim.settle(Promise.all([upload(100), upload(largeBytes)]))).toEqual([100, largeBytes]);
+  expect(new Set(await sim.settle(Promise.all(uploads)))).toEqual(
+    new Set([mediumBytes, 'ACTOR_SEND_QUEUE_FULL']),
+  );
+  expect(await sim.settle(upload(mediumBytes))).toBe(mediumBytes);
+});
+
+test.each([largeBytes, mediumBytes])(
+  'a stream gets its turn while replies of %i bytes keep the queue full',
+  async (length) => {
+    const { sim, seen, make, follow } = await open();
+    let isDone = false;
+    const download = async (): Promise<void> => {
+      for (let round = 0; round < 20; round += 1) if (!isDone) await make(length);
+    };
+    const count = Math.floor(1_900_000 / length);
+    const downloads = Promise.all(times(count, download));
+    await sim.runUntil(() => seen.made > count);
+    expect(await sim.settle(follow([length, length]))).toEqual([length, length]);
+    expect(seen.made).toBeLessThan(10 * count);
+    isDone = true;
+    await sim.settle(downloads);
+  },
+);

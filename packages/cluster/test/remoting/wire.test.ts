@@ -73,7 +73,7 @@ function setUp(): {
   const back = new SendQueue({ limits, serializer, origin: 'tcp://b:1', channelHeadBytes: 0 });
   const peer = { nodeId: 'a', incarnation: 1, address: { host: 'a', port: 1 } };
   const line = new SessionLine(
-    { sendQueue: back, hasRoom: true, bytes: 0, onWritten: () => {} },
+    { sendQueue: back, bytes: 0, onWritten: () => {} },
     { peer, runtime: clock, logger: silentLogger },
   );
   const dispatcher = new BatchDispatcher({

@@ -69,10 +69,11 @@ export interface ServingLine {
   /** The number of bytes in the send queue, or 0 if the connection has no queue. */
   readonly queuedBytes: number;
   /**
-   * The part of `queuedBytes` that belongs to large values, which smaller ones overtake.
-   * @defaultValue 0
+   * Returns the part of `queuedBytes` that belongs to replies (`isLast`) or to the values of streams, and of those either
+   * to the large ones or to the others, which overtake them.
+   * @defaultValue `queuedBytes`
    */
-  readonly largeBytes?: number | undefined;
+  queuedBytesLike?(isLast: boolean, isLarge: boolean): number;
   /**
    * Writes the reply to an ask (`isLast`) or one value of a stream.
    * @throws {@link ActorError} if the value can't be sent. Nothing is written in that case.

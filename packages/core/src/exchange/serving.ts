@@ -1,7 +1,7 @@
 // Implements the server side of a connection, which tracks the peer's pending requests. A request ends with
 // its reply, a cancellation, its deadline or the loss of the connection. While the send queue is too long,
-// streams wait and replies are dropped. Only the data that a value would wait behind counts, so large values that fill
-// the queue don't affect small ones.
+// streams wait and replies are dropped. Only the queued data of a value's own kind counts, so large values don't affect
+// small ones, and replies don't affect streams.
 
 import { ActorError, isActorError } from '../errors.ts';
 import type { Deadlines } from '../runtime/deadlines.ts';
@@ -38,7 +38,7 @@ type WriteResult = 'written' | 'no-room' | 'no-room-for-large';
 
 /** What a stream that waits for room still has to write. */
 interface Pause {
-  /** True if the stream waits behind the large values in the queue too. */
+  /** True if the stream waits for room among the large values. */
   readonly isLarge: boolean;
   /**
    * The values that found no room. A local handler isn't asked for more than one, and a producer on another node sends
@@ -122,8 +122,10 @@ export class Serving implements Answers {
     let expectedBytes = 0;
     for (const [stream, pause] of this.#pausedStreams) {
       const limitBytes = this.#pauseStreamsAboveBytes - expectedBytes;
-      if (this.#bytesAhead(false) >= limitBytes) return;
-      if (this.#bytesAhead(pause.isLarge) >= limitBytes) continue;
+      if (this.#queuedLike(false, pause.isLarge) >= limitBytes) {
+        if (this.#queuedLike(false, !pause.isLarge) >= limitBytes) return;
+        continue;
+      }
       // A line that can't turn a value down needs room for the next value of each stream that resumes.
       if (this.#connection.answerIf === undefined) expectedBytes += stream.itemBytes;
       this.#resumeStream(stream, pause);
@@ -199,7 +201,8 @@ export class Serving implements Answers {
       held.push(value);
       return true;
     }
-    const { queuedBytes, largeBytes = 0 } = this.#connection;
+    const { queuedBytes } = this.#connection;
+    const largeBytes = this.#queuedLike(false, true);
     const result = this.#write(stream, value, false, this.#pauseStreamsAboveBytes);
     if (typeof result !== 'string') {
       if (stream.closed) this.reject(stream, result);
@@ -210,8 +213,8 @@ export class Serving implements Answers {
       this.#pause(stream, { isLarge: result === 'no-room-for-large', values: [value] });
     else {
       stream.itemBytes = this.#connection.queuedBytes - queuedBytes;
-      const isLarge = (this.#connection.largeBytes ?? 0) > largeBytes;
-      if (this.#bytesAhead(isLarge) > this.#pauseStreamsAboveBytes)
+      const isLarge = this.#queuedLike(false, true) > largeBytes;
+      if (this.#queuedLike(false, isLarge) > this.#pauseStreamsAboveBytes)
         this.#pause(stream, { isLarge, values: [] });
     }
     return true;
@@ -230,14 +233,12 @@ export class Serving implements Answers {
     return true;
   }
 
-  /** Returns the queued bytes that a value would wait behind. */
-  #bytesAhead(isLarge: boolean): number {
-    const { queuedBytes, largeBytes = 0 } = this.#connection;
-    return isLarge ? queuedBytes : queuedBytes - largeBytes;
+  #queuedLike(isLast: boolean, isLarge: boolean): number {
+    return this.#connection.queuedBytesLike?.(isLast, isLarge) ?? this.#connection.queuedBytes;
   }
 
   /**
-   * Writes a reply or stream value, unless it would wait behind more than `limitBytes`. Returns the error if the value
+   * Writes a reply or stream value, unless more than `limitBytes` of its kind are queued. Returns the error if the value
    * can't be sent at all.
    */
   #write(
@@ -270,7 +271,7 @@ export class Serving implements Answers {
     let refusal: WriteResult = 'no-room';
     const isWritten = this.#connection.answerIf?.(request, value, isLast, (bytes, isLarge) => {
       if (isLarge) refusal = 'no-room-for-large';
-      return bytes <= negligibleMaxBytes || this.#bytesAhead(isLarge) <= limitBytes;
+      return bytes <= negligibleMaxBytes || this.#queuedLike(isLast, isLarge) <= limitBytes;
     });
     return isWritten === true ? 'written' : refusal;
   }

@@ -23,6 +23,8 @@ export class Batch {
   readonly requests: readonly OpenRequest[];
   /** True if the batch ends with a part of a large payload. */
   readonly hasLargePayloadPart: boolean;
+  /** The bytes that the batch holds of each of the `SendBudgets`. */
+  readonly budgetBytes: readonly number[];
   /** True once the channel has accepted the batch. */
   sent = false;
   /** True if the channel has accepted the batch more than once. */
@@ -34,12 +36,14 @@ export class Batch {
     messages: readonly (RemoteRecipient | Envelope)[],
     requests: readonly OpenRequest[],
     hasPart: boolean,
+    budgetBytes: readonly number[],
   ) {
     this.frame = frame;
     this.trailingPayload = tail;
     this.messages = messages;
     this.requests = requests;
     this.hasLargePayloadPart = hasPart;
+    this.budgetBytes = budgetBytes;
   }
 }
 

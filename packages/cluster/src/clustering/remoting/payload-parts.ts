@@ -6,6 +6,7 @@
 import { Buffer } from 'node:buffer';
 import type { Envelope } from '@actor/core/internal';
 import type { RemoteRecipient } from './remote-recipient.ts';
+import type { SendBudget } from './send-budgets.ts';
 import { badFrameError, envelopesPerBatchMax } from '../../codec/wire.ts';
 
 /** The feature flag by which a node tells its peers that it can reassemble large payloads from parts. */
@@ -39,6 +40,7 @@ type AddressedMessage = readonly [RemoteRecipient, Envelope];
 interface OutgoingPayload {
   /** The bytes that remain to be sent. */
   readonly pieces: Uint8Array[];
+  readonly budget: SendBudget;
   message: AddressedMessage | undefined;
 }
 
@@ -53,9 +55,12 @@ export class OutboundParts {
   }
 
   /** Queues a payload, and takes ownership of the buffers. */
-  add(pieces: readonly Uint8Array[], message: AddressedMessage | undefined): void {
-    this.#payloads.push({ pieces: pieces.filter((piece) => piece.length > 0), message });
-    for (const piece of pieces) this.#unsentBytes += piece.length;
+  add(pieces: readonly Uint8Array[], budget: SendBudget, message: AddressedMessage | undefined): void {
+    this.#payloads.push({ pieces: pieces.filter((piece) => piece.length > 0), budget, message });
+    for (const { length } of pieces) {
+      this.#unsentBytes += length;
+      budget.largeBytes += length;
+    }
   }
 
   /** Returns the next part, along with the payload's message if it is the last part. */
@@ -65,6 +70,7 @@ export class OutboundParts {
     if (payload === undefined || piece === undefined) return undefined;
     const bytes = piece.subarray(0, payloadPartBytes);
     this.#unsentBytes -= bytes.length;
+    payload.budget.largeBytes -= bytes.length;
     if (piece.length > bytes.length) payload.pieces[0] = piece.subarray(bytes.length);
     else payload.pieces.shift();
     if (payload.pieces.length > 0) return { bytes, completes: undefined };

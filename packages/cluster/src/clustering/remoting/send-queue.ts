@@ -17,8 +17,10 @@ import { OutboundPayloads, type OutboundPayloadsOptions } from './outbound-paylo
 import { OutboundParts } from './payload-parts.ts';
 import { fastPathMaxBytes } from './plain-payload.ts';
 import type { RemoteRecipient } from './remote-recipient.ts';
+import { mediumPayloadMinBytes, type SendBudget, SendBudgets } from './send-budgets.ts';
 import { OutboundStringTable } from './string-table.ts';
 import { shortenDetails, toWireError } from './wire-error.ts';
+import type { FlowLimits } from '../../codec/limits.ts';
 import {
   BatchWriter,
   envelopesPerBatchMax,
@@ -46,7 +48,8 @@ export interface SendQueueOptions extends Omit<OutboundPayloadsOptions, 'headByt
 }
 
 export class SendQueue {
-  windowMaxBytes: number;
+  limits: FlowLimits;
+  readonly budgets: SendBudgets = new SendBudgets();
   readonly #batchMaxBytes: number;
   readonly #reservedHeaderBytes: number;
   readonly #writer: BatchWriter;
@@ -66,10 +69,10 @@ export class SendQueue {
 
   constructor(options: SendQueueOptions) {
     const { limits, channelHeadBytes, addressMaxBytes = stringMaxBytes } = options;
-    const { batchMaxBytes, windowMaxBytes } = limits;
+    const { batchMaxBytes } = limits;
     this.#acceptsParts = options.takesParts ?? (() => false);
     this.#onWritten = options.onWritten ?? (() => {});
-    this.windowMaxBytes = windowMaxBytes;
+    this.limits = limits;
     this.#batchMaxBytes = batchMaxBytes;
     const headBytes = channelHeadBytes + frameHeaderBytes;
     this.#reservedHeaderBytes = headBytes;
@@ -92,6 +95,11 @@ export class SendQueue {
     return this.#outboundParts.bytes;
   }
 
+  /** False while small messages fill their window, so that every message is rejected. */
+  get acceptsMessages(): boolean {
+    return this.#hasRoomIn(this.budgets.smallMessages);
+  }
+
   /**
    * True if the current batch is full, and must be removed with `takeBatch` before anything else is written.
    */
@@ -106,6 +114,7 @@ export class SendQueue {
 
   /**
    * Writes a tell, or the ask or stream of `request`. The caller must notify the session driver afterwards.
+   * Returns false, and writes nothing, if the payload is of medium size and such messages fill their window.
    * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE, ACTOR_FRAME_TOO_LARGE, or ACTOR_SEND_QUEUE_FULL if too
    * many large payloads are queued. Nothing is written in that case.
    */
@@ -114,7 +123,7 @@ export class SendQueue {
     envelope: Envelope,
     request: OpenRequest | undefined,
     now: number,
-  ): void {
+  ): boolean {
     const written = withParsedHeader(envelope);
     const { method, payload, headers } = written;
     if (headers !== undefined) this.#headerWriter.validateHeaders(headers);
@@ -124,7 +133,10 @@ export class SendQueue {
     // method object every time.
     payloads.prepare(payload, method.name, payloads.messageProfiles, method.index < 0 ? undefined : method);
     const isLarge = payload !== undefined && this.#mustSendInParts();
+    const isSmall = payload === undefined || payloads.preparedBytes < mediumPayloadMinBytes;
+    const budget = isSmall ? this.budgets.smallMessages : this.budgets.largerMessages;
     if (isLarge) this.#assertCapacityForLargePayload(method.name);
+    else if (!isSmall && !this.#hasRoomIn(budget)) return false;
     const writer = this.#writer;
     const { length, count } = writer;
     const stringCount = this.#stringTable.size;
@@ -153,14 +165,16 @@ export class SendQueue {
         this.#stringTable.truncate(stringCount);
       }
     }
+    budget.add(this.openBatchBytes - length);
     // Each batch lists the messages that must be reported as lost if the batch never arrives. A large message
     // is sent in several parts, so it is listed in the batch with its last part and not in this one.
-    if (isLarge) this.#outboundParts.add(payloads.copyEncodedPayload(), [recipient, envelope]);
+    if (isLarge) this.#outboundParts.add(payloads.copyEncodedPayload(), budget, [recipient, envelope]);
     else this.#messages.push(recipient, envelope);
     if (request !== undefined) {
       request.offset = offset;
       this.#requests.push(request);
     }
+    return true;
   }
 
   /**
@@ -192,13 +206,16 @@ export class SendQueue {
     payloads.prepare(value, 'the reply', payloads.replyProfiles, method);
     const isLarge = value !== undefined && this.#mustSendInParts();
     if (hasRoom?.(value === undefined ? 0 : payloads.preparedBytes, isLarge) === false) return false;
+    const budget = envelopeType === envelopeKind.resolve ? this.budgets.replies : this.budgets.streamValues;
+    const { length } = this.#writer;
     if (isLarge) this.#announceLargePayload();
     this.#writer.startEnvelope(envelopeType);
     this.#writer.integer(id);
     if (isLarge) {
       this.#writer.byte(0);
-      this.#outboundParts.add(payloads.copyEncodedPayload(), undefined);
+      this.#outboundParts.add(payloads.copyEncodedPayload(), budget, undefined);
     } else payloads.write(value);
+    budget.add(this.openBatchBytes - length);
     this.#onWritten();
     return true;
   }
@@ -306,6 +323,7 @@ export class SendQueue {
       this.#messages,
       this.#requests,
       this.#batchHasPart,
+      this.budgets.closeBatch(),
     );
     for (const request of this.#requests) request.batch = batch;
     this.#payloads.trailingPayload = undefined;
@@ -315,8 +333,12 @@ export class SendQueue {
     return batch;
   }
 
-  /** Reuses the memory of an acknowledged batch, unless the transport may still hold a retransmission of it. */
-  recycle({ trailingPayload, hasLargePayloadPart, wasResent }: Batch): void {
+  /**
+   * Frees the budgets of an acknowledged batch. Its memory is reused, unless the transport may still hold a
+   * retransmission of it.
+   */
+  recycle({ trailingPayload, hasLargePayloadPart, wasResent, budgetBytes }: Batch): void {
+    this.budgets.release(budgetBytes);
     if (trailingPayload !== undefined && !hasLargePayloadPart && !wasResent)
       this.#payloads.pool.recycle(trailingPayload);
   }
@@ -331,9 +353,14 @@ export class SendQueue {
     return this.#payloads.isLarge && this.#acceptsParts();
   }
 
+  /** A budget without unacknowledged batches accepts a message of any size. */
+  #hasRoomIn({ bytes, frames }: SendBudget): boolean {
+    return frames === 0 || (frames < this.limits.windowMaxFrames && bytes <= this.limits.windowMaxBytes);
+  }
+
   #assertCapacityForLargePayload(label: string): void {
-    const waitingBytes = this.#outboundParts.bytes;
-    if (waitingBytes === 0 || waitingBytes + this.#payloads.length <= this.windowMaxBytes) return;
+    const waitingBytes = this.budgets.largerMessages.largeBytes;
+    if (waitingBytes === 0 || waitingBytes + this.#payloads.length <= this.limits.windowMaxBytes) return;
     const reason = `The large message "${label}" can't be sent because ${waitingBytes} bytes of other large messages are already queued. Retry later.`;
     throw new ActorError('ACTOR_SEND_QUEUE_FULL', reason, { details: { waitingBytes } });
   }

@@ -94,7 +94,7 @@ export class SessionDriver {
   }
 
   /** True if the send window has capacity for the open batch. */
-  get hasRoom(): boolean {
+  get #hasRoom(): boolean {
     return this.#session.hasWindowCapacity(this.sendQueue.openBatchBytes);
   }
 
@@ -108,7 +108,7 @@ export class SessionDriver {
     // Close a full batch even if the send window is full. Control envelopes are written regardless of the
     // window, and the batch would otherwise grow beyond the frame size.
     this.#enqueueBatch();
-    if (this.#heldBytes < heldMaxBytes && this.hasRoom) this.scheduleFlush();
+    if (this.#heldBytes < heldMaxBytes && this.#hasRoom) this.scheduleFlush();
     else this.#transmit();
   }
 
@@ -134,7 +134,7 @@ export class SessionDriver {
 
   setLimits(limits: RemotingLimits): void {
     this.#session.setLimits(limits);
-    this.sendQueue.windowMaxBytes = limits.windowMaxBytes;
+    this.sendQueue.limits = limits;
     // Never lower the backlog limit. Data that is already queued could exceed the new limit, and the session
     // would be reset.
     this.#backlogMaxBytes = Math.max(this.#backlogMaxBytes, backlogMaxBytes(limits));
@@ -185,9 +185,11 @@ export class SessionDriver {
 
   #enqueuePending(): void {
     this.sendQueue.flushStartedRequests();
-    if (!this.hasRoom) return;
+    // Parts don't wait for the window, because other traffic may keep it full. Only a few are sent at a time, because a
+    // small message has to wait behind those in flight.
+    const isPartDue = this.#partsInFlight < partsInFlightMax && this.sendQueue.unsentLargePayloadBytes > 0;
+    if (!this.#hasRoom && !isPartDue) return;
     this.#enqueueBatch();
-    // Send only a few parts at a time, because a small message has to wait behind those in flight.
     while (this.#partsInFlight < partsInFlightMax && this.sendQueue.writeNextPart()) {
       this.#partsInFlight += 1;
       this.#enqueueBatch();
@@ -200,7 +202,8 @@ export class SessionDriver {
     if (batch === undefined) return;
     this.#enqueuedCount += 1;
     this.#session.enqueueBatch(batch, batch.frame.length + (batch.trailingPayload?.length ?? 0));
-    if (this.#isStalled || this.#session.bytes <= this.#backlogMaxBytes) return;
+    const backlogBytes = this.#session.bytes - this.sendQueue.budgets.windowedBytes;
+    if (this.#isStalled || backlogBytes <= this.#backlogMaxBytes) return;
     this.#isStalled = true;
     // Defer the callback, because ending the session in the middle of a write isn't safe.
     const { runtime, onStalled } = this.#options;

@@ -9,7 +9,7 @@ import type { RemoteRecipient } from './remote-recipient.ts';
 import type { SessionDriver } from './session-driver.ts';
 import { envelopeKind } from '../../codec/wire.ts';
 
-type Driver = Pick<SessionDriver, 'sendQueue' | 'hasRoom' | 'bytes' | 'onWritten'>;
+type Driver = Pick<SessionDriver, 'sendQueue' | 'bytes' | 'onWritten'>;
 
 export interface SessionLineOptions {
   readonly peer: PeerIdentity;
@@ -31,15 +31,17 @@ export class SessionLine implements Line<RemoteRecipient> {
   }
 
   get hasRoom(): boolean {
-    return this.#driver.hasRoom;
+    return this.#sendQueue.acceptsMessages;
   }
 
   get queuedBytes(): number {
     return this.#driver.bytes;
   }
 
-  get largeBytes(): number {
-    return this.#sendQueue.unsentLargePayloadBytes;
+  queuedBytesLike(isLast: boolean, isLarge: boolean): number {
+    const { replies, streamValues } = this.#sendQueue.budgets;
+    const budget = isLast ? replies : streamValues;
+    return isLarge ? budget.largeBytes : budget.bytes;
   }
 
   queueFull(): ActorError {
@@ -53,7 +55,8 @@ export class SessionLine implements Line<RemoteRecipient> {
     const { refusal, runtime } = this.#options;
     if (refusal !== undefined) throw refusal;
     // Only requests have deadlines, so a tell skips reading the clock.
-    this.#sendQueue.writeMessage(to, envelope, request, request === undefined ? 0 : runtime.monotonicMs());
+    const nowMs = request === undefined ? 0 : runtime.monotonicMs();
+    if (!this.#sendQueue.writeMessage(to, envelope, request, nowMs)) throw this.queueFull();
     this.#driver.onWritten();
   }
 
