@@ -1,9 +1,21 @@
 // Tests that a node passivates its least recently used entities when their memory reaches `entitiesMaxBytes`.
 
-import { actor, ask, live, message, protocol, reliable, systemRuntime, tell } from '@actor/core';
+import {
+  actor,
+  ask,
+  live,
+  message,
+  protocol,
+  reliable,
+  type Runtime,
+  silentLogger,
+  systemRuntime,
+  tell,
+} from '@actor/core';
 import { getHeapStatistics } from 'node:v8';
 import { expect, test } from 'vitest';
 import { completeConfig } from '../../src/config/config.ts';
+import { MemoryLimit } from '../../src/entity-engine/entities/memory-limit.ts';
 import { type Context, open, type Setup } from '../durable/harness.ts';
 import { World } from '../world.ts';
 
@@ -147,4 +159,55 @@ test('the default is a third of the heap, and a simulated node has no limit', ()
   const limitWith = (changes = {}): number => completeConfig(world.config('a', changes)).entitiesMaxBytes;
   expect(limitWith({ runtime: systemRuntime() })).toBe(Math.floor(getHeapStatistics().heap_size_limit / 3));
   expect(limitWith()).toBe(Infinity);
+});
+
+test('a node says that it is full although new entities keep arriving that it can passivate', async () => {
+  const simulation = new World().simulation;
+  const simulated = simulation.runtime('a');
+  // A sweep takes time on a real node, so entities are loaded between its steps.
+  const runtime = Object.assign(Object.create(simulated) as Runtime, {
+    after: (ms: number, body: () => void) => simulated.after(ms, body),
+    macrotask: (body: () => void) => void simulated.after(1, body),
+  });
+  const limit = new MemoryLimit({ runtime, logger: silentLogger, entitiesMaxBytes: 500 });
+  let examinedCount = 0;
+  const load = (canPassivate: boolean): void => {
+    const tryPassivate = (): boolean => ((examinedCount += 1), canPassivate);
+    limit.add({ countedBytes: 0, queuedMs: 0, lastUsedMs: 0, tryPassivate }, 1);
+  };
+  for (let count = 0; count < 1_000; count += 1) load(false);
+  for (let ms = 0; ms < 3_000; ms += 2) {
+    load(true);
+    await simulation.advance(2);
+  }
+  expect(limit.warnings).toHaveLength(1);
+  expect(examinedCount).toBeLessThan(30_000);
+});
+
+test('a collection that leaves more than half of the heap in use passivates half of the entities', async () => {
+  const { world, useOthers, stopped, warnings, simulation, cluster, settle } = await openLimited();
+  const listeners = new Set<(usedBytes: number) => void>();
+  Object.assign(world.seat('a').runtime, {
+    heapMaxBytes: () => 1_000,
+    onHeapCollected(listener: (usedBytes: number) => void) {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
+    },
+  });
+  const collect = async (usedBytes: number): Promise<void> => {
+    for (const listener of listeners) listener(usedBytes);
+    await simulation.advance(50);
+  };
+  await useOthers(8, 'old');
+  await collect(500);
+  expect(stopped).toEqual([]);
+  await collect(501);
+  expect(stopped).toEqual(['old0', 'old1', 'old2', 'old3']);
+  await useOthers(4);
+  expect(stopped).toHaveLength(4);
+  await collect(900);
+  expect(stopped).toHaveLength(8);
+  expect(warnings.filter((line) => line['heapMaxBytes'] !== undefined)).toHaveLength(1);
+  await settle(cluster.stop());
+  expect(listeners.size).toBe(0);
 });

@@ -78,6 +78,12 @@ export interface Runtime {
    */
   heapMaxBytes?(): number;
   /**
+   * Calls the listener soon after each full garbage collection, with the bytes that the heap still uses. Returns a
+   * function that ends the calls.
+   * @defaultValue a node relies on its estimate of the memory of its entities
+   */
+  onHeapCollected?(listener: (usedBytes: number) => void): () => void;
+  /**
    * Creates an async context. Creating one is free, but on Node.js 20 its first
    * `run` may slow down every `await` in the process.
    */

@@ -8,6 +8,7 @@ import { getHeapStatistics } from 'node:v8';
 
 import type { Runtime, Timer } from './runtime.ts';
 import { SystemContext } from './system-context.ts';
+import { onHeapCollected } from './system-heap.ts';
 import { runInEmptyContext } from './system-empty-context.ts';
 import { LoopDelayMonitor } from './system-loop-delay.ts';
 import { systemMachine } from './system-machine.ts';
@@ -68,6 +69,7 @@ export function systemRuntime(): Runtime {
     },
     busyMs: () => performance.now() - performance.nodeTiming.idleTime,
     heapMaxBytes: () => getHeapStatistics().heap_size_limit,
+    onHeapCollected,
     asyncContext: <T>() => new SystemContext<T>(),
     machine: systemMachine(),
     lookupHost: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),

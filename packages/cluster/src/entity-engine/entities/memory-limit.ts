@@ -1,10 +1,11 @@
 // Limits the memory of a node's loaded entities, by passivating those that were used least recently. The memory is
-// estimated from the stored sizes and never measured, so a node decides the same in a simulation as in production.
+// estimated from the stored sizes. The estimate misses `ctx.local`, unusual states and whatever else shares the heap, so
+// a full garbage collection that leaves the heap short of room also passivates half of the entities.
 //
 // The entities form a queue in the order of their loads. One that was used since it joined the queue goes to the back
 // instead of being passivated (the "second chance" algorithm), so a message costs no reordering.
 
-import type { CapacityUsage, Logger, Runtime, Timer } from '@actor/core';
+import type { CapacityUsage, Logger, Runtime, Timer, Unsubscribe } from '@actor/core';
 
 /** A loaded entity. Only `MemoryLimit` changes its two numbers. */
 export interface Resident {
@@ -28,6 +29,11 @@ export interface MemoryLimitOptions {
  * starts, so a node that merely has more entities than memory doesn't warn.
  */
 const passivationFraction = 0.75;
+/**
+ * The fraction of the heap's limit that a full collection may leave in use. The limit includes the young generation, and
+ * the next collection comes only halfway to it, so a higher fraction would be too late.
+ */
+const heapUsedFraction = 0.5;
 const entityWithStoreBytes = 6_000;
 const entityWithoutStoreBytes = 1_500;
 /** An entity holds its stored bytes, and the decoded state, which is usually about twice as large. */
@@ -40,6 +46,9 @@ const retryMaxMs = 1_000;
 const stuckWarning =
   'The loaded entities exceed entitiesMaxBytes, and no more of them can be passivated. They are busy, have streams, watchers or timers, or their type stays loaded. Add nodes, or raise the limit together with that of the heap.';
 
+const heapWarning =
+  'More than half of the heap is in use after a garbage collection. While that lasts, each collection passivates half of the loaded entities. Add nodes, lower entitiesMaxBytes, or raise --max-old-space-size.';
+
 /** @param storedBytes - undefined if the entity has no store */
 export const estimateEntityBytes = (storedBytes: number | undefined): number =>
   storedBytes === undefined
@@ -50,9 +59,13 @@ export class MemoryLimit {
   readonly #options: MemoryLimitOptions;
   readonly #queue = new Set<Resident>();
   #bytes = 0;
+  /** The total that the next or running sweep must reach because the heap is short of room. */
+  #heapTargetBytes = Infinity;
+  #hasWarnedOfHeap = false;
+  #unsubscribeFromHeap: Unsubscribe | undefined;
   #addedSinceStep = 0;
-  /** The number of entities in a row that could not be passivated. */
-  #skippedCount = 0;
+  /** The number of entities that the running sweep may still skip. */
+  #skipsLeft = 0;
   /** True from when a step is scheduled until the total is low enough. */
   #isPassivating = false;
   /** True if the limit is exceeded, although the node has passivated all that it can for a while. */
@@ -66,7 +79,10 @@ export class MemoryLimit {
   }
 
   add(entity: Resident, bytes: number): void {
-    if (this.#options.entitiesMaxBytes === Infinity) return;
+    if (this.#options.entitiesMaxBytes === Infinity || this.#isStopped) return;
+    this.#unsubscribeFromHeap ??= this.#options.runtime.onHeapCollected?.((used) =>
+      this.#onHeapCollected(used),
+    );
     this.#addedSinceStep += 1;
     this.#enqueue(entity);
     this.#count(entity, bytes);
@@ -95,10 +111,23 @@ export class MemoryLimit {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
+    this.#unsubscribeFromHeap?.();
   }
 
   get #isTooFull(): boolean {
-    return this.#bytes > this.#options.entitiesMaxBytes * passivationFraction;
+    return (
+      this.#bytes > Math.min(this.#options.entitiesMaxBytes * passivationFraction, this.#heapTargetBytes)
+    );
+  }
+
+  #onHeapCollected(usedBytes: number): void {
+    const { runtime, logger } = this.#options;
+    const heapMaxBytes = runtime.heapMaxBytes?.() ?? Infinity;
+    if (usedBytes <= heapMaxBytes * heapUsedFraction || this.#bytes === 0) return;
+    if (!this.#hasWarnedOfHeap) logger.warn({ usedBytes, heapMaxBytes }, heapWarning);
+    this.#hasWarnedOfHeap = true;
+    this.#heapTargetBytes = this.#bytes / 2;
+    this.#sweepIfTooFull();
   }
 
   #enqueue(entity: Resident): void {
@@ -109,12 +138,25 @@ export class MemoryLimit {
   #count(entity: Resident, bytes: number): void {
     this.#bytes += bytes - entity.countedBytes;
     entity.countedBytes = bytes;
+    this.#sweepIfTooFull();
+  }
+
+  #sweepIfTooFull(): void {
     if (this.#isPassivating || !this.#isTooFull) return;
     this.#isPassivating = true;
-    this.#addedSinceStep = this.#skippedCount = 0;
+    this.#addedSinceStep = 0;
     this.#retryMs = retryMinMs;
-    this.#options.runtime.macrotask(this.#step);
+    this.#options.runtime.macrotask(this.#sweep);
   }
+
+  /**
+   * Passivates entities until the total is low enough, or for two passes over the queue, because the first may only use
+   * up the second chances. Entities that are loaded meanwhile don't prolong the sweep.
+   */
+  readonly #sweep = (): void => {
+    this.#skipsLeft = 2 * this.#queue.size;
+    this.#step();
+  };
 
   readonly #step = (): void => {
     if (this.#isStopped) return;
@@ -122,26 +164,20 @@ export class MemoryLimit {
     let left = entitiesPerStep + this.#addedSinceStep;
     this.#addedSinceStep = 0;
     for (const entity of this.#queue) {
-      if (!this.#isTooFull || this.#hasSkippedAll || (left -= 1) < 0) break;
+      if (!this.#isTooFull || this.#skipsLeft === 0 || (left -= 1) < 0) break;
       this.#examine(entity);
     }
-    if (!this.#isTooFull) this.#isPassivating = this.#isStuck = false;
-    else if (!this.#hasSkippedAll) runtime.macrotask(this.#step);
-    else this.#retryLater();
+    if (this.#isTooFull && this.#skipsLeft > 0) return runtime.macrotask(this.#step);
+    this.#heapTargetBytes = Infinity;
+    if (this.#isTooFull) this.#retryLater();
+    else this.#isPassivating = this.#isStuck = false;
   };
-
-  /** The first pass over the queue may only have used up the second chances. */
-  get #hasSkippedAll(): boolean {
-    return this.#skippedCount >= 2 * this.#queue.size;
-  }
 
   #examine(entity: Resident): void {
     this.#queue.delete(entity);
-    if (entity.lastUsedMs === entity.queuedMs && entity.tryPassivate()) {
-      this.#skippedCount = 0;
-      this.remove(entity);
-    } else {
-      this.#skippedCount += 1;
+    if (entity.lastUsedMs === entity.queuedMs && entity.tryPassivate()) this.remove(entity);
+    else {
+      this.#skipsLeft -= 1;
       this.#enqueue(entity);
     }
   }
@@ -152,8 +188,7 @@ export class MemoryLimit {
     const isStuck = this.#retryMs === retryMaxMs && this.#bytes > entitiesMaxBytes;
     if (isStuck && !this.#isStuck) logger.warn({ bytes: this.#bytes, entitiesMaxBytes }, stuckWarning);
     this.#isStuck = isStuck;
-    this.#skippedCount = 0;
-    this.#timer = runtime.after(this.#retryMs, this.#step);
+    this.#timer = runtime.after(this.#retryMs, this.#sweep);
     this.#retryMs = Math.min(2 * this.#retryMs, retryMaxMs);
   }
 }
