@@ -243,8 +243,12 @@ export class SendQueue {
    */
   #checkFrameSize(text: string): void {
     const max = this.#gatewayLimits?.frameMaxBytes ?? Infinity;
-    if (3 * text.length > max && new TextEncoder().encode(text).length > max)
-      throw new ActorError('ACTOR_FRAME_TOO_LARGE', `The message is larger than ${max} bytes.`);
+    const bytes = 3 * text.length > max ? new TextEncoder().encode(text).length : 0;
+    if (bytes > max)
+      throw new ActorError(
+        'ACTOR_FRAME_TOO_LARGE',
+        `The message is larger than ${max} bytes (frameMaxBytes): it has ${bytes}.`,
+      );
   }
 
   #failCall({ id, sink }: QueueEntry, error: unknown): void {

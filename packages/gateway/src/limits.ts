@@ -129,3 +129,7 @@ export class Limits {
     }
   }
 }
+
+/** Returns the message of the error for a value whose JSON exceeds `sessionMaxBytes`. */
+export const describeExcess = (subject: string, json: string, maxBytes: number): string =>
+  `${subject} is larger than sessionMaxBytes: it has ${Buffer.byteLength(json)} bytes as JSON, and at most ${maxBytes} fit.`;

@@ -146,6 +146,7 @@ describe('calls', () => {
     lobby.tell.post(large);
     expect(await world.failure(lobby.ask.say(large))).toMatchObject({
       code: 'ACTOR_FRAME_TOO_LARGE',
+      message: expect.stringMatching(/65536 bytes \(frameMaxBytes\): it has 800\d\d\./),
       outcome: 'none',
     });
     expect(lobby.tell.post(large)).toBe('dropped');

@@ -96,7 +96,7 @@ test('an oversized body gets 413, even if it is chunked or never ends', async ()
     ['', 'content-length: 9000000000'],
   ]) {
     const { until } = await raw(url, requestText('/call/room/say', text, `${header}\r\n`));
-    expect(await until(/}/)).toMatch(/ 413 .*connection: close/is);
+    expect(await until(/}/)).toMatch(/ 413 .*connection: close.*frameMaxBytes\): it has (at least )?\d+/is);
   }
   expect(keys).toEqual([]);
 });

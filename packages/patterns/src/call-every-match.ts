@@ -197,7 +197,8 @@ function findInputIssue(input: unknown, Target: Protocol, call: string): string 
   for (const [name, condition] of Object.entries(where))
     if (condition === undefined || (isRange(condition) && (condition.from ?? condition.before) === undefined))
       return `where.${name}: expected a value, null, or a range with "from" or "before"`;
-  if (Buffer.byteLength(toTaggedJson(input)) > inputMaxBytes) return `it exceeds ${inputMaxBytes} bytes`;
+  const bytes = Buffer.byteLength(toTaggedJson(input));
+  if (bytes > inputMaxBytes) return `it exceeds ${inputMaxBytes} bytes: it has ${bytes}`;
   const issue = issueOf(Target.methods.get(call)?.payload, payload);
   return issue && `payload: ${issue}`;
 }

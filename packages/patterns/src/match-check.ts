@@ -69,9 +69,10 @@ export function withMatchCheck(
     const where = Object.fromEntries(Object.keys(call.where).map((name) => [name, fields[name] ?? null]));
     const undo = ctx.copy({ ask: call.undo, payload: reply, where });
     parsePayload(entity, undo);
-    if (Buffer.byteLength(toTaggedJson(undo)) > undoMaxBytes)
+    const bytes = Buffer.byteLength(toTaggedJson(undo));
+    if (bytes > undoMaxBytes)
       throw new RangeError(
-        `The reply of "${call.ask}" exceeds ${undoMaxBytes} bytes, so it can't be stored for the undo.`,
+        `The reply of "${call.ask}" exceeds ${undoMaxBytes} bytes: it has ${bytes}, so it can't be stored for the undo.`,
       );
     return { undo: { ...undo, id: ctx.entityId } };
   }

@@ -221,6 +221,11 @@ test('a run with too much data becomes stuck with WORKFLOW_TOO_LARGE before the 
   });
   const one = (await world.node('a', code)).get('1');
   await world.settle(Promise.all([one.tell.note(large), one.start(large), one.ask.price('')]));
-  await expect(world.settle(one.result())).rejects.toMatchObject({ cause: { code: 'WORKFLOW_TOO_LARGE' } });
+  await expect(world.settle(one.result())).rejects.toMatchObject({
+    cause: {
+      code: 'WORKFLOW_TOO_LARGE',
+      message: expect.stringMatching(/4000000 bytes, and has 40\d{5}\..*historyMaxBytes/),
+    },
+  });
   expect(ran).toEqual(ids(39));
 });

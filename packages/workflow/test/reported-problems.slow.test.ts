@@ -223,7 +223,7 @@ describe('failures', () => {
         .catch(({ code, message }) => ({ code, message })),
     );
     await testWorkflow(code, async (jobs) => {
-      const message = expect.stringContaining('The result of "fetch" has 100003 bytes');
+      const message = expect.stringMatching(/The result of "fetch" has 100003 bytes.*raise resultMaxBytes/);
       await expect(jobs.get('1').run('')).rejects.toMatchObject({
         cause: { code: 'WORKFLOW_TOO_LARGE', message },
       });

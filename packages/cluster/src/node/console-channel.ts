@@ -101,7 +101,7 @@ export class ConsoleChannel {
     let bytes: Uint8Array;
     try {
       bytes = encodeJson({ answers: id, answer: await answer(name, question) });
-      const message = `The reply (${bytes.length} bytes) exceeds the maximum frame size of the transport. Request less data.`;
+      const message = `The reply (${bytes.length} bytes) exceeds the maximum frame size of the transport (frameMaxBytes: ${channel.frameMaxBytes}). Request less data.`;
       if (bytes.length > channel.frameMaxBytes)
         throw new ActorError('ACTOR_FRAME_TOO_LARGE', message, { outcome: 'unknown' });
     } catch (error) {

@@ -7,12 +7,12 @@ import { markCausedByLimit } from '../limits.ts';
 
 export const utf8Decoder: InstanceType<typeof TextDecoder> = new TextDecoder('utf-8', { fatal: true });
 
-const bodyTooLargeError = (maxBytes: number): ActorError =>
+const bodyTooLargeError = (size: number | string, maxBytes: number): ActorError =>
   markCausedByLimit(
     'frameMaxBytes',
     publicError(
       'ACTOR_FRAME_TOO_LARGE',
-      `The request body is larger than ${maxBytes} bytes (frameMaxBytes).`,
+      `The request body is larger than ${maxBytes} bytes (frameMaxBytes): it has ${size}.`,
     ),
   );
 
@@ -46,12 +46,13 @@ export async function readJsonBody(
 ): Promise<unknown> {
   const { maxBytes, admit } = limits;
   const { request } = upload;
-  if (Number(request.headers['content-length']) > maxBytes) throw bodyTooLargeError(maxBytes);
+  const declaredBytes = Number(request.headers['content-length']);
+  if (declaredBytes > maxBytes) throw bodyTooLargeError(declaredBytes, maxBytes);
   let bytes = request.readableEnded ? bodyFromFramework(upload) : takeBufferedBody(request);
   if (bytes === undefined) {
     const timer = limits.startTimeout();
     bytes = await readBody(request, limits, signal).finally(() => timer.cancel());
-  } else if (bytes.length > maxBytes) throw bodyTooLargeError(maxBytes);
+  } else if (bytes.length > maxBytes) throw bodyTooLargeError(bytes.length, maxBytes);
   else if (!admit(bytes.length)) throw overBudgetError();
   try {
     const text = utf8Decoder.decode(bytes);
@@ -116,7 +117,7 @@ function readBody(
     };
     const onData = (chunk: Buffer): void => {
       bytes += chunk.length;
-      if (bytes > maxBytes) fail(bodyTooLargeError(maxBytes));
+      if (bytes > maxBytes) fail(bodyTooLargeError(`at least ${bytes}`, maxBytes));
       else if (admit(chunk.length)) chunks.push(chunk);
       else fail(overBudgetError());
     };

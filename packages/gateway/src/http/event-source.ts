@@ -28,8 +28,9 @@ export function readQueryPayload(query: URLSearchParams, maxBytes: number): unkn
   const [text, ...others] = query.getAll('params');
   if (text === undefined) return undefined;
   if (others.length > 0) throw invalidPayloadError('Pass the query parameter "params" only once.');
-  if (Buffer.byteLength(text) > maxBytes) {
-    const reason = `The query parameter "params" is larger than ${maxBytes} bytes (frameMaxBytes).`;
+  const bytes = Buffer.byteLength(text);
+  if (bytes > maxBytes) {
+    const reason = `The query parameter "params" is larger than ${maxBytes} bytes (frameMaxBytes): it has ${bytes}.`;
     throw markCausedByLimit('frameMaxBytes', invalidPayloadError(reason));
   }
   try {

@@ -5,6 +5,7 @@ import { toWire } from '@actor/client/wire';
 import { type Subscription, topic, type Topic } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
 import { publicError } from '../access/failures.ts';
+import { describeExcess } from '../limits.ts';
 
 interface EncodedValue {
   readonly text: string;
@@ -116,7 +117,7 @@ export class Broadcasts {
         const text = JSON.stringify({ news: name, n, p: toWire(checked) });
         if (text.length > settings.sessionMaxBytes) {
           this.#context.limits.recordHit('sessionMaxBytes', { topic: exposed.name, bytes: text.length });
-          throw new RangeError('The topic value is larger than sessionMaxBytes.');
+          throw new RangeError(describeExcess('The topic value', text, settings.sessionMaxBytes));
         }
         broadcast.last = { text, bytes: Buffer.from(text), n };
       } catch (error) {

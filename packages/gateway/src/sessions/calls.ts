@@ -31,7 +31,7 @@ import {
 import { toDeduplicationKey, requireShortString } from '../access/authorizer.ts';
 import { parsePayload } from '../access/payload.ts';
 import { isNotDurableError, toAskKey } from '../access/reliable-asks.ts';
-import { markCausedByLimit, type Limit } from '../limits.ts';
+import { describeExcess, markCausedByLimit, type Limit } from '../limits.ts';
 import { defaultAskTimeoutMs } from '../options.ts';
 import { readView, toViewSource, type ViewRequest } from '../views/view-request.ts';
 import { ClientStream, readCredit } from './client-stream.ts';
@@ -230,7 +230,7 @@ export class SessionCalls implements ServingLine {
       this.#reportLimit('sessionMaxBytes', { message: method.name, bytes: text.length });
       throw new ActorError(
         'ACTOR_FRAME_TOO_LARGE',
-        `A value returned by "${method.name}" is larger than sessionMaxBytes.`,
+        describeExcess(`A value returned by "${method.name}"`, text, settings.sessionMaxBytes),
       );
     }
     if (!this.#caller.tryFitInBudget(weightOf(text), !isLast))

@@ -55,6 +55,10 @@ export class EncodedValue {
     return this.#lengthBound <= maxLength;
   }
 
+  get text(): string {
+    return this.#source.valueText();
+  }
+
   wholeFrame(id: number): ItemFrame {
     return { text: toItemText(id, this.#source.valueText()) };
   }

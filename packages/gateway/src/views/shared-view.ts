@@ -131,7 +131,8 @@ export class SharedView {
   #onValue(position: ViewPosition, patch: Patch): void {
     // The limit applies to the whole value, so that an open page holds only what a reloaded page can load.
     const maxLength = this.#context.settings.sessionMaxBytes - frameOverheadBytes;
-    if (!this.value.fitsAfter(this.#applySchema?.() ?? patch, maxLength)) throw viewTooLargeError(this.#name);
+    if (!this.value.fitsAfter(this.#applySchema?.() ?? patch, maxLength))
+      throw viewTooLargeError(this.#name, this.value.text, maxLength);
     this.isStale = false;
     const wasRoundOpen = this.#barriers.isRoundOpen;
     this.#barriers.valueReceived(position);

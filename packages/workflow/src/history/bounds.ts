@@ -74,9 +74,9 @@ export function bytesMovableToPage({ kind, is, value }: HistoryEntry, movesFailu
   return bytes < pagedValueMinBytes ? 0 : bytes;
 }
 
-export const historyTooLargeError = (maxBytes: number): WorkflowError =>
+export const historyTooLargeError = (bytes: number, maxBytes: number, option: string): WorkflowError =>
   new WorkflowError(
     'WORKFLOW_TOO_LARGE',
-    `The history of a round is limited to ${maxBytes} bytes. Check run.usage and start a new round ` +
-      'with run.again(), use children, or raise historyMaxBytes.',
+    `The history of a round is limited to ${maxBytes} bytes, and has ${bytes}. Check run.usage and start a new round ` +
+      `with run.again(), use children, or raise ${option}.`,
   );

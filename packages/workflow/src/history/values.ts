@@ -33,9 +33,10 @@ export class ValueCodec {
   /**
    * Serializes a value.
    * @param what - The subject of error messages, such as `The result of "pay"`.
+   * @param option - The name of the option that sets `maxBytes`, if there is one.
    * @throws WORKFLOW_TOO_LARGE, ACTOR_NOT_SERIALIZABLE
    */
-  write(value: unknown, what: string, maxBytes: number = valueMaxBytes): Serialized {
+  write(value: unknown, what: string, maxBytes: number = valueMaxBytes, option?: string): Serialized {
     if (value === undefined) return undefined;
     let text: string;
     try {
@@ -46,7 +47,8 @@ export class ValueCodec {
     }
     const bytes = serializedByteLength(text);
     if (bytes <= maxBytes) return text;
-    const why = `${what} has ${bytes} bytes, but the limit is ${maxBytes}. Store the data elsewhere and pass a reference to it.`;
+    const alternative = option === undefined ? '' : `, or raise ${option}`;
+    const why = `${what} has ${bytes} bytes, but the limit is ${maxBytes}. It counts as JSON, with binary data as Base64. Store the data elsewhere and pass a reference to it${alternative}.`;
     throw new WorkflowError('WORKFLOW_TOO_LARGE', why);
   }
 

@@ -101,7 +101,10 @@ export function concludeAttempt(
   try {
     if (isHistoryFull(history, bounds) && outcome.value !== undefined)
       throw historyFullError(history, bounds);
-    return end('done', values.write(outcome.value, `The result of "${name}"`, bounds.resultMaxBytes));
+    return end(
+      'done',
+      values.write(outcome.value, `The result of "${name}"`, bounds.resultMaxBytes, 'resultMaxBytes'),
+    );
   } catch (error) {
     // The step has taken effect, so the workflow function must not catch this error as if the step had failed.
     return isCancelled ? fail(error) : getStuck(error);
@@ -120,12 +123,17 @@ export function isHistoryFull(history: History, bounds: HistoryBounds): boolean 
   );
 }
 
-export const historyFullError = ({ bytes, entries }: History, bounds: HistoryBounds): WorkflowError =>
-  historyTooLargeError(
-    bytes - bytesInAskBudget(entries, bounds).total > bounds.historyMaxBytes
-      ? bounds.historyMaxBytes
-      : bounds.inlineMaxBytes,
-  );
+export function historyFullError(history: History, bounds: HistoryBounds): WorkflowError {
+  const asks = bytesInAskBudget(history.entries, bounds);
+  const bytes = history.bytes - asks.total;
+  return bytes > bounds.historyMaxBytes
+    ? historyTooLargeError(bytes, bounds.historyMaxBytes, 'historyMaxBytes')
+    : historyTooLargeError(
+        inlineBytesOf(history) - asks.inline,
+        bounds.inlineMaxBytes,
+        "the store's valueMaxBytes",
+      );
+}
 
 /**
  * Returns true if the error proves that a child run was not started: its id is taken, or its input is

@@ -34,11 +34,11 @@ const expiryMs = 86_400_000;
 const callsMaxBytes = 100_000;
 const errorMaxChars = 200;
 
-const noRoomError = {
+const noRoomError = (bytes: number) => ({
   name: 'WorkflowError',
   code: 'WORKFLOW_TOO_LARGE',
-  message: `The unfinished calls of a function that has returned exceed ${callsMaxBytes} bytes. Await them.`,
-};
+  message: `The unfinished calls of a function that has returned exceed ${callsMaxBytes} bytes: they have ${bytes}. Await them.`,
+});
 
 const measure = (calls: readonly DetachedCall[]): number => serializedByteLength(JSON.stringify(calls));
 
@@ -79,7 +79,8 @@ export function detachCalls(
       expiresMs: nowMs + expiryMs,
     };
     if (wait.fault === undefined && measure([...calls, call]) <= callsMaxBytes) calls.push(call);
-    else if (record === undefined) failures.push({ name, error: wait.fault ?? wait.error ?? noRoomError });
+    else if (record === undefined)
+      failures.push({ name, error: wait.fault ?? wait.error ?? noRoomError(measure([...calls, call])) });
   }
   return { calls, failures, dropped };
 }

@@ -358,7 +358,12 @@ export class RunApi {
     this.#assertOutsideStep('again');
     this.#options.replay.finish({
       is: 'again',
-      input: this.#serialize(input, 'The input of the next round', this.#options.bounds.resultMaxBytes),
+      input: this.#serialize(
+        input,
+        'The input of the next round',
+        this.#options.bounds.resultMaxBytes,
+        'resultMaxBytes',
+      ),
     });
     return new Promise(() => {});
   }
@@ -377,10 +382,10 @@ export class RunApi {
    * Serializes a value. If the value can't be stored, the run becomes stuck, even if the workflow function
    * catches the error.
    */
-  #serialize(value: unknown, what: string, maxBytes?: number): Serialized {
+  #serialize(value: unknown, what: string, maxBytes?: number, option?: string): Serialized {
     const { replay, services } = this.#options;
     try {
-      return services.values.write(value, what, maxBytes);
+      return services.values.write(value, what, maxBytes, option);
     } catch (error) {
       // Make the run stuck, unless this is a replay. In an earlier release, the workflow function could catch
       // this error and continue. A run that did so must be able to catch it again when its history is

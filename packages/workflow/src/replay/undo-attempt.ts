@@ -170,7 +170,7 @@ export class UndoAttempt {
       0,
     );
     if (changed !== undefined) this.#failure ??= { error: changedCallError(changed.call) };
-    if (this.isWaiting && bytes > recordsMaxBytes) this.#failure ??= { error: tooManyCallsError() };
+    if (this.isWaiting && bytes > recordsMaxBytes) this.#failure ??= { error: tooManyCallsError(bytes) };
     if (this.#failure !== undefined) this.#abandonOpenCalls();
     this.#settleIfEnded();
     return this.#failure === undefined ? unsent : [];
@@ -300,7 +300,7 @@ function changedCallError({ name }: Call): WorkflowError {
   return new WorkflowError('WORKFLOW_CHANGED', why);
 }
 
-function tooManyCallsError(): WorkflowError {
-  const why = `The calls of one undo and their replies exceed ${recordsMaxBytes} bytes. Give each call an undo of its own, or roll back in waves as the guide "Many entities" shows (docs/guides/many-entities.md).`;
+function tooManyCallsError(bytes: number): WorkflowError {
+  const why = `The calls of one undo and their replies exceed ${recordsMaxBytes} bytes: they have ${bytes}. Give each call an undo of its own, or roll back in waves as the guide "Many entities" shows (docs/guides/many-entities.md).`;
   return new WorkflowError('WORKFLOW_TOO_LARGE', why);
 }

@@ -47,7 +47,7 @@ export function requireFitsFrame(bytes: number, limitBytes: number, label: strin
   if (bytes <= limitBytes) return;
   throw new ActorError(
     'ACTOR_FRAME_TOO_LARGE',
-    `"${label}" has ${bytes} bytes, but at most ${limitBytes} fit in one frame.`,
+    `"${label}" has ${bytes} bytes, but at most ${limitBytes} fit in one frame. Send less, or raise frameMaxBytes of the transport and of remoting.`,
     { details: { bytes, limitBytes } },
   );
 }

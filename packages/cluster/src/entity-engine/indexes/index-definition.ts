@@ -295,5 +295,8 @@ function invalidFieldsError(field: string, why: string, cause?: unknown): ActorE
 
 export function requireRowSize(fields: AnyFields): void {
   if (!fitsRowSizeLimit(fields))
-    throw invalidFieldsError('', `returns more than ${rowMaxBytes} bytes as JSON`);
+    throw invalidFieldsError(
+      '',
+      `returns more than ${rowMaxBytes} bytes as JSON: ${Buffer.byteLength(JSON.stringify(fields))}`,
+    );
 }
