@@ -12,6 +12,7 @@ import {
   OptionTable,
   rejectUndoneKey,
   TaggedJson,
+  taggedJsonSize,
 } from '@actor/core/plugin';
 
 import type { Database } from './connection/database.ts';
@@ -108,8 +109,9 @@ export async function once<T>(
 function serializeResult(result: unknown): { readonly text: string; readonly copy: unknown } {
   try {
     const bytes = resultSerializer.encode(result);
-    if (bytes.length > resultMaxBytes)
-      throw new RangeError(`the result is larger than ${resultMaxBytes} bytes`);
+    const size = taggedJsonSize(bytes);
+    if (size > resultMaxBytes)
+      throw new RangeError(`the result is larger than ${resultMaxBytes} bytes: it has ${size}`);
     return { text: Buffer.from(bytes).toString(), copy: resultSerializer.decode(bytes) };
   } catch (cause) {
     const message = `The result of db.once cannot be stored, so the transaction was rolled back: ${messageOf(cause)}. Return plain data, such as a query's rows instead of its result object, or nothing.`;

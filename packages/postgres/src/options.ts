@@ -26,7 +26,8 @@ export interface PostgresOptions<P extends Pool = Pool> {
    */
   readonly schema?: string | undefined;
   /**
-   * The maximum size of an entity's state plus the events recorded since it was saved, in bytes.
+   * The maximum size of an entity's state plus the events recorded since it was saved, in bytes. They count as JSON, in
+   * which binary data counts its own length.
    * @defaultValue 16_777_216
    */
   readonly valueMaxBytes?: number | undefined;

@@ -20,6 +20,7 @@ import {
   OptionTable,
   queueNotEnabled,
   systemCode,
+  taggedJsonSize,
 } from '@actor/core/plugin';
 
 import { rejectCancelledWait } from './connection/cancelled-wait.ts';
@@ -126,11 +127,12 @@ export function sqlOutbox<M extends Messages>(
   }) as SqlOutbox<M>;
 }
 
-function assertFits(bytes: Uint8Array, name: string, maxBytes: number): void {
-  if (bytes.length <= maxBytes) return;
-  const message = `The message "${name}" has ${bytes.length} bytes, but a queued message may have at most ${maxBytes}. Send less, or raise valueMaxBytes.`;
+function assertFits(content: Uint8Array, name: string, maxBytes: number): void {
+  const bytes = taggedJsonSize(content);
+  if (bytes <= maxBytes) return;
+  const message = `The message "${name}" has ${bytes} bytes, but a queued message may have at most ${maxBytes}. Send less, or raise valueMaxBytes.`;
   throw new ActorError('ACTOR_STORAGE_FULL', message, {
-    details: { bytes: bytes.length, limitBytes: maxBytes, isValueTooLarge: true },
+    details: { bytes, limitBytes: maxBytes, isValueTooLarge: true },
     outcome: 'none',
   });
 }

@@ -25,6 +25,7 @@ import {
   OptionTable,
   rejectUndoneKey,
   TaggedJson,
+  taggedJsonSize,
 } from '@actor/core/plugin';
 import { type FakeOutbox, type PendingMessage, QueueWriter } from './fake-outbox.ts';
 import { openStore } from './opened-stores.ts';
@@ -190,7 +191,8 @@ export class FakePostgres {
     const transaction = this.#transactions.get(client);
     const receiver = `${protocol.name}/${id}`;
     return createTransactionOutbox(protocol, options?.headers, async (content, name) => {
-      if (content.length > valueMaxBytes) throw messageTooLargeError(name, content.length);
+      const bytes = taggedJsonSize(content);
+      if (bytes > valueMaxBytes) throw messageTooLargeError(name, bytes);
       const message = { receiver, content };
       if (transaction === undefined) return this.#queueWriter.insert([message]);
       if (transaction.hasEnded) throw transactionEndedError();
@@ -243,6 +245,7 @@ function createStore(database: object, commit: (transaction: Transaction) => Pro
   const changes: Partial<StateStore> = {
     scope: 'cluster',
     format: 'json',
+    sizeOf: taggedJsonSize,
     stop,
     [Symbol.asyncDispose]: stop,
     saveWithin: async (given, ...write) => {
@@ -267,8 +270,9 @@ const decodeResult = <T>(bytes: Uint8Array): T => resultSerializer.decode(bytes)
 function encodeResult(result: unknown): Uint8Array {
   try {
     const bytes = resultSerializer.encode(result);
-    if (bytes.length <= onceResultMaxBytes) return bytes;
-    throw new RangeError(`the result is larger than ${onceResultMaxBytes} bytes`);
+    const size = taggedJsonSize(bytes);
+    if (size <= onceResultMaxBytes) return bytes;
+    throw new RangeError(`the result is larger than ${onceResultMaxBytes} bytes: it has ${size}`);
   } catch (cause) {
     const message = `The result of db.once is not serializable, so nothing was committed: ${messageOf(cause)}`;
     throw new ActorError('ACTOR_NOT_SERIALIZABLE', message, { cause });

@@ -7,8 +7,11 @@ import {
   memoryStateStore,
   protocol,
   reliable,
+  refuse,
   type StateStoreFactory,
+  tell,
 } from '@actor/core';
+import { taggedJsonSize } from '@actor/core/plugin';
 import { raft } from '@actor/raft';
 import { describe, expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';
@@ -29,10 +32,29 @@ const file = durable(
   },
 );
 
+const Post = protocol('post', {
+  send: ask<{ lengths: number[] }>(),
+  put: tell<{ data: Uint8Array; isRefused: boolean }, { no: void }>(),
+  received: ask<void, number[]>(),
+});
+const post = durable(Post, {
+  state: () => ({ received: [] as number[] }),
+  on: {
+    send(ctx, { lengths }) {
+      for (const length of lengths) ctx.outbox(Post, 'y').tell.put({ data: bytes(length), isRefused: false });
+    },
+    put(ctx, { data, isRefused }) {
+      if (isRefused) throw refuse(Post, 'no');
+      ctx.state.received.push(data.length);
+    },
+    received: (ctx) => ctx.state.received,
+  },
+});
+
 const jsonStore =
   (valueMaxBytes: number): StateStoreFactory =>
   () =>
-    Object.assign(memoryStateStore({ valueMaxBytes })(), { format: 'json' as const });
+    Object.assign(memoryStateStore({ valueMaxBytes })(), { format: 'json' as const, sizeOf: taggedJsonSize });
 
 async function open(store: StateStoreFactory) {
   const world = new World();
@@ -46,7 +68,7 @@ async function open(store: StateStoreFactory) {
         (error: Error) => error.cause ?? error,
       ),
     );
-  return { ref, errorOf };
+  return { world, cluster, ref, errorOf };
 }
 
 const bytes = (length: number): Uint8Array => new Uint8Array(length);
@@ -76,6 +98,17 @@ describe.each([
     });
   });
 
+  test('limits the binary data of messages to 1 MB', async () => {
+    const { world, cluster, errorOf } = await open(store);
+    const posts = cluster.entities(post, { store, stateLoss: 'accepted', shards: 1 });
+    expect(await errorOf(posts.get('x').ask.send({ lengths: [990_000] }))).toBeUndefined();
+    expect(await errorOf(posts.get('x').ask.send({ lengths: [600_000, 600_000] }))).toMatchObject({
+      message: expect.stringMatching(/1000000 bytes in all, but this one would have 2, with 1200\d{3} bytes/),
+    });
+    await world.simulation.advance(100);
+    expect(await world.simulation.settle(posts.get('y').ask.received())).toEqual([990_000]);
+  });
+
   test('limits the reply to a reliable ask to 100,000 bytes', async () => {
     const { ref, errorOf } = await open(store);
     expect(await errorOf(reliable(ref).ask.make(99_000))).toBeUndefined();
@@ -86,15 +119,44 @@ describe.each([
 });
 
 test.each([
-  ['a state', { state: bytes(90_000) }],
-  ['an item', { items: [bytes(90_000)] }],
+  ['a state', (length: number) => ({ state: bytes(length) })],
+  ['an item', (length: number) => ({ items: [bytes(length)] })],
 ])(
-  'the error for %s above valueMaxBytes states the stored size, the limit and the option',
+  'in JSON, %s counts without Base64, and the error states that size, the limit and the option',
   async (_, write) => {
     const { ref, errorOf } = await open(jsonStore(100_000));
-    expect(await errorOf(ref.ask.write(write))).toMatchObject({
+    expect(await errorOf(ref.ask.write(write(99_000)))).toBeUndefined();
+    expect(await errorOf(ref.ask.write(write(120_000)))).toMatchObject({
       message: expect.stringMatching(/ 100000 bytes.* 120\d{3}.*raise valueMaxBytes/),
     });
+  },
+);
+
+test.each([
+  ['its own', replicatedState()],
+  ['another', memoryStateStore()],
+])(
+  'Raft replaces the largest message with a dead letter if a receiver in %s store refuses it',
+  async (_, store) => {
+    const { world, cluster, errorOf } = await open(replicatedState());
+    const sender = durable(protocol('sender', { send: ask() }), {
+      state: () => ({}),
+      on: {
+        send(ctx) {
+          ctx.outbox(Post, 'y').tell.put({ data: bytes(990_000), isRefused: true });
+          ctx.outbox(Post, 'y').tell.put({ data: bytes(1), isRefused: false });
+        },
+      },
+    });
+    const posts = cluster.entities(post, { store, stateLoss: 'accepted', shards: 1 });
+    const senders = cluster.entities(sender, { store: replicatedState(), stateLoss: 'accepted', shards: 1 });
+    expect(await errorOf(senders.get('x').ask.send())).toBeUndefined();
+    await world.simulation.advance(3_000);
+    expect(await world.simulation.settle(posts.get('y').ask.received())).toEqual([1]);
+    const { messages } = await world.simulation.settle(
+      cluster.askConsole('deadLetters', { store: 'sender@a' }),
+    );
+    expect(messages).toHaveLength(1);
   },
 );
 

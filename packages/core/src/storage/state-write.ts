@@ -4,10 +4,10 @@ import { ActorError, type Outcome } from '../errors.ts';
 import type { StateLimits } from './state-limits.ts';
 import { eventHeadBytes, type Fence } from './state-store.ts';
 
-/** A change to one key. */
+/** A change to one key. `size` is the result of the store's `sizeOf`, if it has one. */
 export type StateWrite =
-  | { readonly kind: 'save'; readonly bytes: Uint8Array }
-  | { readonly kind: 'append'; readonly bytes: Uint8Array }
+  | { readonly kind: 'save'; readonly bytes: Uint8Array; readonly size?: number | undefined }
+  | { readonly kind: 'append'; readonly bytes: Uint8Array; readonly size?: number | undefined }
   | { readonly kind: 'delete' };
 
 /** The ownership, fence and size of a key, which decide whether a write is accepted. */
@@ -50,9 +50,9 @@ export function judgeWrite(
 export function bytesAfter({ bytes }: StateMark, write: StateWrite): number {
   switch (write.kind) {
     case 'save':
-      return write.bytes.length;
+      return write.size ?? write.bytes.length;
     case 'append':
-      return bytes + write.bytes.length + eventHeadBytes;
+      return bytes + (write.size ?? write.bytes.length) + eventHeadBytes;
     case 'delete':
       return 0;
   }

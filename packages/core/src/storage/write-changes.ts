@@ -9,7 +9,7 @@ import type { MessageRef, NewMessage } from './state-queue.ts';
  * a repeated write, because the caller puts a random token into the value of each write that has changes.
  *
  * The changes don't count towards the size of the state. The caller limits them to about 1,000, and their total size
- * to about `valueMaxBytes`.
+ * to about `valueMaxBytes`. The Base64 of binary data may add a third.
  */
 export interface WriteChanges {
   /** The messages to insert. They get increasing sequence numbers in this order. */

@@ -299,3 +299,14 @@ test("the summary has each warning of the hook `beforeRestore` once, which gets 
   const { warnings } = await bank.import([account(bob, 1), account('payee/eve', 2)], replace);
   expect(warnings).toEqual(['25 hours old']);
 });
+
+test('the binary data of an imported message counts its own length', async () => {
+  const withData = (length: number): object => ({
+    ...credit('ann', 'bob', 0),
+    value: { name: 'credit', payload: { $bytes: Buffer.alloc(length).toString('base64') } },
+  });
+  expect(await new Bank().import([account(ann, 0), withData(990_000)])).toMatchObject({ imported: 2 });
+  await expect(new Bank().import([account(ann, 0), withData(1_000_002)])).rejects.toThrow(
+    /valueMaxBytes of 10000\d\d, but it has 1000000/,
+  );
+});

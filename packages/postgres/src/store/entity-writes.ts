@@ -66,8 +66,8 @@ export class EntityWrites {
     const history = kind === 'save' ? options.history?.map((event) => toContentColumns(event)) : undefined;
     const isFirst = version === 1 + (history?.length ?? 0);
     if (!isPositiveInteger(epoch) || !isPositiveInteger(version)) throw this.refusalError('outdated');
-    if (kind !== 'delete' && change.bytes.length > this.#options.valueMaxBytes)
-      throw this.refusalError('too-large', change.bytes.length);
+    const size = kind === 'delete' ? 0 : (change.size ?? change.bytes.length);
+    if (size > this.#options.valueMaxBytes) throw this.refusalError('too-large', size);
     const bytes = bytesAfter(noState, change);
     const { program, json, content } =
       kind === 'delete' ? emptyContent : toContentColumns(change.bytes, change.bytes === validJson);

@@ -54,9 +54,9 @@ export interface ReplyItem {
 const replyMaxBytes = 100_000;
 const repliesPerLookupMax = 100;
 
-function requireReplyFits(bytes: number, limitBytes: number): void {
+function requireReplyFits(bytes: number, limitBytes: number, advice = ''): void {
   if (bytes <= limitBytes) return;
-  const why = `The reply to a reliable ask has ${bytes} bytes, but only ${limitBytes} can be stored, so the call had no effect. Return less data.`;
+  const why = `The reply to a reliable ask has ${bytes} bytes, but only ${limitBytes} can be stored, so the call had no effect. Return less data${limitBytes < replyMaxBytes ? ', or store fewer messages and items with it' : ''}${advice}.`;
   throw new ActorError('ACTOR_STORAGE_FULL', why, { details: { bytes, limitBytes, isValueTooLarge: true } });
 }
 
@@ -142,10 +142,11 @@ export class StoredReplies {
     const record: ReplyItem = refusal === undefined ? { type, request, value } : { type, request, refusal };
     const { payloads } = this.#context;
     const bytes = payloads.encodePayload(record);
+    const storedBytes = payloads.sizeOf(bytes);
     const limitBytes = Math.min(replyMaxBytes, free.countedBytes);
     // Counting may encode the reply again, and the result is never larger than the stored size.
-    if (bytes.length > limitBytes) requireReplyFits(payloads.countedBytesOf(record, bytes), limitBytes);
-    requireReplyFits(bytes.length, free.bytes);
+    if (storedBytes > limitBytes) requireReplyFits(payloads.countedBytesOf(record, storedBytes), limitBytes);
+    requireReplyFits(storedBytes, free.bytes, ', or raise valueMaxBytes');
     return { receipt, hash, bytes, lifetimeMs };
   }
 

@@ -307,6 +307,7 @@ export class EntityTypeStore {
       logger: this.#logger,
       ref: this.#ref,
       valueMaxBytes: this.store.valueMaxBytes,
+      sizeOf: (value) => this.store.sizeOf(value),
       countingSerializer: this.store.format === 'json' ? this.#options.serializer : undefined,
     });
   }

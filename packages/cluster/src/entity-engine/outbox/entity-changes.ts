@@ -12,7 +12,13 @@ import {
   StatementsFailedError,
   type TakenMessage,
 } from '@actor/core/internal';
-import type { ItemChange, MessageContent, MessageRef, NewMessage } from '@actor/core/plugin';
+import {
+  type ItemChange,
+  type MessageContent,
+  type MessageRef,
+  type NewMessage,
+  taggedJsonSize,
+} from '@actor/core/plugin';
 import type { ChangeContributor, ChangeSize, Commit } from '../persistence/commit.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import { writeTokenPrefix } from '../persistence/stored-entry.ts';
@@ -189,7 +195,10 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     const receiver = `${type}/${id}`;
     const content = codec.encode(this.#context.versions.toStored(type, message, protocol));
     const sentMs = Math.floor(runtime.wallMs());
-    const staged = this.#reserveWriteCapacity(1, content.length + receiver.length + this.#entityKey.length);
+    const staged = this.#reserveWriteCapacity(
+      1,
+      taggedJsonSize(content) + receiver.length + this.#entityKey.length,
+    );
     staged.messages.push({ id: newMessageId(runtime), receiver, sender: this.#entityKey, sentMs, content });
   }
 
@@ -207,11 +216,15 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     this.#context.announceCollection(collection);
     const { payloads } = this.#context;
     const encoded = encodeItem(payloads, collection, value);
-    this.#stageItem(collection.name, key, encoded, payloads.countedBytesOf(value, encoded));
+    const bytes = payloads.sizeOf(encoded);
+    this.#stageItem(collection.name, key, encoded, {
+      bytes,
+      countedBytes: payloads.countedBytesOf(value, bytes),
+    });
   }
 
   deleteItem(collection: Collection<unknown>, key: string): void {
-    this.#stageItem(collection.name, key, undefined, 0);
+    this.#stageItem(collection.name, key, undefined, { bytes: 0, countedBytes: 0 });
   }
 
   get hasHandover(): boolean {
@@ -444,23 +457,19 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     };
   }
 
-  #stageItem(collection: string, key: string, value: Uint8Array | undefined, countedBytes: number): void {
+  #stageItem(collection: string, key: string, value: Uint8Array | undefined, size: ChangeSize): void {
     this.#requireQueueStore('ctx.collection()');
     requireItemKey('key', key);
     // An entity that has never had an item has none to delete.
     if (value === undefined && this.#itemGenerationId === undefined) return;
     const name = this.#currentItemNames.of(collection, key);
-    const earlier = this.#stagedChanges?.items.get(toMapKey(name));
-    const bytes = value?.length ?? 0;
+    const earlier = this.#stagedChanges?.items.get(toMapKey(name))?.size;
+    const { bytes, countedBytes } = size;
     const staged =
       earlier === undefined
         ? this.#reserveWriteCapacity(1, name.length + bytes, name.length + countedBytes)
-        : this.#reserveWriteCapacity(
-            0,
-            bytes - (earlier.value?.length ?? 0),
-            countedBytes - earlier.countedBytes,
-          );
-    staged.items.set(toMapKey(name), { name, value, countedBytes });
+        : this.#reserveWriteCapacity(0, bytes - earlier.bytes, countedBytes - earlier.countedBytes);
+    staged.items.set(toMapKey(name), { name, value, size });
   }
 
   /** Checks that the next write has room for more changes, and returns the staged ones. */

@@ -12,7 +12,7 @@ import { type QueuedAsk, queuedAskName } from '@actor/core/internal';
 import type { MessageContent, QueuedMessage } from '@actor/core/plugin';
 import { BlockedSenders, blockedSendersMax } from './blocked-senders.ts';
 import { DeliveryOutcomes, type OutcomeOwner, toActorError } from './delivery-outcomes.ts';
-import { changesMaxBytes } from './staged-changes.ts';
+import { isPageFull, pageMaxBytes } from './queue-page.ts';
 import { OpenDeliveries } from './open-deliveries.ts';
 import { Overtaking } from './overtaking.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
@@ -184,7 +184,7 @@ export class Inbox {
       const skippedIds = new Set([...changes.handled.map(({ id }) => id), ...stashed.map((one) => one.key)]);
       const page = await this.#context.queueOf(source).read(key, {
         limit,
-        maxBytes: 2 * changesMaxBytes,
+        maxBytes: pageMaxBytes,
         exceptSenders: [...skippedSenders],
         exceptSequences: stashed.filter((one) => one.source === source).map((one) => one.message.sequence),
       });
@@ -381,10 +381,6 @@ export class Inbox {
     return true;
   }
 }
-
-/** Returns true if the page has reached its count or size limit, so the queue may hold more messages. */
-const isPageFull = (page: readonly QueuedMessage[], limit: number): boolean =>
-  page.length === limit || page.reduce((sum, { content }) => sum + content.length, 0) > changesMaxBytes;
 
 function unwrapAsk({ payload: ask, headers }: MessageContent): MessageContent {
   const { name, payload } = ask as QueuedAsk;

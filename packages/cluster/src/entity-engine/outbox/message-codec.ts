@@ -16,6 +16,7 @@ import {
   type NewMessage,
   type QueuedMessage,
   TaggedJson,
+  taggedJsonSize,
 } from '@actor/core/plugin';
 import { findProblem, notSerializable, toNotSerializableError } from '../../codec/not-serializable.ts';
 import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
@@ -88,10 +89,11 @@ export class MessageCodec {
     const problem = findProblem(value, payloadLimits, replyPurpose);
     if (problem !== undefined) throw toNotSerializableError(problem, replyPurpose);
     const encoded = this.#json.encode({ reason: 'replied', value });
-    if (encoded.length <= queuedReplyMaxBytes) return textDecoder.decode(encoded);
-    const why = `The reply exceeds ${queuedReplyMaxBytes} bytes as JSON: it has ${encoded.length}, so it can't be stored. Return less data.`;
+    const bytes = taggedJsonSize(encoded);
+    if (bytes <= queuedReplyMaxBytes) return textDecoder.decode(encoded);
+    const why = `The reply exceeds ${queuedReplyMaxBytes} bytes as JSON: it has ${bytes}, so it can't be stored. Return less data.`;
     throw new ActorError('ACTOR_STORAGE_FULL', why, {
-      details: { bytes: encoded.length, limitBytes: queuedReplyMaxBytes, isValueTooLarge: true },
+      details: { bytes, limitBytes: queuedReplyMaxBytes, isValueTooLarge: true },
     });
   }
 
@@ -115,7 +117,7 @@ export class MessageCodec {
     try {
       const encoded = encode({ reason: 'refused', name: refusal.name, details });
       if (encoded.length <= refusalMaxLength) return encoded;
-      const why = `The details of the refusal "${refusal.name}" exceed ${refusalMaxLength} characters as JSON.`;
+      const why = `The details of the refusal "${refusal.name}" exceed ${refusalMaxLength} characters as JSON: they have ${encoded.length}.`;
       return encode({ reason: 'failed', code: 'ACTOR_STORAGE_FULL', message: why });
     } catch (cause) {
       return this.encodeFailure(notSerializable(details, cause));

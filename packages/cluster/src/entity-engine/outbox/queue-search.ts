@@ -4,6 +4,7 @@
 import { parseStoredName } from '@actor/core/internal';
 import type { QueuedMessage } from '@actor/core/plugin';
 import type { MessageCodec } from './message-codec.ts';
+import { isPageFull, pageMaxBytes } from './queue-page.ts';
 import type { SourceQueue } from './queue-source.ts';
 
 /** Matches messages by their name, or by the time of sending. */
@@ -15,7 +16,6 @@ export type QueueSearch = {
 } & ({ readonly name: string } | { readonly sentBeforeMs: number });
 
 const messagesMax = 100;
-const maxBytes = 2_000_000;
 
 /** Resolves with true if the queue has a matching message, or has too many messages to search them all. */
 export async function searchQueue(
@@ -29,9 +29,8 @@ export async function searchQueue(
     const first = await readFirstExcept(queue, receiver, exceptIds);
     return first !== undefined && first.sentMs < search.sentBeforeMs;
   }
-  const page = await queue.read(receiver, { limit: messagesMax, maxBytes });
-  const bytes = page.reduce((sum, { content }) => sum + content.length, 0);
-  if (page.length === messagesMax || bytes > maxBytes / 2) return true;
+  const page = await queue.read(receiver, { limit: messagesMax, maxBytes: pageMaxBytes });
+  if (isPageFull(page, messagesMax)) return true;
   return page.some(({ id, content }) => {
     try {
       return !exceptIds.includes(id) && parseStoredName(codec.decode(content).name).name === search.name;
@@ -49,7 +48,7 @@ async function readFirstExcept(
 ): Promise<QueuedMessage | undefined> {
   const limit = Math.min(exceptIds.length + 1, messagesMax);
   for (let after: number | undefined; ;) {
-    const page = await queue.read(receiver, { after, limit, maxBytes });
+    const page = await queue.read(receiver, { after, limit, maxBytes: pageMaxBytes });
     const first = page.find(({ id }) => !exceptIds.includes(id));
     if (first !== undefined || page.length === 0) return first;
     after = page.at(-1)?.sequence;

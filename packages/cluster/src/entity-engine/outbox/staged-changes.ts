@@ -1,6 +1,6 @@
 // The outbox messages and collection changes that an entity has staged for one write, and the limits on
 // their number and size. The counted size has the same limit on every store. The stored size, which is larger on a store
-// that writes JSON, is limited only by that store's `valueMaxBytes`.
+// that writes JSON, is limited only by that store's `valueMaxBytes`. Neither includes the Base64 of binary data.
 
 import { ActorError } from '@actor/core';
 import type { ItemChange, NewMessage } from '@actor/core/plugin';
@@ -15,8 +15,8 @@ export const changeOverheadBytes = 64;
 export const replyOverheadBytes = 500;
 
 export interface StagedItem extends ItemChange {
-  /** The counted size of the value. */
-  readonly countedBytes: number;
+  /** The size of the value. */
+  readonly size: ChangeSize;
 }
 
 export class StagedChanges implements ChangeSize {
@@ -70,7 +70,7 @@ export function freeItemSize(staged: StagedChanges | undefined, valueMaxBytes: n
 function tooLargeError(count: number, bytes: number, limitBytes: number, isStoreLimit: boolean): ActorError {
   const advice = isStoreLimit
     ? "That is their size in the store's format. Make them smaller, spread them over several writes, or raise valueMaxBytes."
-    : 'A message counts as JSON, with binary data as Base64. Make them smaller, or spread them over several writes.';
+    : 'A message counts as JSON, in which binary data counts its own length. Make them smaller, or spread them over several writes.';
   const why = `One write can carry at most ${changesPerWriteMax} outbox messages and collection items, with ${limitBytes} bytes in all, but this one would have ${count}, with ${bytes} bytes. ${advice}`;
   return new ActorError('ACTOR_STORAGE_FULL', why, { details: { bytes, limitBytes, isValueTooLarge: true } });
 }

@@ -64,7 +64,7 @@ async function writeThenApply(
     // `apply` succeeded on the copy of the state but threw on the real state. The event is already stored
     // and would make the next load fail, so replace it with a snapshot of the previous state.
     record.needsSnapshot = true;
-    record.parts = new StoredParts(before.snapshot, before.events.slice(0, count));
+    record.parts = new StoredParts(record.options.store, before.snapshot, before.events.slice(0, count));
     const value = record.encodeReplayed();
     await record.putSnapshot(
       value,

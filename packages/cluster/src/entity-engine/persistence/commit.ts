@@ -112,7 +112,7 @@ export function enqueueCommit<T>(
 
 /** The size of some messages and items of a write. */
 export interface ChangeSize {
-  /** The size that the store receives. */
+  /** The size that counts towards the store's `valueMaxBytes`. */
   readonly bytes: number;
   /** The size that is the same on every store. See `StateFormat.countedBytesOf`. */
   readonly countedBytes: number;

@@ -85,8 +85,8 @@ export async function writeToFullStore(
   { bytes, state, withReminders, options }: EventWrite,
 ): Promise<ReminderWriteWrapper | undefined> {
   const { format, store } = record.options;
-  if (storedEventBytes(bytes) > store.valueMaxBytes)
-    throw stateTooLargeError(record.options, storedEventBytes(bytes));
+  const eventBytes = storedEventBytes(store, bytes);
+  if (eventBytes > store.valueMaxBytes) throw stateTooLargeError(record.options, eventBytes);
   const before =
     state.hasUnfinishedChanges === true
       ? record.encodeReplayed()
@@ -96,8 +96,9 @@ export async function writeToFullStore(
           record.parts.snapshot,
         );
   const value = record.encodeReplayed({ snapshot: before, events: [bytes] });
-  const fits = value.length <= store.valueMaxBytes;
-  if (!fits && value.length >= before.length) throw stateTooLargeError(record.options, value.length);
+  const valueBytes = store.sizeOf(value);
+  const fits = valueBytes <= store.valueMaxBytes;
+  if (!fits && valueBytes >= store.sizeOf(before)) throw stateTooLargeError(record.options, valueBytes);
   // Consumers of `events()` need the event itself, so append it even though the store is full. A later
   // snapshot replaces it.
   if (store.retainsEvents) return record.appendEvent(bytes, withReminders, { ...options, mayOverflow: true });

@@ -58,6 +58,8 @@ export interface StateFormatOptions extends StateRules {
   readonly ref: BridgePort['ref'];
   /** The store's limit. A snapshot that would exceed it omits the fields of a newer application version. */
   readonly valueMaxBytes?: number | undefined;
+  /** See `StateStore.sizeOf`. */
+  readonly sizeOf?: ((value: Uint8Array) => number) | undefined;
 }
 
 interface WithExpiries {
@@ -234,17 +236,22 @@ export class StateFormat {
     return this.#encoder.encode('payload', [value]);
   }
 
+  /** Returns the size with which an encoded value counts towards the store's `valueMaxBytes`. */
+  sizeOf(encoded: Uint8Array): number {
+    return this.#options.sizeOf?.(encoded) ?? encoded.length;
+  }
+
   /**
    * Returns the size with which a payload counts towards the limits that all stores share. That is its size in the
-   * cluster's serializer, so the Base64 and the repeated field names of a store that writes JSON don't count.
-   * @param encoded - the stored form of the payload, which counts instead if it is smaller
+   * cluster's serializer, so the repeated field names of a store that writes JSON don't count.
+   * @param storedBytes - the size of the payload in the store, which counts instead if it is smaller
    */
-  countedBytesOf(value: unknown, encoded: Uint8Array): number {
+  countedBytesOf(value: unknown, storedBytes: number): number {
     try {
-      return Math.min(encoded.length, this.#options.countingSerializer?.encode([value]).length ?? Infinity);
+      return Math.min(storedBytes, this.#options.countingSerializer?.encode([value]).length ?? Infinity);
     } catch {
       // JSON can hold values that exceed the limits of the cluster's serializer.
-      return encoded.length;
+      return storedBytes;
     }
   }
 
@@ -297,7 +304,7 @@ export class StateFormat {
       const copy = this.replay(snapshot, [], () => undefined).state;
       const isExact =
         stored !== undefined || (isDeepStrictEqual(copy, state) && !hasGetterOrSharedObject(state));
-      return isExact && snapshot.length <= valueMaxBytes ? { state: copy } : undefined;
+      return isExact && this.sizeOf(snapshot) <= valueMaxBytes ? { state: copy } : undefined;
     } catch {
       return undefined;
     }
@@ -481,7 +488,7 @@ export class StateFormat {
     const { logger, valueMaxBytes = Infinity } = this.#options;
     try {
       const bytes = this.#encoder.encode('state', entry, ` ${encodeNewerFields(newer)}`);
-      if (bytes.length <= valueMaxBytes) return bytes;
+      if (this.sizeOf(bytes) <= valueMaxBytes) return bytes;
       throw new RangeError(`the state would exceed the store's limit of ${valueMaxBytes} bytes`);
     } catch (err) {
       logger.warn({ err }, 'failed to preserve the fields of a newer application version');

@@ -28,20 +28,25 @@ const nearlyFullFraction = 0.9;
  */
 const listSnapshotMinEventBytes = 16_384;
 
-/** Returns the bytes that an event uses in the store. */
-export const storedEventBytes = ({ length }: Uint8Array): number => length + eventHeadBytes;
+export type SizeCounter = Pick<EntityStateOptions['store'], 'sizeOf'>;
+
+/** Returns the bytes that an event counts towards the store's limit. */
+export const storedEventBytes = (store: SizeCounter, event: Uint8Array): number =>
+  store.sizeOf(event) + eventHeadBytes;
 
 /** Returns whether a snapshot must replace the stored events before another one is added. */
 export function isSnapshotDue(
-  { store: { valueMaxBytes }, isList = false }: EntityStateOptions,
+  { store, isList = false }: EntityStateOptions,
   { snapshotBytes, eventsBytes }: { readonly snapshotBytes: number; readonly eventsBytes: number },
   eventCount: number,
   event: Uint8Array,
 ): boolean {
+  const { valueMaxBytes } = store;
   const shareBytes = isList
     ? Math.max(snapshotBytes, listSnapshotMinEventBytes)
     : valueMaxBytes * eventsMaxFraction;
-  const isFull = eventsBytes + storedEventBytes(event) > Math.min(shareBytes, valueMaxBytes - snapshotBytes);
+  const isFull =
+    eventsBytes + storedEventBytes(store, event) > Math.min(shareBytes, valueMaxBytes - snapshotBytes);
   const isDue = eventCount >= snapshotMinEvents && eventsBytes >= snapshotBytes * snapshotMinFraction;
   return isFull || (!isList && isDue);
 }
@@ -69,7 +74,7 @@ export function fitsInSnapshot(
   initial: () => unknown,
 ): boolean {
   try {
-    return format.encode(format.replay(snapshot, events, initial)).length <= store.valueMaxBytes;
+    return store.sizeOf(format.encode(format.replay(snapshot, events, initial))) <= store.valueMaxBytes;
   } catch {
     return false;
   }
@@ -89,8 +94,8 @@ function excessiveBytesAfter(
 ): number | undefined {
   try {
     const before = format.encode(state);
-    const { length } = change(before);
-    return length > Math.max(store.valueMaxBytes, before.length) ? length : undefined;
+    const bytes = store.sizeOf(change(before));
+    return bytes > Math.max(store.valueMaxBytes, store.sizeOf(before)) ? bytes : undefined;
   } catch {
     // Ignore the error here. The write that follows fails in the same way and reports it.
     return undefined;

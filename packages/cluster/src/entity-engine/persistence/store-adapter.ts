@@ -128,6 +128,10 @@ export class StoreAdapter implements StateStore {
     this.#outboxSupportCheck = new OutboxSupportCheck(store, runtime, () => this.isWrapped, inner);
   }
 
+  sizeOf(value: Uint8Array): number {
+    return this.#store.sizeOf?.(value) ?? value.length;
+  }
+
   /** False if the store is known to be an unchanged built-in one. */
   get isWrapped(): boolean {
     const store = this.#store;
@@ -347,7 +351,7 @@ export class StoreAdapter implements StateStore {
           () => this.#store.load(key, epoch, rest),
           this.monitor.loadObserver(key),
         );
-        this.monitor.recordLoad(key, stored);
+        this.monitor.recordLoad(key, stored, stored.value === undefined ? 0 : this.sizeOf(stored.value));
         return stored;
       }
     } finally {
@@ -391,7 +395,7 @@ export class StoreAdapter implements StateStore {
         this.monitor.recordWriteSuccess(key);
         this.monitor.recordReminderWrite(key, times);
         if (call === 'append') this.monitor.recordAppend(key, bytes.length);
-        else this.monitor.recordSave(key, bytes.length);
+        else this.monitor.recordSave(key, this.sizeOf(bytes));
         if (call !== 'delete') this.#wrapperCheck.checkWrite(call, key, bytes, fence);
       },
       failed: (error) => this.monitor.recordWriteFailure(key, error),

@@ -51,9 +51,9 @@ export class StoreMonitor {
     );
   }
 
-  recordLoad(key: string, { value, events, times }: StoredState): void {
+  recordLoad(key: string, { events, times }: StoredState, valueBytes: number): void {
     this.keyFailures.recordSuccess(key);
-    this.recordSave(key, value?.length ?? 0);
+    this.recordSave(key, valueBytes);
     for (const event of events) this.recordAppend(key, event.length);
     this.recordReminderWrite(key, times);
   }

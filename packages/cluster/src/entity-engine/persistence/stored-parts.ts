@@ -4,12 +4,14 @@
 import { ownedBytes, type StoredState } from '@actor/core/plugin';
 import type { StateFormat } from './state-format.ts';
 import type { Tombstone } from './stored-entry.ts';
-import { storedEventBytes } from './state-sizes.ts';
+import { type SizeCounter, storedEventBytes } from './state-sizes.ts';
 
 const noEvents: readonly Uint8Array[] = [];
 
 export class StoredParts {
   readonly snapshot: Uint8Array | undefined;
+  /** The size that the snapshot counts towards the store's limit. */
+  readonly snapshotBytes: number;
   #events: Uint8Array[] | undefined;
   #eventsBytes = 0;
 
@@ -17,26 +19,23 @@ export class StoredParts {
    * A store may return views into the large buffers of its database driver. This copies such bytes, because they stay
    * in memory for as long as the entity is loaded.
    */
-  static fromLoad({ value, events }: StoredState): StoredParts {
-    return new StoredParts(value && ownedBytes(value), events.map(ownedBytes));
+  static fromLoad(store: SizeCounter, { value, events }: StoredState): StoredParts {
+    return new StoredParts(store, value && ownedBytes(value), events.map(ownedBytes));
   }
 
-  constructor(snapshot: Uint8Array | undefined, events?: readonly Uint8Array[]) {
+  constructor(store: SizeCounter, snapshot: Uint8Array | undefined, events?: readonly Uint8Array[]) {
     this.snapshot = snapshot;
-    if (events !== undefined) for (const event of events) this.append(event);
+    this.snapshotBytes = snapshot === undefined ? 0 : store.sizeOf(snapshot);
+    if (events !== undefined) for (const event of events) this.append(store, event);
   }
 
-  append(event: Uint8Array): void {
+  append(store: SizeCounter, event: Uint8Array): void {
     (this.#events ??= []).push(event);
-    this.#eventsBytes += storedEventBytes(event);
+    this.#eventsBytes += storedEventBytes(store, event);
   }
 
   get events(): readonly Uint8Array[] {
     return this.#events ?? noEvents;
-  }
-
-  get snapshotBytes(): number {
-    return this.snapshot?.length ?? 0;
   }
 
   get eventsBytes(): number {

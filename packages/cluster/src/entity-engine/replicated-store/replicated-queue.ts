@@ -10,7 +10,12 @@ import { decodeIndexResult, encodeIndexQuery, type QueueQuery } from './index-co
 import { decodeReadResult, encodeQueueCommand, encodeReadQuery, type QueueCommand } from './queue-codec.ts';
 import type { CommandResult } from './state-codec.ts';
 import { storedOnDiskError } from './state-machine.ts';
-import { type ProposalContext, propose, unsupportedCommandError } from './state-proposal.ts';
+import {
+  changesEntryMaxBytes,
+  type ProposalContext,
+  propose,
+  unsupportedCommandError,
+} from './state-proposal.ts';
 import type { UpgradeGate } from './upgrade-gate.ts';
 
 /**
@@ -29,7 +34,9 @@ export function createQueueAndItems(
   }
 
   async function commit(command: QueueCommand): Promise<CommandResult> {
-    const [result] = await propose(context, getGroup(), encodeQueueCommand(command));
+    const [result] = await propose(context, getGroup(), encodeQueueCommand(command), {
+      maxBytes: changesEntryMaxBytes,
+    });
     if (result === 'other-storage') throw storedOnDiskError();
     if (result === 'unknown') throw unsupportedCommandError();
     return result;

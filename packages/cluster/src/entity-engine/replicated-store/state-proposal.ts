@@ -10,13 +10,13 @@ const writeTimeoutMs = 5_000;
 export const proposalRetryMs = 20;
 /**
  * An upper bound for what a write carries besides its state and reminders: an index row, and the messages and items with
- * their names.
+ * their names. It also covers an update of the queue that replaces the largest message.
  */
-const besideStateMaxBytes = 2 * 1024 * 1024;
+export const changesEntryMaxBytes: number = 2 * 1024 * 1024;
 
 /** Returns an upper bound for the log entry of a write whose parts are each within their limit. */
 export const writeEntryMaxBytes = ({ valueMaxBytes }: StateLimits): number =>
-  Math.min(Number.MAX_SAFE_INTEGER, 2 * valueMaxBytes + besideStateMaxBytes);
+  Math.min(Number.MAX_SAFE_INTEGER, 2 * valueMaxBytes + changesEntryMaxBytes);
 
 interface ProposalOptions {
   readonly signal?: AbortSignal | undefined;

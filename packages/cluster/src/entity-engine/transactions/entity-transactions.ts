@@ -71,7 +71,8 @@ export class EntityTransactions implements TransactionStore {
   record(event: unknown): unknown {
     const { format, store } = this.#target;
     const bytes = format.encodeEvent({ event });
-    if (bytes.length > store.valueMaxBytes) throw stateTooLargeError(this.#target, bytes.length);
+    const size = store.sizeOf(bytes);
+    if (size > store.valueMaxBytes) throw stateTooLargeError(this.#target, size);
     (this.#running ??= new WriteContent()).addEvent({ event, bytes });
     // No snapshot can stand in for an event that this store changes, so `apply` gets what a load will replay.
     return mustAppendEvents(store) ? format.decodeEvent(bytes) : event;
@@ -187,9 +188,9 @@ export class EntityTransactions implements TransactionStore {
     const bound = this.#stateBytes + growthBytes;
     const limit = Math.min(store.valueMaxBytes, format.safeStateBytes);
     if (bound + this.#overheadBytesWith(content) <= limit) return bound;
-    const { length } = format.encode({ state, receipts: [] });
-    if (length > store.valueMaxBytes) throw stateTooLargeError(this.#target, length);
-    return length;
+    const size = store.sizeOf(format.encode({ state, receipts: [] }));
+    if (size > store.valueMaxBytes) throw stateTooLargeError(this.#target, size);
+    return size;
   }
 
   /**

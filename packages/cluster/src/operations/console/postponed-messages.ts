@@ -1,8 +1,8 @@
 // Lists the outbox messages that wait for a retry, for all receivers of a store. The cursor is a receiver's position
 // and a sequence number. A failed attempt changes neither, so a scan meets each message once.
 
-import type { QueuedMessage, StateQueue } from '@actor/core/plugin';
-import { changesMaxBytes } from '../../entity-engine/outbox/staged-changes.ts';
+import type { StateQueue } from '@actor/core/plugin';
+import { isPageFull, pageMaxBytes } from '../../entity-engine/outbox/queue-page.ts';
 import { isNonEntityKey, parseEntityKey } from '../../entity-engine/persistence/entity-key.ts';
 import {
   cacheVisibility,
@@ -15,11 +15,7 @@ import type { ConsoleReply, ConsoleRequest, ShownOutboxMessage } from './questio
 
 /** One request reads one page each of this many receivers, and ends at the first page that is full. */
 const receiversMax = 100;
-const readOptions = { limit: 1_000, maxBytes: 2 * changesMaxBytes };
-
-const isFull = (page: readonly QueuedMessage[]): boolean =>
-  page.length === readOptions.limit ||
-  page.reduce((sum, { content }) => sum + content.length, 0) > changesMaxBytes;
+const readOptions = { limit: 1_000, maxBytes: pageMaxBytes };
 
 export async function listPostponedMessages(
   queue: Pick<StateQueue, 'heads' | 'read'>,
@@ -43,7 +39,8 @@ export async function listPostponedMessages(
     for (const message of page.filter(({ dueMs }) => dueMs > 0))
       if (messages.push(await toShownOutboxMessage(message, visibilityOf)) === pageSize)
         return { messages, next: `${position}.${message.sequence}` };
-    if (isFull(page)) return { messages, next: `${position}.${page.at(-1)?.sequence}` };
+    if (isPageFull(page, readOptions.limit))
+      return { messages, next: `${position}.${page.at(-1)?.sequence}` };
   }
   const unread = heads[receiversMax];
   return { messages, next: unread && `${unread.position}.0` };

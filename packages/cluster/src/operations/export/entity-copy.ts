@@ -7,10 +7,10 @@
 // $write EXPORT_ID POSITION PART [last]
 // ```
 
-import { eventHeadBytes, type StoredState } from '@actor/core/plugin';
+import type { StoredState } from '@actor/core/plugin';
 import { blankTombstone, writeTokenPrefix } from '../../entity-engine/persistence/stored-entry.ts';
 import type { RemindersByName } from '../../entity-engine/reminders/reminder.ts';
-import { type EntityEncoder, type StateParts, storedBytesOf } from './entity-encoder.ts';
+import type { EntityEncoder, StateParts } from './entity-encoder.ts';
 import type { KeyWriter } from './key-writer.ts';
 import type { EntityRecord, EventRecord } from './records.ts';
 import type { StoredType } from './stored-type.ts';
@@ -44,7 +44,7 @@ export class EntityCopy {
     this.#stored = target.stored;
     this.#writer = target.writer;
     this.#written = this.#readPlace();
-    this.#storedBytes = storedBytesOf(target.stored);
+    this.#storedBytes = encoder.storedBytesOf(target.stored);
   }
 
   /** True if the store has an entity with this id that this import has not written. */
@@ -69,14 +69,15 @@ export class EntityCopy {
     const place = { position, part: 1, isLast: false };
     const event = this.#encoder.encodePart('event', record, [this.#tokenOf(place)]);
     const blank = this.#encodeBlank({ ...place, part: 0 });
-    this.#encoder.requireFit('event', storedBytesOf({ value: blank, events: [event] }));
+    this.#encoder.requireFit('event', this.#encoder.storedBytesOf({ value: blank, events: [event] }));
     if (this.#isWritten(place)) return;
-    if (this.#storedBytes + event.length + eventHeadBytes > this.#type.typeStore.store.valueMaxBytes) {
+    const eventBytes = this.#encoder.storedBytesOf({ value: undefined, events: [event] });
+    if (this.#storedBytes + eventBytes > this.#type.typeStore.store.valueMaxBytes) {
       await this.#writer?.save(blank);
       this.#storedBytes = blank.length;
     }
     await this.#writer?.append(event);
-    this.#storedBytes += event.length + eventHeadBytes;
+    this.#storedBytes += eventBytes;
     this.#written = place;
   }
 
@@ -105,7 +106,7 @@ export class EntityCopy {
     const parts = this.#encoder.encodeParts(record, (part) =>
       markersOf(part, part === (record.events?.length ?? 0)),
     );
-    const bytes = storedBytesOf(parts);
+    const bytes = this.#encoder.storedBytesOf(parts);
     const isPastEventLast = this.#written !== undefined && this.#written.position < position;
     if (parts.events.length === 0) this.#encoder.requireFit('state', bytes);
     // Another encoding, or the tokens, can make the events too large for the store although their result fits.

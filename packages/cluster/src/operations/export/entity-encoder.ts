@@ -3,7 +3,6 @@
 import { createHash } from 'node:crypto';
 import { shardOf } from '@actor/core/internal';
 import {
-  eventHeadBytes,
   type IndexRow,
   type ItemChange,
   type NewMessage,
@@ -14,6 +13,7 @@ import {
 import { cleanupMessage } from '../../entity-engine/collections/item-cleanup.ts';
 import { ItemNames, requireItemKey } from '../../entity-engine/collections/item-names.ts';
 import { encodeOutboxMarker, type HandledMessage } from '../../entity-engine/persistence/outbox-marker.ts';
+import { StoredParts } from '../../entity-engine/persistence/stored-parts.ts';
 import { summarizeReminders } from '../../entity-engine/reminders/due-summary.ts';
 import {
   expiryReminder,
@@ -58,7 +58,7 @@ export class EntityEncoder {
       return { name: this.itemNames.withSuffix(record.name), value: Buffer.from(record.hashes) };
     requireItemKey('key', record.key);
     const value = this.encodePart('payload', record, []);
-    this.requireFit('item', value.length);
+    this.requireFit('item', this.#type.typeStore.store.sizeOf(value));
     return { name: this.itemNames.of(record.collection, record.key), value };
   }
 
@@ -90,7 +90,7 @@ export class EntityEncoder {
   encodeAsSnapshot(record: EntityRecord, markers: readonly string[]): Uint8Array | undefined {
     const decoded = this.#replay(this.encodeParts(record, () => []));
     const value = decoded && this.#type.typeStore.createStateFormat().encode(decoded, markers);
-    this.requireFit('state', value?.length ?? 0);
+    this.requireFit('state', this.storedBytesOf({ value, events: [] }));
     return value;
   }
 
@@ -147,6 +147,12 @@ export class EntityEncoder {
     };
   }
 
+  /** Returns the size that the parts count towards the store's limit. */
+  storedBytesOf({ value, events }: StateParts): number {
+    const { snapshotBytes, eventsBytes } = new StoredParts(this.#type.typeStore.store, value, events);
+    return snapshotBytes + eventsBytes;
+  }
+
   requireFit(what: string, bytes: number): void {
     const { valueMaxBytes } = this.#type.typeStore.store;
     if (bytes > valueMaxBytes)
@@ -164,6 +170,3 @@ export class EntityEncoder {
     return typeStore.decodeState(parts, () => config.actor.definition.state?.(config.args(this.#id)));
   }
 }
-
-export const storedBytesOf = ({ value, events }: StateParts): number =>
-  events.reduce((sum, { length }) => sum + length + eventHeadBytes, value?.length ?? 0);

@@ -2,7 +2,7 @@
 // any time: the ledger of each type says which records to skip.
 
 import { yieldIfDue } from '@actor/core/internal';
-import type { NewMessage } from '@actor/core/plugin';
+import { type NewMessage, taggedJsonSize } from '@actor/core/plugin';
 import type { EntityKey } from '../../entity-engine/context/entity-parts.ts';
 import { hashEntityKey } from '../../entity-engine/collections/item-names.ts';
 import { ImportLedger } from './import-ledger.ts';
@@ -144,8 +144,9 @@ function toMessage({ codec, typeStore }: StoredType, record: MessageRecord): New
   const { messageId: id, sender, receiver, sentMs } = record;
   const content = codec.importMessageContent(record);
   const { valueMaxBytes } = typeStore.store;
-  if (content.length <= valueMaxBytes) return { id, sender, receiver, sentMs, content };
+  const bytes = taggedJsonSize(content);
+  if (bytes <= valueMaxBytes) return { id, sender, receiver, sentMs, content };
   throw new RangeError(
-    `for the message to ${receiver}, the store needs a valueMaxBytes of ${content.length}, but it has ${valueMaxBytes}`,
+    `for the message to ${receiver}, the store needs a valueMaxBytes of ${bytes}, but it has ${valueMaxBytes}`,
   );
 }

@@ -29,8 +29,12 @@ export class ReplyImport {
     if (typeof reply.request !== 'string')
       throw new TypeError('"value.request" must be a hash that an export wrote');
     const value = typeStore.payloadFormat.encodePayload({ ...reply, type });
-    if (value.length > typeStore.store.valueMaxBytes)
-      throw new RangeError(`for this reply, the store needs a valueMaxBytes of ${value.length}`);
+    const { store } = typeStore;
+    const bytes = store.sizeOf(value);
+    if (bytes > store.valueMaxBytes)
+      throw new RangeError(
+        `for this reply, the store needs a valueMaxBytes of ${bytes}, but it has ${store.valueMaxBytes}`,
+      );
     const names = new ItemNames({ hash: record.entity }, replyGeneration);
     this.#items.push({ name: names.nameOfDeduplicationKey(record.expiresMs, record.key), value });
   }

@@ -73,6 +73,8 @@ export class MemoryStateStore implements StateStore {
   readonly scope = 'node';
   readonly durable = false;
   readonly valueMaxBytes: number;
+  /** Undefined, except in a test double that counts as another store does. */
+  declare readonly sizeOf?: StateStore['sizeOf'];
   readonly #limits: StateLimits;
   readonly #lifecycle = new StorageLife({
     open: () => Promise.resolve(createTable()),
@@ -171,11 +173,11 @@ export class MemoryStateStore implements StateStore {
   };
 
   save(key: string, value: Uint8Array, fence: Fence, options?: RowOptions & ChangeOptions): Promise<void> {
-    return this.#write(key, { kind: 'save', bytes: value }, fence, options);
+    return this.#write(key, { kind: 'save', bytes: value, size: this.sizeOf?.(value) }, fence, options);
   }
 
   append(key: string, event: Uint8Array, fence: Fence, options?: RowOptions & ChangeOptions): Promise<void> {
-    return this.#write(key, { kind: 'append', bytes: event }, fence, options);
+    return this.#write(key, { kind: 'append', bytes: event, size: this.sizeOf?.(event) }, fence, options);
   }
 
   delete(key: string, fence: Fence, options?: RowOptions): Promise<void> {
@@ -188,8 +190,8 @@ export class MemoryStateStore implements StateStore {
     fence: Fence,
     options?: RowOptions & ChangeOptions,
   ): Promise<void> {
-    if (write.kind !== 'delete' && write.bytes.length > this.#limits.valueMaxBytes)
-      throw stateRefused('too-large', this.#limits, 'none', write.bytes.length);
+    const size = write.kind === 'delete' ? 0 : (write.size ?? write.bytes.length);
+    if (size > this.#limits.valueMaxBytes) throw stateRefused('too-large', this.#limits, 'none', size);
     const change = { name: key, ...listingChangeOf(options) };
     const changes = options?.changes && { receiver: key, ...options.changes };
     this.#throwIfRejected(
