@@ -54,6 +54,8 @@ export interface Size {
   readonly durable?: boolean;
   /** True to run only the calls of the fetch client through gateways. Requires consensus. */
   readonly calls?: boolean;
+  /** True to run only the workload of large values, with small send queues. Requires consensus. */
+  readonly large?: boolean;
   /** True to keep the replicas of the store on simulated disks, and to compare them. Requires consensus. */
   readonly disk?: boolean;
   /** True to start a node twice, and to restart it with a clock that is behind. Requires PostgreSQL. */
@@ -118,6 +120,7 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const transfers = size?.transfers === true ? ' --transfers' : '';
   const durable = size?.durable === true ? ' --durable' : '';
   const calls = size?.calls === true ? ' --calls' : '';
+  const large = size?.large === true ? ' --large' : '';
   const disk = size?.disk === true ? ' --disk' : '';
   const duplicates = size?.duplicates === true ? ' --duplicates' : '';
   const fastFailover = size?.fastFailover === true ? ' --fast-failover' : '';
@@ -132,5 +135,5 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const copies = size?.copies === true ? ' --copies' : '';
   const seconds =
     simulation === 'lasting' && size?.faultsMs !== undefined ? ` --seconds ${size.faultsMs / 1_000}` : '';
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${calls}${disk}${duplicates}${fastFailover}${pgbouncer}${strict}${release}${without}${lasting}${deploy}${copies}${seconds}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${calls}${large}${disk}${duplicates}${fastFailover}${pgbouncer}${strict}${release}${without}${lasting}${deploy}${copies}${seconds}`;
 }

@@ -23,6 +23,7 @@ const usage = `Usage:
   pnpm sim cluster | postgres --durable     only money transfers on durable(), with deploys from and to entity() (default: some runs)
   pnpm sim cluster --workflows           only workflows with a limit, children and cancellation (default: some runs)
   pnpm sim cluster --calls               only calls of the fetch client, through a gateway on each node (default: some runs)
+  pnpm sim cluster --large               only large values, which fill the send queues (default: some runs from seed 1000)
   pnpm sim cluster --disk                tickets, subscriptions or transfers on replicatedState({ storage }), and compares the replicas
   pnpm sim bootstrap [--seeds N] [--first-seed S | --fresh] [--minutes m]     configurations and start orders of Raft nodes
   pnpm sim containment [--seeds N] [--first-seed S | --fresh] [--minutes m]   healthy users beside a troublemaker
@@ -67,6 +68,7 @@ const options = {
   transfers: { type: 'boolean' },
   durable: { type: 'boolean' },
   calls: { type: 'boolean' },
+  large: { type: 'boolean' },
   disk: { type: 'boolean' },
   duplicates: { type: 'boolean' },
   'fast-failover': { type: 'boolean' },
@@ -128,8 +130,9 @@ async function main(): Promise<boolean> {
     throw new TypeError('--transport applies only to "pnpm sim cluster".');
   if (values.disk === true && simulation !== 'cluster')
     throw new TypeError('--disk applies only to "pnpm sim cluster".');
-  if (values.observers === true && simulation !== 'cluster')
-    throw new TypeError('--observers applies only to "pnpm sim cluster".');
+  for (const flag of ['observers', 'large'] as const)
+    if (values[flag] === true && simulation !== 'cluster')
+      throw new TypeError(`--${flag} applies only to "pnpm sim cluster".`);
   if (values.duplicates === true && simulation !== 'postgres')
     throw new TypeError('--duplicates applies only to "pnpm sim postgres".');
   for (const flag of ['fast-failover', 'pgbouncer'] as const)
@@ -179,6 +182,7 @@ const sizeOf = (
     transfers,
     durable,
     calls,
+    large,
     disk,
     duplicates,
     strict,
@@ -204,6 +208,7 @@ const sizeOf = (
   ...(transfers === undefined ? {} : { transfers }),
   ...(durable === undefined ? {} : { durable }),
   ...(calls === undefined ? {} : { calls }),
+  ...(large === undefined ? {} : { large }),
   ...(disk === undefined ? {} : { disk }),
   ...(duplicates === undefined ? {} : { duplicates }),
   ...(strict === undefined ? {} : { strict }),

@@ -14,6 +14,7 @@ import { eagerBalancing } from '../subscriptions/subscription.ts';
 import { Deploys } from '../transfers/deploys.ts';
 import { situations } from '../transfers/transfer.ts';
 import { callRun } from './call-run.ts';
+import { largeValueRun, largeValueSituations, smallSendQueues } from './large-value-run.ts';
 import { PermanentObservers } from './permanent-observers.ts';
 import { subscriptionRun, withOneWrongClock } from './subscription-run.ts';
 import { type Program, ticketRun } from './ticket-run.ts';
@@ -126,6 +127,42 @@ function withDiskDefaults(seed: number, size: Size): Size {
   return { mode: 'raft', ...size, [workload]: true };
 }
 
+/** Smaller seeds draw no large values, because tests rely on what those seeds do. */
+const drawsLargeValues = (seed: number): boolean =>
+  seed >= 1_000 && new RandomStream(seed).fork('large').chance(0.25);
+
+/** Returns which workloads a run has. The seed chooses one unless the job does. */
+function workloadsOf(seed: number, size: Size, hasConsensus: boolean) {
+  const isChosenBySeed = ![
+    size.tickets,
+    size.subscriptions,
+    size.workflows,
+    size.transfers,
+    size.durable,
+    size.calls,
+    size.large,
+  ].includes(true);
+  const {
+    tickets = isChosenBySeed && seed % 5 === 0,
+    subscriptions = isChosenBySeed && hasConsensus && seed % 5 === 1,
+    workflows = isChosenBySeed && !tickets && !subscriptions && hasConsensus && seed % 7 === 6,
+    transfers = isChosenBySeed && !tickets && !subscriptions && !workflows && seed % 11 === 7,
+    durable = isChosenBySeed && !tickets && !subscriptions && !workflows && seed % 11 === 9,
+    calls = isChosenBySeed &&
+      !tickets &&
+      !subscriptions &&
+      !transfers &&
+      !durable &&
+      hasConsensus &&
+      seed % 7 === 0,
+    large = isChosenBySeed &&
+      ![tickets, subscriptions, workflows, transfers, durable, calls].includes(true) &&
+      hasConsensus &&
+      drawsLargeValues(seed),
+  } = size;
+  return { tickets, subscriptions, workflows, transfers, durable, calls, large };
+}
+
 /** Returns the cluster, workload and faults of a run. The seed decides whatever the job leaves open. */
 function planOf(job: Job) {
   const { seed, schedule } = job;
@@ -135,43 +172,23 @@ function planOf(job: Job) {
     (size.durable === true ? chooseModeWithoutGossip(seed) : undefined) ??
     chooseMode(
       seed,
-      [size.workflows, size.calls, size.subscriptions, size.images, size.observers].includes(true),
+      [size.workflows, size.calls, size.subscriptions, size.images, size.observers, size.large].includes(
+        true,
+      ),
     );
   const config = modes[mode];
   if (config === undefined) throw new TypeError(`Unknown mode "${mode}". Use one of: ${names.join(', ')}.`);
   // In half of the runs, nodes that leave are replaced as in a rolling deploy.
   const quarter = Math.floor(Math.abs(seed) / (2 * modesBySeed.length)) % 4;
-  const isChosenBySeed = ![
-    size.tickets,
-    size.subscriptions,
-    size.workflows,
-    size.transfers,
-    size.durable,
-    size.calls,
-  ].includes(true);
   const {
     nodes = size.transfers === true || size.durable === true ? 3 : 5,
     // A single node can't be replaced, because losing its disk loses the whole cluster.
     renewals = nodes > 1 &&
       (size.images === true || Math.floor(Math.abs(seed) / modesBySeed.length) % 2 === 1),
     images = renewals && config.consensus !== undefined && quarter > 0,
-    tickets = isChosenBySeed && seed % 5 === 0,
-    subscriptions = isChosenBySeed && config.consensus !== undefined && seed % 5 === 1,
-    workflows = isChosenBySeed &&
-      !tickets &&
-      !subscriptions &&
-      config.consensus !== undefined &&
-      seed % 7 === 6,
-    transfers = isChosenBySeed && !tickets && !subscriptions && !workflows && seed % 11 === 7,
-    durable = isChosenBySeed && !tickets && !subscriptions && !workflows && seed % 11 === 9,
-    calls = isChosenBySeed &&
-      !tickets &&
-      !subscriptions &&
-      !transfers &&
-      !durable &&
-      config.consensus !== undefined &&
-      seed % 7 === 0,
   } = size;
+  const workloads = workloadsOf(seed, size, config.consensus !== undefined);
+  const { subscriptions, transfers, durable } = workloads;
   const deploys = durable ? new Deploys(seed, nodes) : undefined;
   // Such a run has `durable()` only between its deploy and the rollback, which must leave time for calls.
   const { faultsMs = deploys?.startsWithEntity === true ? 23_000 : 11_500 } = size;
@@ -194,10 +211,7 @@ function planOf(job: Job) {
     renewals,
     images,
     reconfigure: seed % 3 !== 0,
-    tickets,
-    subscriptions,
-    workflows,
-    calls,
+    ...workloads,
     deploys,
     transfers: transfers || durable,
   };
@@ -222,6 +236,7 @@ function programOf(
   const hasConsensus = config.consensus !== undefined;
   if (plan.workflows) return workflowRun();
   if (plan.calls) return callRun();
+  if (plan.large) return largeValueRun();
   if (plan.tickets) return ticketRun(hasConsensus, onDisk);
   if (plan.subscriptions && faults !== undefined) return subscriptionRun(faults, nodes, onDisk);
   if (!plan.transfers) return undefined;
@@ -236,7 +251,12 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
   const replicas = new ReplicaCheck();
   const chosen = consensusOf(job, plan);
   const memory = drawEntitiesMemory(new RandomStream(seed).fork('memory'));
-  const observed = { ...memory, ...config, ...(chosen && { consensus: replicas.observe(chosen) }) };
+  const observed = {
+    ...memory,
+    ...(plan.large && smallSendQueues),
+    ...config,
+    ...(chosen && { consensus: replicas.observe(chosen) }),
+  };
   const hasValues = program !== undefined && !plan.transfers && config.consensus !== undefined;
   const { workload, check, judged } = hasValues ? withValues(program) : (program ?? {});
   const transport = chooseTransport(job);
@@ -274,6 +294,7 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     counts: { ...program?.counts, ...replicas.counts },
     expected: [
       ...(plan.calls ? callSituations : []),
+      ...(plan.large ? largeValueSituations : []),
       ...(size.disk === true ? ['replicas reopened', 'snapshots installed'] : deploys ? situations : []),
       ...(hasPatches(plan) ? ['replicas compared', 'patches applied'] : []),
     ],
