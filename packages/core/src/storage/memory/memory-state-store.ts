@@ -74,7 +74,7 @@ export class MemoryStateStore implements StateStore {
   readonly durable = false;
   readonly valueMaxBytes: number;
   /** Undefined, except in a test double that counts as another store does. */
-  declare readonly sizeOf?: StateStore['sizeOf'];
+  declare readonly sizeOf?: ((value: Uint8Array) => number) | undefined;
   readonly #limits: StateLimits;
   readonly #lifecycle = new StorageLife({
     open: () => Promise.resolve(createTable()),
