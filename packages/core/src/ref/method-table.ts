@@ -1,7 +1,9 @@
 // Builds the classes behind `ref.tell`, `ref.ask`, `ref.stream` and `reliable(ref).tell`. Each protocol gets
 // its classes on first use, with one prototype method per message, and each ref creates its instances on
-// first use. There is no Proxy, and a local tell allocates nothing.
+// first use. There is no Proxy. A method is bound when it is read, so that it can be destructured, and V8 removes that
+// binding from a direct call.
 
+import { bindOnRead } from '../bound-methods.ts';
 import { canSkipCallOptionsValidation } from '../options/fast-checks.ts';
 import { askIdOption, type AskIdOptions, PendingAsk } from './ask.ts';
 import { askOptions, streamOptions } from '../contract/call-options.ts';
@@ -150,7 +152,9 @@ export class MethodTable {
       if (method.kind !== kind) continue;
       Object.defineProperty(table.prototype, method.name, {
         value: MethodTable.#methodFactories[mode](method),
+        configurable: true,
       });
+      bindOnRead(table, [method.name as keyof MethodTable]);
     }
     return table;
   }

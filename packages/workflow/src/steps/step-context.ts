@@ -89,7 +89,7 @@ function bindEntities(
     const options = { ...rest, signal: own ? AbortSignal.any([signal, own]) : signal, [leaseOption]: lease };
     const send = Reflect.get(ask, method) as ReliableAsk;
     // The step's code may call from another async context, such as that of a shared event emitter.
-    const sent = keyedCallHandler.run(keyedCalls, () => send.call(ask, payload, options));
+    const sent = keyedCallHandler.run(keyedCalls, () => send(payload, options));
     const call = own ? unlessWithdrawn(sent, own, signal) : sent;
     owner.openCalls.add(attempt, call);
     if (calls !== undefined) return calls.add(withTimeout(call, untilAborted), own);
