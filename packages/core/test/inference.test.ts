@@ -3,12 +3,15 @@ import {
   ActorSystem,
   actor,
   ask,
+  durable,
+  entity,
   pool,
   protocol,
   reliable,
   stream,
   tell,
   type ActorRef,
+  type ContextOf,
   type SendResult,
   type StandardSchema,
   type StreamOptions,
@@ -263,4 +266,20 @@ describe('the types of a protocol', () => {
       system.spawn(ping).tell.ping({ from: system.spawn(ping) });
     });
   });
+});
+
+test('a hook that is typed for fewer messages does not replace the messages of the protocol', () => {
+  const Parts = protocol('parts', { part: ask<number>() });
+  const File = protocol('file', { name: ask<void, string>(), ...Parts.messages });
+  type Context = ContextOf<typeof Parts, { state: { parts: number } }>;
+  const sweep = (ctx: Pick<Context, 'state'> & { self: Pick<Context['self'], 'ask'> }): void => {
+    ctx.state.parts = 0;
+  };
+  const state = () => ({ parts: 0 });
+  const definitions = [
+    durable(File, { state, onStart: sweep, on: { part() {}, name: (ctx) => ctx.entityId } }),
+    entity(File, { state, onStart: sweep, on: { part() {}, name: (ctx) => ctx.entityId } }),
+    actor(File, { state, onStart: sweep, on: { part() {}, name: (ctx) => ctx.path } }),
+  ] as const;
+  expectTypeOf<keyof (typeof definitions)[number]['protocol']['messages']>().toEqualTypeOf<'name' | 'part'>();
 });

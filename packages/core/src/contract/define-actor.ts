@@ -112,7 +112,7 @@ export function actor<
   V extends string = never,
 >(
   protocol: Protocol<M> & DeclaresViews<V>,
-  definition: ActorDefinition<M, S, A, L> &
+  definition: ActorDefinition<NoInfer<M>, S, A, L> &
     RequiresViews<NoInfer<V>> & {
       /** The migrations must produce the state, or the data that `stored` decodes if the actor has a codec. */
       readonly migrate?: (G & MigrationsTo<G, NoInfer<D>>) | undefined;

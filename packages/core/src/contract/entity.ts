@@ -105,7 +105,7 @@ export function entity<
   V extends string = never,
 >(
   protocol: Protocol<M> & DeclaresViews<V>,
-  definition: EntityDefinition<M, S, A, L> &
+  definition: EntityDefinition<NoInfer<M>, S, A, L> &
     RequiresViews<NoInfer<V>> & {
       /** The migrations must produce the state, or the data that `stored` decodes if the entity has a codec. */
       readonly migrate?: (G & MigrationsTo<G, NoInfer<D>>) | undefined;

@@ -64,7 +64,7 @@ export function durable<
   V extends string = never,
 >(
   protocol: Protocol<M> & DeclaresViews<V>,
-  definition: DurableDefinition<M, S, A, L, E> &
+  definition: DurableDefinition<NoInfer<M>, S, A, L, E> &
     RequiresViews<NoInfer<V>> & {
       /** The migrations must produce the state. */
       readonly migrate?: (G & MigrationsTo<G, NoInfer<S>>) | undefined;
