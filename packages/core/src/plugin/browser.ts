@@ -1,4 +1,4 @@
-// The part of `@actor/core/plugin` that a browser client needs. Bundlers for browsers and React Native use
+// The part of `@actor/core/plugin` that a page needs. Bundlers for browsers and React Native use
 // this file instead of the full entry point, whose type declarations it shares.
 export { fromBase64, toBase64 } from '../values/base64.ts';
 export { Envelope } from '../contract/envelope.ts';
@@ -11,3 +11,7 @@ export { TaggedJson } from '../values/tagged-json.ts';
 export { Asking } from '../exchange/asking.ts';
 export { Watching } from '../exchange/watching.ts';
 export { messageOf } from '../thrown.ts';
+export { conform } from '../contract/standard-schema.ts';
+export { optionsError } from '../options/issue.ts';
+export * as optionRules from '../options/rules.ts';
+export { OptionTable } from '../options/table.ts';

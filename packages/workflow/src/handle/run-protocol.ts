@@ -12,7 +12,7 @@ import {
   type ViewSpec,
   withDescription,
 } from '@actor/core';
-import { createRunViewSchema, createSchema } from './run-view.ts';
+import { createRunViewSchema, createSchema } from './run-view-schema.ts';
 import type { InputOf, MessageName, ProgressOf, ResultOf, WorkflowMessages } from '../contract/run.ts';
 import type { RunView } from '../contract/status.ts';
 import { requireProtocol } from '../contract/workflow.ts';

@@ -8,12 +8,8 @@ import { type BatchPosition, batchPositionOf } from '../handle/batch-ids.ts';
 import { hasEnded, type History } from '../history/history.ts';
 import type { ViewParams } from '../handle/messages.ts';
 import { retryAsk } from '../handle/retry-ask.ts';
-import {
-  buildDeletedRunView,
-  buildRunView,
-  createRunViewSchema,
-  type GatewayRunView,
-} from '../handle/run-view.ts';
+import { createRunViewSchema } from '../handle/run-view-schema.ts';
+import { buildDeletedRunView, buildRunView, type GatewayRunView } from '../handle/run-view.ts';
 import type { Runner } from '../runs/runner.ts';
 import type { WorkflowHost } from '../worker/workflow-node.ts';
 import type { RunView } from '../contract/status.ts';
