@@ -10,7 +10,13 @@ import { memory, type MemoryFabric } from '@actor/transport-memory';
 import type { CrashInjector } from './crash-points.ts';
 import type { ErrorLog } from './error-log.ts';
 import type { GatewayEndpoint, TestGateway } from './gateway-access.ts';
-import { interceptStores, openStore, storesOpenedBy } from './opened-stores.ts';
+import {
+  interceptStores,
+  onOtherStore,
+  openStore,
+  type OtherStore,
+  storesOpenedBy,
+} from './opened-stores.ts';
 import type { SeededGlobals } from './seeded-globals.ts';
 import { addressOf } from './simulated-node.ts';
 import { delayRequests } from './store-delays.ts';
@@ -81,6 +87,8 @@ export class ApplicationNode {
   serving: { readonly app: unknown } | undefined;
   /** The gateway of the current process. */
   endpoint: GatewayEndpoint | undefined;
+  /** The kinds of store that the node's processes have opened beside the testkit's. */
+  readonly otherStores: Set<OtherStore> = new Set();
   readonly #environment: Environment;
   readonly #disk: SimulatedFiles;
   #process: { readonly cluster: ClusterManager; readonly run: Run } | undefined;
@@ -122,13 +130,6 @@ export class ApplicationNode {
     return (this.#process?.cluster.inspect().outbox?.length ?? 0) > this.#currentStores.length;
   }
 
-  /** Counts the process's stores that are not the testkit's. */
-  countOtherStores(): { readonly durable: number; readonly inMemory: number } {
-    const all = this.#process?.cluster.storeDurabilities() ?? [];
-    const inMemory = all.filter((durability) => durability === 'memory').length;
-    return { durable: all.length - inMemory - this.#currentStores.length, inMemory };
-  }
-
   /** Starts a process, and resolves when it is ready. */
   async start(): Promise<void> {
     const { simulation, store, variation, globals, injector } = this.#environment;
@@ -141,6 +142,7 @@ export class ApplicationNode {
       variation && delayRequests(runtime, variation.storeDelayMs),
     ].filter((one) => one !== undefined);
     if (interceptors.length > 0) interceptStores(runtime, simulation, interceptors);
+    onOtherStore(runtime, (other) => this.otherStores.add(other));
     globals?.guardRuntime(runtime);
     setupByHost.get(this.release.host)?.(runtime);
     await run(async () => {

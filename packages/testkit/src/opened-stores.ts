@@ -2,6 +2,7 @@
 // how `testCluster` finds that store, even inside a wrapper, and how it adds delays and crashes to it.
 
 import { ActorError, type Runtime, type StateStore } from '@actor/core';
+import { storeObservers } from '@actor/core/internal';
 import { interceptRequests, type StoreInterceptor } from './store-requests.ts';
 
 const storesByProcess = new WeakMap<Runtime, readonly StateStore[]>();
@@ -19,6 +20,26 @@ export function openStore(runtime: Runtime | undefined, store: StateStore): Stat
   if (runtime === undefined) return store;
   storesByProcess.set(runtime, [...storesOpenedBy(runtime), store]);
   return connectorsByProcess.get(runtime)?.(store) ?? store;
+}
+
+/** Where a store that is not the testkit's holds its data. */
+export type OtherStore = 'memory' | 'durable';
+
+/**
+ * Calls `listener` for each store of the process that is not the testkit's, before that store starts. The listener may
+ * throw to reject the store, and replaces any earlier one.
+ */
+export function onOtherStore(runtime: Runtime, listener: (store: OtherStore) => void): void {
+  let openedCount = 0;
+  storeObservers.set(runtime, (store, backends) => {
+    const hasOpenedOwn = storesOpenedBy(runtime).length > openedCount;
+    openedCount = storesOpenedBy(runtime).length;
+    // A factory may wrap a store of the testkit, which reports no backend.
+    if (hasOpenedOwn && backends.length === 0) return;
+    const others = backends.length > 0 ? backends : [store];
+    const isInMemory = others.every(({ scope, durable }) => scope === 'node' && durable === false);
+    listener(isInMemory ? 'memory' : 'durable');
+  });
 }
 
 /**

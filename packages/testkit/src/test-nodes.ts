@@ -36,10 +36,10 @@ export class TestNodes {
   /** Throws if the application has a store at whose writes the test can't crash. */
   requireOwnStores(): void {
     const line = `The test can't crash at the writes to one of the application's stores. ${storeAdvice}`;
-    const counts = this.all.map((node) => node.countOtherStores());
-    if (counts.some(({ durable }) => durable > 0)) throw assertion(line);
+    const others = this.all.flatMap(({ otherStores }) => [...otherStores]);
+    if (others.includes('durable')) throw assertion(line);
     // A crash empties a store in memory, so a test of a cache beside the given store can be correct.
-    if (counts.some(({ inMemory }) => inMemory > 0)) this.#environment.log.addStrictError(line);
+    if (others.includes('memory')) this.#environment.log.addStrictError(line);
   }
 
   /** Returns the result of `host` on a running node, if possible one that runs this release. */

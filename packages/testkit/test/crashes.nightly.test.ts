@@ -158,6 +158,18 @@ describe('a crash test with a second store', () => {
     await expect(testWith(database)).rejects.toThrow(problem);
   });
 
+  test('a durable one is rejected inside a wrapper that also opens the given store', async () => {
+    const host = (cluster: ClusterManager, store: StateStoreFactory) => {
+      const mirrored: StateStoreFactory = (context) => {
+        context.onCreated?.(Object.assign(memoryStateStore()(), { scope: 'cluster' }));
+        return store(context);
+      };
+      return cluster.entities(walletsWith('outbox'), { store: mirrored });
+    };
+    const run = testCrashes({ host, run: (wallets) => wallets.get('ada').ask.send(), invariant() {} });
+    await expect(run).rejects.toThrow(problem);
+  });
+
   test('one in memory fails testCluster, and makes testCrashes warn', async () => {
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
     await testWith(memoryStateStore());

@@ -53,11 +53,6 @@ export interface ObservedRun {
 }
 
 export interface WorkObserver {
-  /**
-   * Called when a store's factory has returned, before the store starts. It may throw to reject the store.
-   * @param backends - the stores that the factory has reported through `onCreated`
-   */
-  onStoreCreated(backends: readonly object[]): void;
   onFailure(failure: ObservedFailure): void;
   onReminder(reminder: ObservedReminder): void;
   /** Called whenever the state of a run changes. */

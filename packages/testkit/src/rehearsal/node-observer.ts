@@ -1,47 +1,26 @@
 // Receives what the application's code does on the node of a rehearsal. The library reports each failure explicitly. Of
 // a log line, only the level and the logger decide what it means, because the application can log any fields.
 
-import { ActorError, type Logger, type Runtime, silentLogger } from '@actor/core';
+import { type Logger, silentLogger } from '@actor/core';
 import type { ObservedFailure, ObservedReminder, ObservedRun, WorkObserver } from '@actor/core/internal';
 import { messageOf } from '@actor/core/plugin';
-import { storesOpenedBy } from '../opened-stores.ts';
 import { describeError, keyOf } from './findings.ts';
 import type { NetworkGuard } from './network-guard.ts';
 import type { Rehearsal } from './context.ts';
 
-/** The error for a store that a rehearsal must not use. */
-export class ForeignStoreError extends ActorError {
-  constructor() {
-    super(
-      'ACTOR_CONFIG_INVALID',
-      "A rehearsal can't use one of the application's stores. Use the store that host() receives, or that of fakePostgres().",
-    );
-  }
-}
-
 /** Observes one process. */
 export class NodeObserver implements WorkObserver {
-  readonly #runtime: Runtime;
   readonly #rehearsal: Rehearsal;
   readonly #guard: NetworkGuard;
   /** The errors that the library has reported. It also logs them. */
   readonly #reported = new WeakSet<object>();
-  #storeCount = 0;
   /** False during the import, whose node runs none of the application's work. */
   readonly #isRecording: boolean;
 
-  constructor(runtime: Runtime, rehearsal: Rehearsal, guard: NetworkGuard, isRecording: boolean) {
-    this.#runtime = runtime;
+  constructor(rehearsal: Rehearsal, guard: NetworkGuard, isRecording: boolean) {
     this.#rehearsal = rehearsal;
     this.#guard = guard;
     this.#isRecording = isRecording;
-  }
-
-  /** Each factory must open a store of the testkit, which it may wrap. Those report no backend. */
-  onStoreCreated(backends: readonly object[]): void {
-    const before = this.#storeCount;
-    this.#storeCount = storesOpenedBy(this.#runtime).length;
-    if (this.#storeCount === before || backends.length > 0) throw new ForeignStoreError();
   }
 
   onFailure({ type = '', id = '', at, step, error }: ObservedFailure): void {

@@ -7,13 +7,14 @@ import { ExportFileError, workObservers } from '@actor/core/internal';
 import { isError, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { configByHost, setupByHost } from '../application-node.ts';
 import { GlobalGuard } from '../global-guard.ts';
+import { onOtherStore } from '../opened-stores.ts';
 import { type TestCluster, testCluster, type TestClusterOptions } from '../test-cluster.ts';
 import { createClockPatches } from './clock-patches.ts';
 import type { Rehearsal } from './context.ts';
 import { readSample } from './export-sample.ts';
 import { Findings } from './findings.ts';
 import { NetworkGuard } from './network-guard.ts';
-import { ForeignStoreError, NodeObserver } from './node-observer.ts';
+import { NodeObserver } from './node-observer.ts';
 import { Outcomes } from './outcomes.ts';
 import { checkEntities, checkQueues, importSample } from './phases.ts';
 import { formatReport, formatWarnings, listedIdsMax, type RehearsalReport } from './report.ts';
@@ -92,6 +93,16 @@ const rehearsalOptions: OptionTable<RehearsalOptions<unknown>, 'config' | 'onPro
   onProgress: { rule: rules.callable },
 });
 
+/** The error for a store that a rehearsal must not use. */
+class ForeignStoreError extends ActorError {
+  constructor() {
+    super(
+      'ACTOR_CONFIG_INVALID',
+      "A rehearsal can't use one of the application's stores. Use the store that host() receives, or that of fakePostgres().",
+    );
+  }
+}
+
 const firstSkipMs = 5_000;
 /** A failing message or reminder is retried nine times, after less than half an hour each. */
 const retrySkips = { count: 10, ms: 1_800_000 };
@@ -157,9 +168,12 @@ async function runGuarded<H>(
   let phase: 'import' | 'check' | 'run' = 'import';
   const host: typeof hostApp = (cluster, store) => hostApp((node = cluster), store);
   setupByHost.set(host, (runtime) => {
-    const observer = new NodeObserver(runtime, rehearsal, network, phase !== 'import');
+    const observer = new NodeObserver(rehearsal, network, phase !== 'import');
     const logger = observer.createLogger();
     workObservers.set(runtime, observer);
+    onOtherStore(runtime, () => {
+      throw new ForeignStoreError();
+    });
     configByHost.set(host, { logger, maintenance: phase === 'import', startPaused: phase === 'check' });
     nowMs = () => runtime.wallMs();
     withinGuard = guard.guardRuntime(runtime);

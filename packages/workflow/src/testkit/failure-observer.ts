@@ -31,8 +31,6 @@ export class FailureObserver implements WorkObserver {
     if (state === 'stuck') this.#add([`${type}/${id}`, step, 'the run is stuck', error?.message]);
   }
 
-  onStoreCreated(): void {}
-
   onReminder(): void {}
 
   mayRetry(): boolean {

@@ -10,7 +10,7 @@ import {
   type StateStoreFactory,
   type StopOptions,
 } from '@actor/core';
-import { workObservers } from '@actor/core/internal';
+import { storeObservers } from '@actor/core/internal';
 import { checkPlugin, type StateStoreContext } from '@actor/core/plugin';
 
 import { DiskStateMachine } from '../replicated-store/disk-machine.ts';
@@ -80,10 +80,6 @@ export class StateStores {
   durabilityOf(factory: StateStoreFactory): 'memory' | 'node' | 'cluster' {
     const { scope, backends } = this.open(factory, true);
     return scope === 'node' && backends.some(({ durable }) => durable === false) ? 'memory' : scope;
-  }
-
-  durabilities(): readonly ('memory' | 'node' | 'cluster')[] {
-    return [...this.#stores.keys()].map((factory) => this.durabilityOf(factory));
   }
 
   /**
@@ -161,7 +157,7 @@ export class StateStores {
       onCreated: (created) => void inner.push(created),
     });
     checkPlugin('store', store, context.logger);
-    workObservers.get(context.runtime)?.onStoreCreated(inner);
+    storeObservers.get(context.runtime)?.(store, inner);
     return new StoreAdapter(store, context.runtime, context.logger, inner);
   }
 
