@@ -4,11 +4,11 @@
 
 import type { ClusterManager, EntityOptions } from '@actor/cluster';
 import {
-  actor,
   ActorError,
   type ActorRef,
   ask,
   type AskSpec,
+  durable,
   protocol,
   type Protocol,
   type StateStoreFactory,
@@ -52,17 +52,15 @@ export const tooManyPausesError = (name: string): ActorError =>
   );
 
 export function registerPausesEntity(cluster: ClusterManager, storage: PauseStorage): void {
-  const pauses = actor(PausedLimitsProtocol, {
+  const pauses = durable(PausedLimitsProtocol, {
     state: () => ({ paused: [] as string[] }),
     on: {
       has: ({ state }, name) => state.paused.includes(name),
       list: ({ state }) => [...state.paused],
-      async set(ctx, { name, isPaused }) {
+      set(ctx, { name, isPaused }) {
         const others = ctx.state.paused.filter((other) => other !== name);
         if (isPaused && others.length >= pausedLimitsMax) return false;
-        // If the save fails, the entity restarts with the stored list.
         ctx.state.paused = isPaused ? [...others, name].sort() : others;
-        await ctx.save();
         return true;
       },
     },

@@ -4,10 +4,10 @@
 // It takes two checks to delete a page, because an import writes a page, whose check may be overdue, before its run.
 
 import {
-  type Actor,
-  actor,
   ask,
   type AskSpec,
+  durable,
+  type Entity,
   message,
   protocol,
   type Protocol,
@@ -50,30 +50,27 @@ export const pageProtocol = (workflow: string): PageProtocol =>
 export const pageActor = (
   pages: PageProtocol,
   isUsed: (run: string, page: string) => Promise<boolean>,
-): Actor<PageMessages, PageState, void> =>
-  actor(pages, {
+): Entity<PageMessages, PageState, void> =>
+  durable(pages, {
     state: (): PageState => ({ run: '', values: {} }),
     on: {
       write(ctx, { run, values }) {
         ctx.state = { run, values };
-        return ctx.save({
-          remind: { name: 'check', time: { afterMs: usageCheckIntervalMs }, message: message('check') },
-        });
+        ctx.remind('check', { afterMs: usageCheckIntervalMs }, message('check'));
       },
       read: (ctx) => ctx.state.values,
       delete: (ctx) => ctx.delete(),
-      async check(ctx) {
-        // Set the next reminder first, so that a failed check is repeated.
-        await ctx.remind('check', { afterMs: usageCheckIntervalMs }, message('check'));
-        ctx.work(isUsed(ctx.state.run, ctx.entityId ?? '').then((used) => ctx.self.tell.checked(!used)));
+      check(ctx) {
+        // The next reminder is stored first, so that a failed check is repeated.
+        ctx.remind('check', { afterMs: usageCheckIntervalMs }, message('check'));
+        ctx.afterCommit(async () => ctx.self.tell.checked(!(await isUsed(ctx.state.run, ctx.entityId))));
       },
-      async checked(ctx, isUnused) {
+      checked(ctx, isUnused) {
         // The run may have deleted the page during the check.
         if (ctx.state.run === '') return;
         if (isUnused && ctx.state.wasUnused === true) return ctx.delete();
         if (isUnused === (ctx.state.wasUnused ?? false)) return;
         ctx.state.wasUnused = isUnused;
-        await ctx.save();
       },
     },
   });

@@ -26,8 +26,8 @@ export const editions: Readonly<Record<Edition, AnyEntityOptions>> = {
 
 /**
  * Returns the options of an entity type, with the application's defaults for those that it omits. Only `durable()`
- * inherits. Other actors work without a store, may rely on class instances and unsaved state, and include the internal
- * actors of libraries.
+ * inherits. Other actors work without a store, may rely on class instances and unsaved state, and include the runs of
+ * workflows.
  */
 export function withAppDefaults(
   actor: Pick<Actor, 'protocol'>,
