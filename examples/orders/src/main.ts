@@ -1,5 +1,5 @@
 // Runs a small shop on two nodes backed by PostgreSQL, with this process as the client. Both nodes are killed
-// while paid orders await approval.
+// while paid orders await approval. It needs DATABASE_URL, and uses ten consecutive ports from PORT.
 
 import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -8,28 +8,26 @@ import { ClusterManager } from '@actor/cluster';
 import { isActorError } from '@actor/core';
 import { postgresBackend } from '@actor/serve/postgres';
 import { workflows } from '@actor/workflow';
-import { freePort, freePorts } from '../../../tools/testing/free-port.mjs';
-import { openDatabase } from './database.ts';
 import type { OrderFields } from './order.ts';
 import { Checkout, Order } from './protocols.ts';
 import { clusterName, config, statistics, tables } from './shop.ts';
 
-const database = await openDatabase();
+let nextPort = Number(process.env['PORT'] ?? 4_100);
+const takePort = () => `${nextPort++}`;
+
 Object.assign(process.env, {
   NODE_ENV: 'development',
-  NODE_PORT: `${await freePort()}`,
-  DATABASE_URL: database.connectionString,
+  NODE_PORT: takePort(),
   CLUSTER_SECRET: randomBytes(32).toString('base64'),
 });
 const { pool: sql, config: plugins } = postgresBackend();
 await sql.query(tables);
 
-async function startNode() {
-  const [PORT, ADMIN_PORT, NODE_PORT] = (await freePorts(3)).map(String);
-  const env = { ...process.env, PORT, ADMIN_PORT, NODE_PORT };
+function startNode() {
+  const env = { ...process.env, PORT: takePort(), ADMIN_PORT: takePort(), NODE_PORT: takePort() };
   return fork(new URL('./node.js', import.meta.url), { env, stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
 }
-const nodes = [await startNode(), await startNode()];
+const nodes = [startNode(), startNode()];
 
 // This process registers only the protocols, so it can call orders and checkouts but hosts none.
 const cluster = new ClusterManager({ ...plugins, ...config, clusterName });
@@ -79,7 +77,7 @@ try {
   console.log(`${pen} must be paid within one second`);
 
   for (const node of nodes) node.kill('SIGKILL');
-  nodes.push(await startNode());
+  nodes.push(startNode());
   console.log('\nboth nodes are killed, and a new one starts\n');
 
   await checkouts.get(book).tell.decided({ by: 'Bob', approves: true });
@@ -100,5 +98,4 @@ try {
   for (const node of nodes) node.kill('SIGKILL');
   await cluster.stop({ deadlineMs: 2_000 });
   await sql.end();
-  await database.stop();
 }

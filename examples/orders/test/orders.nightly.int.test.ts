@@ -1,8 +1,10 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import pg from 'pg';
-import { beforeAll, describe, expect, test, vi } from 'vitest';
-import { openDatabase } from '../src/database.ts';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { statistics } from '../src/shop.ts';
 
 const path = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
@@ -12,9 +14,11 @@ const finder = spawnSync(process.execPath, [path('../../../tools/servers/postgre
 
 describe.skipIf(finder.stdout.includes('"why"'))('the shop on PostgreSQL', () => {
   let output = '';
-  beforeAll(() => {
-    const env = { ...process.env, DATABASE_URL: '' };
-    output = execFileSync(process.execPath, [path('../dist/main.js')], {
+  beforeAll(async () => {
+    const [firstPort] = await freePorts(10);
+    const env = { ...process.env, DATABASE_URL: '', PORT: `${firstPort}` };
+    const args = [path('../../../tools/with-postgres.mjs'), path('../dist/main.js')];
+    output = execFileSync(process.execPath, args, {
       encoding: 'utf8',
       env,
       timeout: 170_000,
@@ -48,10 +52,14 @@ describe.skipIf(finder.stdout.includes('"why"'))('the shop on PostgreSQL', () =>
   test('the statistics exclude the orders of another cluster in the same database', async ({
     onTestFinished,
   }) => {
-    vi.stubEnv('DATABASE_URL', '');
-    const database = await openDatabase();
-    const sql = new pg.Client(database.connectionString);
-    onTestFinished(() => sql.end().then(() => database.stop()));
+    const server = spawn(process.execPath, [path('../../../tools/postgres-server.mjs')]);
+    const [line] = (await once(createInterface(server.stdout), 'line')) as [string];
+    const sql = new pg.Client(JSON.parse(line) as { connectionString: string });
+    onTestFinished(async () => {
+      await sql.end();
+      server.stdin.end();
+      await once(server, 'exit');
+    });
     await sql.connect();
     await sql.query(`
       create schema actor;
