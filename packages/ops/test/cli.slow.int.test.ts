@@ -155,6 +155,13 @@ describe('the command line', () => {
     });
   });
 
+  test('a wrapper prints a message as it is, even if a value in it looks like a command', async () => {
+    const shell = new FakeShell();
+    Object.assign(shell.env, { ACTOR_OPS_COMMAND: 'node ops.js' });
+    await run(['entities', 'show', 'actor-ops notes', '1'], shell);
+    expect(shell.stderr).toContain('"actor-ops notes"');
+  });
+
   test('leave makes the named node leave the cluster', async () => {
     const shell = new FakeShell();
     expect(await run(['leave', 'a', '--drain-ms', '0'], shell)).toBe(0);

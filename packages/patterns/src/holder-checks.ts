@@ -115,8 +115,8 @@ export class HolderChecks {
   }
 
   #describe(entityId: string, { workflow, runId }: Holder, why: string): string {
-    const command = `actor-ops entities call ${this.#type} ${quoteForShell(entityId)} forceRelease ${quoteForShell(JSON.stringify(runId))}`;
-    return `The run "${runId}" of "${workflow}" holds ${this.#type}/${entityId}, but ${why}. If it won't continue, run: ${command}`;
+    const command = `entities call ${this.#type} ${quoteForShell(entityId)} forceRelease ${quoteForShell(JSON.stringify(runId))}`;
+    return `The run "${runId}" of "${workflow}" holds ${this.#type}/${entityId}, but ${why}. If it won't continue, run the CLI command: ${command}`;
   }
 
   #dropOldFailures(): void {

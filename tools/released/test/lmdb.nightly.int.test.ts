@@ -71,7 +71,7 @@ describe.each(releasesWithoutIndex)('the LMDB state file of release %s, which ha
       await save(store, 'k/1', Buffer.of(2), { row });
       for (const key of ['k/deleted', 'k/made again'])
         await save(store, key, Buffer.of(), { row: 'unlisted' });
-      await expect(store.index.keys('k', { limit: 9 })).rejects.toThrow('actor-ops upgrade');
+      await expect(store.index.keys('k', { limit: 9 })).rejects.toThrow('CLI command "upgrade"');
     });
     await withStore(openReleased(dir), async (store) => {
       expect([...((await store.load('k/1', 1)).value ?? [])]).toEqual([2]);
@@ -170,7 +170,7 @@ describe('release 7561df54, which has no queue and no items', () => {
     await withStore(openCurrent(dir), async (store) => {
       await store.index.upgrade();
       expect(await store.queue.isEnabled()).toBe(false);
-      await expect(save(store, 'k/1', Buffer.of(2), withMessage)).rejects.toThrow('actor-ops upgrade');
+      await expect(save(store, 'k/1', Buffer.of(2), withMessage)).rejects.toThrow('CLI command "upgrade"');
     });
     await withStore(openReleased(dir), (store) => save(store, 'k/1', Buffer.of(3)));
     await withStore(openCurrent(dir), async ({ queue, index }) => {

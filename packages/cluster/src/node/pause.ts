@@ -16,7 +16,7 @@ export const isBefore = (a: PauseState, b: PauseState): boolean =>
 export type PauseStorage = Pick<Consensus, 'isPauseStored' | 'storePause'>;
 
 const pausedWarning =
-  'The cluster is paused: it runs no reminders, expiry, outbox deliveries or workflow steps. Run "actor-ops resume" to continue.';
+  'The cluster is paused: it runs no reminders, expiry, outbox deliveries or workflow steps. Run the CLI command "resume" to continue.';
 const leftoverOptionWarning =
   'The cluster was resumed, but this node still has startPaused or ACTOR_START_PAUSED. Remove it, or the cluster pauses again when all nodes restart together.';
 

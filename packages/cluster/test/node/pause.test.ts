@@ -115,7 +115,7 @@ describe('a paused node', () => {
     const log = new LogRecorder();
     const cluster = await world.start('a', { startPaused: true, logger: log.logger });
     expect(cluster.inspect()).toMatchObject({ isPaused: true, health: { ready: true } });
-    expect(warningsOf('a')).toMatch(/paused.*actor-ops resume/);
+    expect(warningsOf('a')).toMatch(/paused.*CLI command "resume"/);
     expect(log.at('warn')).toContain(warningsOf('a'));
     await settle(cluster.resume());
     expect(cluster.inspect()).not.toHaveProperty('isPaused');

@@ -46,7 +46,7 @@ test('queries reject while the store holds states that an older release saved wi
   await settle(internal.load('order:shards', 1));
   await settle(internal.save('order:shards', Uint8Array.of(1), { epoch: 1, version: 1 }));
   await world.simulation.advance(15_000);
-  expect(node.health().warnings).toEqual([expect.stringContaining('actor-ops upgrade')]);
+  expect(node.health().warnings).toEqual([expect.stringContaining('CLI command "upgrade"')]);
   expect(read('actor_store_needs_upgrade')).toBe(1);
 
   expect(await settle(node.upgrade())).toMatchObject({ unnamed: 2 });

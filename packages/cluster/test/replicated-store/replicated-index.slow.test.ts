@@ -96,7 +96,7 @@ describe('the upgrade gate of the replicated state store', () => {
       await one.load('k/1', 1);
       await one.save('k/1', value, fence);
       expect(await other.index.isUpgraded()).toBe(false);
-      await expect(other.index.countKeys('k')).rejects.toThrow('actor-ops upgrade');
+      await expect(other.index.countKeys('k')).rejects.toThrow('CLI command "upgrade"');
     }));
 });
 

@@ -105,7 +105,7 @@ test.each(seeds)('an upgrade during crashes loses no reminder and no index row (
   const { simulation } = world;
   await simulation.settle(Promise.all([...'abc'].map((name) => run.start(name))));
   await simulation.settle(Promise.all(Array.from({ length: 40 }, () => run.work())));
-  await expect(simulation.settle(run.any.count())).rejects.toThrow('actor-ops upgrade');
+  await expect(simulation.settle(run.any.count())).rejects.toThrow('CLI command "upgrade"');
   for (let round = 0; round < 2; round += 1) {
     await run.workFor(3, 1);
     void succeeds(world.node(run.anyName).upgrade());

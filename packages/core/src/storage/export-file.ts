@@ -42,7 +42,7 @@ export const lineError = (line: number, cause: string): ExportFileError =>
 export function requireHeader(record: Readonly<Record<string, unknown>>, line: number): ExportHeader {
   const { format, version, exportId, consistent, unhosted = [] } = record;
   if (record['record'] !== 'header' || format !== exportFormatName)
-    throw lineError(line, 'this is not the header with which "actor-ops export" starts a file');
+    throw lineError(line, 'this is not the header with which the CLI command "export" starts a file');
   if (typeof version !== 'number')
     throw lineError(line, `"version" must be the number ${exportFormatVersion}`);
   if (version !== exportFormatVersion)

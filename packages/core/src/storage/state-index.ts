@@ -292,6 +292,6 @@ export interface StateIndex {
  * @param what - the operation, such as "find entities"
  */
 export function notUpgraded(what: string): ActorError {
-  const why = `The store can't ${what} yet, because an earlier release has written to it. When all nodes run this release and you won't roll back, run "actor-ops upgrade" or call cluster.upgrade().`;
+  const why = `The store can't ${what} yet, because an earlier release has written to it. When all nodes run this release and you won't roll back, run the CLI command "upgrade" or call cluster.upgrade().`;
   return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' }, outcome: 'none' });
 }

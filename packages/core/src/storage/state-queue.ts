@@ -128,7 +128,6 @@ export interface StateQueue {
 
 /** Creates the error for a write with messages or items to a store that has not been enabled for them. */
 export function queueNotEnabled(): ActorError {
-  const why =
-    "The store can't hold outbox messages or collections yet, because an earlier release has used it. When all nodes run this release and you won't roll back, call cluster.upgrade() or run `actor-ops upgrade`.";
+  const why = `The store can't hold outbox messages or collections yet, because an earlier release has used it. When all nodes run this release and you won't roll back, call cluster.upgrade() or run the CLI command "upgrade".`;
   return new ActorError('ACTOR_PROTOCOL_MISMATCH', why, { outcome: 'none' });
 }

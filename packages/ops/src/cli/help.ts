@@ -2,43 +2,46 @@
 
 import { describeLauncher, type Launcher } from './launcher.ts';
 
-const devHelp = `  npx @actor/ops dev [--port 9800] FILE    run FILE with a console for each node, and restart it
+const devHelp = (
+  command: string,
+): string => `  ${command} dev [--port 9800] FILE    run FILE with a console for each node, and restart it
                                            on changes; Node options go before FILE
 `;
 
 const helpFor = ({
+  command,
   isServe,
   tokenVariable,
 }: Launcher): string => `Inspect and manage a cluster through the admin endpoint of any of its nodes.
 
-  npx @actor/ops status        show problems, nodes and their components
-  npx @actor/ops top           show live activity, refreshed every two seconds (q quits)
-  npx @actor/ops shards        show how many shards of each entity type each node owns
-  npx @actor/ops raft          show the Raft groups and each node's lag
-  npx @actor/ops watch         print a line for each new problem, resolved problem or change
-  npx @actor/ops workflows     count workflow runs by state, and list the stuck ones
-  npx @actor/ops workflows list WORKFLOW                list stuck runs, newest first
-  npx @actor/ops workflows show WORKFLOW ID             show a run's steps, children, result or error
-  npx @actor/ops workflows start WORKFLOW ID [JSON]     start a run, unless ID has one
-  npx @actor/ops workflows retry WORKFLOW ID            retry a stuck run
-  npx @actor/ops workflows cancel WORKFLOW ID [REASON]  cancel a run
-  npx @actor/ops entities show TYPE ID                  show its state, owner, reminders and messages
-  npx @actor/ops entities call TYPE ID MESSAGE [JSON]   send one message, and print the reply
-  npx @actor/ops outbox        count waiting outbox messages and dead letters in each store
-  npx @actor/ops outbox dead-letters STORE   list dead letters, oldest first
-  npx @actor/ops outbox retry STORE ID       queue a dead letter for its receiver again
-  npx @actor/ops outbox retry STORE --all    retry dead letters, and messages that wait for a retry
-  npx @actor/ops outbox delete STORE ID      delete a dead letter
-  npx @actor/ops leave NODE                remove NODE from the cluster before scaling down
-  npx @actor/ops set NODE NAME=VALUE…      change settings of NODE until its process exits
-  npx @actor/ops set-cluster NAME=VALUE…   change leaseMs or electionTimeoutMs on all nodes
-  npx @actor/ops upgrade                   switch the stores to the current format (no rollback)
-  npx @actor/ops backup FILE               save a backup of a running Raft cluster; needs a
+  ${command} status        show problems, nodes and their components
+  ${command} top           show live activity, refreshed every two seconds (q quits)
+  ${command} shards        show how many shards of each entity type each node owns
+  ${command} raft          show the Raft groups and each node's lag
+  ${command} watch         print a line for each new problem, resolved problem or change
+  ${command} workflows     count workflow runs by state, and list the stuck ones
+  ${command} workflows list WORKFLOW                list stuck runs, newest first
+  ${command} workflows show WORKFLOW ID             show a run's steps, children, result or error
+  ${command} workflows start WORKFLOW ID [JSON]     start a run, unless ID has one
+  ${command} workflows retry WORKFLOW ID            retry a stuck run
+  ${command} workflows cancel WORKFLOW ID [REASON]  cancel a run
+  ${command} entities show TYPE ID                  show its state, owner, reminders and messages
+  ${command} entities call TYPE ID MESSAGE [JSON]   send one message, and print the reply
+  ${command} outbox        count waiting outbox messages and dead letters in each store
+  ${command} outbox dead-letters STORE   list dead letters, oldest first
+  ${command} outbox retry STORE ID       queue a dead letter for its receiver again
+  ${command} outbox retry STORE --all    retry dead letters, and messages that wait for a retry
+  ${command} outbox delete STORE ID      delete a dead letter
+  ${command} leave NODE                remove NODE from the cluster before scaling down
+  ${command} set NODE NAME=VALUE…      change settings of NODE until its process exits
+  ${command} set-cluster NAME=VALUE…   change leaseMs or electionTimeoutMs on all nodes
+  ${command} upgrade                   switch the stores to the current format (no rollback)
+  ${command} backup FILE               save a backup of a running Raft cluster; needs a
                                            token with the backup permission
-  npx @actor/ops resume                    start the reminders and workflows of a paused cluster
-  npx @actor/ops export FILE               write all stored data to FILE, as JSON Lines
-  npx @actor/ops import FILE               check FILE, and write it to the cluster's stores
-${isServe ? '' : devHelp}
+  ${command} resume                    start the reminders and workflows of a paused cluster
+  ${command} export FILE               write all stored data to FILE, as JSON Lines
+  ${command} import FILE               check FILE, and write it to the cluster's stores
+${isServe ? '' : devHelp(command)}
 Pass secrets and certificates as files: transport.secret=@new.txt,@old.txt
 
 Options:
@@ -110,8 +113,6 @@ Exit codes:
   130  interrupted
 `;
 
-/** @param command - How the user starts the CLI, if an application's script wraps it. */
-export function formatHelp(command: string | undefined): string {
-  const help = helpFor(describeLauncher(command)) + subcommandHelp;
-  return command ? help.replaceAll('npx @actor/ops', () => command.padEnd('npx @actor/ops'.length)) : help;
-}
+/** @param wrapper - How the user starts the CLI, if an application's script wraps it. */
+export const formatHelp = (wrapper: string | undefined): string =>
+  helpFor(describeLauncher(wrapper)) + subcommandHelp;

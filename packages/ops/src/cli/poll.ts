@@ -6,7 +6,6 @@ import { pause } from '@actor/core/plugin';
 import { buildReport, type ClusterReport } from '../page/report.ts';
 import type { Command } from './arguments.ts';
 import { AdminClient } from './admin-client.ts';
-import { withWrapper } from './launcher.ts';
 import { CliError, type Shell } from './shell.ts';
 
 /**
@@ -24,12 +23,7 @@ export async function* pollReports(
     const startMs = runtime.monotonicMs();
     try {
       last = buildReport(await endpoint.fetchSnapshot(), last);
-      const findings = last.findings.map((one) => ({
-        ...one,
-        text: withWrapper(one.text, command.wrapper),
-        advice: one.advice && withWrapper(one.advice, command.wrapper),
-      }));
-      yield { ...last, findings };
+      yield last;
     } catch (error) {
       if (signal.aborted) return;
       if (last === undefined || !(error instanceof CliError)) throw error;

@@ -7,7 +7,6 @@ import { dev } from './dev.ts';
 import { AdminClient } from './admin-client.ts';
 import { withFailureMessages } from './failure-messages.ts';
 import { formatHelp } from './help.ts';
-import { withWrapper } from './launcher.ts';
 import { type WatchEvent, diffReports } from './watch-events.ts';
 import { runOutboxCommand } from './outbox.ts';
 import { pollReports } from './poll.ts';
@@ -42,7 +41,7 @@ export async function run(args: readonly string[], shell: Shell): Promise<number
     // An interrupted command must not look like a success.
     if (shell.signal.aborted) return exitCode.interrupted;
     if (!(error instanceof CliError)) throw error;
-    shell.printError(`${sanitizeText(withWrapper(error.message, wrapper))}\n`);
+    shell.printError(`${sanitizeText(error.message)}\n`);
     return error.exitCode;
   }
 }

@@ -187,7 +187,7 @@ function upgradeFindings({ nodes = [] }: Snapshot): readonly Finding[] {
       level: 'note',
       panel: 'entities',
       text: `The store of ${formatList(kinds)} is not upgraded`,
-      advice: 'When all nodes run this release and you won’t roll back, run "actor-ops upgrade".',
+      advice: 'When all nodes run this release and you won’t roll back, run the CLI command "upgrade".',
     },
   ];
 }

@@ -80,7 +80,7 @@ export async function requireBackupMagic(file: FileHandle, path: string): Promis
   const start = Buffer.alloc(magic.length);
   await file.read(start, 0);
   if (start.toString('latin1') === magic) return;
-  const message = `${path} is not a Raft backup. Pass a file that "actor-ops backup" or cluster.backup() has written.`;
+  const message = `${path} is not a Raft backup. Pass a file that the CLI command "backup" or cluster.backup() has written.`;
   throw new ActorError('ACTOR_STORAGE_FOREIGN', message, { details: { path } });
 }
 

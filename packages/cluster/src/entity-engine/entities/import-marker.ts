@@ -42,7 +42,7 @@ export class ImportMarker {
   async #requireAbsent(): Promise<void> {
     this.#isOpen = (await this.read()) === undefined;
     if (this.#isOpen) return;
-    const why = `An import of "${this.#type}" is unfinished. Restart all nodes with ACTOR_MAINTENANCE=1, and repeat the import command. To use the incomplete data instead, run "actor-ops import --abandon" in that mode.`;
+    const why = `An import of "${this.#type}" is unfinished. Restart all nodes with ACTOR_MAINTENANCE=1, and repeat the import command. To use the incomplete data instead, run the CLI command "import --abandon" in that mode.`;
     throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { outcome: 'none' });
   }
 }

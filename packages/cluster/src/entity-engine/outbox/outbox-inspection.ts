@@ -63,7 +63,7 @@ export function outboxWarnings(
     ...[...new Set(ofBacklogs)].slice(0, backlogWarningsMax),
     ...typesToUpgrade.map(
       (type) =>
-        `The store of "${type}" has rejected outbox messages or collection items because it is not upgraded. When all nodes run this release and you won't roll back, run "actor-ops upgrade".`,
+        `The store of "${type}" has rejected outbox messages or collection items because it is not upgraded. When all nodes run this release and you won't roll back, run the CLI command "upgrade".`,
     ),
   ];
 }

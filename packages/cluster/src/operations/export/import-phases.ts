@@ -37,7 +37,7 @@ export async function beginImport(types: readonly StoredType[], request: ImportR
     const other = (await readMarker(type)) ?? marker;
     if (!isDeepStrictEqual({ ...other, attemptId }, marker))
       throw transferRefused(
-        `Another import of "${type.name}" is unfinished: that of the file with the exportId ${other.exportId}, with ${other.options.join(' ') || 'no options'}. Repeat that command, or first run "actor-ops import --abandon".`,
+        `Another import of "${type.name}" is unfinished: that of the file with the exportId ${other.exportId}, with ${other.options.join(' ') || 'no options'}. Repeat that command, or first run the CLI command "import --abandon".`,
       );
   }
   if (isCheck) return;

@@ -13,7 +13,7 @@ export function entityWarnings(entities: EntitiesInspection): string[] {
     newerStates > 0 &&
       `A newer application version has saved ${describeCount(newerStates)}, so this node may reject queries. Run that version on all nodes.`,
     needsUpgrade === true &&
-      `The store of "${kind}" is not upgraded. When all nodes run this release and you won't roll back, run "actor-ops upgrade".`,
+      `The store of "${kind}" is not upgraded. When all nodes run this release and you won't roll back, run the CLI command "upgrade".`,
     unnamed > 0 &&
       `The store of "${kind}" doesn't know the ids of ${formatCount(unnamed, 'state', 'states')}, so it rejects queries. Send each of those entities any message, or set ignoreUnnamedStates if their entity type was removed.`,
   ].filter((warning) => warning !== false);
