@@ -58,8 +58,10 @@ function install({ owner, key, construct }: GlobalPatch): PatchInfo {
   const installed = infoByReplacement.get(original);
   if (installed !== undefined) return installed;
   const info: PatchInfo = { before: Object.getOwnPropertyDescriptor(owner, key), patches: new Map() };
-  const findPatch = (): GlobalPatch | undefined =>
-    [...info.patches].find(([, contexts]) => contexts.some((one) => one.get()))?.[0];
+  const findPatch = (): GlobalPatch | undefined => {
+    for (const [patch, contexts] of info.patches) if (contexts.some((one) => one.get())) return patch;
+    return undefined;
+  };
   const call: GlobalFunction = function (...args) {
     return findPatch()?.intercept(call, this, args) ?? Reflect.apply(original, this, args);
   };
