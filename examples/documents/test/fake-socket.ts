@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import type { Runtime } from '@actor/core';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import type { ClientSocket } from '../src/sockets/connection.ts';
-import { decodeFrame, encodeFrame, type Frame } from '../src/sockets/pieces.ts';
+import { decodeFrame, encodeFrame, type Frame, FrameJoiner } from '../src/sockets/pieces.ts';
 
 export class FakeSocket extends EventEmitter implements ClientSocket {
   bufferedAmount = 0;
@@ -11,7 +11,8 @@ export class FakeSocket extends EventEmitter implements ClientSocket {
   isReading = true;
   readonly received: Frame[] = [];
   onFrame = (frame: Frame): void => void this.received.push(frame);
-  readonly #runtime: Runtime;
+  readonly runtime: Runtime;
+  readonly #joiner = new FrameJoiner();
   /** What the client has sent and the node hasn't read. A number is a close code. */
   readonly #unread: (Frame | number)[] = [];
   #isPaused = false;
@@ -20,11 +21,11 @@ export class FakeSocket extends EventEmitter implements ClientSocket {
   /** @param runtime - that of the node which holds the socket */
   constructor(runtime: Runtime) {
     super();
-    this.#runtime = runtime;
+    this.runtime = runtime;
   }
 
   get closeCode(): number | undefined {
-    return this.#closeCode ?? ((this.#runtime as SimulatedRuntime).isDead ? 1006 : undefined);
+    return this.#closeCode ?? ((this.runtime as SimulatedRuntime).isDead ? 1006 : undefined);
   }
 
   get unreadCount(): number {
@@ -43,9 +44,10 @@ export class FakeSocket extends EventEmitter implements ClientSocket {
     this.#scheduleRead();
   }
 
-  send(bytes: Uint8Array, { binary }: { binary: boolean }): void {
-    if (this.isReading) this.onFrame(decodeFrame({ bytes, isText: !binary }));
-    else this.bufferedAmount += bytes.length;
+  send(bytes: Uint8Array, { binary, fin }: { binary: boolean; fin: boolean }): void {
+    if (!this.isReading) return void (this.bufferedAmount += bytes.length);
+    const frame = this.#joiner.add({ bytes, isText: !binary, isLast: fin });
+    if (frame) this.onFrame(decodeFrame(frame));
   }
 
   ping(): void {
@@ -64,7 +66,7 @@ export class FakeSocket extends EventEmitter implements ClientSocket {
   close(code: number): void {
     if (this.#closeCode !== undefined) return;
     this.#closeCode = code;
-    this.#runtime.macrotask(() => this.emit('close', code));
+    this.runtime.macrotask(() => this.emit('close', code));
   }
 
   terminate(): void {
@@ -73,7 +75,7 @@ export class FakeSocket extends EventEmitter implements ClientSocket {
 
   #scheduleRead(): void {
     if (this.closeCode !== undefined) return;
-    this.#runtime.macrotask(() => {
+    this.runtime.macrotask(() => {
       while (!this.#isPaused && this.closeCode === undefined) {
         const next = this.#unread.shift();
         if (next === undefined) return;

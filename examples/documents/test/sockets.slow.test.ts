@@ -2,7 +2,7 @@
 import { defineApp } from '@actor/cluster';
 import { ask, type ContextOf, durable, type Interceptor, protocol } from '@actor/core';
 import { type TestCluster, testCluster } from '@actor/testkit';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { socketHandlers, socketMessages, Sockets } from '../src/sockets/index.ts';
 import type { SocketLimits } from '../src/sockets/limits.ts';
 import type { EntityLimits } from '../src/sockets/sockets.ts';
@@ -11,6 +11,8 @@ import { bytesOf, simulatedNodes } from './simulated-nodes.ts';
 
 const Room = protocol('room', { lines: ask<void, string[]>(), ...socketMessages });
 type Context = ContextOf<typeof Room, { state: string[]; local: { sockets: Sockets } }>;
+
+const chunks = [bytesOf(3), new Uint8Array(), bytesOf(100_000), bytesOf(5, 1)];
 
 const defineRoom = (limits: Partial<EntityLimits>, events: string[]) =>
   durable(Room, {
@@ -26,6 +28,7 @@ const defineRoom = (limits: Partial<EntityLimits>, events: string[]) =>
           const { sockets } = ctx.local;
           if (frame === 'download')
             return sockets.send(ctx, socket, () => (events.push('download'), bytesOf(300_000)));
+          if (frame === 'chunks') return sockets.send(ctx, socket, chunks);
           sockets.broadcast(ctx, frame);
           if (frame === 'throw') throw new Error('a faulty handler');
           if (frame === 'bye') sockets.close(ctx, socket, { code: 1000, reason: 'Bye.' });
@@ -82,6 +85,29 @@ test('text and binary frames of any size reach the sockets of all nodes, in orde
     await sleep(2_000);
     const describe = (frame: string | Uint8Array) => [typeof frame, Buffer.from(frame).toString('base64')];
     for (const { received } of sockets) expect(received.map(describe)).toEqual(frames.map(describe));
+  }));
+
+test('a list of chunks arrives as one binary frame', () =>
+  withRoom({}, async ({ connect, sleep }) => {
+    const ada = connect(1);
+    ada.write('chunks');
+    await sleep(500);
+    expect(ada.received.map((frame) => Buffer.concat(chunks).equals(frame as Uint8Array))).toEqual([true]);
+  }));
+
+test('a node writes a large frame to a socket one piece in each turn of its event loop', () =>
+  withRoom({}, async ({ connect, sleep }) => {
+    for (const socket of [1, 2, 3].map((node) => connect(node))) {
+      let [turnBytes, mostBytes] = [0, 0];
+      const send = vi.spyOn(socket, 'send').mockImplementation(({ length }) => {
+        if (turnBytes === 0) socket.runtime.macrotask(() => (turnBytes = 0));
+        mostBytes = Math.max(mostBytes, (turnBytes += length));
+      });
+      socket.write(bytesOf(900_000));
+      await sleep(2_000);
+      send.mockRestore();
+      expect(mostBytes).toBe(65_536);
+    }
   }));
 
 test('a node has one stream for all its sockets, and a broadcast is queued for it once', () => {

@@ -51,7 +51,7 @@ export class Bridge {
   #openLink(entity: ActorRef<SocketProtocol>): Link {
     const { address } = entity;
     const id = Buffer.from(this.#runtime.randomBytes(12)).toString('base64url');
-    const link = new Link(id, entity, (error) => {
+    const link = new Link(id, entity, this.#runtime, (error) => {
       this.#links.delete(address);
       if (error !== undefined)
         this.#logger.info(

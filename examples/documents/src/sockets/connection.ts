@@ -6,7 +6,7 @@ import { InboundQueue } from './inbound-queue.ts';
 import type { SocketLimits } from './limits.ts';
 import type { Link, Recipient } from './link.ts';
 import { type CloseReason, closeReasons, type SocketAddress, type SocketProtocol } from './messages.ts';
-import type { EncodedFrame, Piece } from './pieces.ts';
+import type { Piece } from './pieces.ts';
 
 /** The members that are used of a `WebSocket` of the package `ws`. */
 export interface ClientSocket {
@@ -14,7 +14,7 @@ export interface ClientSocket {
   on(event: 'message', listener: (bytes: Uint8Array, isBinary: boolean) => void): unknown;
   on(event: 'close', listener: (code: number) => void): unknown;
   on(event: 'pong', listener: () => void): unknown;
-  send(bytes: Uint8Array, options: { binary: boolean }): void;
+  send(bytes: Uint8Array, options: { binary: boolean; fin: boolean }): void;
   ping(): void;
   pause(): void;
   resume(): void;
@@ -83,11 +83,12 @@ export class Connection implements Recipient {
     );
   }
 
-  send({ bytes, isText }: EncodedFrame): void {
+  /** Sends a piece as a WebSocket fragment. The client's WebSocket joins them, so this node never holds the frame. */
+  send({ bytes, isText, isLast }: Piece): void {
     if (this.#stage === 'ended' || this.#clientCode !== undefined) return;
     const { client, limits, logger, entity } = this.#options;
     const unsentBytes = client.bufferedAmount + bytes.length;
-    if (unsentBytes <= limits.unsentMaxBytes) return client.send(bytes, { binary: !isText });
+    if (unsentBytes <= limits.unsentMaxBytes) return client.send(bytes, { binary: !isText, fin: isLast });
     logger.warn({ entity: entity.address, unsentBytes }, 'disconnected a client that exceeds unsentMaxBytes');
     this.terminate();
   }

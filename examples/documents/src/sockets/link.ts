@@ -1,14 +1,14 @@
-// A node's end of a link: one stream from an entity, whose frames it passes to this node's sockets. It never waits for
-// a client, so a slow reader delays no other socket.
+// A node's end of a link: one stream from an entity, whose pieces it passes to this node's sockets as they arrive. It
+// never waits for a client, so a slow reader delays no other socket.
 
-import type { ActorRef } from '@actor/core';
+import type { ActorRef, Runtime } from '@actor/core';
 import { type CloseReason, closeReasons, type Delivery, type SocketProtocol } from './messages.ts';
-import { type EncodedFrame, FrameJoiner } from './pieces.ts';
+import type { Piece } from './pieces.ts';
 
 export interface Recipient {
   /** Called once the entity knows the link. */
   open(): void;
-  send(frame: EncodedFrame): void;
+  send(piece: Piece): void;
   close(why: CloseReason): void;
 }
 
@@ -18,16 +18,15 @@ const aheadMax = 8;
 export class Link {
   readonly id: string;
   readonly #recipients = new Map<number, Recipient>();
-  readonly #joiner = new FrameJoiner();
   readonly #ended = new AbortController();
   readonly #onEnd: (error: unknown) => void;
   #isConfirmed = false;
 
   /** @param onEnd - called once, with undefined if the link has ended because its last socket has left */
-  constructor(id: string, entity: ActorRef<SocketProtocol>, onEnd: (error: unknown) => void) {
+  constructor(id: string, entity: ActorRef<SocketProtocol>, runtime: Runtime, onEnd: (error: unknown) => void) {
     this.id = id;
     this.#onEnd = onEnd;
-    this.#read(entity).then(
+    this.#read(entity, runtime).then(
       () => this.end(),
       (error: unknown) => this.end(error),
     );
@@ -55,20 +54,22 @@ export class Link {
     for (const recipient of [...this.#recipients.values()]) recipient.close(closeReasons.interrupted);
   }
 
-  async #read(entity: ActorRef<SocketProtocol>): Promise<void> {
+  async #read(entity: ActorRef<SocketProtocol>, runtime: Runtime): Promise<void> {
     for await (const batch of entity.stream.socketLink(this.id, { signal: this.#ended.signal, aheadMax })) {
       if (!this.#isConfirmed) {
         this.#isConfirmed = true;
         for (const recipient of [...this.#recipients.values()]) recipient.open();
       }
       for (const delivery of batch) this.#deliver(delivery);
+      // The next batches may be ready, and writing all of a large frame to many sockets would block the node.
+      if (batch.some((delivery) => 'piece' in delivery && !delivery.piece.isLast))
+        await new Promise<void>((resolve) => runtime.macrotask(resolve));
     }
   }
 
   #deliver(delivery: Delivery): void {
     const recipients = delivery.to.flatMap((number) => this.#recipients.get(number) ?? []);
     if ('close' in delivery) return recipients.forEach((recipient) => recipient.close(delivery.close));
-    const frame = this.#joiner.add(delivery.piece);
-    if (frame !== undefined) for (const recipient of recipients) recipient.send(frame);
+    for (const recipient of recipients) recipient.send(delivery.piece);
   }
 }

@@ -4,6 +4,9 @@
 /** A WebSocket message: a string for a text frame, or the bytes of a binary frame. */
 export type Frame = string | Uint8Array;
 
+/** An entity may also send a binary frame as a list of chunks, which saves copying them into one buffer. */
+export type OutgoingFrame = Frame | readonly Uint8Array[];
+
 export interface EncodedFrame {
   readonly bytes: Uint8Array;
   readonly isText: boolean;
@@ -37,6 +40,13 @@ export function split({ bytes, isText }: EncodedFrame): Piece[] {
     pieces.push({ bytes: bytes.subarray(start, end), isText, isLast: end >= bytes.length });
   }
   return pieces;
+}
+
+export function splitOutgoing(frame: OutgoingFrame): Piece[] {
+  if (typeof frame === 'string' || frame instanceof Uint8Array) return split(encodeFrame(frame));
+  const pieces = frame.flatMap((bytes) => split({ bytes, isText: false }));
+  if (pieces.length === 0) return splitOutgoing(new Uint8Array());
+  return pieces.map((piece, at) => ({ ...piece, isLast: at === pieces.length - 1 }));
 }
 
 export class FrameJoiner {

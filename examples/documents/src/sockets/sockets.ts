@@ -3,7 +3,7 @@
 
 import type { Logger } from '@actor/core';
 import { type CloseReason, closeReasons, type SocketAddress } from './messages.ts';
-import { encodeFrame, type Frame, FrameJoiner, split, weightOf } from './pieces.ts';
+import { FrameJoiner, type OutgoingFrame, splitOutgoing, weightOf } from './pieces.ts';
 import type { SendQueue } from './send-queue.ts';
 
 export interface EntityLimits {
@@ -83,7 +83,7 @@ export class Sockets<D = undefined> {
    * Sends a frame after the commit. Don't change its bytes afterwards. For a large reply, pass a function. It runs
    * only if the socket is then open, so repeated requests can't fill the memory while they wait for a write.
    */
-  send(ctx: Transaction, socket: Socket<D>, frame: Frame | (() => Frame)): void {
+  send(ctx: Transaction, socket: Socket<D>, frame: OutgoingFrame | (() => OutgoingFrame)): void {
     ctx.afterCommit(() => {
       if ((socket as SocketEntry<D>).isClosed) return;
       deliver(
@@ -96,7 +96,7 @@ export class Sockets<D = undefined> {
   }
 
   /** Sends a frame after the commit, to the sockets that are then open and match. It crosses to each node once. */
-  broadcast(ctx: Transaction, frame: Frame, isRecipient: (socket: Socket<D>) => boolean = () => true): void {
+  broadcast(ctx: Transaction, frame: OutgoingFrame, isRecipient: (socket: Socket<D>) => boolean = () => true): void {
     ctx.afterCommit(() => deliver(this.all().filter(isRecipient), frame, this.limits.queueMaxBytes, ctx.log));
   }
 
@@ -130,21 +130,21 @@ export class Sockets<D = undefined> {
   }
 }
 
-function deliver<D>(sockets: readonly Socket<D>[], frame: Frame, queueMaxBytes: number, log: Logger): void {
+function deliver<D>(sockets: readonly Socket<D>[], frame: OutgoingFrame, queueMaxBytes: number, log: Logger): void {
   const byQueue = new Map<SendQueue, SocketEntry<D>[]>();
   for (const entry of sockets as readonly SocketEntry<D>[]) {
     if (!byQueue.has(entry.queue)) byQueue.set(entry.queue, []);
     byQueue.get(entry.queue)?.push(entry);
   }
-  const encoded = encodeFrame(frame);
-  const pieces = split(encoded);
+  const pieces = splitOutgoing(frame);
+  const frameBytes = pieces.reduce((sum, piece) => sum + weightOf(piece), 0);
   for (const [queue, entries] of byQueue) {
-    if (queue.bytes + weightOf(encoded) <= queueMaxBytes) {
+    if (queue.bytes + frameBytes <= queueMaxBytes) {
       const to = entries.map(({ address }) => address.socket);
       for (const piece of pieces) queue.push({ to, piece });
       continue;
     }
-    const details = { sockets: entries.length, frameBytes: encoded.bytes.length, queuedBytes: queue.bytes };
+    const details = { sockets: entries.length, frameBytes, queuedBytes: queue.bytes };
     log.warn(details, 'closed sockets, because a frame exceeds queueMaxBytes');
     for (const entry of entries) entry.abort(closeReasons.queueFull);
   }
