@@ -1,23 +1,25 @@
 // Writes and reads a whole blob, one part at a time, so that other calls to the entity and the store run in between.
 
 import type { ActorRef, CollectionReader } from '@actor/core';
-import { type BlobRef, partBytes, partCountOf, partKeyOf, Parts } from './blob.ts';
+import { type BlobRef, partBytes, partCountOf, partKeyOf, Parts, partSizeOf } from './blob.ts';
 import type { BlobProtocol } from './uploads.ts';
 
 /**
- * Uploads a value to an entity. Pass the result to one of its handlers, which calls `adoptBlob`. Call this from any
- * node, or with `ctx.self` and `ctx.stopping` in the entity's background work, but never from its handler.
+ * Uploads a value, or its chunks, to an entity. Pass the result to one of its handlers, which calls `adoptBlob`. Call
+ * this from any node, or with `ctx.self` and `ctx.stopping` in the entity's background work, but never from its handler.
  * @throws the error of a failed call. The parts are then deleted, so start again.
  */
 export async function writeBlob(
   entity: Pick<ActorRef<BlobProtocol>, 'ask' | 'tell'>,
-  value: Uint8Array,
+  value: Uint8Array | readonly Uint8Array[],
   options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
 ): Promise<BlobRef> {
-  const blob = await entity.ask.blobStart(value.length, options);
+  const chunks = value instanceof Uint8Array ? [value] : value;
+  const sizeBytes = chunks.reduce((sum, { length }) => sum + length, 0);
+  const blob = await entity.ask.blobStart(sizeBytes, options);
   try {
     for (let index = 0; index < partCountOf(blob); index++) {
-      const bytes = value.subarray(index * partBytes, (index + 1) * partBytes);
+      const bytes = copyRange(chunks, index * partBytes, partSizeOf(blob, index));
       await entity.ask.blobPart({ id: blob.id, index, bytes }, options);
     }
     return blob;
@@ -26,6 +28,18 @@ export async function writeBlob(
     entity.tell.blobDiscard(blob.id);
     throw error;
   }
+}
+
+function copyRange(chunks: readonly Uint8Array[], start: number, length: number): Uint8Array {
+  const range = new Uint8Array(length);
+  let offset = -start;
+  for (const chunk of chunks) {
+    if (offset >= length) break;
+    if (offset + chunk.length > 0)
+      range.set(chunk.subarray(Math.max(0, -offset), length - offset), Math.max(0, offset));
+    offset += chunk.length;
+  }
+  return range;
 }
 
 interface Reader {

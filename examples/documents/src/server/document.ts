@@ -39,7 +39,7 @@ export const document = durable(Document, {
 
     async content(ctx) {
       requireRole(ctx, 'editor');
-      return encodeDocument(await load(ctx));
+      return Buffer.concat(encodeDocument(await load(ctx)));
     },
 
     addVersion(ctx, blob) {

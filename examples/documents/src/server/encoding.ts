@@ -1,5 +1,6 @@
-// Applies updates to a loaded document, and encodes it. Encoding blocks the node's thread, and nearly all of that time
-// would go to turning large images into JSON again. So each is remembered as the bytes in which it arrived.
+// Applies updates to a loaded document, and encodes it. Both block the node's thread, and nearly all of that time would
+// go to parsing, printing and copying images. The server never looks into an image, so the loaded document holds each
+// large JSON value as its bytes. Only this file's encoder can encode such a document.
 //
 // Sending the stored snapshot and log would need no encoding, but would show deleted content to a new reader.
 
@@ -7,36 +8,65 @@ import * as decoding from 'lib0/decoding';
 import * as encoding from 'lib0/encoding';
 import * as Y from 'yjs';
 
-const rememberedMinBytes = 16 * 1024;
-const bytesByValue = new WeakMap<object, Uint8Array>();
+const largeMinBytes = 16 * 1024;
 const text = new TextDecoder();
 
-class RememberingDecoder extends Y.UpdateDecoderV1 {
+/** Large values share the memory of the input. */
+class SharingDecoder extends Y.UpdateDecoderV1 {
   override readJSON(): unknown {
     const bytes = decoding.readVarUint8Array(this.restDecoder);
-    const value: unknown = JSON.parse(text.decode(bytes));
-    // The bytes are copied, so that one image doesn't keep a whole snapshot in memory.
-    if (bytes.length >= rememberedMinBytes && value instanceof Object)
-      bytesByValue.set(value, new Uint8Array(bytes));
-    return value;
+    return bytes.length >= largeMinBytes ? bytes : JSON.parse(text.decode(bytes));
   }
 }
 
-export function applyUpdate(doc: Y.Doc, update: Uint8Array): void {
-  Y.applyUpdateV2(doc, update, null, RememberingDecoder);
+/** Copies large values, so that one image doesn't keep all of its update in memory. */
+class CopyingDecoder extends SharingDecoder {
+  override readJSON(): unknown {
+    const value = super.readJSON();
+    return value instanceof Uint8Array ? new Uint8Array(value) : value;
+  }
 }
 
-/** Returns what `Y.encodeStateAsUpdate` returns. */
-export function encodeDocument(doc: Y.Doc, vector?: Uint8Array): Uint8Array {
-  // Yjs compares the encoder's constructor, so a subclass would lose the updates that wait for an earlier one.
-  const encoder = new Y.UpdateEncoderV1();
-  encoder.writeJSON = (value: object) => {
-    const [writer, bytes] = [encoder.restEncoder, bytesByValue.get(value)];
-    if (bytes === undefined) return encoding.writeVarString(writer, JSON.stringify(value));
-    encoding.writeVarUint(writer, bytes.length);
-    // `writeUint8Array` would copy the bytes into ever larger buffers, which takes longer than all the rest.
-    writer.bufs.push(writer.cbuf.slice(0, writer.cpos), bytes);
+class SharingEncoder extends Y.UpdateEncoderV1 {
+  override writeJSON(value: unknown): void {
+    if (!(value instanceof Uint8Array)) return super.writeJSON(value);
+    const writer = this.restEncoder;
+    encoding.writeVarUint(writer, value.length);
+    // `writeUint8Array` would copy the bytes.
+    writer.bufs.push(writer.cbuf.slice(0, writer.cpos), value);
     writer.cpos = 0;
-  };
-  return Y.encodeStateAsUpdateV2(doc, vector, encoder);
+  }
+}
+
+/** Leaves its output in chunks. */
+class ChunkEncoder extends SharingEncoder {
+  get chunks(): Uint8Array[] {
+    const { bufs, cbuf, cpos } = this.restEncoder;
+    return [...bufs, cbuf.subarray(0, cpos)];
+  }
+
+  override toUint8Array(): Uint8Array<ArrayBuffer> {
+    return new Uint8Array();
+  }
+}
+
+/** The document keeps the snapshot in memory for as long as it has one of its images. */
+export function applySnapshot(doc: Y.Doc, snapshot: Uint8Array): void {
+  Y.applyUpdateV2(doc, snapshot, null, SharingDecoder);
+}
+
+export function applyUpdate(doc: Y.Doc, update: Uint8Array): void {
+  Y.applyUpdateV2(doc, update, null, CopyingDecoder);
+}
+
+/** Returns the result of `Y.encodeStateAsUpdate` in chunks, which share the memory of the document's images. */
+export function encodeDocument(doc: Y.Doc, vector: Uint8Array = Uint8Array.of(0)): Uint8Array[] {
+  const encoder = new ChunkEncoder();
+  Y.encodeStateAsUpdateV2(doc, vector, encoder);
+  // With an encoder that isn't its own, Yjs omits the updates that wait for an earlier one.
+  const waiting = [doc.store.pendingDs, doc.store.pendingStructs?.update].flatMap((update) =>
+    update ? [Y.diffUpdateV2(update, vector, Y.UpdateDecoderV2, SharingEncoder)] : [],
+  );
+  if (waiting.length === 0) return encoder.chunks;
+  return [Y.mergeUpdatesV2([Buffer.concat(encoder.chunks), ...waiting], SharingDecoder, SharingEncoder)];
 }

@@ -65,19 +65,23 @@ function readCursors(bytes: Uint8Array): Cursor[] {
   return cursors;
 }
 
-/** Copies the body only once, because it may be the whole document. */
-function frameOf(header: readonly number[], body: Uint8Array): Uint8Array {
+function chunksOf(header: readonly number[], body: readonly Uint8Array[]): Uint8Array[] {
+  const length = body.reduce((sum, chunk) => sum + chunk.length, 0);
   const start = encoding.encode((writer) => {
-    for (const number of [...header, body.length]) encoding.writeVarUint(writer, number);
+    for (const number of [...header, length]) encoding.writeVarUint(writer, number);
   });
-  return Buffer.concat([start, body]);
+  return [start, ...body];
 }
+
+const frameOf = (header: readonly number[], body: Uint8Array): Uint8Array =>
+  Buffer.concat(chunksOf(header, [body]));
 
 export const stateVectorFrame = (doc: Y.Doc): Uint8Array =>
   frameOf([sync, stateVector], Y.encodeStateVector(doc));
 
-export const missingUpdatesFrame = (doc: Y.Doc, vector: Uint8Array): Uint8Array =>
-  frameOf([sync, missingUpdates], encodeDocument(doc, vector));
+/** Returns the frame in chunks, because it may be the whole document. */
+export const missingUpdatesFrame = (doc: Y.Doc, vector: Uint8Array): Uint8Array[] =>
+  chunksOf([sync, missingUpdates], encodeDocument(doc, vector));
 
 export const updateFrame = (bytes: Uint8Array): Uint8Array => frameOf([sync, update], bytes);
 

@@ -4,7 +4,7 @@
 import { collection } from '@actor/core';
 import * as Y from 'yjs';
 import { adoptBlob, type BlobRef, deleteBlob, readBlob, writeBlob } from '../blobs/index.ts';
-import { applyUpdate, encodeDocument } from './encoding.ts';
+import { applySnapshot, applyUpdate, encodeDocument } from './encoding.ts';
 import { type Context, Document, type LogRange } from './protocol.ts';
 
 const Log = collection<Uint8Array | BlobRef>('log');
@@ -38,12 +38,10 @@ function deletedBytesOf(transaction: Y.Transaction): number {
   let bytes = 0;
   Y.iterateDeletedStructs(transaction, transaction.deleteSet, (struct) => {
     if (!(struct instanceof Y.Item)) return;
-    if (struct.content instanceof Y.ContentBinary) bytes += struct.content.content.length;
-    else
-      bytes +=
-        struct.content instanceof Y.ContentEmbed
-          ? JSON.stringify(struct.content.embed).length
-          : struct.length;
+    const { content, length } = struct;
+    if (content instanceof Y.ContentBinary) bytes += content.content.length;
+    else if (!(content instanceof Y.ContentEmbed)) bytes += length;
+    else bytes += (content.embed instanceof Uint8Array ? content.embed : JSON.stringify(content.embed)).length;
   });
   return bytes;
 }
@@ -53,7 +51,7 @@ export async function load(ctx: Context): Promise<Y.Doc> {
   if (ctx.local.doc) return ctx.local.doc;
   const { snapshot, log } = ctx.state;
   const doc = new Y.Doc();
-  if (snapshot) applyUpdate(doc, await readBlob(ctx, snapshot));
+  if (snapshot) applySnapshot(doc, await readBlob(ctx, snapshot));
   doc.on('afterTransaction', (transaction) => (ctx.local.deletedBytes += deletedBytesOf(transaction)));
   for (let next = log.first; next < log.next;) {
     const after = next === 0 ? undefined : keyOf(next - 1);
