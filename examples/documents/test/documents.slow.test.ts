@@ -4,7 +4,7 @@ import * as Y from 'yjs';
 import { seeds } from '../../../packages/testkit/test/seeds.ts';
 import { documentMaxBytes } from '../src/contract.ts';
 import { saveVersion } from '../src/server/app.ts';
-import { cursorsFrame, updateFrame } from '../src/server/frames.ts';
+import { updateFrame } from '../src/server/frames.ts';
 import { withDocument } from './document-world.ts';
 import { bytesOf } from './simulated-nodes.ts';
 
@@ -52,21 +52,6 @@ test("a user's list follows joins, renames and the deletion, which also closes t
     joe.reconnectIfClosed();
     await cluster.sleep(500);
     expect([await list('joe'), await list('ada'), joe.socket.closeCode]).toEqual([[], [], 4403]);
-  }));
-
-test("a cursor carries its user's real name, can't be moved by another user, and leaves with its socket", () =>
-  withDocument(async ({ cluster, open }) => {
-    const [ada, bob] = [open('ada', 1), open('bob', 2)];
-    ada.socket.write(cursorsFrame([{ client: 1, clock: 1, state: { at: 7, user: { name: 'The boss' } } }]));
-    await cluster.sleep(100);
-    bob.socket.write(cursorsFrame([{ client: 1, clock: 9, state: { at: 0 } }]));
-    const eve = open('eve', 3);
-    await cluster.sleep(100);
-    for (const { cursors } of [ada, bob, eve])
-      expect(cursors.get(1)).toMatchObject({ at: 7, user: { name: 'ada' } });
-    ada.socket.leave();
-    await cluster.sleep(100);
-    expect(eve.cursors.get(1)).toBeNull();
   }));
 
 test('a malformed frame or update closes only its own socket, and the document still loads', () =>

@@ -4,13 +4,13 @@ import * as decoding from 'lib0/decoding';
 import * as encoding from 'lib0/encoding';
 import * as sync from 'y-protocols/sync';
 import * as Y from 'yjs';
-import { type Cursor, parseFrame, stateVectorFrame, updateFrame } from '../src/server/frames.ts';
+import { type Cursor, cursorsFrame, parseFrame, stateVectorFrame, updateFrame } from '../src/server/frames.ts';
 import type { FakeSocket } from './fake-socket.ts';
 
 export class SimulatedEditor {
   readonly doc = new Y.Doc();
   readonly text = this.doc.getText('text');
-  readonly cursors = new Map<number, Cursor['state']>();
+  readonly cursors = new Map<number, Cursor>();
   socket!: FakeSocket;
   readonly #open: () => FakeSocket;
 
@@ -28,6 +28,10 @@ export class SimulatedEditor {
     this.text.insert(this.text.length, `<${word}>`);
   }
 
+  sendCursor(cursor: Cursor): void {
+    this.socket.write(cursorsFrame([cursor]));
+  }
+
   reconnectIfClosed(): void {
     if (this.socket.closeCode !== undefined) this.#connect();
   }
@@ -43,8 +47,11 @@ export class SimulatedEditor {
         return;
       }
       const message = parseFrame(frame as Uint8Array);
-      if (message?.kind === 'cursors')
-        for (const { client, state } of message.cursors) this.cursors.set(client, state);
+      for (const cursor of message?.kind === 'cursors' ? message.cursors : []) {
+        const clock = this.cursors.get(cursor.client)?.clock ?? 0;
+        if (cursor.clock > clock || (cursor.clock === clock && cursor.state === null))
+          this.cursors.set(cursor.client, cursor);
+      }
     };
     socket.write(stateVectorFrame(this.doc));
   }

@@ -3,9 +3,10 @@
 
 import * as Y from 'yjs';
 import { adoptBlob, type BlobRef, partBytes, writeBlob } from '../blobs/index.ts';
-import { documentMaxBytes, profileOf, rejections } from '../contract.ts';
+import { documentMaxBytes, rejections } from '../contract.ts';
 import { type Socket, socketHandlers } from '../sockets/index.ts';
 import { roleOf } from './access.ts';
+import { moveCursor, removeCursor, sendCursors } from './cursors.ts';
 import * as frames from './frames.ts';
 import { append, compactIfDue, load, requestCompaction, storedBytesOf, tryApply } from './log.ts';
 import type { Context } from './protocol.ts';
@@ -31,7 +32,7 @@ export const editingHandlers = {
           reason: 'This document is open in too many of your tabs.',
         });
       sockets.send(ctx, socket, frames.stateVectorFrame(await load(ctx)));
-      sockets.send(ctx, socket, frames.cursorsFrame(sockets.all().flatMap(({ data }) => data ?? [])));
+      sendCursors(ctx, socket);
       // A move or a crash may have interrupted a compaction.
       compactIfDue(ctx);
     },
@@ -59,12 +60,7 @@ export const editingHandlers = {
       sockets.close(ctx, socket, mayFitSoon ? makingRoom : rejections.full);
     },
 
-    close(ctx, { data: cursor }) {
-      const { sockets } = ctx.local;
-      // The client may have reconnected before its old socket timed out.
-      if (cursor && !sockets.all().some(({ data }) => data?.client === cursor.client))
-        sockets.broadcast(ctx, frames.cursorsFrame([{ ...cursor, state: null }]));
-    },
+    close: removeCursor,
   }),
 
   adoptUpdate(ctx: Context, blob: BlobRef): void {
@@ -121,20 +117,4 @@ function editInParts(ctx: Context, author: Editor, doc: Y.Doc, update: Uint8Arra
       if (blob) local.arriving.delete(blob.id);
     }
   });
-}
-
-/** A socket has one cursor: the first that it sends and no other user has. The provider also echoes those of others. */
-function moveCursor(ctx: Context, socket: Editor, cursors: readonly frames.Cursor[]): void {
-  const { sockets } = ctx.local;
-  const { data: last, subject = '' } = socket;
-  const isOwn = ({ client, clock }: frames.Cursor): boolean =>
-    last
-      ? client === last.client && clock > last.clock
-      : !sockets.all().some((other) => other.data?.client === client && other.subject !== subject);
-  const cursor = cursors.find(isOwn);
-  if (cursor === undefined) return;
-  // The name comes from the token, so that a user can't pose as another.
-  socket.data = { ...cursor, state: cursor.state && { ...cursor.state, user: profileOf(subject) } };
-  // The sender gets it too, because the provider reconnects if it receives nothing for 30 seconds.
-  sockets.broadcast(ctx, frames.cursorsFrame([socket.data]));
 }
