@@ -26,6 +26,7 @@ export interface DocumentInfo extends DocumentEntry {
 
 export const socketPath = '/sync/';
 export const titleMaxLength = 100;
+export const ownedDocumentsMax = 1_000;
 export const documentMaxBytes = 32 * 2 ** 20;
 
 /** Reconnecting doesn't help after these. */

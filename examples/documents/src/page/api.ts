@@ -1,6 +1,7 @@
 // Signs this tab in, and calls the HTTP routes. The token is kept in sessionStorage, so each new tab is another user.
 
 import { byId } from 'example-chat/dist/page/dom.js';
+import { ownedDocumentsMax } from '../contract.ts';
 
 const attemptsMax = 20;
 const retryMs = 500;
@@ -36,6 +37,7 @@ export async function request(
 const refusals: Readonly<Record<string, string>> = {
   forbidden: 'You have no access to this document.',
   full: 'This document has too many members.',
+  tooManyDocuments: `You own ${ownedDocumentsMax} documents, which is the limit. Delete one to make room.`,
   notFound: 'This version has been deleted.',
 };
 

@@ -1,7 +1,7 @@
 // Hosts the documents and the users' lists on a node, and connects y-websocket's sockets to them.
 
 import { defineApp } from '@actor/cluster';
-import type { ActorRef, User } from '@actor/core';
+import { type ActorRef, type User, withHeaders } from '@actor/core';
 import { writeBlob } from '../blobs/index.ts';
 import { documentMaxBytes, socketPath } from '../contract.ts';
 import { SocketServer } from '../sockets/index.ts';
@@ -40,6 +40,15 @@ export function createSocketServer(
       return user && isDocumentId(id) ? { ...user, entity: documents.get(id) } : undefined;
     },
   });
+}
+
+/** Creates a document, unless its owner has too many. It is safe to repeat. */
+export async function createDocument(
+  { documents, libraries }: Handles,
+  { id, owner, title }: { id: string; owner: string; title: string },
+): Promise<void> {
+  await libraries.get(owner).ask.reserve(id);
+  await withHeaders(documents.get(id), { subject: owner }).ask.create(title);
 }
 
 /** Saves the current content as a version. The caller writes the blob, so it learns of any failure. */

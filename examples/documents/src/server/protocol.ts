@@ -21,6 +21,7 @@ const title = z.string().max(titleMaxLength);
 const access = z.enum(['editor', 'reader', 'none']);
 
 export const Document = protocol('document', {
+  /** Call it through `createDocument`, which checks the owner's limit. */
   create: ask(title, z.void(), forbidden),
   /** Makes the caller a member, if the link admits them. */
   join: ask<void, void, Forbidden & { full: void }>(),

@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { type ActorRef, withHeaders } from '@actor/core';
 import type { Guests } from 'example-chat/dist/server/guests.js';
 import type { Access } from '../contract.ts';
-import { type Handles, isDocumentId, saveVersion } from './app.ts';
+import { createDocument, type Handles, isDocumentId, saveVersion } from './app.ts';
 import type { Document } from './protocol.ts';
 
 const policy = "default-src 'self'; img-src data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'";
@@ -16,7 +16,6 @@ type Action = (document: ActorRef<typeof Document>, query: (name: string) => str
 /** The routes below `/api/documents/ID`. The protocol's schemas validate the query. */
 const actions = new Map<string, Action>([
   ['GET ', ({ ask }) => ask.info()],
-  ['PUT ', ({ ask }, query) => ask.create(query('title'))],
   ['DELETE ', ({ ask }) => ask.remove()],
   ['POST join', ({ ask }) => ask.join()],
   ['PUT title', ({ ask }, query) => ask.rename(query('title'))],
@@ -28,7 +27,8 @@ const actions = new Map<string, Action>([
 const loadFile = (path: string | URL, type: string) => ({ type, body: readFileSync(path) });
 
 /** @param script - The path of the browser bundle. */
-export function routes({ documents, libraries }: Handles, guests: Guests, script: string) {
+export function routes(handles: Handles, guests: Guests, script: string) {
+  const { documents, libraries } = handles;
   const files = new Map([
     ['/', loadFile(new URL('../../public/index.html', import.meta.url), 'text/html')],
     ['/style.css', loadFile(new URL('../../public/style.css', import.meta.url), 'text/css')],
@@ -54,6 +54,8 @@ export function routes({ documents, libraries }: Handles, guests: Guests, script
 
     const [, id = '', part = ''] = /^\/api\/documents\/([^/]+)\/?(.*)$/.exec(pathname) ?? [];
     if (!isDocumentId(id)) return response.writeHead(404).end();
+    if (method === 'PUT' && part === '')
+      return reply(await createDocument(handles, { id, owner: subject, title: query('title') }));
     const document = withHeaders(documents.get(id), { subject });
     const action = actions.get(`${method} ${part}`);
     if (action) return reply(await action(document, query));
