@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { ClusterManager } from '@actor/cluster';
-import { memoryStateStore, silentLogger } from '@actor/core';
+import { type Logger, memoryStateStore, silentLogger } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { connectAsync, type IClientOptions, type MqttClient } from 'mqtt';
 import { expect, onTestFinished, test } from 'vitest';
@@ -15,11 +15,13 @@ import { bytesOf } from './simulated-nodes.ts';
 
 async function startNode(limits: Partial<SocketLimits> = {}) {
   const transport = memory({ fabric: memoryFabric() });
+  const warnings: unknown[] = [];
+  const logger: Logger = { ...silentLogger, warn: (_, text) => void warnings.push(text), child: () => logger };
   const cluster = new ClusterManager({
     clusterName: 'test',
     nodeName: 'one',
     transport,
-    logger: silentLogger,
+    logger,
   });
   const brokers = cluster.entities(broker, { store: memoryStateStore(), stateLoss: 'accepted' });
   const sockets = new SocketServer({
@@ -40,7 +42,7 @@ async function startNode(limits: Partial<SocketLimits> = {}) {
     onTestFinished(() => void client.end(true));
     return client;
   }
-  return { cluster, host, url, connect };
+  return { cluster, host, url, connect, warnings };
 }
 
 const nextMessage = (client: MqttClient) =>
@@ -100,6 +102,28 @@ test('a node rejects an unknown path, and sockets beyond its limit', async () =>
   expect(await handshake(url)).toBe('open');
   expect(await handshake(url)).toContain('503');
 });
+
+test.each(['secret', 'wrong'])(
+  'partly received frames are limited for the whole node, and other clients go on (token: %s)',
+  async (token) => {
+    const { host, connect, warnings } = await startNode({ receivedMaxBytes: 1_000_000, bytesPerSecond: 1e9 });
+    const sensor = await connect();
+    const countWarnings = () => warnings.filter((text) => String(text).includes('receivedMaxBytes')).length;
+    for (let count = 0; count < 3; count++) {
+      const stalled = new WebSocket(`ws://${host}/mqtt?token=${token}`).on('error', () => {});
+      onTestFinished(() => stalled.terminate());
+      stalled.on('open', () => {
+        // A paused client doesn't confirm a close.
+        stalled.pause();
+        stalled.send(bytesOf(600_000), { fin: false });
+      });
+    }
+    await expect.poll(countWarnings, { timeout: 30_000 }).toBe(2);
+    for (let count = 0; count < 10; count++)
+      await sensor.publishAsync('photo', Buffer.alloc(200_000), { qos: 1 });
+    expect([sensor.connected, countWarnings()]).toEqual([true, 2]);
+  },
+);
 
 test('a subscriber that stops reading is disconnected, while another gets every message', async () => {
   const { connect, url } = await startNode({ bytesPerSecond: 1e9, framesPerSecond: 1e6 });

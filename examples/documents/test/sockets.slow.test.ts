@@ -184,6 +184,22 @@ test('a client that exceeds its rates is paused, loses no frame, and delays no o
     },
   ));
 
+test("a node that holds too many unhandled bytes disconnects the client with the most, and frees a frame's share", () =>
+  withRoom(
+    { limits: { receivedMaxBytes: 1_000_000, bytesPerSecond: 100_000 } },
+    async ({ connect, sleep }) => {
+      const [ada, bob] = [connect(1), connect(1, 'bob')];
+      ada.write(bytesOf(800_000));
+      await sleep(5_000);
+      bob.write(bytesOf(400_000));
+      await sleep(5_000);
+      bob.write(bytesOf(900_000));
+      await sleep(10_000);
+      expect([ada.closeCode, bob.closeCode]).toEqual([1006, undefined]);
+      expect(bob.received.map(({ length }) => length)).toEqual([400_000, 900_000]);
+    },
+  ));
+
 test('a client that does not read is disconnected at its limit, and delays no other client', () =>
   withRoom({ limits: { unsentMaxBytes: 250_000 } }, async ({ connect, sleep, events, nodes: [, node] }) => {
     const [ada, slow] = [connect(node), connect(node, 'slow')];

@@ -21,6 +21,7 @@ export const isDocumentId = (id: string): boolean => /^[\w-]{1,64}$/.test(id);
 export const socketLimits = {
   // A client that has worked offline sends all its changes in one frame.
   frameMaxBytes: documentMaxBytes,
+  receivedMaxBytes: 8 * documentMaxBytes,
   unsentMaxBytes: 2 * documentMaxBytes,
   bytesPerSecond: 16 * 2 ** 20,
   // The provider echoes each move of every other cursor.

@@ -5,6 +5,7 @@ import { type ClientSocket, Connection } from './connection.ts';
 import { defaultLimits, type SocketLimits } from './limits.ts';
 import { Link } from './link.ts';
 import type { SocketProtocol } from './messages.ts';
+import { ReceiveBudget } from './receive-budget.ts';
 
 /** The entity of a socket, and its authenticated user. */
 export interface SocketTarget {
@@ -18,6 +19,7 @@ export interface SocketTarget {
 
 export class Bridge {
   readonly connections = new Set<Connection>();
+  readonly budget: ReceiveBudget;
   readonly #runtime: Runtime;
   readonly #logger: Logger;
   readonly #limits: SocketLimits;
@@ -28,6 +30,7 @@ export class Bridge {
     this.#runtime = runtime;
     this.#logger = logger;
     this.#limits = { ...defaultLimits, ...limits };
+    this.budget = new ReceiveBudget(this.#limits.receivedMaxBytes, logger);
   }
 
   connect(client: ClientSocket, { entity, subject, expiresAtMs = Infinity }: SocketTarget): void {
@@ -39,6 +42,7 @@ export class Bridge {
       expiresAtMs,
       link,
       number,
+      budget: this.budget,
       limits: this.#limits,
       runtime: this.#runtime,
       logger: this.#logger,

@@ -7,6 +7,7 @@ import type { SocketLimits } from './limits.ts';
 import type { Link, Recipient } from './link.ts';
 import { type CloseReason, closeReasons, type SocketAddress, type SocketProtocol } from './messages.ts';
 import type { Piece } from './pieces.ts';
+import type { ReceiveBudget } from './receive-budget.ts';
 
 /** The members that are used of a `WebSocket` of the package `ws`. */
 export interface ClientSocket {
@@ -29,6 +30,7 @@ export interface ConnectionOptions {
   readonly expiresAtMs: number;
   readonly link: Link;
   readonly number: number;
+  readonly budget: ReceiveBudget;
   readonly limits: SocketLimits;
   readonly runtime: Runtime;
   readonly logger: Logger;
@@ -117,9 +119,11 @@ export class Connection implements Recipient {
   }
 
   #pump(): void {
-    if (this.#stage === 'ended') return;
-    const { client, runtime } = this.#options;
+    const { client, budget, runtime } = this.#options;
     const inbound = this.#inbound;
+    // The budget may end this connection.
+    if (this.#stage !== 'ended') budget.set(this, inbound.heldBytes);
+    if (this.#stage === 'ended') return;
     const nowMs = runtime.monotonicMs();
     if (this.#stage === 'open') for (let piece; (piece = inbound.take(nowMs));) this.#forward(piece);
     if (inbound.isEmpty && this.#clientCode !== undefined) return this.#end(this.#clientCode);
@@ -172,11 +176,13 @@ export class Connection implements Recipient {
 
   #end(code: number): void {
     if (this.#stage === 'ended') return;
-    const { entity, link, number, limits, onEnd } = this.#options;
+    const { entity, link, number, budget, limits, onEnd } = this.#options;
     const isKnownToEntity = this.#stage !== 'waiting' && !link.hasEnded;
     this.#stage = 'ended';
     this.#timer.cancel();
     this.#rateTimer?.cancel();
+    this.#inbound.discard();
+    budget.set(this, 0);
     onEnd();
     if (!isKnownToEntity) return link.remove(number);
     void entity.ask

@@ -10,6 +10,9 @@ const windowBytes = 2 * pieceMaxBytes;
 export class InboundQueue {
   readonly #limits: SocketLimits;
   readonly #waiting: Piece[] = [];
+  /** The size of each frame whose last piece is unconfirmed. */
+  readonly #frameSizes: number[] = [];
+  #heldBytes = 0;
   #inFlightBytes = 0;
   /** The time by which the client's rates have paid for all pieces taken so far. */
   #paidAtMs = -Infinity;
@@ -26,7 +29,14 @@ export class InboundQueue {
     return !this.hasWaiting && this.#inFlightBytes === 0;
   }
 
+  /** A frame counts whole until its end is confirmed, because its pieces share its memory, and the entity holds them. */
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
   add(frame: EncodedFrame): void {
+    this.#frameSizes.push(frame.bytes.length);
+    this.#heldBytes += frame.bytes.length;
     for (const piece of split(frame)) this.#waiting.push(piece);
   }
 
@@ -49,5 +59,11 @@ export class InboundQueue {
 
   confirm(piece: Piece): void {
     this.#inFlightBytes -= weightOf(piece);
+    if (piece.isLast) this.#heldBytes -= this.#frameSizes.shift() ?? 0;
+  }
+
+  /** Frees the waiting pieces of a socket that has ended. */
+  discard(): void {
+    this.#waiting.length = 0;
   }
 }

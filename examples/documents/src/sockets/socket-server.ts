@@ -5,10 +5,11 @@ import type { IncomingMessage, Server } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { ClusterManager, NodePart, PartContext } from '@actor/cluster';
 import type { Logger, Runtime } from '@actor/core';
-import { WebSocketServer } from 'ws';
+import { type WebSocket, WebSocketServer } from 'ws';
 import { Bridge, type SocketTarget } from './bridge.ts';
 import { defaultLimits, type SocketLimits } from './limits.ts';
 import { closeReasons } from './messages.ts';
+import type { ReceiveBudget } from './receive-budget.ts';
 
 export interface SocketServerOptions {
   /** The start of the paths that this server accepts, such as `/rooms/`. */
@@ -91,6 +92,7 @@ export class SocketServer implements NodePart<ClusterManager> {
         client.on('error', (error) =>
           logger.info({ err: error }, 'closed a socket that sent an invalid frame'),
         );
+        countPartialFrames(client, stream, bridge.budget);
         // A browser can read a close code, but not the status of a failed handshake.
         const { code, reason } = closeReasons.unauthenticated;
         if (target === undefined) client.close(code, reason);
@@ -108,6 +110,17 @@ export class SocketServer implements NodePart<ClusterManager> {
     if (origin === undefined || this.#options.origins?.includes(origin)) return true;
     return origin === `https://${host}` || origin === `http://${host}`;
   }
+}
+
+/**
+ * Counts what `ws` has read since the last complete frame, which is accurate to one read. It does so for a rejected or
+ * closing socket too, because `ws` reads on until the client confirms the close.
+ */
+function countPartialFrames(client: WebSocket, stream: Duplex, budget: ReceiveBudget): void {
+  let bytes = 0;
+  const release = (): void => budget.set(client, (bytes = 0));
+  stream.prependListener('data', ({ length }: Buffer) => budget.set(client, (bytes += length)));
+  client.on('message', release).on('close', release);
 }
 
 function reject(stream: Duplex, status: string): void {
