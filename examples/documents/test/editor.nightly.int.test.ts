@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { hasChromium, launch } from '../../../packages/ops/test/chromium.int.ts';
 import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
@@ -115,6 +115,33 @@ describe.skipIf(!hasChromium).each(backends)('the editor on %s', { timeout: 400_
     await ann.selectOption('#members select', 'editor');
     await waitForStatus(ben, 'live');
     await ben.waitForSelector('#documents a:text-is("Welcome")');
+  });
+
+  test('a version is not shown over another document, even if it arrives after the user has left', async () => {
+    const page = await openTab(ann.url());
+    const waitForTitle = (title: string) =>
+      until(async () => expect(await page.inputValue('#title:enabled')).toBe(title));
+    await page.click('#new');
+    await waitForTitle('');
+    await page.click('#save');
+    await page.click('#versions button');
+    await page.waitForSelector('#version[open]');
+    await page.goBack();
+    await waitForTitle('Welcome');
+    expect(await page.isVisible('#version')).toBe(false);
+
+    await page.goForward();
+    await waitForTitle('');
+    const held = new Promise<Route>((resolve) => void page.route(/versions\?id=/, resolve));
+    await page.click('#versions button');
+    const download = await held;
+    await page.goBack();
+    await waitForTitle('Welcome');
+    await Promise.all([page.waitForEvent('requestfinished', (one) => one === download.request()), download.continue()]);
+    // The next poll comes after the page has handled the download.
+    await page.waitForRequest(/\/api\/documents\?/);
+    expect(await page.isVisible('#version')).toBe(false);
+    await page.close();
   });
 
   test("two editors converge when the document's node is killed while they type", async () => {

@@ -10,6 +10,9 @@ import { quill } from './editor.ts';
 const [title, link] = [byId<HTMLInputElement>('title'), byId<HTMLSelectElement>('link')];
 const labels = { owner: 'Owner', editor: 'Can edit', reader: 'Can view', none: 'No access' };
 const preview = new Quill('#preview', { theme: 'snow', readOnly: true, modules: { toolbar: false } });
+const dialog = byId<HTMLDialogElement>('version');
+/** The path of the open document. */
+let shownPath = '';
 
 /** @param onChange - called after each change that the user has made here */
 export function showDetails(info: DocumentInfo | undefined, onChange: () => void): void {
@@ -21,6 +24,9 @@ export function showDetails(info: DocumentInfo | undefined, onChange: () => void
   byId<HTMLAnchorElement>('invite').href = location.href;
 
   const path = `documents/${info?.id}`;
+  // Restore edits whichever document is open, so a version must not outlast its own.
+  if (path !== shownPath) dialog.close();
+  shownPath = path;
   const change = (...args: Parameters<typeof request>): void =>
     void request(...args).then(onChange, showError);
   title.onchange = () => change('PUT', `${path}/title`, { title: title.value });
@@ -53,13 +59,15 @@ const timeOf = ({ savedAtMs }: VersionInfo): string =>
 
 async function showVersion(path: string, version: VersionInfo): Promise<void> {
   const response = await request('GET', `${path}/versions`, { id: version.id });
+  const content = new Uint8Array(await response.arrayBuffer());
+  if (path !== shownPath) return;
   const doc = new Y.Doc();
-  Y.applyUpdate(doc, new Uint8Array(await response.arrayBuffer()));
+  Y.applyUpdate(doc, content);
   // Quill's content ends with a newline that the shared text lacks.
   preview.setContents([...doc.getText('text').toDelta(), { insert: '\n' }]);
   byId('version-title').textContent = `${timeOf(version)}, saved by ${displayName(version.author)}`;
   // Restoring is an ordinary edit, so it merges with what others type, and can be undone.
   byId('restore').onclick = () =>
     quill.updateContents(quill.getContents().diff(preview.getContents()), 'user');
-  byId<HTMLDialogElement>('version').showModal();
+  dialog.showModal();
 }
