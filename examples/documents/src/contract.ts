@@ -36,7 +36,7 @@ export const rejections = {
   full: { code: 4413, reason: 'The document is full, so your last change was not saved.' },
 } as const;
 
-/** Returns what other editors see of a user such as `Calm Otter#5f3a9c01`. */
+/** Returns what other editors see of a user such as `Jade Maple#5f3a…`. */
 export function profileOf(user: string): { id: string; name: string; color: string } {
   const hue = (parseInt(user.slice(-4), 16) || 0) % 360;
   return { id: user, name: user.replace(/#.*/, ''), color: `hsl(${hue}, 62%, 42%)` };

@@ -1,4 +1,5 @@
-// The entry point of `npm run documents`. It shares the chat's load balancer and process supervisor.
+// The entry point of `npm run documents`. It starts three nodes with the chat example's supervisor and load balancer.
+// No other file imports from outside this example, so a copy of it deletes this one and starts `server/node.ts`.
 
 import { runDemo } from 'example-chat/dist/demo/run.js';
 

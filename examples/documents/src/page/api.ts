@@ -1,10 +1,13 @@
-// Signs this tab in, and calls the HTTP routes. The token is kept in sessionStorage, so each new tab is another user.
+// Calls the HTTP routes as this tab's guest. The token is kept in sessionStorage, so each new tab is another user.
 
-import { byId } from 'example-chat/dist/page/dom.js';
 import { ownedDocumentsMax } from '../contract.ts';
+import { byId } from './dom.ts';
 
 const attemptsMax = 20;
 const retryMs = 500;
+
+export const token = sessionStorage.getItem('token') ?? crypto.randomUUID();
+sessionStorage.setItem('token', token);
 
 /** The server has answered, and repeating the request would get the same answer. */
 export class RejectedError extends Error {}
@@ -18,7 +21,7 @@ export async function request(
 ): Promise<Response> {
   const response = await fetch(`/api/${path}?${new URLSearchParams(query).toString()}`, {
     method,
-    headers: { authorization: `Bearer ${sessionStorage.getItem('token')}` },
+    headers: { authorization: `Bearer ${token}` },
     signal: AbortSignal.timeout(60_000),
   }).catch(() => undefined);
   if (response?.ok) return response;
@@ -50,5 +53,4 @@ export function showNotice(text: string): void {
 
 export const showError = (error: unknown): void => showNotice((error as Error).message);
 
-export const { token, subject: me } = await requestJson<{ token: string; subject: string }>('POST', 'guest');
-sessionStorage.setItem('token', token);
+export const me = await requestJson<string>('GET', 'me');

@@ -1,10 +1,10 @@
 // Shows a document's title, members and versions, and sends the user's changes to them.
 
-import { avatar, button, byId, displayName, element } from 'example-chat/dist/page/dom.js';
 import Quill from 'quill';
 import * as Y from 'yjs';
 import type { DocumentInfo, VersionInfo } from '../contract.ts';
 import { me, request, showError } from './api.ts';
+import { avatar, button, byId, displayName, element } from './dom.ts';
 import { quill } from './editor.ts';
 
 const [title, link] = [byId<HTMLInputElement>('title'), byId<HTMLSelectElement>('link')];

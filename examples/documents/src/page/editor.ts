@@ -1,6 +1,5 @@
 // Binds Quill to a Yjs document, which y-websocket's provider keeps in sync. All three libraries are unmodified.
 
-import { avatar, byId } from 'example-chat/dist/page/dom.js';
 import Quill from 'quill';
 import QuillCursors from 'quill-cursors';
 import { QuillBinding } from 'y-quill';
@@ -8,6 +7,7 @@ import { WebsocketProvider } from 'y-websocket';
 import * as Y from 'yjs';
 import { profileOf, socketPath } from '../contract.ts';
 import { me, showNotice, token } from './api.ts';
+import { avatar, byId } from './dom.ts';
 
 Quill.register('modules/cursors', QuillCursors);
 

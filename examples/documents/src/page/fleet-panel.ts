@@ -1,8 +1,12 @@
 // The panel with the three nodes and the Kill and Deploy buttons. It polls the demo's supervisor, because a dead node
 // can't report its own state.
 
-import type { FleetStatus } from 'example-chat/dist/demo/status.js';
-import { button, byId, element } from 'example-chat/dist/page/dom.js';
+import { button, byId, element } from './dom.ts';
+
+interface FleetStatus {
+  readonly nodes: readonly { readonly name: string; readonly state: string; readonly version: number }[];
+  readonly isBusy: boolean;
+}
 
 const pollMs = 500;
 let host: string | undefined;
@@ -13,15 +17,17 @@ export function showHost(name: string | undefined): void {
   host = name;
 }
 
-export async function showFleet(): Promise<never> {
+export async function showFleet(): Promise<void> {
   byId('deploy').onclick = () => void call('POST', '/demo/deploy');
-  for (; ; await new Promise((resolve) => setTimeout(resolve, pollMs)))
+  for (; !byId('fleet').hidden; await new Promise((resolve) => setTimeout(resolve, pollMs)))
     if (!document.hidden) await call('GET', '/demo');
 }
 
 async function call(method: string, path: string): Promise<void> {
   try {
     const response = await fetch(path, { method, signal: AbortSignal.timeout(3_000) });
+    // A node that runs by itself has no supervisor.
+    if (response.status === 404) byId('fleet').hidden = true;
     if (response.ok) show((await response.json()) as FleetStatus);
   } catch {
     // The status indicator already shows that the connection is down.

@@ -1,10 +1,10 @@
 // The page: the list of documents, and the one that the URL's fragment names. Content and cursors arrive through the
 // socket. Everything else is polled, because y-websocket's protocol has no place for it.
 
-import { byId, element } from 'example-chat/dist/page/dom.js';
 import type { DocumentEntry, DocumentInfo, Role } from '../contract.ts';
 import { RejectedError, request, requestJson, showError, showNotice } from './api.ts';
 import { showDetails } from './details.ts';
+import { byId, element } from './dom.ts';
 import { connect, quill } from './editor.ts';
 import { showFleet, showHost } from './fleet-panel.ts';
 import { welcome } from './welcome.ts';

@@ -1,12 +1,12 @@
-// The HTTP routes: the page's files, guest sign-in, and everything about a document except its content.
+// The HTTP routes: the page's files, the user's name, and everything about a document except its content.
 
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { type ActorRef, withHeaders } from '@actor/core';
-import type { Guests } from 'example-chat/dist/server/guests.js';
 import type { Access } from '../contract.ts';
 import { createDocument, type Handles, isDocumentId, saveVersion } from './app.ts';
+import { authenticate } from './guests.ts';
 import type { Document } from './protocol.ts';
 
 const policy = "default-src 'self'; img-src data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'";
@@ -24,16 +24,16 @@ const actions = new Map<string, Action>([
   ['POST versions', saveVersion],
 ]);
 
-const loadFile = (path: string | URL, type: string) => ({ type, body: readFileSync(path) });
+const loadFile = (path: URL, type: string) => ({ type, body: readFileSync(path) });
 
-/** @param script - The path of the browser bundle. */
-export function routes(handles: Handles, guests: Guests, script: string) {
+/** @param script - The code of the browser bundle. */
+export function routes(handles: Handles, script: string) {
   const { documents, libraries } = handles;
-  const files = new Map([
+  const files = new Map<string, { type: string; body: string | Buffer }>([
     ['/', loadFile(new URL('../../public/index.html', import.meta.url), 'text/html')],
     ['/style.css', loadFile(new URL('../../public/style.css', import.meta.url), 'text/css')],
     ['/quill.css', loadFile(new URL(import.meta.resolve('quill/dist/quill.snow.css')), 'text/css')],
-    ['/page.js', loadFile(script, 'text/javascript')],
+    ['/page.js', { type: 'text/javascript', body: script }],
   ]);
 
   return async ({ method, url, headers }: IncomingMessage, response: ServerResponse): Promise<unknown> => {
@@ -45,10 +45,10 @@ export function routes(handles: Handles, guests: Guests, script: string) {
 
     const file = files.get(pathname);
     if (file) return response.setHeader('content-type', `${file.type}; charset=utf-8`).end(file.body);
-    const token = headers.authorization?.replace(/^Bearer /, '');
-    if (method === 'POST' && pathname === '/api/guest') return reply(guests.signIn(token));
-    const subject = guests.verify(token)?.subject;
+    if (!pathname.startsWith('/api/')) return response.writeHead(404).end();
+    const subject = authenticate(headers.authorization?.replace(/^Bearer /, ''))?.subject;
     if (subject === undefined) return response.writeHead(401).end();
+    if (method === 'GET' && pathname === '/api/me') return reply(subject);
     if (method === 'GET' && pathname === '/api/documents')
       return reply(await libraries.get(subject).ask.list(query('after').slice(0, 64) || undefined));
 
