@@ -55,6 +55,14 @@ test('a value of any size is read back after a crash, and replacing it deletes i
     }
   }));
 
+test('a value is stored from chunks, wherever they end', () =>
+  testCluster({ host, seeds: 1 }, async (cluster) => {
+    const chunks = [1, 0, partBytes - 1, 2 * partBytes + 5, 7].map((size, at) => bytesOf(size, at + 1));
+    const ref = cluster.app.get('a');
+    await ref.ask.replace(await writeBlob(ref, chunks));
+    expect(isEqual(await ref.ask.read(), Buffer.concat(chunks))).toBe(true);
+  }));
+
 test('after a crash at any write, the entity has the whole old or new value, and soon no other part', async () => {
   const [older, newer] = [bytesOf(partBytes + 1, 1), bytesOf(2 * partBytes + 1, 2)];
   const sizes = new Set<number>();
