@@ -16,29 +16,36 @@ test('only the launcher of the demo imports another example', () => {
   ]);
 });
 
-test('a node runs without the demo, serves the page, and tells guests apart', { timeout: 90_000 }, async () => {
-  const [PORT, ADMIN_PORT] = (await freePorts(2)).map(String);
-  const cwd = mkdtempSync(join(tmpdir(), 'documents-test-'));
-  const node = spawn(process.execPath, [join(root, 'examples/documents/dist/server/node.js')], {
-    cwd,
-    env: { NODE_ENV: 'development', PORT, ADMIN_PORT },
-    stdio: ['ignore', 'ignore', 'inherit'],
-  });
-  const exited = once(node, 'exit');
-  onTestFinished(async () => {
-    node.kill('SIGKILL');
-    await exited;
-    rmSync(cwd, { recursive: true });
-  });
-  const call = (method: string, path: string, token = '') =>
-    fetch(`http://127.0.0.1:${PORT}${path}`, { method, headers: { authorization: `Bearer ${token}` } });
-  const [ada, bob] = [randomUUID(), randomUUID()];
-  const create = async () => expect((await call('PUT', '/api/documents/a?title=Notes', ada)).status).toBe(200);
-  await vi.waitFor(create, { timeout: 60_000, interval: 200 });
+test(
+  'a node runs without the demo, serves the page, and tells guests apart',
+  { timeout: 90_000 },
+  async () => {
+    const [PORT, ADMIN_PORT] = (await freePorts(2)).map(String);
+    const cwd = mkdtempSync(join(tmpdir(), 'documents-test-'));
+    const node = spawn(process.execPath, [join(root, 'examples/documents/dist/server/node.js')], {
+      cwd,
+      env: { NODE_ENV: 'development', PORT, ADMIN_PORT },
+      stdio: ['ignore', 'ignore', 'inherit'],
+    });
+    const exited = once(node, 'exit');
+    onTestFinished(async () => {
+      node.kill('SIGKILL');
+      await exited;
+      rmSync(cwd, { recursive: true });
+    });
+    const call = (method: string, path: string, token = '') =>
+      fetch(`http://127.0.0.1:${PORT}${path}`, { method, headers: { authorization: `Bearer ${token}` } });
+    const [ada, bob] = [randomUUID(), randomUUID()];
+    const create = async () =>
+      expect((await call('PUT', '/api/documents/a?title=Notes', ada)).status).toBe(200);
+    await vi.waitFor(create, { timeout: 60_000, interval: 200 });
 
-  expect(await (await call('GET', '/page.js')).text()).toContain('ql-editor');
-  const reads = await Promise.all([ada, bob, 'short'].map((token) => call('GET', '/api/documents/a', token)));
-  expect(reads.map(({ status }) => status)).toEqual([200, 422, 401]);
-  // The page hides its cluster panel after this status.
-  expect((await call('GET', '/demo')).status).toBe(404);
-});
+    expect(await (await call('GET', '/page.js')).text()).toContain('ql-editor');
+    const reads = await Promise.all(
+      [ada, bob, 'short'].map((token) => call('GET', '/api/documents/a', token)),
+    );
+    expect(reads.map(({ status }) => status)).toEqual([200, 422, 401]);
+    // The page hides its cluster panel after this status.
+    expect((await call('GET', '/demo')).status).toBe(404);
+  },
+);

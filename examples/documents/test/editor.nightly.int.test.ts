@@ -137,7 +137,10 @@ describe.skipIf(!hasChromium).each(backends)('the editor on %s', { timeout: 400_
     const download = await held;
     await page.goBack();
     await waitForTitle('Welcome');
-    await Promise.all([page.waitForEvent('requestfinished', (one) => one === download.request()), download.continue()]);
+    await Promise.all([
+      page.waitForEvent('requestfinished', (one) => one === download.request()),
+      download.continue(),
+    ]);
     // The next poll comes after the page has handled the download.
     await page.waitForRequest(/\/api\/documents\?/);
     expect(await page.isVisible('#version')).toBe(false);

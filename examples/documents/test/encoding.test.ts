@@ -26,7 +26,9 @@ test('loading and opening a document neither parses nor copies its images', () =
   onTestFinished(() => parse.mockRestore());
   applySnapshot(loaded, snapshot);
   expect(parse.mock.calls.filter(([json]) => json.length > 100)).toHaveLength(0);
-  const copied = missingUpdatesFrame(loaded, Uint8Array.of(0)).filter(({ buffer }) => buffer !== snapshot.buffer);
+  const copied = missingUpdatesFrame(loaded, Uint8Array.of(0)).filter(
+    ({ buffer }) => buffer !== snapshot.buffer,
+  );
   expect(Buffer.concat(copied).length).toBeLessThan(500);
   expect(Buffer.concat(encodeDocument(loaded)).equals(snapshot)).toBe(true);
 });

@@ -4,7 +4,13 @@ import * as decoding from 'lib0/decoding';
 import * as encoding from 'lib0/encoding';
 import * as sync from 'y-protocols/sync';
 import * as Y from 'yjs';
-import { type Cursor, cursorsFrame, parseFrame, stateVectorFrame, updateFrame } from '../src/server/frames.ts';
+import {
+  type Cursor,
+  cursorsFrame,
+  parseFrame,
+  stateVectorFrame,
+  updateFrame,
+} from '../src/server/frames.ts';
 import type { FakeSocket } from './fake-socket.ts';
 
 export class SimulatedEditor {

@@ -16,7 +16,11 @@ import { bytesOf } from './simulated-nodes.ts';
 async function startNode(limits: Partial<SocketLimits> = {}) {
   const transport = memory({ fabric: memoryFabric() });
   const warnings: unknown[] = [];
-  const logger: Logger = { ...silentLogger, warn: (_, text) => void warnings.push(text), child: () => logger };
+  const logger: Logger = {
+    ...silentLogger,
+    warn: (_, text) => void warnings.push(text),
+    child: () => logger,
+  };
   const cluster = new ClusterManager({
     clusterName: 'test',
     nodeName: 'one',

@@ -17,7 +17,11 @@ function asSeenByOthers(ctx: Context, user: string | undefined, cursor: Cursor):
 
 function broadcast(ctx: Context, user: string | undefined, cursor: Cursor): void {
   const { sockets } = ctx.local;
-  sockets.broadcast(ctx, cursorsFrame([asSeenByOthers(ctx, user, cursor)]), ({ subject }) => subject !== user);
+  sockets.broadcast(
+    ctx,
+    cursorsFrame([asSeenByOthers(ctx, user, cursor)]),
+    ({ subject }) => subject !== user,
+  );
   // The sender gets it too, because the provider reconnects if it receives nothing for 30 seconds.
   sockets.broadcast(ctx, cursorsFrame([cursor]), ({ subject }) => subject === user);
 }

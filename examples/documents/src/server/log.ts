@@ -41,7 +41,8 @@ function deletedBytesOf(transaction: Y.Transaction): number {
     const { content, length } = struct;
     if (content instanceof Y.ContentBinary) bytes += content.content.length;
     else if (!(content instanceof Y.ContentEmbed)) bytes += length;
-    else bytes += (content.embed instanceof Uint8Array ? content.embed : JSON.stringify(content.embed)).length;
+    else
+      bytes += (content.embed instanceof Uint8Array ? content.embed : JSON.stringify(content.embed)).length;
   });
   return bytes;
 }

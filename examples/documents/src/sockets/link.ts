@@ -23,7 +23,12 @@ export class Link {
   #isConfirmed = false;
 
   /** @param onEnd - called once, with undefined if the link has ended because its last socket has left */
-  constructor(id: string, entity: ActorRef<SocketProtocol>, runtime: Runtime, onEnd: (error: unknown) => void) {
+  constructor(
+    id: string,
+    entity: ActorRef<SocketProtocol>,
+    runtime: Runtime,
+    onEnd: (error: unknown) => void,
+  ) {
     this.id = id;
     this.#onEnd = onEnd;
     this.#read(entity, runtime).then(

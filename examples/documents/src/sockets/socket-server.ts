@@ -119,7 +119,10 @@ export class SocketServer implements NodePart<ClusterManager> {
 function countPartialFrames(client: WebSocket, stream: Duplex, budget: ReceiveBudget): void {
   let bytes = 0;
   const release = (): void => budget.set(client, (bytes = 0));
-  stream.prependListener('data', ({ length }: Buffer) => stream.destroyed || budget.set(client, (bytes += length)));
+  stream.prependListener(
+    'data',
+    ({ length }: Buffer) => stream.destroyed || budget.set(client, (bytes += length)),
+  );
   client.on('message', release).on('close', release);
 }
 

@@ -96,7 +96,11 @@ export class Sockets<D = undefined> {
   }
 
   /** Sends a frame after the commit, to the sockets that are then open and match. It crosses to each node once. */
-  broadcast(ctx: Transaction, frame: OutgoingFrame, isRecipient: (socket: Socket<D>) => boolean = () => true): void {
+  broadcast(
+    ctx: Transaction,
+    frame: OutgoingFrame,
+    isRecipient: (socket: Socket<D>) => boolean = () => true,
+  ): void {
     ctx.afterCommit(() => deliver(this.all().filter(isRecipient), frame, this.limits.queueMaxBytes, ctx.log));
   }
 
@@ -130,7 +134,12 @@ export class Sockets<D = undefined> {
   }
 }
 
-function deliver<D>(sockets: readonly Socket<D>[], frame: OutgoingFrame, queueMaxBytes: number, log: Logger): void {
+function deliver<D>(
+  sockets: readonly Socket<D>[],
+  frame: OutgoingFrame,
+  queueMaxBytes: number,
+  log: Logger,
+): void {
   const byQueue = new Map<SendQueue, SocketEntry<D>[]>();
   for (const entry of sockets as readonly SocketEntry<D>[]) {
     if (!byQueue.has(entry.queue)) byQueue.set(entry.queue, []);
