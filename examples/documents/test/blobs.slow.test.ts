@@ -63,6 +63,15 @@ test('a value is stored from chunks, wherever they end', () =>
     expect(isEqual(await ref.ask.read(), Buffer.concat(chunks))).toBe(true);
   }));
 
+test('a read from a store that replies at once takes one part in each turn of the event loop', async () => {
+  let turn = 0;
+  const turns: number[] = [];
+  const runtime = { macrotask: (body: () => void) => void setImmediate(() => (turn++, body())) };
+  const parts = { get: async () => (turns.push(turn), bytesOf(partBytes)) };
+  await blobs.readBlob({ collection: () => parts as never }, { id: 'a', sizeBytes: 3 * partBytes }, runtime);
+  expect(turns).toEqual([0, 1, 2]);
+});
+
 test('after a crash at any write, the entity has the whole old or new value, and soon no other part', async () => {
   const [older, newer] = [bytesOf(partBytes + 1, 1), bytesOf(2 * partBytes + 1, 2)];
   const sizes = new Set<number>();

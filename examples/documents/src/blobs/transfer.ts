@@ -1,6 +1,6 @@
 // Writes and reads a whole blob, one part at a time, so that other calls to the entity and the store run in between.
 
-import type { ActorRef, CollectionReader } from '@actor/core';
+import type { ActorRef, CollectionReader, Runtime } from '@actor/core';
 import { type BlobRef, partBytes, partCountOf, partKeyOf, Parts, partSizeOf } from './blob.ts';
 import type { BlobProtocol } from './uploads.ts';
 
@@ -58,10 +58,20 @@ export async function* streamBlob(ctx: Reader, blob: BlobRef): AsyncGenerator<Ui
   }
 }
 
-/** Returns the whole value of a blob. */
-export async function readBlob(ctx: Reader, blob: BlobRef): Promise<Uint8Array> {
+/**
+ * Returns the whole value of a blob.
+ * @param runtime - pass it to let the node do other work after each part, which a read from an embedded store doesn't
+ */
+export async function readBlob(
+  ctx: Reader,
+  blob: BlobRef,
+  runtime?: Pick<Runtime, 'macrotask'>,
+): Promise<Uint8Array> {
   const value = new Uint8Array(blob.sizeBytes);
   let index = 0;
-  for await (const part of streamBlob(ctx, blob)) value.set(part, index++ * partBytes);
+  for await (const part of streamBlob(ctx, blob)) {
+    value.set(part, index++ * partBytes);
+    if (runtime) await new Promise<void>((resolve) => runtime.macrotask(resolve));
+  }
   return value;
 }

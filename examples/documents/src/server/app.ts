@@ -10,7 +10,10 @@ import { library } from './library.ts';
 import type { Document } from './protocol.ts';
 
 export const app = defineApp({ edition: 2027 }, (cluster) => ({
-  documents: cluster.entities(document, { args: () => cluster.self().nodeId, passivateAfterMs: 30_000 }),
+  documents: cluster.entities(document, {
+    args: () => ({ name: cluster.self().nodeId, runtime: cluster.system.runtime }),
+    passivateAfterMs: 30_000,
+  }),
   libraries: cluster.entities(library),
 }));
 

@@ -33,7 +33,7 @@ export const document = durable(Document, {
         linkAccess,
         members: Array.from(members, ([user, role]) => ({ user, role })),
         versions,
-        host: ctx.args,
+        host: ctx.args.name,
       };
     },
 

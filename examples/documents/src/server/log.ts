@@ -51,15 +51,16 @@ function deletedBytesOf(transaction: Y.Transaction): number {
 export async function load(ctx: Context): Promise<Y.Doc> {
   if (ctx.local.doc) return ctx.local.doc;
   const { snapshot, log } = ctx.state;
+  const { runtime } = ctx.args;
   const doc = new Y.Doc();
-  if (snapshot) applySnapshot(doc, await readBlob(ctx, snapshot));
+  if (snapshot) applySnapshot(doc, await readBlob(ctx, snapshot, runtime));
   doc.on('afterTransaction', (transaction) => (ctx.local.deletedBytes += deletedBytesOf(transaction)));
   for (let next = log.first; next < log.next;) {
     const after = next === 0 ? undefined : keyOf(next - 1);
     const { items } = await ctx.collection(Log).range({ after, limit: 1_000 });
     if (items.length === 0) throw new Error(`The log of the document ends at ${next}, not at ${log.next}.`);
     for (const { value } of items)
-      tryApply(ctx, doc, 'sizeBytes' in value ? await readBlob(ctx, value) : value);
+      tryApply(ctx, doc, 'sizeBytes' in value ? await readBlob(ctx, value, runtime) : value);
     next += items.length;
   }
   // A handler that has missed its deadline gets here late, after other handlers may have stored more.

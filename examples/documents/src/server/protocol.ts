@@ -1,6 +1,6 @@
 // A document's messages, its stored state, and what it holds in memory.
 
-import { ask, type ContextOf, protocol, refusals, stream, tell } from '@actor/core';
+import { ask, type ContextOf, protocol, refusals, type Runtime, stream, tell } from '@actor/core';
 import type * as Y from 'yjs';
 import { z } from 'zod';
 import { blobMessages, type BlobRef, blobState } from '../blobs/index.ts';
@@ -56,8 +56,14 @@ export interface LogRange {
   bytes: number;
 }
 
-/** @param _ - the name of the node, which is the entity's `args` */
-export const state = (_: string) => ({
+/** The node that hosts the entity. */
+export interface Host {
+  readonly name: string;
+  readonly runtime: Runtime;
+}
+
+/** @param _ - the entity's `args` */
+export const state = (_: Host) => ({
   title: '',
   linkAccess: 'none' as Access,
   members: new Map<string, Role | 'none'>(),
@@ -96,4 +102,4 @@ export const local = (): Local => ({
   compactAtMs: 0,
 });
 
-export type Context = ContextOf<typeof Document, { state: State; local: Local; args: string }>;
+export type Context = ContextOf<typeof Document, { state: State; local: Local; args: Host }>;
