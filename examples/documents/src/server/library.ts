@@ -7,7 +7,7 @@ import { type DocumentEntry, ownedDocumentsMax } from '../contract.ts';
 const Entries = collection<DocumentEntry>('entries');
 
 /** After this time, a reservation whose document was never created counts no more. */
-export const reservationMs = 10 * 60_000;
+export const reservationMs = 60_000;
 
 export const Library = protocol('library', {
   /** Makes room for a document that the user is about to create. It is safe to repeat. */
