@@ -18,7 +18,7 @@ async function startNode(limits: Partial<SocketLimits> = {}) {
   const warnings: unknown[] = [];
   const logger: Logger = {
     ...silentLogger,
-    warn: (_, text) => void warnings.push(text),
+    warn: (...args: unknown[]) => void warnings.push(args.at(-1)),
     child: () => logger,
   };
   const cluster = new ClusterManager({
