@@ -15,7 +15,7 @@ export interface BulkProgress {
   readonly refused: number;
 }
 
-/** What the option `check` of {@link callEveryMatch} gets. */
+/** The argument of the `check` function of {@link callEveryMatch}. */
 export interface WaveCheck {
   /** The id of the run. */
   readonly id: string;

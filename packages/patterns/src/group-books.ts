@@ -34,7 +34,7 @@ export interface ShareCopy {
   readonly settledMs?: number;
   readonly move: number;
   readonly amounts: Values;
-  /** What the share has added to the sums, if that differs from `amounts` because of reports without a share. */
+  /** The share's actual part of the sums. It is set only if reports without a share have made it differ from `amounts`. */
   readonly added?: Values;
 }
 

@@ -63,7 +63,7 @@ function move(ledger: Ledger, group: string, nowMs: number, isObserved: boolean)
   return { ...ledger, moves, open, former };
 }
 
-/** Removes the former shares that are too old or too many. Their groups retain the amounts for good. */
+/** Removes the former shares that are too old or too many. Their groups retain the amounts permanently. */
 export function settle(ledger: Ledger, leftBeforeMs: number): { ledger: Ledger; settled: readonly Share[] } {
   const { former } = ledger;
   const count = Math.max(

@@ -96,11 +96,11 @@ export interface Total<S = never, N extends string = never> extends Protocol<Gro
 export type Values = Record<string, number>;
 export type Sums = { current: Values; cumulative: Values };
 
-/** What a member has added to one group, over all of its stays there. */
+/** A member's contribution to one group, summed over all periods in which it has belonged to that group. */
 export interface Share {
   readonly id: string;
   readonly group: string;
-  /** The number of the member's move that started its latest stay. */
+  /** The number of the move with which the member last joined the group. */
   readonly move: number;
   readonly amounts: Values;
   /** The member's last cumulative values in the group. */

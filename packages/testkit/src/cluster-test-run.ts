@@ -122,7 +122,10 @@ export class ClusterTestRun {
     this.#fail(assertion(`The test used a ref from before ${nodeName} restarted. ${staleRefAdvice}`));
   }
 
-  /** With delays, a node can join after the first placement. The moves to it would end the test's first streams. */
+  /**
+   * Waits until shards have stopped moving. With delays, a node can join after the first placement, and the moves to it
+   * would end the test's first streams.
+   */
   async #awaitBalance(): Promise<void> {
     const readCounts = (): string => this.#nodes.all.map((node) => node.shardCounts).join(' ');
     for (let counts: string | undefined; counts !== readCounts();) {

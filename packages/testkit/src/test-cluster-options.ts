@@ -56,8 +56,9 @@ export interface TestClusterOptions<H> {
   readonly expectedErrors?: readonly RegExp[] | undefined;
   /**
    * Fails the test whenever a handler, a hook, a view or a step fails, unless the test's own crash or deploy has interrupted
-   * it. Otherwise an `ActorError` that a caller can see, or that may pass by itself, only prints a warning. It also holds a
-   * deploy to the deadline of `shutdown` whatever the `stopTimeoutMs`, and checks the outbox of `fakePostgres()`.
+   * it. Otherwise an `ActorError` that a caller can see, or that may pass by itself, only prints a warning. The option also
+   * makes a deploy cut off work at the deadline of `shutdown`, even if `stopTimeoutMs` is longer, and checks the outbox of
+   * `fakePostgres()`.
    * @defaultValue false, or true with `crashes`
    */
   readonly strict?: boolean | undefined;

@@ -1,5 +1,5 @@
 // The entry point `@actor/testkit/plugin`, with which a plugin or the library itself is tested against the guarantees.
-// It contains only exports. An application's tests need none of them.
+// An application's tests need none of these exports.
 export {
   type Fault,
   type FaultKind,

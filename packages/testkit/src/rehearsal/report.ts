@@ -73,7 +73,7 @@ export interface RehearsalReport {
   readonly notTried: readonly string[];
   /** The problems, which fail the rehearsal. */
   readonly causes: readonly RehearsalCause[];
-  /** What would be a problem with `strict`, and the warnings that entities have logged. Absent if there are none. */
+  /** The findings that `strict` would treat as problems, and the entities' logged warnings. Absent if there are none. */
   readonly warnings?: readonly RehearsalCause[] | undefined;
 }
 

@@ -85,7 +85,7 @@ export class KeyedCalls implements KeyedCallHandler {
   }
 
   #add(reply: StepReply): void {
-    // One reply more than a run stores is enough to report the overflow.
+    // Collect at most one reply beyond the limit, which is enough to detect and report the overflow.
     if (this.#earlier === undefined || (this.#added ??= new Map()).size > stepRepliesMax) return;
     if (reply.unansweredSinceMs !== undefined && this.#added.has(reply.id)) return;
     const fits = serializedByteLength(reply.value) <= stepReplyMaxBytes;

@@ -60,7 +60,7 @@ export async function checkEntity(
   index?.rowOf(id, index.fieldsOf(state));
   const initial = tryCreate(createInitial);
   const differences = compareWithInitial(state, initial);
-  // With a codec, the migrations work on another form than that of the initial state.
+  // Migrations work on the stored form, which can't be compared with the initial state if there is a codec.
   const lost = checkMigrations(type, stored, actor.definition.stored === undefined ? initial : undefined);
   for (const collection of collections) lost.push(...(await checkItems(type, key, stored, collection)));
   const fields = [...new Map([...differences, ...lost].map((issue) => [issue.path, issue])).values()];

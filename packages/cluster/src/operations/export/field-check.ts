@@ -8,7 +8,7 @@ export interface FieldIssue {
   readonly kind: 'missing-field' | 'changed-type' | 'lost-value';
   /** Such as `wallet.coins` or `items[].price`. */
   readonly path: string;
-  /** What is there instead, such as `NaN` or `string instead of number`. */
+  /** Describes the value that was found, such as `NaN` or `string instead of number`. */
   readonly found: string;
   /** False if an optional field or a union type would explain it. */
   readonly isCertain: boolean;
@@ -44,7 +44,7 @@ export function compareWithInitial(state: unknown, initial: unknown, path = '', 
   );
 }
 
-/** One place in a migration's input and result, and in the initial state. */
+/** The values at one path in a migration's input, in its result and in the initial state. */
 interface Place {
   /** Holds the value, unless the input doesn't have the place. */
   readonly before: readonly [unknown?];
