@@ -4,9 +4,9 @@ import { request } from 'node:http';
 import { connect } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { type ClusterConfig, ClusterManager } from '@actor/cluster';
-import { silentLogger } from '@actor/core';
+import { silentLogger, systemRuntime } from '@actor/core';
 import { memory, memoryFabric, type MemoryFabric } from '@actor/transport-memory';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { admin, type AdminOptions, prometheus } from '../src/index.ts';
 
 const open: ClusterManager[] = [];
@@ -128,8 +128,14 @@ describe('the admin endpoint', () => {
 
   test('serves a snapshot of the whole cluster, and shares one inspection between concurrent requests', async () => {
     const fabric = memoryFabric();
-    const { cluster, url } = await startEndpoint({}, fabric);
+    const cluster = createNode('a', fabric);
     await cluster.start();
+    const endpoint = admin({ port: 0 });
+    // The endpoint's clock stands still, because a busy machine can outlast the cached snapshot between two requests.
+    const runtime = { ...systemRuntime(), monotonicMs: () => 0 };
+    await endpoint.start(cluster, { logger: silentLogger, metrics: prometheus(), runtime });
+    onTestFinished(() => endpoint.stop());
+    const { url = '' } = endpoint;
     const other = createNode('b', fabric, { joinAddresses: [cluster.address] });
     await other.start();
     const inspectAll = vi.spyOn(cluster, 'inspectAll');
