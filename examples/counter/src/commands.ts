@@ -1,6 +1,7 @@
 // The IPC messages between the demo and its nodes: commands to a node, and reports from it.
 
 import type { Count } from './contract.ts';
+import type { NodeState } from './settled.ts';
 
 export interface Commands {
   /** Increments the named counter `times` times, and returns the last reply. */
@@ -9,6 +10,8 @@ export interface Commands {
   read: { order: { name: string; timeoutMs: number }; result: Count };
   /** Isolates the given node from the others. Without a node, heals the partition. */
   cutOff: { order: { node?: string }; result: Record<string, never> };
+  /** Returns the node's readiness and its view of the members. */
+  state: { order: Record<string, never>; result: NodeState };
   /** Leaves the cluster and exits. */
   leave: { order: Record<string, never>; result: Record<string, never> };
 }

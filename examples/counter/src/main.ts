@@ -8,9 +8,11 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Count } from './contract.ts';
 import { NodeProcess } from './node-process.ts';
+import { isSettled } from './settled.ts';
 
 const names = ['ann', 'ben', 'cleo', 'dan', 'eve', 'finn'] as const;
 const times = 20;
+const settleTimeoutMs = 120_000;
 const startedMs = performance.now();
 const nodes = new Set<NodeProcess>();
 const secret = randomBytes(32).toString('base64');
@@ -33,6 +35,17 @@ async function startNode(name: string, port: number, seeds: readonly string[]): 
   const { incarnation } = await node.running();
   log(`${name} runs at ${node.address}, incarnation ${incarnation}`);
   return node;
+}
+
+/** This can take a minute on a busy machine, because gossip quarantines a node that has rejoined and then stalls. */
+async function waitUntilSettled(): Promise<void> {
+  const untilMs = performance.now() + settleTimeoutMs;
+  for (;;) {
+    const states = await Promise.all([...nodes].map((node) => node.send('state', {})));
+    if (isSettled(states)) return;
+    if (performance.now() > untilMs) throw new Error(`The cluster did not settle: ${JSON.stringify(states)}`);
+    await pause(50);
+  }
 }
 
 async function formCluster(): Promise<void> {
@@ -117,6 +130,8 @@ async function partitionOwner(name: string): Promise<void> {
   heading('The partition heals');
   await Promise.all([...nodes].map((node) => node.send('cutOff', {})));
   log(`${owner.name}, asked for ${name}: ${formatCount(await readCounter(owner, name))}`);
+  await waitUntilSettled();
+  log('all nodes are ready, and see 3 members again');
 }
 
 async function stopOwner(name: string): Promise<void> {

@@ -11,6 +11,7 @@ import { tcp } from '@actor/transport-tcp';
 import type { Count } from './contract.ts';
 import { counter } from './counter.ts';
 import type { Command, Commands, Report } from './commands.ts';
+import { stateOf } from './settled.ts';
 
 const [name = 'node', dir = '', port = '0', ...seeds] = process.argv.slice(2);
 const secret = process.env['CLUSTER_SECRET'] ?? '';
@@ -67,6 +68,8 @@ async function execute({ name: order, order: details }: Command): Promise<object
       if (details.node === undefined) network.heal();
       else network.isolate(details.node);
       return {};
+    case 'state':
+      return stateOf(cluster);
     case 'leave':
       await cluster.stop();
       return {};

@@ -40,6 +40,7 @@ test('the demo prints every step in order and exits with code 0', () => {
     'node-\\d stopped serving cleo, \\d+ ms after the partition',
     `cleo: ${counted}, \\d+ ms after the partition`,
     `asked for cleo: ${counted}`,
+    'all nodes are ready, and see 3 members again',
     `dan: ${counted}`,
     'asks during the handoff succeeded',
     'all nodes have left the cluster and exited',
