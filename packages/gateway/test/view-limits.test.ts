@@ -85,7 +85,10 @@ test('a value larger than sessionMaxBytes fails the watch', async () => {
   await add('x'.repeat(70_000));
   await world.pass(200);
   expect(texts.last).toMatchObject({ status: 'failed', value: [], error: { code: 'ACTOR_FRAME_TOO_LARGE' } });
-  expect(texts.last.error?.message).toMatch(/sessionMaxBytes: it has 700\d\d bytes .* 64512 fit/);
+  expect(texts.last.error).toHaveProperty(
+    'message',
+    expect.stringMatching(/sessionMaxBytes: it has 700\d\d bytes .* 64512 fit/),
+  );
 });
 
 test('a view that grows past sessionMaxBytes in small steps fails in open and in reloaded pages alike', async () => {
