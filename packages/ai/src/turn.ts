@@ -81,8 +81,11 @@ export async function runTurn(
       confirmStored();
       await writer.flush(context);
       const result = await work(context);
-      if (sizeOf(result) <= answerMaxBytes) return result;
-      throw new FinalError(`"${name}" has run, but its result is larger than ${answerMaxBytes} bytes.`);
+      const bytes = sizeOf(result);
+      if (bytes <= answerMaxBytes) return result;
+      throw new FinalError(
+        `"${name}" has run, but its result is larger than ${answerMaxBytes} bytes: it has ${bytes}.`,
+      );
     }
     return run
       .step(name, attempt as typeof work, { ...options, retry: { exhausted: 'throw', ...options?.retry } })

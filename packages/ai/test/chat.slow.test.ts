@@ -200,7 +200,9 @@ test('the model gets all of a long chat, and what is too large fails with its ca
     await send('a');
     await until(async () => (await cluster.sleep(1_000), !(await stored()).isAnswering));
     expect(JSON.stringify(script.calls[0]?.prompt).includes(long)).toBe(true);
-    expect(JSON.stringify(script.calls[1]?.prompt.at(-1))).toContain('has run, but its result is larger');
+    expect(JSON.stringify(script.calls[1]?.prompt.at(-1))).toMatch(
+      /has run, but its result is larger than 400000 bytes: it has \d{6}/,
+    );
     const larger = { message: question('b', long, long) };
     await expect(cluster.app.get('ada/one').ask.send(larger)).rejects.toThrow('full');
     script.edit = (parts) => parts.with(1, { type: 'text-delta', id: '0', delta: long });

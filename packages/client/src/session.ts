@@ -38,10 +38,12 @@ const unackedMaxBytes = 16_384;
  */
 const helloMaxLength = 16_384;
 
-const tokenTooLargeError = (outcome: Outcome): ActorError =>
-  new ActorError('ACTOR_FRAME_TOO_LARGE', "The token is larger than 16 KiB or the gateway's frameMaxBytes.", {
-    outcome,
-  });
+const tokenTooLargeError = (length: number, outcome: Outcome): ActorError =>
+  new ActorError(
+    'ACTOR_FRAME_TOO_LARGE',
+    `The token is larger than 16 KiB or the gateway's frameMaxBytes: it has ${length} characters.`,
+    { outcome },
+  );
 
 const lost = (outcome: Outcome): ActorError =>
   new ActorError('ACTOR_LINK_LOST', 'The session with the gateway was lost.', { outcome });
@@ -71,6 +73,7 @@ export class Session {
    */
   #userChangedFrame: Frame | undefined;
   #hasHadToken = false;
+  #tokenLength = 0;
   #unackedBytes = 0;
   /** True if a frame that needs an acknowledgement was sent, and no frame has arrived since. */
   #isAwaitingFrame = false;
@@ -92,7 +95,7 @@ export class Session {
         // the hello frame. Later, the session must end, because resuming it would resend the same frame
         // forever.
         if (code === 1_009) {
-          if (this.status !== 'open') return this.#stop('refused', tokenTooLargeError);
+          if (this.status !== 'open') return this.#rejectToken();
           this.#endSession(lost);
         }
         this.#setStatus('connecting');
@@ -146,7 +149,8 @@ export class Session {
   }
 
   #sendHello(token: string | undefined): void {
-    if (token && token.length > helloMaxLength) return this.#stop('refused', tokenTooLargeError);
+    this.#tokenLength = token?.length ?? 0;
+    if (this.#tokenLength > helloMaxLength) return this.#rejectToken();
     this.#hasHadToken ||= !!token;
     this.#sendControl({
       hello: 1,
@@ -157,6 +161,10 @@ export class Session {
       subject: this.settings.subject,
       backlog: (this.welcome ?? this.lastError) && this.sendQueue.length,
     });
+  }
+
+  #rejectToken(): void {
+    this.#stop('refused', (outcome) => tokenTooLargeError(this.#tokenLength, outcome));
   }
 
   #receiveFrame(text: string): void {

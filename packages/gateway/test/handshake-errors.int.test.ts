@@ -78,7 +78,10 @@ test.each([
     const { client } = await startGateway({ frameMaxBytes });
     const token = vi.fn(() => 'x'.repeat(bytes));
     const ada = client({ token });
-    const tooLarge = { code: 'ACTOR_FRAME_TOO_LARGE', message: expect.stringContaining('token') };
+    const tooLarge = {
+      code: 'ACTOR_FRAME_TOO_LARGE',
+      message: expect.stringMatching(`token .* it has ${bytes} `),
+    };
     await expect(ada.ref<typeof Room>('room').ask.me()).rejects.toMatchObject(tooLarge);
     expect([ada.status, ada.lastError, token.mock.calls.length]).toMatchObject(['refused', tooLarge, 1]);
   },

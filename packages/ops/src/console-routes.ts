@@ -9,7 +9,7 @@ import { isActorError } from '@actor/core';
 import type { AdminRight, AdminUser } from './access.ts';
 import type { AuditFields, RequestAudit } from './audit-log.ts';
 import { type AdminResponse, jsonResponse, textResponse } from './response.ts';
-import { bodyMaxBytes, readJsonBody } from './json-body.ts';
+import { readJsonBody } from './json-body.ts';
 
 export type ConsoleNode = Partial<Pick<ClusterManager, 'askConsole'>>;
 type RequestName = keyof ConsoleQuestions;
@@ -61,11 +61,9 @@ export async function handleConsoleRequest(
   // after a CORS preflight, which this endpoint never approves.
   if (request.headers['content-type']?.split(';')[0]?.trim().toLowerCase() !== 'application/json')
     return textResponse(415, 'Send the request with the header "Content-Type: application/json".\n');
-  const body = await readJsonBody(request);
-  if (body === 'too-large')
-    return textResponse(413, `The request body is larger than ${bodyMaxBytes} bytes.\n`);
-  if (body === 'no-object') return textResponse(400, 'The request body must be a JSON object.\n');
-  const { confirm, once, ...question } = body as Readonly<Record<string, unknown>>;
+  const read = await readJsonBody(request);
+  if ('status' in read) return read;
+  const { confirm, once, ...question } = read.body as Readonly<Record<string, unknown>>;
   const permission = consolePermissions[name];
   const isAboutDeadLetter = name === 'retryDeadLetter' || name === 'deleteDeadLetter';
   const [field, noun] = isAboutDeadLetter ? ['messageId', 'message'] : ['id', 'entity'];

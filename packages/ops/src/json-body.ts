@@ -3,29 +3,38 @@
 
 import { Buffer } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
+import { type AdminResponse, textResponse } from './response.ts';
 
 /**
  * The maximum size of a request body. It is large enough for a settings change that contains many TLS
  * certificates.
  */
-export const bodyMaxBytes: number = 1024 * 1024;
+const bodyMaxBytes = 1024 * 1024;
 
+interface BodyOptions {
+  readonly reviver?: (name: string, value: unknown) => unknown;
+  readonly maxBytes?: number | undefined;
+  /** Completes the sentence "The request body must be". */
+  readonly expected?: string;
+}
+
+/** Returns the body, or the response that rejects it. */
 export async function readJsonBody(
   request: IncomingMessage,
-  reviver?: (name: string, value: unknown) => unknown,
-  maxBytes: number = bodyMaxBytes,
-): Promise<object | 'too-large' | 'no-object'> {
+  { reviver, maxBytes = bodyMaxBytes, expected = 'a JSON object' }: BodyOptions = {},
+): Promise<{ readonly body: object } | AdminResponse> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   // Read an oversized body to its end, or the client may never receive the response.
   for await (const chunk of request as AsyncIterable<Buffer>)
     if ((bytes += chunk.length) <= maxBytes) chunks.push(chunk);
-  if (bytes > maxBytes) return 'too-large';
+  if (bytes > maxBytes)
+    return textResponse(413, `The request body is larger than ${maxBytes} bytes: it has ${bytes}.\n`);
   try {
-    const value: unknown = JSON.parse(Buffer.concat(chunks).toString(), reviver);
-    return typeof value === 'object' && value !== null ? value : 'no-object';
+    const body: unknown = JSON.parse(Buffer.concat(chunks).toString(), reviver);
+    if (typeof body === 'object' && body !== null) return { body };
   } catch {
     // Discard the parse error, because its message quotes the body.
-    return 'no-object';
   }
+  return textResponse(400, `The request body must be ${expected}.\n`);
 }

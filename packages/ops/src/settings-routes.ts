@@ -6,7 +6,7 @@ import type { ClusterChange, ClusterChangeOptions, NodeChanges } from '@actor/cl
 import { type AgreedSettings, isActorError } from '@actor/core';
 import type { RequestAudit } from './audit-log.ts';
 import { type AdminResponse, errorResponse, jsonResponse, textResponse } from './response.ts';
-import { bodyMaxBytes, readJsonBody } from './json-body.ts';
+import { readJsonBody } from './json-body.ts';
 
 export interface ReconfigurableNode {
   inspect(): { readonly nodeId: string };
@@ -61,13 +61,14 @@ async function readAndApplyChanges(
   apply: (changes: object) => AdminResponse | Promise<AdminResponse>,
 ): Promise<AdminResponse> {
   // JSON can't represent Infinity, so accept the string "Infinity" for a duration setting.
-  const changes = await readJsonBody(request, (name, value) =>
-    value === 'Infinity' && name.endsWith('Ms') ? Infinity : value,
-  );
-  if (changes === 'too-large')
-    return textResponse(413, `The request body is larger than ${bodyMaxBytes} bytes.\n`);
-  if (changes === 'no-object')
-    return textResponse(400, 'The request body must be a JSON object with the settings to change.\n');
+  const reviver = (name: string, value: unknown): unknown =>
+    value === 'Infinity' && name.endsWith('Ms') ? Infinity : value;
+  const read = await readJsonBody(request, {
+    reviver,
+    expected: 'a JSON object with the settings to change',
+  });
+  if ('status' in read) return read;
+  const changes = read.body;
   try {
     const response = await apply(changes);
     if (response !== notSupportedResponse) audit.add({ changed: settingNames(changes) });

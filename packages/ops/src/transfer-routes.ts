@@ -72,10 +72,8 @@ async function readBody<T>(
   // Browsers send this content type cross-site only after a CORS preflight, which this endpoint never approves.
   if (request.headers['content-type']?.split(';')[0]?.trim().toLowerCase() !== 'application/json')
     return textResponse(415, 'Send the request with the header "Content-Type: application/json".\n');
-  const body = await readJsonBody(request, undefined, maxBytes);
-  if (body === 'too-large') return textResponse(413, 'The request body is too large.\n');
-  if (body === 'no-object') return textResponse(400, 'The request body must be a JSON object.\n');
-  return { body: body as T };
+  const read = await readJsonBody(request, { maxBytes });
+  return 'status' in read ? read : { body: read.body as T };
 }
 
 async function respond(answer: () => Promise<object | undefined>): Promise<AdminResponse> {

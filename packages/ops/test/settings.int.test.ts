@@ -179,7 +179,11 @@ test('a request body that is invalid JSON or too large is rejected without being
     400,
     'The request body must be a JSON object with the settings to change.\n',
   ]);
-  expect((await post('/settings?node=a', ' '.repeat(2 ** 20 + 1))).status).toBe(413);
+  const large = await post('/settings?node=a', ' '.repeat(2 ** 20 + 1));
+  expect([large.status, await large.text()]).toEqual([
+    413,
+    'The request body is larger than 1048576 bytes: it has 1048577.\n',
+  ]);
 });
 
 test('a secret file that is not valid UTF-8 is rejected, because JSON would corrupt it', async () => {
