@@ -168,7 +168,7 @@ test.each<[string, () => unknown]>([
 
 test("the log has the stack of a tool's error, and with includeErrorMessages its message", async () => {
   const setting = { reply: usingTool({ name: 'a' }), execute: throwing(new RangeError('Too far.')) };
-  expect((await answer(setting)).shown).toMatch(/RangeError.*\n.* at .*model-calls\.slow\.test\.ts/);
+  expect((await answer(setting)).shown).toMatch(/RangeError.*\n.* at .*model-calls\./);
   expect((await answer({ ...setting, tools: { includeErrorMessages: true } })).shown).toContain('Too far.');
 });
 
