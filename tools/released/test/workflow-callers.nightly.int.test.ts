@@ -86,6 +86,8 @@ describe.each([
 
   test('the caller can reuse a run id after keepMs has passed', async () => {
     const { runs, settle, advance } = await startCallerAndOwner(caller, owner, 1_000);
+    // No run expires in the first minute after its node has gained the shard.
+    await advance(60_000);
     const one = runs.get('1');
     await settle(one.run('first'));
     await advance(2_000);
