@@ -76,7 +76,7 @@ test('two new nodes wait for the node with the data, instead of forming an empty
 
   const added = await Promise.all([start(1), start(2)]);
   for (const { program } of added)
-    await expect.poll(() => program.output, patiently).toContain('waiting for an existing cluster');
+    await expect.poll(() => program.output, patiently).toContain(`waits for an answer from ${addresses[0]},`);
   const nodes = [await start(0), ...added];
   for (const node of nodes) {
     await untilReady(node);
