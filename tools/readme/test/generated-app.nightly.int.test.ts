@@ -11,7 +11,7 @@ import { examples, runPages } from './examples.int.ts';
 
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 600_000 });
 
-const guidesWithInstalls = ['docs/guides/sql.md'];
+const guidesWithInstalls = ['docs/guides/sql.md', 'docs/guides/sub-agents.md', 'docs/guides/mcp-server.md'];
 // This guide starts from an empty folder instead.
 const basicGuide = 'docs/guides/basic-api.md';
 const guides = listFiles().filter(
@@ -21,9 +21,9 @@ const scratch = mkdtempSync(join(tmpdir(), 'actor-guides-'));
 const app = join(scratch, 'shop');
 
 beforeAll(() => {
-  pack(join(scratch, 'tarballs'));
+  pack(join(scratch, 'actor/tarballs'));
   const create = [process.execPath, join(root, 'packages/create/dist/main.js')];
-  run(scratch, 'env', 'npm_config_user_agent=npm/', ...create, 'shop', '--tarballs', 'tarballs');
+  run(scratch, 'env', 'npm_config_user_agent=npm/', ...create, 'shop', '--tarballs', 'actor/tarballs');
   npmInstall(app);
 });
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
@@ -50,8 +50,11 @@ test("the guides' examples compile and run without further installation", async 
   expect(await buildAndRun(guides)).toEqual([]);
 });
 
-test("the SQL guide's examples compile and run after its install commands", async () => {
+test("the other guides' examples compile and run after their install commands", async () => {
   const commands = guidesWithInstalls.flatMap((path) => [...read(path).matchAll(/npm install ([^`\n]+)/g)]);
-  npmInstall(app, ...new Set(commands.flatMap(([, names = '']) => names.split(' '))));
+  const typed = commands.map(([, names]) => names).join(' ');
+  // After a release, the commands name the packages instead of their tarballs.
+  const patterns = typed.replaceAll(/@actor\/([\w-]+)/g, '../actor/tarballs/actor-$1-*.tgz');
+  npmInstall(app, ...new Set(run(app, 'bash', '-c', `echo ${patterns}`).trim().split(' ')));
   expect(await buildAndRun(guidesWithInstalls)).toEqual([]);
 });
