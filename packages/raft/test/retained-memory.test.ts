@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Command, SnapshotMark } from '../src/core/entry.ts';
 import { Log } from '../src/core/log.ts';
+import { resolveSettings } from '../src/core/settings.ts';
 import { encodeCommand } from '../src/driver/command.ts';
 import { Sessions } from '../src/driver/sessions.ts';
 
@@ -37,4 +38,11 @@ test('small encoded commands are packed into shared buffers, even between unrela
     return encodeCommand({ kind: 'value', value: new Uint8Array(100) });
   });
   expect(new Set(commands.map(({ buffer }) => buffer)).size).toBeLessThanOrEqual(2);
+});
+
+test('the settings, which last as long as the node, do not retain the log that it started with', () => {
+  const entries = [{ kind: 'command', index: 1, term: 1, data: viewOf(8, 1) }] as const;
+  const snapshot = { index: 0, term: 0 } as SnapshotMark;
+  const settings = resolveSettings({ id: 1, random: () => 0, snapshot, entries });
+  expect(Object.values(settings)).not.toContain(entries);
 });

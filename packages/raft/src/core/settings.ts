@@ -125,5 +125,7 @@ const coreOptions: OptionTable<RaftOptions, PersistedOption> = new OptionTable(
  * @throws {@link ActorError} `ACTOR_CONFIG_INVALID` listing every invalid option.
  */
 export function resolveSettings(options: RaftOptions): Settings {
-  return coreOptions.read(options);
+  // The settings outlive every compaction, so they must not keep the initial entries in memory.
+  const { entries: _entries, ...settings } = coreOptions.read(options);
+  return settings;
 }
