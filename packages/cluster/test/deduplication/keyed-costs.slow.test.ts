@@ -38,6 +38,12 @@ async function open(keys: 'given' | 'expiring' | 'generated' | 'tells' = 'given'
   return {
     simulation,
     range,
+    stored: async () => {
+      const all = { from: Uint8Array.of(0), to: Uint8Array.of(255, 255, 255) };
+      const { items } = await store.items.range(all, { limit: 100, maxBytes: 1e6 });
+      const lists = await store.queue.heads('', 100);
+      return { items: items.length, cleanups: lists.reduce((sum, { count }) => sum + count, 0) };
+    },
     total: async () => (await simulation.settle(tills.get('x').ask.add())) - 1,
     together: (first: number, last: number) => simulation.settle(Promise.all(numbers(first, last).map(send))),
     /** Sends the calls one after another, and returns their reads and the bytes that each has written. */
@@ -108,4 +114,16 @@ test('the last 1,000 keys of asks outlast their replies, in a few items', async 
   expect(await total()).toBe(1_140);
   const everything = { from: Uint8Array.of(0), to: Uint8Array.of(255, 255, 255) };
   expect((await range(everything, { limit: 100, maxBytes: 1e6 })).items.length).toBeLessThan(25);
+});
+
+test('the replies of one window share one cleanup, however often their entity is loaded', async () => {
+  const { simulation, inTurn, stored } = await open();
+  for (const number of numbers(1, 4)) {
+    await inTurn(number, number);
+    await simulation.advance(5_000);
+  }
+  // One item is the list of the newest keys, which doesn't expire.
+  expect(await stored()).toEqual({ items: 5, cleanups: 1 });
+  await simulation.advance(100_000);
+  expect(await stored()).toEqual({ items: 1, cleanups: 0 });
 });

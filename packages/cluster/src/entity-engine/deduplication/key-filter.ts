@@ -18,6 +18,8 @@ const none: readonly never[] = [];
 export class KeyFilter {
   /** The time at which the hashes expire. */
   readonly dueMs: number;
+  /** True once a scan has found one of the window's items in the store. */
+  isStored = false;
   readonly #budget: FilterBudget;
   /** The seeds of the hashes, until the first layer exists. */
   #seeds: readonly number[] = none;

@@ -50,6 +50,11 @@ export class KeyWindows {
     this.#ensureWindow(dueMs).add(hash);
   }
 
+  /** Returns true if a scan has found an item of this window in the store. */
+  isStored(dueMs: number): boolean {
+    return this.#filters.some((filter) => filter.dueMs === dueMs && filter.isStored);
+  }
+
   /** Returns true if an unexpired window may contain the hash. False is certain, so the caller can skip the read. */
   mayHave(hash: string): boolean {
     this.#dropExpired();
@@ -116,7 +121,9 @@ export class KeyWindows {
   /** Registers a stored item, and returns its expiry time. */
   #addStored(name: Uint8Array): number {
     const { dueMs, hash } = ItemNames.parseDeduplicationKey(name);
-    this.add(dueMs, hash);
+    const filter = this.#ensureWindow(dueMs);
+    filter.add(hash);
+    filter.isStored = true;
     return dueMs;
   }
 

@@ -167,7 +167,8 @@ export class StoredReplies {
     const windows: number[] = [];
     const items = replies.map(({ hash, bytes, lifetimeMs }) => {
       const dueMs = keyPolicy.currentWindowMs(lifetimeMs);
-      windows.push(dueMs);
+      // The write that stored a window's first item also stored its cleanup.
+      if (!this.#windows.isStored(dueMs)) windows.push(dueMs);
       this.#windows.add(dueMs, hash);
       return { name: this.#names.nameOfDeduplicationKey(dueMs, hash), value: bytes };
     });

@@ -1,5 +1,6 @@
 // Schedules the removal of expired deduplication keys and replies. Those that expire at the same time form a window. An
-// activation's first write to a window also sends a cleanup message, which deletes the window when it expires.
+// activation's first write to a window also sends a cleanup message, which deletes the window when it expires. A caller
+// leaves out the windows that it knows to have such a message already.
 
 import type { Runtime } from '@actor/core';
 import type { NewMessage } from '@actor/core/plugin';
