@@ -118,6 +118,8 @@ test('the last 1,000 keys of asks outlast their replies, in a few items', async 
 
 test('the replies of one window share one cleanup, however often their entity is loaded', async () => {
   const { simulation, inTurn, stored } = await open();
+  const windowMs = 30_000;
+  await simulation.advance(windowMs - (simulation.runtime('clock').wallMs() % windowMs) + 1_000);
   for (const number of numbers(1, 4)) {
     await inTurn(number, number);
     await simulation.advance(5_000);
