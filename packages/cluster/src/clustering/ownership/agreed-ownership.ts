@@ -497,7 +497,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
 
   async leave(deadlineMs: number): Promise<void> {
     await this.locks.leave(deadlineMs);
-    await this.#leaseHolder?.leave();
+    await this.#leaseHolder?.leave(deadlineMs);
   }
 
   stop(): void {

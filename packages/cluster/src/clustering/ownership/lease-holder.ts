@@ -3,6 +3,7 @@
 
 import { ActorError, isActorError, type Metadata } from '@actor/core';
 import { clockDriftMax, pause } from '@actor/core/plugin';
+import { completesWithin } from '../../primitives/shutdown.ts';
 import { DuplicateDetector, type DuplicateDetectorOptions } from './duplicate-process.ts';
 import { LeaseRenewer, type LeaseRenewerOptions } from './lease-renewer.ts';
 import { shardCountError } from './observed-ownership.ts';
@@ -234,12 +235,18 @@ export class LeaseHolder {
     await consensus.propose(encode(command), { signal }).catch(() => {});
   }
 
-  /** Removes this node from the shard table. Call it after all entities have stopped. */
-  async leave(): Promise<void> {
+  /**
+   * Removes this node from the shard table. Call it after all entities have stopped.
+   * @param waitMs - how long to wait for a registration in flight, whose result has the host id to remove
+   */
+  async leave(waitMs: number): Promise<void> {
+    const { consensus, runtime, isWithdrawn } = this.#options;
+    const pending = this.id === undefined ? this.#pendingRegistration : undefined;
+    if (pending !== undefined && consensus.leader() !== undefined && isWithdrawn?.() !== true)
+      await completesWithin(runtime, waitMs, () => pending.catch(() => {}));
     const id = this.id;
     this.stop();
-    if (id !== undefined)
-      await this.#options.consensus.propose(encode({ do: 'leave', host: id } satisfies TableCommand));
+    if (id !== undefined) await consensus.propose(encode({ do: 'leave', host: id } satisfies TableCommand));
   }
 
   stop(): void {

@@ -131,7 +131,7 @@ export interface Ownership {
   handOver(retained?: ReadonlySet<string>): void;
   /**
    * Gives up ownership after all entities have stopped. @param deadlineMs - How long to wait for held locks
-   * to be released.
+   * to be released, and for a registration that is in flight.
    */
   leave(deadlineMs: number): Promise<void>;
   stop(): void;
