@@ -1,5 +1,5 @@
-// Logs the failures of the application's code. If the same code keeps failing, only some failures are logged in full,
-// and the others are counted. Those also go to the debug level, where `testCluster` finds them.
+// Logs the failures of the application's code and of its writes. If the same code keeps failing, only some failures are
+// logged in full, and the others are counted. Those also go to the debug level, where `testCluster` finds them.
 
 import { LogThrottle } from '../async/log-throttle.ts';
 import type { Logger } from '../runtime/logger.ts';
