@@ -37,13 +37,15 @@ test.each([0, 0.5, 1, 2, 4])(
   },
 );
 
-test('a node without a leader stops without waiting for its registration', async () => {
+test.each(['has', 'has not'])('a node without a quorum stops soon if it %s noticed that', async (noticed) => {
   const { world, simulation, late } = await startCluster();
   for (const name of 'abc') if (world.node(name) !== late) world.crash(name);
-  await simulation.runUntil(() => late.leader() === undefined, { what: 'the leader is lost' });
+  if (noticed === 'has')
+    await simulation.runUntil(() => late.leader() === undefined, { what: 'the leader is lost' });
   late.entities(counter, options());
+  await simulation.advance(1);
   const clock = simulation.runtime('clock');
   const startedMs = clock.monotonicMs();
   await simulation.settle(late.stop({ deadlineMs: 60_000 }));
-  expect(clock.monotonicMs() - startedMs).toBeLessThan(5_000);
+  expect(clock.monotonicMs() - startedMs).toBeLessThan(6_000);
 });

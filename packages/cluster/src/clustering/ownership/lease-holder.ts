@@ -240,10 +240,11 @@ export class LeaseHolder {
    * @param waitMs - how long to wait for a registration in flight, whose result has the host id to remove
    */
   async leave(waitMs: number): Promise<void> {
-    const { consensus, runtime, isWithdrawn } = this.#options;
+    const { consensus, runtime, leaseMs, isWithdrawn } = this.#options;
     const pending = this.id === undefined ? this.#pendingRegistration : undefined;
     if (pending !== undefined && consensus.leader() !== undefined && isWithdrawn?.() !== true)
-      await completesWithin(runtime, waitMs, () => pending.catch(() => {}));
+      // After a lease, the leader evicts the host anyway.
+      await completesWithin(runtime, Math.min(waitMs, leaseMs), () => pending.catch(() => {}));
     const id = this.id;
     this.stop();
     if (id !== undefined) await consensus.propose(encode({ do: 'leave', host: id } satisfies TableCommand));
