@@ -42,15 +42,20 @@ export class FailureLog {
   report(source: string, fields: FailureFields, text: string, level: 'warn' | 'error' = 'warn'): void {
     const { entities: type, entity: id, method, view, err: error } = fields;
     workObservers.get(this.#runtime)?.onFailure({ type, id, at: method ?? view, error });
+    this.log(this.#logger, source, fields, text, level);
+  }
+
+  /** Logs a failure like `report`, but doesn't make a rehearsal fail. The application may have handled it. */
+  log(logger: Logger, source: string, fields: object, text: string, level: 'warn' | 'error' = 'warn'): void {
     const key = `${source}: ${text}`;
     const suppressed = this.#takeCount(key);
     let isLogged = false;
     this.#throttle.run(key, () => {
       isLogged = true;
-      this.#logger[level](suppressed === 0 ? fields : { ...fields, suppressed }, text);
+      logger[level](suppressed === 0 ? fields : { ...fields, suppressed }, text);
     });
     if (isLogged) return;
-    this.#logger.debug({ ...fields, suppressedLevel: level }, text);
+    logger.debug({ ...fields, suppressedLevel: level }, text);
     const logCount = (): void =>
       this.#logger.warn({ source, suppressed: this.#takeCount(key) }, `suppressed repeats of "${text}"`);
     const timer = this.#runtime.after(intervalMinMs, logCount);

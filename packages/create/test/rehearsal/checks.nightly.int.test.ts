@@ -2,6 +2,7 @@
 
 import { defineApp } from '@actor/cluster';
 import {
+  actor,
   ask,
   collection,
   durable,
@@ -153,6 +154,27 @@ test("a log line's fields don't decide what it is about", async () => {
   expect(report.warnings).toMatchObject([
     { kind: 'logged', type: 'note', ids: ['n'], message: 'a hint: slow' },
   ]);
+});
+
+test('a failed save that its handler catches is only a warning', async () => {
+  const careful = actor(protocol('note', { write: ask<string>() }), {
+    state: () => ({ text: '' }),
+    on: {
+      async write(ctx, text) {
+        ctx.state.text = text;
+        await ctx.save().catch(() => (ctx.state.text = ''));
+      },
+    },
+  });
+  const { warnings } = await rehearse(
+    {
+      host: (cluster, store) => cluster.entities(careful, { store }),
+      file: writeExport([note({ text: '' })]),
+      skipMs: 0,
+    },
+    ({ app }) => app.get('n').ask.write('x'.repeat(3_000_000)),
+  );
+  expect(warnings).toMatchObject([{ kind: 'logged', message: expect.stringContaining('valueMaxBytes') }]);
 });
 
 const Job = protocol('job', { run: ask<string, unknown>(), go: tell() });
