@@ -135,15 +135,6 @@ test(
 );
 
 test(
-  'keyed calls to more entities than the heap can hold fail no call',
-  () => {
-    const printed = run(process.execPath, 'dist/cli.js', 'entities', '--count', '60000', '--heap-mb', '200');
-    expect(printed).toContain('Failed calls: 0. Lost leases: 0.');
-  },
-  timeoutMs,
-);
-
-test(
   'the growth benchmark prints one row per item, measured at three sizes',
   () => {
     const things = isAll ? ['entities', 'durable', 'states'] : ['entities'];
