@@ -49,14 +49,17 @@ export function withFaults<H>(
   const [writes, schedule] = [random.fork('writes'), random.fork('faults')];
   /** For each call in flight, a function that abandons it if its process has ended. */
   const pending = new Set<() => void>();
+  let longestDelayMs = 0;
+  function drawDelayMs(): number {
+    const delayMs = Math.round(writes.exponential(writeMeanMs / 2));
+    longestDelayMs = Math.max(longestDelayMs, delayMs);
+    return delayMs;
+  }
   const prepare = (host: Host<H>) =>
-    withSlowWrites(
-      async (cluster, store) => {
-        for (const check of pending) check();
-        return { app: await host(cluster, store), runtime: cluster.system.runtime as SimulatedRuntime };
-      },
-      () => Math.round(writes.exponential(writeMeanMs / 2)),
-    );
+    withSlowWrites(async (cluster, store) => {
+      for (const check of pending) check();
+      return { app: await host(cluster, store), runtime: cluster.system.runtime as SimulatedRuntime };
+    }, drawDelayMs);
   let host = prepare(options.host);
 
   return testCluster({ timeoutMs: 3_600_000, ...options, host }, (sim) => {
@@ -86,6 +89,11 @@ export function withFaults<H>(
       ...sim,
       random,
       call: (send) => call(send),
+      async drainOutbox(drainOptions) {
+        await sim.drainOutbox(drainOptions);
+        // The store has the last write, but a view shows it only once the delayed reply has reached the entity.
+        await sim.sleep(longestDelayMs + 1);
+      },
       async disrupt(count, pauseMaxMs) {
         for (let done = 0; done < count; done++) {
           await sim.sleep(schedule.below(pauseMaxMs));
