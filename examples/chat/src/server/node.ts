@@ -3,6 +3,7 @@
 import { serve } from '@actor/serve';
 import { raftBackend } from '@actor/serve/raft';
 import { type Logger, silentLogger } from '@actor/core';
+import { setTimeout as pause } from 'node:timers/promises';
 import { app, createGateway } from './chat.ts';
 import { Guests } from './guests.ts';
 import { fakeModel } from './model.ts';
@@ -20,7 +21,7 @@ process.channel?.unref();
 const logger: Logger = { ...silentLogger, error: console.error, child: () => logger };
 const guests = new Guests(GUEST_SECRET);
 
-await serve(app, {
+const { cluster } = await serve(app, {
   name: 'chat',
   backend: raftBackend(),
   deps: fakeModel,
@@ -30,4 +31,6 @@ await serve(app, {
   // While this node drains, its clients reconnect to the other nodes.
   shutdown: { drainMs: 1_000, deadlineMs: 6_000 },
 });
+// The demo's balancer has no readiness probe, and a node that stays unready sends its clients away.
+while (!cluster.health().ready) await pause(100, undefined, { ref: false });
 process.send?.('up');

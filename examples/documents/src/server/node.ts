@@ -4,6 +4,7 @@
 import { serve } from '@actor/serve';
 import { type Logger, silentLogger } from '@actor/core';
 import { readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { app, createSocketServer } from './app.ts';
 import { authenticate } from './guests.ts';
@@ -26,7 +27,7 @@ async function bundlePage(): Promise<string> {
 
 const script = PAGE_SCRIPT ? readFileSync(PAGE_SCRIPT, 'utf8') : await bundlePage();
 
-await serve(app, {
+const { cluster } = await serve(app, {
   name: 'documents',
   backend:
     BACKEND === 'postgres'
@@ -38,4 +39,6 @@ await serve(app, {
   // While this node drains, its clients reconnect to the other nodes.
   shutdown: { drainMs: 1_000 },
 });
+// The demo's balancer has no readiness probe, and a node that stays unready sends its clients away.
+while (!cluster.health().ready) await pause(100, undefined, { ref: false });
 process.send?.('up');
