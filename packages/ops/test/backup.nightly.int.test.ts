@@ -81,7 +81,9 @@ test('a backup of a follower under write load restores as a paused cluster with 
   const saved = await b.cli(backupToken, 'backup', file);
   load.abort();
   await Promise.all(writers);
-  expect(saved).toEqual({ code: 0, text: expect.stringMatching(/^Saved and verified .*shop\.backup/) });
+  // A backup that takes over two seconds also prints its progress.
+  const output = /^(Received [\d,]+ bytes…\n)*Saved and verified .*shop\.backup/;
+  expect(saved).toEqual({ code: 0, text: expect.stringMatching(output) });
   expect(b.lines).toContainEqual(expect.stringMatching(/^sent a backup .*"backup token".*"bytes":\d{6}/));
   if (process.platform !== 'win32') expect(statSync(file).mode & 0o777).toBe(0o600);
   await b.cluster.stop({ leave: true });
