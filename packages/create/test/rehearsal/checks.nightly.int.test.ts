@@ -156,14 +156,16 @@ test("a log line's fields don't decide what it is about", async () => {
   ]);
 });
 
-test('a failed save that its handler catches is only a warning', async () => {
-  const careful = actor(protocol('note', { write: ask<string>() }), {
+test.each(['save', 'record'])('a failed %s that its handler catches is only a warning', async (method) => {
+  const careful = actor(protocol('note', { save: ask<string>(), record: ask<string>() }), {
     state: () => ({ text: '' }),
+    apply: (state, text: string) => void (state.text = text),
     on: {
-      async write(ctx, text) {
+      async save(ctx, text) {
         ctx.state.text = text;
         await ctx.save().catch(() => (ctx.state.text = ''));
       },
+      record: (ctx, text) => ctx.record(text).catch(() => {}),
     },
   });
   const { warnings } = await rehearse(
@@ -172,7 +174,7 @@ test('a failed save that its handler catches is only a warning', async () => {
       file: writeExport([note({ text: '' })]),
       skipMs: 0,
     },
-    ({ app }) => app.get('n').ask.write('x'.repeat(3_000_000)),
+    ({ app }) => app.get('n').ask[method]('x'.repeat(3_000_000)),
   );
   expect(warnings).toMatchObject([{ kind: 'logged', message: expect.stringContaining('valueMaxBytes') }]);
 });
