@@ -156,7 +156,7 @@ test("a log line's fields don't decide what it is about", async () => {
   ]);
 });
 
-test.each(['save', 'record'])('a failed %s that its handler catches is only a warning', async (method) => {
+test.each(['save', 'record'] as const)('a failed %s that is caught is only a warning', async (method) => {
   const careful = actor(protocol('note', { save: ask<string>(), record: ask<string>() }), {
     state: () => ({ text: '' }),
     apply: (state, text: string) => void (state.text = text),
