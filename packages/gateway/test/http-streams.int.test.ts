@@ -1,6 +1,7 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { actor, protocol, stream } from '@actor/core';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
@@ -29,6 +30,17 @@ async function counting(options?: Parameters<typeof startGateway>[0], pad = '') 
   const counters = node.cluster.entities(counter);
   node.web.expose(Count, { messages: ['to'], to: () => state.isAllowed && counters.get(state.id) });
   return { ...node, state, count: `${node.url}/stream/count/to` };
+}
+
+/** Returns a list to which the response of each later request is added. */
+function recordResponses(server: Server): ServerResponse[] {
+  const responses: ServerResponse[] = [];
+  const emit = server.emit.bind(server);
+  server.emit = ((event: string, ...args: never[]) => {
+    if (event === 'request') responses.push(args[1]!);
+    return emit(event, ...args);
+  }) as never;
+  return responses;
 }
 
 test('stream values are sent as events after their schema is applied, and the last event reports the result', async () => {
@@ -74,12 +86,7 @@ test('pipelined event streams all end when their connection closes', async () =>
 
 test('pipelined calls release their replies and their quota when their connection closes', async () => {
   const { url, controls, web, server } = await startGateway({ openCallsMax: 20 });
-  const responses: { writableEnded: boolean }[] = [];
-  const emit = server.emit.bind(server);
-  server.emit = ((event: string, ...args: never[]) => {
-    if (event === 'request') responses.push(args[1]!);
-    return emit(event, ...args);
-  }) as never;
+  const responses = recordResponses(server);
   // The stream never ends, so the replies behind it are never sent.
   const { socket } = await raw(url, requestText(lines, all) + requestText('/call/room/me').repeat(20));
   await vi.waitFor(() => {
@@ -139,6 +146,45 @@ test.each([
   const response = await post(count, '1e9');
   Object.assign(state, change);
   expect(await readLastEvent(response)).toEqual(error(code, { outcome: 'unknown' }));
+});
+
+// Each of these values fills the response's buffer for a moment, however fast the client reads.
+const largePad = 'x'.repeat(100_000);
+type Counting = Awaited<ReturnType<typeof counting>>;
+
+test.each<[string, (node: Counting) => unknown, string]>([
+  ['a revoked permission', ({ state }) => (state.isAllowed = false), 'ACTOR_FORBIDDEN'],
+  ['end()', ({ web }) => web.end('ada'), 'ACTOR_UNAUTHENTICATED'],
+  ['a drain', ({ web }) => web.drain({ drainMs: 0 }), 'ACTOR_NO_ROUTE'],
+  ['a shutdown', ({ cluster }) => cluster.stop(), 'ACTOR_NO_ROUTE'],
+])('a client that reads large values gets the error event of %s', async (_, endStream, code) => {
+  const node = await counting({ recheckMs: 10 }, largePad);
+  const last = readLastEvent(await post(node.count, '1e9'));
+  await endStream(node);
+  expect(await last).toEqual(error(code));
+});
+
+test.each([
+  ['an unfinished', largePad, /"n":1.*event: error\ndata: .*ACTOR_FORBIDDEN/s],
+  ['a finished', '', /"n":1.*"n":2.*event: end/s],
+])('%s stream that is revoked counts as open until its last event is read', async (_, pad, events) => {
+  const { url, count, state, controls, server, web } = await counting({ openCallsMax: 1 }, pad);
+  const responses = recordResponses(server);
+  const gate = new AbortController();
+  controls.pause = async () => void (await once(gate.signal, 'abort'));
+  // The events stay in the response's buffer until the ask before them has its reply.
+  const ask = requestText('/call/room/wait', '7', 'content-length: 1\r\nactor-timeout-ms: 60000\r\n');
+  const { socket } = await raw(url, ask + requestText('/stream/count/to', '2'));
+  const isBuffered = () => responses[1]?.writableEnded || responses[1]?.writableNeedDrain;
+  await vi.waitUntil(() => controls.signals.length === 1 && isBuffered(), waitOptions);
+  state.isAllowed = false;
+  await web.recheck('ada');
+  state.isAllowed = true;
+  const refused = await post(count, '1');
+  gate.abort();
+  expect(await text(socket)).toMatch(events);
+  expect(refused.status).toBe(429);
+  expect(await readLastEvent(await post(count, '1'))).toEqual(['end', null]);
 });
 
 test('an event stream ends when the token of its user expires', async () => {

@@ -64,13 +64,11 @@ export function respondWithFailure(response: ServerResponse, failure: Failure): 
   respond(response, status, json);
 }
 
-/**
- * Resolves when the response has been flushed. Aborting the signal disconnects a client that isn't reading.
- */
+/** Resolves when the response has been flushed, and rejects if the signal aborts first. */
 export async function waitUntilFlushed(response: ServerResponse, signal: AbortSignal): Promise<void> {
   // A short response has usually reached the socket already, although Node.js 24 sets `writableFinished` only later.
   if ((response.writableEnded && response.writableLength === 0) || response.destroyed) return;
-  await once(response, 'close', { signal }).catch(() => response.destroy());
+  await once(response, 'close', { signal });
 }
 
 export function startEventStream(response: ServerResponse): void {
@@ -99,8 +97,5 @@ export function sendHeartbeat(response: ServerResponse): void {
 }
 
 export function endEventStream(response: ServerResponse, event: 'end' | 'error', json = 'null'): void {
-  // Destroy the socket of a client that isn't reading, because it would otherwise stay open with its buffered
-  // data.
-  if (event === 'error' && response.writableNeedDrain) response.destroy();
-  else response.end(`event: ${event}\ndata: ${json}\n\n`);
+  response.end(`event: ${event}\ndata: ${json}\n\n`);
 }
