@@ -179,6 +179,34 @@ test.each(['save', 'record'] as const)('a failed %s that is caught is only a war
   expect(warnings).toMatchObject([{ kind: 'logged', message: expect.stringContaining('valueMaxBytes') }]);
 });
 
+test.each([
+  ['delete', false, 'has no store'],
+  ['save', false, 'has no store'],
+  ['record', true, 'requires an `apply` function'],
+] as const)('a %s that can never work is a problem even if it is caught', async (method, hasStore, why) => {
+  const mistaken = actor(protocol('draft', { delete: ask(), save: ask(), record: ask() }), {
+    state: () => ({ text: '' }),
+    on: {
+      delete: (ctx) => ctx.delete().catch(() => {}),
+      save: (ctx) => ctx.save().catch(() => {}),
+      record: (ctx) => ctx.record('text').catch(() => {}),
+    },
+  });
+  const stored = actor(protocol('note', {}), { state: () => ({}), on: {} });
+  const rehearsal = rehearse(
+    {
+      host(cluster, store) {
+        cluster.entities(stored, { store });
+        return cluster.entities(mistaken, hasStore ? { store } : {});
+      },
+      file: writeExport([note({})]),
+      skipMs: 0,
+    },
+    ({ app }) => app.get('d').ask[method](),
+  );
+  expect((await failureOf(rehearsal)).causes).toMatchObject([{ message: expect.stringContaining(why) }]);
+});
+
 const Job = protocol('job', { run: ask<string, unknown>(), go: tell() });
 const jobs = (
   body: (run: Run<typeof Job.messages>, input: string) => Promise<unknown>,
