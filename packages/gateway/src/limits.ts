@@ -44,7 +44,8 @@ const logTextByLimit = {
   unreadMaxBytes: 'a topic value was skipped because the subscriber is lagging',
   readyHoldMs: 'a subscription was not ready in time, so later calls of its client stopped waiting for it',
   replyHoldMs: "a client's views did not catch up with a reply in time, so they were marked as stale",
-  errorReadMs: 'an HTTP connection was closed because its client did not read an error response',
+  errorReadMs:
+    'an HTTP connection was closed because its client did not read an error or the end of a stream',
   relayOpenMs: 'the node that holds a session did not reply, so the client gets a new session',
   relayRecheckMs: 'recheck() failed because another gateway did not confirm in time',
   relayMailboxMax: 'a message from another gateway was dropped, which closes a relayed connection',

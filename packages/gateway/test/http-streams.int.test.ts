@@ -32,12 +32,16 @@ async function counting(options?: Parameters<typeof startGateway>[0], pad = '') 
   return { ...node, state, count: `${node.url}/stream/count/to` };
 }
 
-/** Returns a list to which the response of each later request is added. */
+/** Returns a list to which the response of each later request is added, with a spy on its `write`. */
 function recordResponses(server: Server): ServerResponse[] {
   const responses: ServerResponse[] = [];
   const emit = server.emit.bind(server);
   server.emit = ((event: string, ...args: never[]) => {
-    if (event === 'request') responses.push(args[1]!);
+    if (event === 'request') {
+      const response: ServerResponse = args[1]!;
+      vi.spyOn(response, 'write');
+      responses.push(response);
+    }
     return emit(event, ...args);
   }) as never;
   return responses;
@@ -165,9 +169,9 @@ test.each<[string, (node: Counting) => unknown, string]>([
 });
 
 test.each([
-  ['an unfinished', largePad, /"n":1.*event: error\ndata: .*ACTOR_FORBIDDEN/s],
-  ['a finished', '', /"n":1.*"n":2.*event: end/s],
-])('%s stream that is revoked counts as open until its last event is read', async (_, pad, events) => {
+  ['an unfinished', largePad, '"n":1', /"n":1.*event: error\ndata: .*ACTOR_FORBIDDEN/s],
+  ['a finished', '', 'event: end', /"n":1.*"n":2.*event: end/s],
+])('%s stream that is revoked counts as open until it is read', async (_, pad, buffered, events) => {
   const { url, count, state, controls, server, web } = await counting({ openCallsMax: 1 }, pad);
   const responses = recordResponses(server);
   const gate = new AbortController();
@@ -175,8 +179,10 @@ test.each([
   // The events stay in the response's buffer until the ask before them has its reply.
   const ask = requestText('/call/room/wait', '7', 'content-length: 1\r\nactor-timeout-ms: 60000\r\n');
   const { socket } = await raw(url, ask + requestText('/stream/count/to', '2'));
-  const isBuffered = () => responses[1]?.writableEnded || responses[1]?.writableNeedDrain;
-  await vi.waitUntil(() => controls.signals.length === 1 && isBuffered(), waitOptions);
+  await vi.waitFor(() => {
+    expect(controls.signals).toHaveLength(1);
+    expect(vi.mocked(responses[1]!).write.mock.lastCall?.[0]).toContain(buffered);
+  }, waitOptions);
   state.isAllowed = false;
   await web.recheck('ada');
   state.isAllowed = true;
@@ -185,6 +191,19 @@ test.each([
   expect(await text(socket)).toMatch(events);
   expect(refused.status).toBe(429);
   expect(await readLastEvent(await post(count, '1'))).toEqual(['end', null]);
+});
+
+test('a lagging client gets its error event although the server closes its idle connections', async () => {
+  const { url, server } = await counting({}, largePad);
+  const connected = once(server, 'connection');
+  const { socket } = await raw(url, requestText('/stream/count/to', '1e9'));
+  const [lagging] = await connected;
+  await vi.waitFor(() => expect(lagging.writableLength).toBeGreaterThan(0), waitOptions);
+  // During a close, the end of each response makes the server close its idle connections.
+  const other = await post(url + lines, all);
+  server.close();
+  await readLastEvent(other);
+  expect((await text(socket)).slice(-300)).toMatch(/event: error\ndata: .*ACTOR_NO_ROUTE/);
 });
 
 test('an event stream ends when the token of its user expires', async () => {

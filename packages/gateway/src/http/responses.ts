@@ -97,5 +97,8 @@ export function sendHeartbeat(response: ServerResponse): void {
 }
 
 export function endEventStream(response: ServerResponse, event: 'end' | 'error', json = 'null'): void {
-  response.end(`event: ${event}\ndata: ${json}\n\n`);
+  const text = `event: ${event}\ndata: ${json}\n\n`;
+  // A closing server destroys the connection of an ended response as idle, even if it has buffered data.
+  if (response.writableLength > 0) response.write(text, () => response.end());
+  else response.end(text);
 }
