@@ -41,6 +41,7 @@ const compilerOptions = {
 const outdatedTests = {
   'the replicated store rejects a write whose parts are each within their limit': [
     'a save whose value, index row and reminders exceed one log entry',
+    'a value, row and times that no entry of the log can hold together',
   ],
   'a node bootstraps a cluster although its only seed has not answered': [
     'a node bootstraps a cluster alone if its static discovery list contains only one other',
