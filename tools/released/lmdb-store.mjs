@@ -1,6 +1,7 @@
 // Exports the LMDB state store for tests. Each release has a bundle of this file, so the name and signature of the export must not change.
 
-import { systemFiles, systemRuntime } from '@actor/core';
+import { systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import { lmdbStateStore } from '@actor/storage-lmdb';
 
 export const storeIn = (dir) =>

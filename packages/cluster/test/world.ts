@@ -1,7 +1,8 @@
 // Test helpers that run complete nodes in one simulation. Each node is a simulated process on the memory
 // transport, behind a network with injectable faults.
 
-import { FeedSource, type DiscoveryFactory, type Logger, type NodeInfo } from '@actor/core';
+import { FeedSource, type Logger, type NodeInfo } from '@actor/core';
+import { type DiscoveryFactory } from '@actor/core/plugin';
 import { FaultNetwork, SimulatedFiles, Simulation, type SimulatedRuntime } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { gossip } from '@actor/gossip';

@@ -1,4 +1,5 @@
-import { actor, ActorSystem, ask, bounded, pool, protocol, shown } from '@actor/core';
+import { actor, ActorSystem, ask, bounded, pool, protocol } from '@actor/core';
+import { shown } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
 
 const Desk = protocol('desk', { ask: ask() });

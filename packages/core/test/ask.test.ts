@@ -1,13 +1,5 @@
-import {
-  actor,
-  ask,
-  causesMax,
-  isActorError,
-  protocol,
-  tell,
-  type ActorError,
-  type Cause,
-} from '@actor/core';
+import { actor, ask, isActorError, protocol, tell, type ActorError } from '@actor/core';
+import { causesMax, type Cause } from '@actor/core/internal';
 import { describe, expect, test, vi } from 'vitest';
 import { findCallCycle, Run } from '../src/kernel/run.ts';
 import { collect, failure, TestSystem } from './test-system.ts';

@@ -6,15 +6,17 @@ import {
   stream,
   tell,
   type ActorError,
+  type SendResult,
+  type StandardSchema,
+} from '@actor/core';
+import {
   type Envelope,
   type Gateway,
   type Recipient,
   type ReplySink,
-  type SendResult,
-  type StandardSchema,
   type StreamSink,
   type Watcher,
-} from '@actor/core';
+} from '@actor/core/internal';
 import { describe, expect, test } from 'vitest';
 import { collect, failure, TestSystem } from './test-system.ts';
 

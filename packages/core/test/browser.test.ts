@@ -71,7 +71,8 @@ test('the exports of @actor/core/plugin for a custom connection are under 6 KiB 
 
 test('browser code can complete an ask over a custom connection without any Node.js API', async () => {
   const code = await bundleForBrowser(`
-    import { Asking, Envelope, Method, TaggedJson } from '@actor/core/plugin';
+    import { TaggedJson } from '@actor/core/plugin';
+import { Asking, Envelope, Method } from '@actor/core/internal';
     const json = new TaggedJson();
     let frame;
     const message = (to, { payload }, { id }) => void (frame = json.encode([id, payload]));

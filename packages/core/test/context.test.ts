@@ -1,4 +1,5 @@
-import { actor, ask, message, pause, protocol, restart, tell, type ActorRef, type Timer } from '@actor/core';
+import { actor, ask, message, protocol, restart, tell, type ActorRef, type Timer } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { describe, expect, test } from 'vitest';
 import { collect, failure, TestSystem } from './test-system.ts';
 

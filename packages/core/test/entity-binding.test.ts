@@ -4,23 +4,25 @@ import {
   ActorError,
   type ActorRef,
   ask,
+  protocol,
+  reliable,
+  restart,
+  stop,
+  tell,
+} from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import {
   EntityProtocol,
   type Envelope,
   type Gateway,
   type GatewayPort,
   type KeptEvent,
   type KeptState,
-  pause,
-  protocol,
   type Recipient,
-  reliable,
-  restart,
   type StateKeeper,
-  stop,
-  tell,
   type Tenant,
   type Tenure,
-} from '@actor/core';
+} from '@actor/core/internal';
 import { expect, test } from 'vitest';
 import { collect, TestSystem } from './test-system.ts';
 

@@ -1,15 +1,5 @@
-import {
-  actor,
-  type ActorError,
-  ask,
-  bounded,
-  Envelope,
-  protocol,
-  tell,
-  type Method,
-  type Overflow,
-  type ReplySink,
-} from '@actor/core';
+import { actor, type ActorError, ask, bounded, protocol, tell, type Overflow } from '@actor/core';
+import { Envelope, type Method, type ReplySink } from '@actor/core/internal';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Mailbox } from '../src/cell/mailbox.ts';

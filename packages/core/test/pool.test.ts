@@ -1,15 +1,5 @@
-import {
-  actor,
-  ask,
-  Envelope,
-  escalate,
-  type Method,
-  pool,
-  protocol,
-  stop,
-  tell,
-  type PoolOptions,
-} from '@actor/core';
+import { actor, ask, escalate, pool, protocol, stop, tell, type PoolOptions } from '@actor/core';
+import { Envelope, type Method } from '@actor/core/internal';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Kernel } from '../src/kernel/kernel.ts';

@@ -7,7 +7,6 @@ import {
   type Interceptor,
   isRefusal,
   type Logger,
-  pause,
   pool,
   protocol,
   refusals,
@@ -18,6 +17,7 @@ import {
   stream,
   tell,
 } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { describe, expect, expectTypeOf, test } from 'vitest';
 import { collect, TestSystem } from './test-system.ts';
 

@@ -3,17 +3,16 @@ import {
   ActorError,
   ask,
   bounded,
-  type Envelope,
-  pause,
   pool,
   protocol,
-  type Recipient,
   reliable,
   restart,
   resume,
   stream,
   tell,
 } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import { type Envelope, type Recipient } from '@actor/core/internal';
 import { describe, expect, test } from 'vitest';
 import { failure, TestSystem } from './test-system.ts';
 

@@ -1,4 +1,5 @@
-import { actor, ask, protocol, resume, stream, tell, type StreamSink } from '@actor/core';
+import { actor, ask, protocol, resume, stream, tell } from '@actor/core';
+import { type StreamSink } from '@actor/core/internal';
 import { describe, expect, test } from 'vitest';
 import { Deadlines } from '../src/runtime/deadlines.ts';
 import { Method } from '../src/contract/method.ts';

@@ -3,7 +3,6 @@ import {
   type ActorRef,
   ask,
   escalate,
-  pause,
   protocol,
   restart,
   resume,
@@ -12,6 +11,7 @@ import {
   tell,
   type Supervision,
 } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decideOnFailure, defaultSupervision } from '../src/contract/supervision.ts';

@@ -16,7 +16,7 @@ const hasContainers =
   isLinux && spawnSync(ownContainer[0] ?? '', [...ownContainer.slice(1), 'true']).status === 0;
 
 const holder = `
-  import { systemFiles } from '@actor/core';
+  import { systemFiles } from '@actor/core/plugin';
   const lock = await systemFiles().lock(process.env.DIR).catch((error) => error);
   process.stdout.write(lock.code ?? 'locked');
   process.stdin.resume();
@@ -158,7 +158,7 @@ test('after a lock is released, Node.js still resolves the symbolic links of the
   for (const name of ['before', 'after'])
     await writeFile(join(root, 'real', `${name}.mjs`), 'export default import.meta.url;');
   const script = `
-    import { systemFiles } from '@actor/core';
+    import { systemFiles } from '@actor/core/plugin';
     const load = async (name) => (await import(process.env.DIR + '/link/' + name + '.mjs')).default;
     await load('before');
     await (await systemFiles().lock(process.env.DIR)).release();

@@ -1,15 +1,8 @@
 // Tests that describing any thrown value never throws.
 import { runInNewContext } from 'node:vm';
-import {
-  errorData,
-  isError,
-  type Logger,
-  messageOf,
-  silentLogger,
-  stackOf,
-  steadyLogger,
-  systemCode,
-} from '@actor/core';
+import { type Logger, silentLogger } from '@actor/core';
+import { isError, messageOf, stackOf, systemCode } from '@actor/core/plugin';
+import { errorData, steadyLogger } from '@actor/core/internal';
 import { describe, expect, test } from 'vitest';
 
 const fail = (): never => {

@@ -1,4 +1,5 @@
-import { actor, bounded, protocol, type Recipient, restart, stop, tell, type ActorRef } from '@actor/core';
+import { actor, bounded, protocol, restart, stop, tell, type ActorRef } from '@actor/core';
+import { type Recipient } from '@actor/core/internal';
 import { describe, expect, test } from 'vitest';
 import { Watches } from '../src/cell/watches.ts';
 import { TestSystem } from './test-system.ts';

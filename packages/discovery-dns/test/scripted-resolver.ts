@@ -1,6 +1,7 @@
 // A resolver with scripted responses, and a discovery that uses it on virtual time.
 
-import { defaultTiming, silentLogger, type Logger } from '@actor/core';
+import { silentLogger, type Logger } from '@actor/core';
+import { defaultTiming } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import {
   dns,

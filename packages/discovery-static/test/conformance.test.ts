@@ -1,4 +1,5 @@
-import { defaultTiming, silentLogger } from '@actor/core';
+import { silentLogger } from '@actor/core';
+import { defaultTiming } from '@actor/core/plugin';
 import { discoverySuite, Simulation, virtualTime, type DiscoveryFixture } from '@actor/core/testkit';
 import { describe, test } from 'vitest';
 import { staticDiscovery, type StaticOptions } from '../src/index.ts';

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { defaultTiming, silentLogger, type NodeInfo } from '@actor/core';
+import { silentLogger, type NodeInfo } from '@actor/core';
+import { defaultTiming } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { staticDiscovery, type StaticAddress, type StaticOptions } from '../src/index.ts';
 

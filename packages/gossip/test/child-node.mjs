@@ -1,5 +1,5 @@
 // Runs a UDP gossip node from the built package in its own process, for tests that kill and pause processes.
-import { pluginHost } from '@actor/core';
+import { pluginHost } from '@actor/core/plugin';
 import { gossip, Keyring } from '@actor/gossip';
 import { tcp } from '@actor/transport-tcp';
 

@@ -1,6 +1,6 @@
 // Tests of protocol timing: fractional times and deadlines that move.
 import { expect, test } from 'vitest';
-import type { PeerIdentity } from '@actor/core';
+import type { PeerIdentity } from '@actor/core/plugin';
 import { RandomStream } from '@actor/core/testkit';
 import { Entries, Gossip, profiles, type Body, type Rumour } from '../src/core/index.ts';
 import { Quarantine } from '../src/core/members/quarantine.ts';

@@ -1,4 +1,5 @@
-import { pluginHost, silentLogger, type Receipt } from '@actor/core';
+import { silentLogger, type Receipt } from '@actor/core';
+import { pluginHost } from '@actor/core/plugin';
 import { consensusSuite, Simulation, virtualTime } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { describe, expect, test } from 'vitest';

@@ -1,12 +1,6 @@
 // Tests of how `DatagramLinks` uses its UDP socket.
-import {
-  pluginHost,
-  silentLogger,
-  type DatagramNetwork,
-  type Logger,
-  type NodeAddress,
-  type PluginHost,
-} from '@actor/core';
+import { silentLogger, type Logger, type NodeAddress } from '@actor/core';
+import { pluginHost, type DatagramNetwork, type PluginHost } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';

@@ -1,12 +1,7 @@
 // Tests of the gossip driver: message sizes, addresses, timers and input validation.
 import { strict as assert } from 'node:assert';
-import {
-  pluginHost,
-  silentLogger,
-  type DatagramNetwork,
-  type NodeAddress,
-  type PluginHost,
-} from '@actor/core';
+import { silentLogger, type NodeAddress } from '@actor/core';
+import { pluginHost, type DatagramNetwork, type PluginHost } from '@actor/core/plugin';
 import { FaultNetwork, Simulation, SimulatedDatagrams } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test, vi } from 'vitest';

@@ -1,6 +1,7 @@
 // Runs many protocol cores on one virtual clock, with a network that the test controls. It uses no promises
 // or serialization.
-import type { MembershipEvent, PeerIdentity } from '@actor/core';
+import type { MembershipEvent } from '@actor/core';
+import type { PeerIdentity } from '@actor/core/plugin';
 import { Agenda, RandomStream, type ScheduledEvent } from '@actor/core/testkit';
 import {
   Entries,

@@ -1,6 +1,7 @@
 // Managed services reject some of the server's functions. Here the role lacks the privilege to call them.
 
-import { pluginHost, silentLogger } from '@actor/core';
+import { silentLogger } from '@actor/core';
+import { pluginHost } from '@actor/core/plugin';
 import { Chronicle } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from 'pg';

@@ -1,6 +1,7 @@
 // How many round trips and how much time a lease renewal takes on a real server.
 
-import { pluginHost, silentLogger } from '@actor/core';
+import { silentLogger } from '@actor/core';
+import { pluginHost } from '@actor/core/plugin';
 import { Chronicle } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Pool } from 'pg';

@@ -1,15 +1,8 @@
 // Runs in-process nodes with consensus through one PostgreSQL server. Tests can crash nodes and drop the
 // database's responses.
 
-import {
-  type Consensus,
-  type Logger,
-  pluginHost,
-  type PluginHost,
-  type Runtime,
-  silentLogger,
-  systemRuntime,
-} from '@actor/core';
+import { type Consensus, type Logger, type Runtime, silentLogger, systemRuntime } from '@actor/core';
+import { pluginHost, type PluginHost } from '@actor/core/plugin';
 import { Chronicle, type Passage, realTime } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Pool } from 'pg';

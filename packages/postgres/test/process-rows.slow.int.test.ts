@@ -1,6 +1,7 @@
 // The statements of `fastFailover` on a real server.
 
-import { pluginHost, silentLogger, systemRuntime } from '@actor/core';
+import { silentLogger, systemRuntime } from '@actor/core';
+import { pluginHost } from '@actor/core/plugin';
 import { Chronicle } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Pool } from 'pg';

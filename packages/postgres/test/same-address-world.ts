@@ -2,9 +2,10 @@
 // database, but can't connect to each other.
 
 import { ClusterManager } from '@actor/cluster';
-import { actor, ask, type Logger, protocol, silentLogger, type TransportFactory } from '@actor/core';
+import { actor, ask, type Logger, protocol, silentLogger } from '@actor/core';
+import { type TransportFactory } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
-import type { Recorded } from '@actor/testkit';
+import type { Recorded } from '@actor/testkit/plugin';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { SimulatedDatabase } from './simulated-database.ts';
 

@@ -1,7 +1,8 @@
 // An in-memory simulation of the consensus tables. Each statement is atomic, has network latency in both
 // directions, and sometimes loses its response. The database has its own clock.
 
-import { ActorError, type ConsensusFactory, type Runtime } from '@actor/core';
+import { ActorError, type Runtime } from '@actor/core';
+import { type ConsensusFactory } from '@actor/core/plugin';
 import type { RandomStream, SimulatedRuntime, Simulation } from '@actor/core/testkit';
 
 import { databaseError, standbyError } from '../src/connection/database-error.ts';

@@ -1,13 +1,7 @@
 // Simulated nodes with consensus through one simulated database.
 
-import {
-  type Consensus,
-  type NodeAddress,
-  pluginHost,
-  type PluginHost,
-  silentLogger,
-  type StateMachine,
-} from '@actor/core';
+import { type Consensus, type NodeAddress, silentLogger, type StateMachine } from '@actor/core';
+import { pluginHost, type PluginHost } from '@actor/core/plugin';
 import { Chronicle, FaultNetwork, type SimulatedRuntime, Simulation, virtualTime } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 

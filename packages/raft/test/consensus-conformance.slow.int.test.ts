@@ -1,7 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type NodeAddress, pluginHost, type PluginHost, systemRuntime } from '@actor/core';
+import { type NodeAddress, systemRuntime } from '@actor/core';
+import { pluginHost, type PluginHost } from '@actor/core/plugin';
 import { type ConsensusFixture, consensusSuite, realTime } from '@actor/core/testkit';
 import { tcp } from '@actor/transport-tcp';
 import { describe, test } from 'vitest';

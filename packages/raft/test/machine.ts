@@ -1,5 +1,6 @@
 // A simulated machine for WAL tests. Its process can be killed, its power cut, and its disk made to fail.
-import { type FileHandle, type FileSystem, silentLogger } from '@actor/core';
+import { silentLogger } from '@actor/core';
+import { type FileHandle, type FileSystem } from '@actor/core/plugin';
 import { SimulatedFiles, Simulation, virtualTime, type LogStorageFixture } from '@actor/core/testkit';
 import { fileStorage, type FileStorageOptions, type WriteAheadLog } from '../src/index.ts';
 

@@ -1,4 +1,5 @@
-import { type FileHandle, systemRuntime } from '@actor/core';
+import { systemRuntime } from '@actor/core';
+import { type FileHandle } from '@actor/core/plugin';
 import { expect, test, vi } from 'vitest';
 import { memoryFiles } from '../src/snapshot/memory-files.ts';
 

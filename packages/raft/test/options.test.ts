@@ -1,4 +1,4 @@
-import { defaultTiming } from '@actor/core';
+import { defaultTiming } from '@actor/core/plugin';
 import { describe, expect, test } from 'vitest';
 import { raft } from '../src/index.ts';
 import { resolveOptions, toTickTiming } from '../src/options.ts';

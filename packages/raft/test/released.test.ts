@@ -2,7 +2,8 @@
 // added, but existing ones are never regenerated.
 import { readdirSync, readFileSync } from 'node:fs';
 import { brotliDecompressSync } from 'node:zlib';
-import { type FileSystem, silentLogger } from '@actor/core';
+import { silentLogger } from '@actor/core';
+import { type FileSystem } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
 import { fileStorage } from '../src/index.ts';
 import { bytes, World } from './driver/world.ts';

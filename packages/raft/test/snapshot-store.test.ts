@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream';
-import { type FileHandle, silentLogger, systemRuntime } from '@actor/core';
+import { silentLogger, systemRuntime } from '@actor/core';
+import { type FileHandle } from '@actor/core/plugin';
 import { RandomStream, type SimulatedRuntime, Simulation } from '@actor/core/testkit';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { memoryFiles } from '../src/snapshot/memory-files.ts';

@@ -1,6 +1,6 @@
 // Checks the WAL against a model under random appends, crashes and disk failures. Every acknowledged append
 // must survive completely and in order, and nothing may appear that was never appended.
-import type { LogEntry, LogWrite } from '@actor/core';
+import type { LogEntry, LogWrite } from '@actor/core/plugin';
 import { LogModel, RandomStream } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
 

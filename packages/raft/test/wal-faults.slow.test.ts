@@ -1,5 +1,6 @@
 // Tests how the WAL detects and handles disk faults.
-import { isActorError, type LogEntry, type LogStorage } from '@actor/core';
+import { isActorError } from '@actor/core';
+import { type LogEntry, type LogStorage } from '@actor/core/plugin';
 import { describe, expect, test } from 'vitest';
 
 import { fileStorage } from '../src/index.ts';

@@ -1,6 +1,7 @@
 // Tests the WAL when the disk runs out of space at any point: in a write, in a sync, or while it creates or
 // renames the next segment.
-import { isActorError, type LogEntry } from '@actor/core';
+import { isActorError } from '@actor/core';
+import { type LogEntry } from '@actor/core/plugin';
 import { describe, expect, test } from 'vitest';
 
 import type { WriteAheadLog } from '../src/index.ts';

@@ -6,13 +6,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 
-import { silentLogger, systemFiles, systemRuntime } from '@actor/core';
+import { silentLogger, systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { fileStorage } from '../src/index.ts';
 
 const writer = `
-  import { silentLogger, systemFiles, systemRuntime } from '@actor/core';
+  import { silentLogger, systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
   import { fileStorage } from '@actor/raft';
   const context = { runtime: systemRuntime(), files: systemFiles(), logger: silentLogger, clusterName: 'test' };
   const log = fileStorage({ dir: process.env.DIR, segmentBytes: 65536 })(context);

@@ -1,6 +1,6 @@
 // Tests segment rotation, deletion and cleaning. Crashes and lost writes are simulated by erasing the
 // affected bytes.
-import type { LogEntry, LogState } from '@actor/core';
+import type { LogEntry, LogState } from '@actor/core/plugin';
 import { describe, expect, test } from 'vitest';
 
 import type { WriteAheadLog } from '../src/index.ts';

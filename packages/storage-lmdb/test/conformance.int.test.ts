@@ -2,7 +2,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { systemFiles, systemRuntime } from '@actor/core';
+import { systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import { logStorageSuite, realTime, type LogStorageFixture } from '@actor/core/testkit';
 import { describe, test } from 'vitest';
 

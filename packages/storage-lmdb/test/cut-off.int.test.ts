@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { systemFiles } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import { open } from 'lmdb';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 

@@ -2,7 +2,8 @@ import { mkdir, mkdtemp, readdir, readFile, rm, rmdir, truncate, writeFile } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { type FileSystem, systemFiles, systemRuntime } from '@actor/core';
+import { systemRuntime } from '@actor/core';
+import { type FileSystem, systemFiles } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { lmdbStorage, type LmdbStorage } from '../src/index.ts';

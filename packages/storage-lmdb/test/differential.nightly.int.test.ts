@@ -4,14 +4,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import {
-  isActorError,
-  type LogStorage,
-  type LogWrite,
-  silentLogger,
-  systemFiles,
-  systemRuntime,
-} from '@actor/core';
+import { isActorError, silentLogger, systemRuntime } from '@actor/core';
+import { type LogStorage, type LogWrite, systemFiles } from '@actor/core/plugin';
 import { LogModel, RandomStream } from '@actor/core/testkit';
 import { fileStorage, memoryStorage } from '@actor/raft';
 import { expect, test } from 'vitest';

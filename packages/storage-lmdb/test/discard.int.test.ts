@@ -2,7 +2,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { systemFiles, systemRuntime } from '@actor/core';
+import { systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import { expect, onTestFinished, test } from 'vitest';
 
 import { lmdbStateStore } from '../src/index.ts';

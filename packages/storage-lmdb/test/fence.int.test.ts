@@ -3,7 +3,8 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { systemFiles, systemRuntime } from '@actor/core';
+import { systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import { storageFull, type WriteChanges } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, type MockInstance, test, vi } from 'vitest';
 

@@ -4,7 +4,8 @@ import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { type FileSystem, isActorError, systemFiles, systemRuntime } from '@actor/core';
+import { isActorError, systemRuntime } from '@actor/core';
+import { type FileSystem, systemFiles } from '@actor/core/plugin';
 import type { IndexRow } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 

@@ -6,13 +6,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 
-import { systemFiles, systemRuntime } from '@actor/core';
+import { systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { lmdbStateStore, lmdbStorage, type LmdbStorage } from '../src/index.ts';
 
 const logWriter = `
-  import { systemFiles, systemRuntime } from '@actor/core';
+  import { systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
   import { lmdbStorage } from '@actor/storage-lmdb';
   const context = { runtime: systemRuntime(), files: systemFiles(), clusterName: 'test' };
   const log = lmdbStorage({ dir: process.env.DIR })(context);
@@ -25,7 +27,8 @@ const logWriter = `
 `;
 
 const stateWriter = `
-  import { systemFiles, systemRuntime } from '@actor/core';
+  import { systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
   import { lmdbStateStore } from '@actor/storage-lmdb';
   const context = { runtime: systemRuntime(), files: systemFiles(), clusterName: 'test' };
   const store = lmdbStateStore({ dir: process.env.DIR })(context);

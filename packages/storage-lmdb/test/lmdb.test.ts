@@ -1,4 +1,4 @@
-import type { FileSystem } from '@actor/core';
+import type { FileSystem } from '@actor/core/plugin';
 import { SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
 

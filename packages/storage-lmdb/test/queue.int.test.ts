@@ -4,7 +4,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { type FileSystem, systemFiles, systemRuntime } from '@actor/core';
+import { systemRuntime } from '@actor/core';
+import { type FileSystem, systemFiles } from '@actor/core/plugin';
 import { type NewMessage, queueCountMax, type RowOptions, type WriteChanges } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 
-import { systemFiles } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import { expect, onTestFinished, test, vi } from 'vitest';
 
 import { LmdbFile } from '../src/lmdb-file.ts';

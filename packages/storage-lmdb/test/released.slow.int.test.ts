@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
 
-import { systemFiles, systemRuntime } from '@actor/core';
+import { systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { lmdbStateStore, lmdbStorage } from '../src/index.ts';

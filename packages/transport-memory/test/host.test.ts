@@ -1,5 +1,5 @@
 // Tests plugin hosts over a complete transport. Core's own tests can use only a minimal one.
-import { pluginHost, type PeerIdentity, type PluginHost } from '@actor/core';
+import { pluginHost, type PeerIdentity, type PluginHost } from '@actor/core/plugin';
 import { faultNetwork, type FaultyTransportFactory, Simulation } from '@actor/core/testkit';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { memory, memoryFabric, type MemoryFabric } from '../src/index.ts';

@@ -1,14 +1,9 @@
 // Creates simulated nodes on one fabric, and records the events that each node sees.
 
-import type {
-  DatagramNetwork,
-  FileSystem,
-  Lane,
-  NodeAddress,
-  PeerIdentity,
-  TransportContext,
-} from '@actor/core';
-import { defaultTiming, noMetrics, silentLogger } from '@actor/core';
+import type { NodeAddress } from '@actor/core';
+import type { DatagramNetwork, FileSystem, Lane, PeerIdentity, TransportContext } from '@actor/core/plugin';
+import { silentLogger } from '@actor/core';
+import { defaultTiming, noMetrics } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import {
   memory,

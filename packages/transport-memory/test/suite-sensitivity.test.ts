@@ -1,6 +1,6 @@
 // Checks that the transport conformance suite detects violations. Each transport here breaks the contract in
 // one way, and the case for that rule must fail.
-import type { Lane, Transport, TransportContext, TransportFactory } from '@actor/core';
+import type { Lane, Transport, TransportContext, TransportFactory } from '@actor/core/plugin';
 import { faultNetwork, simulatedTransports, transportSuite } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
 import { memory, memoryFabric } from '../src/index.ts';

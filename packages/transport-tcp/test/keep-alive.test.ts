@@ -1,4 +1,4 @@
-import type { Lane } from '@actor/core';
+import type { Lane } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
 import type { Connection } from '../src/connection.ts';

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Lane } from '@actor/core';
+import type { Lane } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
 import { concatFrames } from '../src/frame.ts';

@@ -1,15 +1,8 @@
 // Test helpers: transports on loopback that record their events, and raw sockets for sending them invalid
 // input.
 
-import {
-  type ActorError,
-  type Lane,
-  type Logger,
-  type NodeAddress,
-  silentLogger,
-  systemRuntime,
-  type Transport,
-} from '@actor/core';
+import { type ActorError, type Logger, type NodeAddress, silentLogger, systemRuntime } from '@actor/core';
+import { type Lane, type Transport } from '@actor/core/plugin';
 import { realTime, type Simulation, transportContext, type TransportNode } from '@actor/core/testkit';
 import { onTestFinished } from 'vitest';
 import { decodeHello, encodeHello, type Hello, createHello } from '../src/hello.ts';

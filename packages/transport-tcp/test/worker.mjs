@@ -1,6 +1,6 @@
 // A node:cluster worker that binds a free TCP port and a free UDP port, and reports both to the primary.
 
-import { pluginHost, systemDatagrams } from '@actor/core';
+import { pluginHost, systemDatagrams } from '@actor/core/plugin';
 import { tcp } from '@actor/transport-tcp';
 
 const transport = tcp({ secret: 'a secret for the tests of workers' });

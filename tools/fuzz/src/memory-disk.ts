@@ -1,7 +1,7 @@
 // An in-memory file system without delays, so that a corrupted store can be opened thousands of times per
 // second.
 
-import type { FileHandle, FileSystem } from '@actor/core';
+import type { FileHandle, FileSystem } from '@actor/core/plugin';
 
 export type Files = Map<string, Buffer>;
 

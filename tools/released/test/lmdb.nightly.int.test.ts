@@ -3,7 +3,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type StateStore, systemFiles, systemRuntime } from '@actor/core';
+import { type StateStore, systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import { realTime, stateIndexSuite, stateQueueSuite } from '@actor/core/testkit';
 import { lmdbStateStore } from '@actor/storage-lmdb';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

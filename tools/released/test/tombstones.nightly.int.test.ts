@@ -4,13 +4,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import {
-  silentLogger,
-  type StateStore,
-  type StateStoreFactory,
-  systemFiles,
-  systemRuntime,
-} from '@actor/core';
+import { silentLogger, type StateStore, type StateStoreFactory, systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import type { StateIndex } from '@actor/core/plugin';
 import { postgres } from '@actor/postgres';
 import { lmdbStateStore } from '@actor/storage-lmdb';

@@ -1,6 +1,7 @@
 // A channel that drops, duplicates, delays, reorders and corrupts messages while its link is up. No real
 // transport does this, but Raft and gossip must tolerate it.
-import type { Channel, NodeId } from '@actor/core';
+import type { NodeId } from '@actor/core';
+import type { Channel } from '@actor/core/plugin';
 import { corrupted, type LinkModel, type SimulatedRuntime } from '@actor/core/testkit';
 
 export interface HostileChannelOptions {

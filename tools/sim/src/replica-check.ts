@@ -1,15 +1,8 @@
 // Compares the replicas of `replicatedState()`, in memory or on disk, and of any release. The result of each entry must
 // be the same on all nodes, and so must the whole content after certain entries and at the end of the run.
 import { createHash } from 'node:crypto';
-import type {
-  ConsensusFactory,
-  ConsensusGroup,
-  LogPlace,
-  MachineStorage,
-  NodeId,
-  Runtime,
-  StateMachine,
-} from '@actor/core';
+import type { ConsensusGroup, LogPlace, MachineStorage, NodeId, Runtime, StateMachine } from '@actor/core';
+import type { ConsensusFactory } from '@actor/core/plugin';
 import { pause } from '@actor/core/plugin';
 
 const compareEveryEntries = 128;

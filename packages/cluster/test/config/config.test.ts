@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { actor, ask, protocol, tell, type DiscoveryFactory, type Logger, type Metrics } from '@actor/core';
+import { actor, ask, protocol, tell, type Logger, type Metrics } from '@actor/core';
+import { type DiscoveryFactory } from '@actor/core/plugin';
 import { staticDiscovery } from '@actor/discovery-static';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import {

@@ -2,7 +2,6 @@ import {
   actor,
   ActorError,
   ask,
-  type FileSystem,
   memoryStateStore,
   message,
   protocol,
@@ -10,6 +9,7 @@ import {
   type StateStore,
   tell,
 } from '@actor/core';
+import { type FileSystem } from '@actor/core/plugin';
 import { fileStorage, raft } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { Envelope, Method, protocol, type Recipient, type ReplySink } from '@actor/core';
+import { protocol } from '@actor/core';
+import { Envelope, Method, type Recipient, type ReplySink } from '@actor/core/internal';
 import { Simulation } from '@actor/core/testkit';
 import { EntityRouter } from '../../src/entity-engine/entities/entity-router.ts';
 import type { Ownership } from '../../src/clustering/ownership/ownership.ts';

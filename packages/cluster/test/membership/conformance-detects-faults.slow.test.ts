@@ -1,6 +1,7 @@
 // Checks that the membership conformance suite detects faulty implementations. Each membership here violates
 // the contract in one way, and the matching case of the suite must fail.
-import type { Feed, Membership, MembershipEvent, MembershipFactory } from '@actor/core';
+import type { Feed, MembershipEvent } from '@actor/core';
+import type { Membership, MembershipFactory } from '@actor/core/plugin';
 import { membershipSuite, simulatedMembers } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { describe, expect, test } from 'vitest';

@@ -1,13 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import {
-  ActorError,
-  defaultTiming,
-  type Channel,
-  type MembershipContext,
-  type MembershipEvent,
-  type PeerIdentity,
-  type Runtime,
-} from '@actor/core';
+import { ActorError, type MembershipEvent, type Runtime } from '@actor/core';
+import { defaultTiming, type Channel, type MembershipContext, type PeerIdentity } from '@actor/core/plugin';
 import {
   heartbeats,
   type HeartbeatMembership,

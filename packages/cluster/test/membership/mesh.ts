@@ -1,7 +1,8 @@
 // A test harness that runs the heartbeat protocol on a fake clock and network. It can cut links in one
 // direction and pause nodes.
 
-import type { Member, MembershipEvent, PeerIdentity } from '@actor/core';
+import type { Member, MembershipEvent } from '@actor/core';
+import type { PeerIdentity } from '@actor/core/plugin';
 import {
   HeartbeatProtocol,
   type HeartbeatEffect,

@@ -1,4 +1,5 @@
-import { actor, ask, type Channel, PeerFeatures, type PeerIdentity, protocol } from '@actor/core';
+import { actor, ask, protocol } from '@actor/core';
+import { type Channel, PeerFeatures, type PeerIdentity } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ClusterInspection, Inspection } from '../../src/index.ts';

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { DiscoveryFactory, StateMachine } from '@actor/core';
+import type { StateMachine } from '@actor/core';
+import type { DiscoveryFactory } from '@actor/core/plugin';
 import { Chronicle, SelfStoringMachine } from '@actor/core/testkit';
 import { staticDiscovery } from '@actor/discovery-static';
 import { RaftConsensus } from '@actor/raft';

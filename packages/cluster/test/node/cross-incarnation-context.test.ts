@@ -1,4 +1,5 @@
-import { pluginHost, silentLogger } from '@actor/core';
+import { silentLogger } from '@actor/core';
+import { pluginHost } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';

@@ -1,4 +1,5 @@
-import { type Discovery, type NodeInfo, silentLogger } from '@actor/core';
+import { type NodeInfo, silentLogger } from '@actor/core';
+import { type Discovery } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { DiscoveryDriver } from '../../src/node/discovery-driver.ts';

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { NodeAddress, TransportFactory } from '@actor/core';
+import type { NodeAddress } from '@actor/core';
+import type { TransportFactory } from '@actor/core/plugin';
 import type { ClusterConfig } from '../../src/index.ts';
 import { World } from '../world.ts';
 

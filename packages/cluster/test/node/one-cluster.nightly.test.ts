@@ -1,6 +1,7 @@
 // Tests that Raft nodes form one cluster, and what they do after one of them has formed a second.
 
-import { ask, durable, memoryStateStore, noMetrics, protocol } from '@actor/core';
+import { ask, durable, memoryStateStore, protocol } from '@actor/core';
+import { noMetrics } from '@actor/core/plugin';
 import { Chronicle } from '@actor/core/testkit';
 import { staticDiscovery } from '@actor/discovery-static';
 import { raft, RaftConsensus } from '@actor/raft';

@@ -1,5 +1,5 @@
 // Tests of `propose` and `read` on the consensus that `cluster.plugin()` returns.
-import type { ConsensusFactory } from '@actor/core';
+import type { ConsensusFactory } from '@actor/core/plugin';
 import { PeerFeatures } from '@actor/core/plugin';
 import { fileStorage, raft, RaftConsensus, type RaftOptions } from '@actor/raft';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';

@@ -1,6 +1,7 @@
 // Tests that lock tokens and epochs keep increasing when the cluster's log is recreated, and that raising an
 // epoch interrupts no handler.
-import { actor, ask, type ConsensusFactory, memoryStateStore, protocol, type StateStore } from '@actor/core';
+import { actor, ask, memoryStateStore, protocol, type StateStore } from '@actor/core';
+import { type ConsensusFactory } from '@actor/core/plugin';
 import { PeerFeatures } from '@actor/core/plugin';
 import { fileStorage, raft, RaftConsensus, recover } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';

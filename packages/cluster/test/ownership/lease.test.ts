@@ -1,4 +1,4 @@
-import { momentOf } from '@actor/core';
+import { momentOf } from '@actor/core/plugin';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { Lease } from '../../src/clustering/ownership/lease.ts';
 

@@ -1,5 +1,6 @@
 // Tests of a node that restarts after a crash, while the shard table still lists its previous process.
-import { actor, ask, protocol, type TransportFactory } from '@actor/core';
+import { actor, ask, protocol } from '@actor/core';
+import { type TransportFactory } from '@actor/core/plugin';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import { memory } from '@actor/transport-memory';
 import { afterEach, beforeEach, expect, test } from 'vitest';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Fence } from '@actor/core';
+import { type Fence } from '@actor/core/plugin';
 import { RandomStream } from '@actor/core/testkit';
 import { applyChange, RememberedIds } from '../../src/entity-engine/entities/remembered-ids.ts';
 import { newStore, owners, settle, statesIn, flakyStore } from './state-helpers.ts';

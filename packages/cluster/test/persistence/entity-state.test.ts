@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { ActorError, type Fence, silentLogger, type StateStore } from '@actor/core';
+import { ActorError, silentLogger, type StateStore } from '@actor/core';
+import { type Fence } from '@actor/core/plugin';
 import { applyChange, RememberedIds } from '../../src/entity-engine/entities/remembered-ids.ts';
 import { TestEntity, newStore, owners, settle, simulation, statesIn } from './state-helpers.ts';
 

@@ -4,12 +4,12 @@ import {
   ask,
   memoryStateStore,
   type MemoryStateStore,
-  pause,
   protocol,
   type Runtime,
   type StateStore,
   tell,
 } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { World } from '../world.ts';

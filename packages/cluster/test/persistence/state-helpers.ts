@@ -3,16 +3,15 @@
 
 import {
   ActorError,
-  type Fence,
-  type KeptState,
   type Logger,
   memoryStateStore,
   type MemoryStateStore,
-  pause,
   silentLogger,
   type StateStore,
   type StateStoreOptions,
 } from '@actor/core';
+import { type Fence, pause } from '@actor/core/plugin';
+import { type KeptState } from '@actor/core/internal';
 import { RandomStream, Simulation } from '@actor/core/testkit';
 import { OwnWritesState } from '../../src/entity-engine/own-writes/own-writes-state.ts';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';

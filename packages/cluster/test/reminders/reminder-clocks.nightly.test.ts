@@ -1,5 +1,6 @@
 // Tests reminders on a node whose clock is set back.
-import { actor, ActorError, message, pause, protocol, type StateStore, tell } from '@actor/core';
+import { actor, ActorError, message, protocol, type StateStore, tell } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { EntitiesOf } from '../../src/index.ts';

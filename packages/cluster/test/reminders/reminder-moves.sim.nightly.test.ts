@@ -1,5 +1,6 @@
 // Tests reminders when their entities move and when their nodes crash.
-import { actor, ask, Envelope, message, Method, protocol, type ReplySink, tell } from '@actor/core';
+import { actor, ask, message, protocol, tell } from '@actor/core';
+import { Envelope, Method, type ReplySink } from '@actor/core/internal';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterManager, type EntitiesOf, replicatedState } from '../../src/index.ts';

@@ -1,4 +1,5 @@
-import { pause, silentLogger } from '@actor/core';
+import { silentLogger } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import {

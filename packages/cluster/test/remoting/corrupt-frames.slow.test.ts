@@ -1,7 +1,8 @@
 // Fuzzes a session with frames from an admitted member that are truncated, corrupted, duplicated and
 // reordered.
 
-import { actor, ask, Envelope, Method, protocol, stream, tell } from '@actor/core';
+import { actor, ask, protocol, stream, tell } from '@actor/core';
+import { Envelope, Method } from '@actor/core/internal';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Batch } from '../../src/clustering/remoting/batch.ts';

@@ -9,10 +9,10 @@ import {
   protocol,
   refuse,
   reliable,
-  type Serializer,
   stream,
   tell,
 } from '@actor/core';
+import { type Serializer } from '@actor/core/plugin';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fromWireError, toWireError } from '../../src/clustering/remoting/wire-error.ts';

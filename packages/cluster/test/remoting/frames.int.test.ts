@@ -1,12 +1,5 @@
-import {
-  actor,
-  ask,
-  protocol,
-  silentLogger,
-  systemRuntime,
-  type Transport,
-  type TransportContext,
-} from '@actor/core';
+import { actor, ask, protocol, silentLogger, systemRuntime } from '@actor/core';
+import { type Transport, type TransportContext } from '@actor/core/plugin';
 import { tcp } from '@actor/transport-tcp';
 import { expect, test, vi } from 'vitest';
 import { ClusterManager } from '../../src/index.ts';

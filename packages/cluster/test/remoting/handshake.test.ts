@@ -1,13 +1,5 @@
-import {
-  actor,
-  ask,
-  isActorError,
-  type MembershipFactory,
-  protocol,
-  reliable,
-  type Serializer,
-  tell,
-} from '@actor/core';
+import { actor, ask, isActorError, protocol, reliable, tell } from '@actor/core';
+import { type MembershipFactory, type Serializer } from '@actor/core/plugin';
 import { ServedAsk } from '@actor/core/internal';
 import { gossip } from '@actor/gossip';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';

@@ -14,8 +14,8 @@ import {
   type ActorRef,
   type Member,
   type NodeId,
-  type TransportFactory,
 } from '@actor/core';
+import { type TransportFactory } from '@actor/core/plugin';
 import { staticDiscovery } from '@actor/discovery-static';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import * as api from '../../src/index.ts';

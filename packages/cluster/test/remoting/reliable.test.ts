@@ -1,4 +1,5 @@
-import { actor, ask, memoryStateStore, pause, protocol, reliable, tell } from '@actor/core';
+import { actor, ask, memoryStateStore, protocol, reliable, tell } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';

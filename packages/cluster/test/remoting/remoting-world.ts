@@ -7,13 +7,10 @@ import {
   type DeadLetter,
   formatAddress,
   type NodeId,
-  noMetrics,
-  pluginHost,
-  type PluginHost,
-  type Serializer,
   type Logger,
   silentLogger,
 } from '@actor/core';
+import { noMetrics, pluginHost, type PluginHost, type Serializer } from '@actor/core/plugin';
 import type { PeerIdentity } from '@actor/core/plugin';
 import { type FaultNetwork, faultNetwork, type FaultNetworkOptions, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';

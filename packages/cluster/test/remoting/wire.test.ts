@@ -1,13 +1,5 @@
-import {
-  ActorError,
-  type ActorRef,
-  Deadlines,
-  silentLogger,
-  type Inbound,
-  isActorError,
-  Method,
-  refBrand,
-} from '@actor/core';
+import { ActorError, type ActorRef, silentLogger, isActorError, refBrand } from '@actor/core';
+import { Deadlines, type Inbound, Method } from '@actor/core/internal';
 import { type BridgePort, Exchange } from '@actor/core/internal';
 import fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
@@ -26,7 +18,7 @@ import {
   readHeader,
   writeHeader,
 } from '../../src/codec/wire.ts';
-import { Envelope } from '@actor/core';
+import { Envelope } from '@actor/core/internal';
 
 const limits = { ...defaultRemotingLimits, requestsMax: 2 };
 const serializer = msgpack();

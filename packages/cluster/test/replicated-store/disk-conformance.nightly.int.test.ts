@@ -3,7 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { pluginHost, silentLogger, type StateStore, systemRuntime } from '@actor/core';
+import { silentLogger, type StateStore, systemRuntime } from '@actor/core';
+import { pluginHost } from '@actor/core/plugin';
 import { realTime } from '@actor/core/testkit';
 import { fileStorage, raft, type RaftConsensus } from '@actor/raft';
 import { lmdbReplica } from '@actor/storage-lmdb';

@@ -4,13 +4,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import {
-  type FileSystem,
-  type MachineView,
-  type StateMachine,
-  systemFiles,
-  systemRuntime,
-} from '@actor/core';
+import { type MachineView, type StateMachine, systemRuntime } from '@actor/core';
+import { type FileSystem, systemFiles } from '@actor/core/plugin';
 import { encodeRow, encodeTimes, type ListingChange, type ReplicaStorage } from '@actor/core/plugin';
 import { RandomStream } from '@actor/core/testkit';
 import { lmdbReplica, simulatedReplica } from '@actor/storage-lmdb';

@@ -1,5 +1,6 @@
 // What `replicatedState()` proposes for a save, over a group that applies each entry at once.
-import { ActorError, type ConsensusGroup, defaultTiming, type StateMachine } from '@actor/core';
+import { ActorError, type ConsensusGroup, type StateMachine } from '@actor/core';
+import { defaultTiming } from '@actor/core/plugin';
 import type { SaveWriteOptions } from '@actor/core/plugin';
 import { SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { simulatedReplica } from '@actor/storage-lmdb';

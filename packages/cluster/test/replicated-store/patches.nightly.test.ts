@@ -1,5 +1,6 @@
 // Patches in whole clusters: the replicas are equal after replays, snapshots and the restore of a backup.
-import { ask, durable, protocol, type StateMachine, type ConsensusFactory } from '@actor/core';
+import { ask, durable, protocol, type StateMachine } from '@actor/core';
+import { type ConsensusFactory } from '@actor/core/plugin';
 import { fileStorage, raft, restoreBackup } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';

@@ -1,5 +1,6 @@
 // A test harness of simulated nodes that run only Raft.
-import { formatAddress, type NodeAddress, pluginHost, type PluginHost, silentLogger } from '@actor/core';
+import { formatAddress, type NodeAddress, silentLogger } from '@actor/core';
+import { pluginHost, type PluginHost } from '@actor/core/plugin';
 import { SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { memoryStorage, raft, type RaftConsensus } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';

@@ -2,10 +2,10 @@ import {
   ActorError,
   type ActorErrorCode,
   type ConsensusGroup,
-  defaultTiming,
   type Outcome,
   type Receipt,
 } from '@actor/core';
+import { defaultTiming } from '@actor/core/plugin';
 import { rejection, Simulation } from '@actor/core/testkit';
 import { assert, describe, expect, test, vi } from 'vitest';
 import { replicatedState, type ReplicatedState } from '../../src/index.ts';

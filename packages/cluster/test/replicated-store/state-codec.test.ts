@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { actor, type KeptState, protocol, silentLogger } from '@actor/core';
+import { actor, protocol, silentLogger } from '@actor/core';
+import { type KeptState } from '@actor/core/internal';
 import type { StateFormat, StateRules } from '../../src/entity-engine/persistence/state-format.ts';
 import { formatOf } from '../persistence/state-helpers.ts';
 

@@ -1,11 +1,5 @@
-import {
-  type ActorRef,
-  type Channel,
-  type Member,
-  type PeerIdentity,
-  protocol,
-  silentLogger,
-} from '@actor/core';
+import { type ActorRef, type Member, protocol, silentLogger } from '@actor/core';
+import { type Channel, type PeerIdentity } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { decodeAnnouncement, encodeAnnouncement } from '../../src/clustering/services/announcement.ts';

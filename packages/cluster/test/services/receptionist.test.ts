@@ -1,7 +1,8 @@
 // Tests that an actor registered on one node is found on all nodes, including after node and network
 // failures.
 
-import { actor, type ActorRef, ask, type Interceptor, protocol, type Serializer, tell } from '@actor/core';
+import { actor, type ActorRef, ask, type Interceptor, protocol, tell } from '@actor/core';
+import { type Serializer } from '@actor/core/plugin';
 import { gossip } from '@actor/gossip';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';

@@ -1,7 +1,8 @@
 // A simulated Raft cluster that serves a steady stream of keyed calls while a test operates it. Like a load balancer,
 // it sends each call to a node that is ready. A model says what each wallet must hold in the end.
 
-import { ask, type ConsensusFactory, durable, message, protocol, reliable, tell } from '@actor/core';
+import { ask, durable, message, protocol, reliable, tell } from '@actor/core';
+import { type ConsensusFactory } from '@actor/core/plugin';
 import type { Channel } from '@actor/core/plugin';
 import { fileStorage, raft } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';

@@ -1,5 +1,5 @@
 import { getEventListeners } from 'node:events';
-import { pause } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 

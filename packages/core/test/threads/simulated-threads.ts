@@ -1,6 +1,7 @@
 // Simulated worker threads. Each is a separate system on the simulated clock, and receives cloned messages
 // like a real thread.
-import type { Actor, Runtime, Thread, ThreadOptions, Threads } from '@actor/core';
+import type { Actor, Runtime } from '@actor/core';
+import type { Thread, ThreadOptions, Threads } from '@actor/core/plugin';
 import { type WorkerConfig, WorkerActorHost } from '../../src/threads/worker-actor-host.ts';
 import type { Batch } from '../../src/threads/frames.ts';
 

@@ -1,4 +1,5 @@
-import { actor, type ActorRef, type Interceptor, type Recipient, stop } from '@actor/core';
+import { actor, type ActorRef, type Interceptor, stop } from '@actor/core';
+import { type Recipient } from '@actor/core/internal';
 import { expect, test } from 'vitest';
 import { failure, Listener, newSystem, start, worker } from './thread-fixture.ts';
 

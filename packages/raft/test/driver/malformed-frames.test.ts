@@ -1,4 +1,4 @@
-import type { Channel, Lane } from '@actor/core';
+import type { Channel, Lane } from '@actor/core/plugin';
 import type { RandomStream } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { World } from './world.ts';

@@ -1,5 +1,5 @@
 import { Chronicle } from '@actor/core/testkit';
-import { pause } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { describe, expect, test } from 'vitest';
 import { type SimulatedNode, World } from './world.ts';
 

@@ -1,4 +1,5 @@
-import { ActorError, isActorError, pluginHost, type PluginHost } from '@actor/core';
+import { ActorError, isActorError } from '@actor/core';
+import { pluginHost, type PluginHost } from '@actor/core/plugin';
 import { type Channel, PendingRequests } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';

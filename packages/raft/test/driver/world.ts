@@ -5,15 +5,17 @@ import {
   type Logger,
   type Metrics,
   type NodeAddress,
-  noMetrics,
-  pluginHost,
-  type PluginHost,
   type ProposeOptions,
   type ReadOptions,
   silentLogger,
+} from '@actor/core';
+import {
+  noMetrics,
+  pluginHost,
+  type PluginHost,
   type Timing,
   type TransportFactory,
-} from '@actor/core';
+} from '@actor/core/plugin';
 import type { ConsensusContext } from '@actor/core/plugin';
 import {
   Chronicle,

@@ -3,7 +3,8 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
-import { type NodeId, systemFiles, systemRuntime } from '@actor/core';
+import { type NodeId, systemRuntime } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import {
   assert,
   catalogReads,

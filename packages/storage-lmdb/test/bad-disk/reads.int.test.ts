@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { systemFiles } from '@actor/core';
+import { systemFiles } from '@actor/core/plugin';
 import { expect, onTestFinished, test } from 'vitest';
 
 import { withIntactKeys } from '../../src/checked-scan.ts';
@@ -62,7 +62,7 @@ test.each<[string, (bytes: Buffer, at: number) => unknown]>([
 test('a key with a damaged length fails its read, and leaves the memory of the process intact', async () => {
   const path = await createFile(1_000, (bytes, at) => bytes.writeUInt16LE(65_535, at - 2));
   const program = `
-    import { systemFiles } from '@actor/core';
+    import { systemFiles } from '@actor/core/plugin';
     import { LmdbFile } from '../../dist/lmdb-file.js';
     const file = await LmdbFile.open(systemFiles(), process.argv[1]);
     try { file.get(Buffer.from('key 00050')); } catch (error) { console.log(error.code); }

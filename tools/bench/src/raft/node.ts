@@ -1,5 +1,6 @@
 // An @actor/raft node, set up as an application would use it.
-import { pluginHost, type NodeAddress, type PluginHost, type TransportFactory } from '@actor/core';
+import { type NodeAddress } from '@actor/core';
+import { pluginHost, type PluginHost, type TransportFactory } from '@actor/core/plugin';
 import { fileStorage, raft, type RaftConsensus } from '@actor/raft';
 import { electionTimeoutMs } from './cluster.ts';
 import { encode, KeyValues } from './key-values.ts';

@@ -1,7 +1,8 @@
 // Chooses a node's transport, consensus and store, as the application that @actor/create generates does. A
 // process imports only the plugins that it uses, so that its startup time is realistic.
 import { type ClusterConfig, replicatedState } from '@actor/cluster';
-import type { FileSystem, StateStoreFactory } from '@actor/core';
+import type { StateStoreFactory } from '@actor/core';
+import type { FileSystem } from '@actor/core/plugin';
 import { systemFiles } from '@actor/core/plugin';
 import type { ServerOptions } from './contender.ts';
 

@@ -1,5 +1,6 @@
 // Fuzzes the channel name prefix of frames that share a transport.
-import { noMetrics, silentLogger, type Transport } from '@actor/core';
+import { silentLogger } from '@actor/core';
+import { noMetrics, type Transport } from '@actor/core/plugin';
 import { Channels } from '../../../../packages/core/src/plugin/channels.ts';
 import { assertThat } from '../reading.ts';
 import type { FuzzTarget } from '../target.ts';

@@ -1,15 +1,8 @@
 // Fuzzes the frames of one remoting session: headers, envelope batches and payloads. Each frame has a
 // two-byte length prefix.
-import {
-  ActorError,
-  ActorSystem,
-  type Channel,
-  Deadlines,
-  Envelope,
-  type Inbound,
-  Method,
-  silentLogger,
-} from '@actor/core';
+import { ActorError, ActorSystem, silentLogger } from '@actor/core';
+import { type Channel } from '@actor/core/plugin';
+import { Deadlines, Envelope, type Inbound, Method } from '@actor/core/internal';
 import type { BridgePort } from '@actor/core/internal';
 import { Simulation } from '@actor/core/testkit';
 import { writeHandshake } from '../../../../packages/cluster/src/clustering/remoting/handshake.ts';

@@ -1,5 +1,6 @@
 // Fuzzes a Raft log segment. The log is opened, read and appended to, and must be intact when it is reopened.
-import { type LogWrite, silentLogger, systemRuntime } from '@actor/core';
+import { silentLogger, systemRuntime } from '@actor/core';
+import { type LogWrite } from '@actor/core/plugin';
 import { checksum } from '../../../../packages/raft/src/storage/wal/checksum.ts';
 import {
   chainChecksum,

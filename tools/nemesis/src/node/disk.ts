@@ -1,7 +1,7 @@
 // A node's disk, which the test can fill up and measure.
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { systemFiles } from '@actor/core';
+import type { systemFiles } from '@actor/core/plugin';
 
 type FileSystem = ReturnType<typeof systemFiles>;
 

@@ -1,7 +1,8 @@
 // Hashes this node's replicas of `replicatedState()` at a position of the log that the test process chooses. It works
 // on any release, because it only wraps the state machines.
 import { createHash } from 'node:crypto';
-import type { ConsensusFactory, ConsensusGroup, MachineStorage, StateMachine } from '@actor/core';
+import type { ConsensusGroup, MachineStorage, StateMachine } from '@actor/core';
+import type { ConsensusFactory } from '@actor/core/plugin';
 import type { ReplicaReport } from '../messages.ts';
 
 /** An entry that is no command in any release, and so changes nothing. The content is hashed after it. */

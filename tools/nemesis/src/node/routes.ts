@@ -2,7 +2,7 @@
 // cut any single link. The node still advertises its real port, so a restarted node can prove that its previous
 // process has exited, as in production.
 import { Socket } from 'node:net';
-import type { TransportFactory } from '@actor/core';
+import type { TransportFactory } from '@actor/core/plugin';
 
 let isProbing = false;
 

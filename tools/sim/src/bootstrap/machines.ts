@@ -1,14 +1,7 @@
 // The machines of `pnpm sim bootstrap`. Each runs one node with a counter, and can be stopped, killed and wiped.
 import { ClusterManager, replicatedState } from '@actor/cluster';
-import {
-  ask,
-  type DiscoveryFactory,
-  durable,
-  type Logger,
-  type NodeAddress,
-  protocol,
-  silentLogger,
-} from '@actor/core';
+import { ask, durable, type Logger, type NodeAddress, protocol, silentLogger } from '@actor/core';
+import { type DiscoveryFactory } from '@actor/core/plugin';
 import { FaultNetwork, SimulatedFiles, type Simulation } from '@actor/core/testkit';
 import { fileStorage, raft, type RaftConsensus } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';

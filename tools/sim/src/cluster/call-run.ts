@@ -1,5 +1,5 @@
 // The workload for the fetch client: every node has a gateway, and clients outside the cluster call entities and runs.
-import type { Violation } from '@actor/testkit';
+import type { Violation } from '@actor/testkit/plugin';
 import { FetchClients } from '../calls/fetch-clients.ts';
 import { hostShop } from '../calls/shop.ts';
 import type { Program } from './ticket-run.ts';

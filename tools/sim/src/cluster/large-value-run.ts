@@ -2,7 +2,8 @@
 // not affect small calls or end a stream. Entities send binary data near the store's limit through the outbox.
 import { replicatedState } from '@actor/cluster';
 import { actor, ask, durable, isActorError, protocol, reliable, stream, tell } from '@actor/core';
-import type { SimulatedConfig, SimulatedProcess, Violation } from '@actor/testkit';
+import type { SimulatedConfig, SimulatedProcess } from '@actor/testkit';
+import type { Violation } from '@actor/testkit/plugin';
 import type { Program } from './ticket-run.ts';
 
 /** A few values fill the window, and about ten fill the queue of replies. */

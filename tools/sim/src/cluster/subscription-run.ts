@@ -4,7 +4,8 @@
 import { replicatedState } from '@actor/cluster';
 import { isActorError, type StateStoreFactory } from '@actor/core';
 import { type Fault, type FaultSchedule, RandomStream } from '@actor/core/testkit';
-import type { SimulatedProcess, Violation } from '@actor/testkit';
+import type { SimulatedProcess } from '@actor/testkit';
+import type { Violation } from '@actor/testkit/plugin';
 import { type ClockChange, clockErrors } from '../subscriptions/clock-errors.ts';
 import { SubscriptionClients, type SubscriptionNode } from '../subscriptions/subscription-clients.ts';
 import { hostSubscriptions } from '../subscriptions/subscription.ts';

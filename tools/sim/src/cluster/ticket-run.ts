@@ -2,7 +2,8 @@
 // both deploys and rollbacks.
 import { replicatedState } from '@actor/cluster';
 import { isActorError, memoryStateStore, type StateStoreFactory } from '@actor/core';
-import type { SimulatedProcess, SimulateOptions, SimulationResult, Violation } from '@actor/testkit';
+import type { SimulatedProcess, SimulateOptions, SimulationResult } from '@actor/testkit';
+import type { Violation } from '@actor/testkit/plugin';
 import { inspectTicket } from '../tickets/operator.ts';
 import { TicketClients, type TicketNode } from '../tickets/ticket-clients.ts';
 import { hostTickets } from '../tickets/ticket.ts';

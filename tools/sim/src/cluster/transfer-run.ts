@@ -2,7 +2,8 @@
 // cluster has a consensus. Every other store is a simulated database.
 import { replicatedState } from '@actor/cluster';
 import { isActorError, type StateStoreFactory } from '@actor/core';
-import type { SimulatedProcess, Violation } from '@actor/testkit';
+import type { SimulatedProcess } from '@actor/testkit';
+import type { Violation } from '@actor/testkit/plugin';
 import { hostAccounts } from '../transfers/accounts.ts';
 import type { Deploys } from '../transfers/deploys.ts';
 import { TransferClients } from '../transfers/transfer-clients.ts';

@@ -1,7 +1,8 @@
 // The workflow workload: every node starts, confirms and cancels trips, and starts cards in batches. At the
 // end, each run must have completed all of its steps or undone them all.
 import { isActorError } from '@actor/core';
-import type { SimulatedProcess, Violation } from '@actor/testkit';
+import type { SimulatedProcess } from '@actor/testkit';
+import type { Violation } from '@actor/testkit/plugin';
 import { WorkflowError } from '@actor/workflow';
 import { CardSender } from '../trips/cards.ts';
 import { EffectLog } from '../trips/effect-log.ts';

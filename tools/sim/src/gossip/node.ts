@@ -1,5 +1,6 @@
 // One incarnation of a node in a simulated group: the protocol core and the host state around it.
-import type { NodeId, PeerIdentity } from '@actor/core';
+import type { NodeId } from '@actor/core';
+import type { PeerIdentity } from '@actor/core/plugin';
 import type { Owner, ScheduledEvent } from '@actor/core/testkit';
 import type { Gossip } from '@actor/gossip/core';
 

@@ -1,13 +1,7 @@
 // A simulated machine that runs one gossip process at a time, with the complete plugin. Like a real host, it
 // joins by address and restarts with a new incarnation after being declared dead.
-import {
-  isActorError,
-  type MembershipEvent,
-  type NodeId,
-  type PluginHost,
-  pluginHost,
-  type TransportFactory,
-} from '@actor/core';
+import { isActorError, type MembershipEvent, type NodeId } from '@actor/core';
+import { type PluginHost, pluginHost, type TransportFactory } from '@actor/core/plugin';
 import {
   type FaultyNode,
   type LinkModel,

@@ -1,5 +1,6 @@
 // The database of `pnpm sim lasting`. A node's consensus statements and store calls travel over the same link.
-import { ActorError, type ConsensusFactory, type Runtime, type StateStore } from '@actor/core';
+import { ActorError, type Runtime, type StateStore } from '@actor/core';
+import { type ConsensusFactory } from '@actor/core/plugin';
 import { pause } from '@actor/core/plugin';
 import type { Simulation } from '@actor/core/testkit';
 import { postgres } from '@actor/postgres';

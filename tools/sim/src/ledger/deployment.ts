@@ -1,13 +1,8 @@
 // The simulated nodes: a gateway that never fails and only calls runs, and the workers that execute them.
 // Workers are crashed, restarted and redeployed, one action at a time.
 import type { ClusterManager, EntityHandle } from '@actor/cluster';
-import {
-  type Logger,
-  silentLogger,
-  type StateStore,
-  type StateStoreFactory,
-  type TransportFactory,
-} from '@actor/core';
+import { type Logger, silentLogger, type StateStore, type StateStoreFactory } from '@actor/core';
+import { type TransportFactory } from '@actor/core/plugin';
 import { pause } from '@actor/core/plugin';
 import {
   FaultNetwork,

@@ -1,6 +1,6 @@
 // A model of the durable part of a group's log on one disk. It stores only each entry's term, because two
 // logs with the same index and term agree on that entry and all earlier ones.
-import type { HardState, LogPosition, LogState, LogWrite } from '@actor/core';
+import type { HardState, LogPosition, LogState, LogWrite } from '@actor/core/plugin';
 
 const emptyPosition: LogPosition = { index: 0, term: 0 };
 

@@ -1,5 +1,6 @@
 // A readable event log of one run: the messages, the writes, each node's log lines and the faults.
-import type { Logger, LogMethod, LogWrite, NodeId } from '@actor/core';
+import type { Logger, LogMethod, NodeId } from '@actor/core';
+import type { LogWrite } from '@actor/core/plugin';
 import type { Message } from '@actor/raft/core';
 
 export class EventLog {

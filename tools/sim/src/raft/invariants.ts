@@ -1,7 +1,8 @@
 // Raft's safety invariants, checked after everything that a node writes, sends or applies. The checks use
 // only its disk, its messages and its state machine, never its internal state.
 import { crc32 } from 'node:zlib';
-import { ActorError, type LogEntry, type LogPlace, type LogState, type LogWrite } from '@actor/core';
+import { ActorError, type LogPlace } from '@actor/core';
+import { type LogEntry, type LogState, type LogWrite } from '@actor/core/plugin';
 import { type Configuration, isJoint, leaveJoint, type Message } from '@actor/raft/core';
 import type { DiskLog } from './disk-log.ts';
 import { quorumsOverlap, hasMajority } from './quorums.ts';

@@ -1,6 +1,7 @@
 // Observes one member, which is one disk, through its writes and messages. A node whose disk was wiped
 // restarts as a new member.
-import type { LogState, LogWrite, StateMachine } from '@actor/core';
+import type { StateMachine } from '@actor/core';
+import type { LogState, LogWrite } from '@actor/core/plugin';
 import type { Configuration } from '@actor/raft/core';
 import { decodeFrame } from '../../../../packages/raft/dist/driver/wire.js';
 import { DiskLog } from './disk-log.ts';

@@ -5,13 +5,10 @@ import {
   formatAddress,
   isActorError,
   type NodeId,
-  pause,
-  type PluginHost,
-  pluginHost,
   silentLogger,
   type StateMachine,
-  type TransportFactory,
 } from '@actor/core';
+import { pause, type PluginHost, pluginHost, type TransportFactory } from '@actor/core/plugin';
 import {
   type FaultyNode,
   type LinkModel,

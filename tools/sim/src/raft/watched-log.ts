@@ -1,13 +1,6 @@
 // A log storage decorator that reports every write to a watcher, before it starts and once it is durable.
-import type {
-  LogDamage,
-  LogEntry,
-  LogState,
-  LogStorage,
-  LogWrite,
-  StartOptions,
-  StopOptions,
-} from '@actor/core';
+import type { StartOptions, StopOptions } from '@actor/core';
+import type { LogDamage, LogEntry, LogState, LogStorage, LogWrite } from '@actor/core/plugin';
 
 export interface LogWatcher {
   /** Called for each group when the log is opened, with the terms of the group's entries. */

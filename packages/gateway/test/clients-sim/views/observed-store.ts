@@ -1,6 +1,7 @@
 // Wraps a state store, and reports each state that the store confirms to a node. It finds the lines in the raw bytes,
 // so what the model knows doesn't depend on the product's decoding, or on its copy of the committed state.
-import { ActorError, type Fence, type StateStore, type StateStoreFactory } from '@actor/core';
+import { ActorError, type StateStore, type StateStoreFactory } from '@actor/core';
+import { type Fence } from '@actor/core/plugin';
 import { linePattern } from './contract.ts';
 import type { Findings } from './findings.ts';
 import type { Position, StoreHistory } from './store-history.ts';

@@ -1,6 +1,0 @@
-// A deprecated alias that plugins may still import.
-
-/** @deprecated Read `ctx.isOwner` instead. */
-export function holdsLease(ctx: { readonly isOwner: boolean }): boolean {
-  return ctx.isOwner;
-}
