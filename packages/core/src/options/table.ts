@@ -6,6 +6,7 @@ import { withoutGaps } from './partial-options.ts';
 import { type OptionIssue, optionsError } from './issue.ts';
 import { toIssues, type OptionRule, type OptionVerdict } from './option-rule.ts';
 import { UnknownNames, type UnknownNameTerms } from './unknown-names.ts';
+import { upgradeHint, type UpgradeStep } from './upgrade-steps.ts';
 
 /** How a node's option can be changed after the start, or why it can't. */
 export type OptionChange =
@@ -76,6 +77,8 @@ export interface OptionTerms<Settled> extends UnknownNameTerms {
    * @defaultValue false
    */
   readonly takesNull?: boolean | undefined;
+  /** Options that have been removed, each with its step in UPGRADING.md. Passing one is an error. */
+  readonly removed?: Readonly<Record<string, UpgradeStep>> | undefined;
   /**
    * Validates combinations of options that are each valid alone. It returns a message under the path of each
    * option to change.
@@ -102,6 +105,7 @@ export class OptionTable<Options, Unset extends OptionName<Options> = never> {
   readonly #rows: ReadonlyMap<string, OptionRow>;
   readonly #names: readonly string[];
   readonly #requiredNames: readonly string[];
+  readonly #removed: readonly (readonly [string, UpgradeStep])[];
   readonly #unknownNames: UnknownNames;
   readonly #tableSettings: OptionTerms<SettledOptions<Options, Unset>>;
   #defaults: SettledOptions<Options, Unset> | undefined;
@@ -111,6 +115,7 @@ export class OptionTable<Options, Unset extends OptionName<Options> = never> {
     this.#rows = new Map(Object.entries<OptionRow>(rows));
     this.#names = Object.keys(rows);
     this.#requiredNames = this.#names.filter((name) => this.#rows.get(name)?.required);
+    this.#removed = Object.entries(terms.removed ?? {});
     this.#unknownNames = new UnknownNames(this.#names, terms);
     this.#tableSettings = terms;
   }
@@ -197,6 +202,9 @@ export class OptionTable<Options, Unset extends OptionName<Options> = never> {
     let ignored: string[] | undefined;
     for (const name of this.#requiredNames)
       if (this.#isOmitted(options[name])) issues = [...issues, this.#missingIssue(prefix, name)];
+    for (const [name, step] of this.#removed)
+      if (options[name] !== undefined)
+        return [{ path: `${prefix}${name}`, message: 'has been removed', hint: upgradeHint(step) }];
     const isPlain = isObjectLiteral(options);
     // A class instance may provide its options as inherited getters and methods.
     const names = isPlain ? Object.keys(options) : new Set([...Object.keys(options), ...this.#names]);

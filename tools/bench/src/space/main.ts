@@ -44,7 +44,7 @@ async function measure(
     consensus: raft({ storage: fileStorage({ dir }), bootstrapExpect: 1 }),
     logLevel: 'error',
   });
-  const counters = cluster.entities(counter, { store, deduplicateBy: 'time' });
+  const counters = cluster.entities(counter, { store });
   const jobs = workflows(cluster, job, { store });
   await cluster.start();
   const ids = Array.from({ length: callCount }, () => crypto.randomUUID());

@@ -6,3 +6,4 @@ export * as raft from '@actor/raft';
 export * as storageLmdb from '@actor/storage-lmdb';
 export * as transportTcp from '@actor/transport-tcp';
 export * as workflow from '@actor/workflow';
+export * as corePlugin from '@actor/core/plugin';

@@ -1,0 +1,15 @@
+// The steps of UPGRADING.md that errors refer to. A test checks that the page has a heading for each of them.
+
+export const upgradeSteps = {
+  durable: 'Store state with durable()',
+  workflows: 'Make workflows strict',
+  payloads: 'Send plain data',
+  keys: 'Remove the options for keys',
+  tests: 'List the errors that a test expects',
+  stores: 'Complete a custom store',
+} as const;
+
+export type UpgradeStep = keyof typeof upgradeSteps;
+
+/** Returns the hint of an error about something that a program has to change in an upgrade. */
+export const upgradeHint = (step: UpgradeStep): string => `see "${upgradeSteps[step]}" in UPGRADING.md`;
