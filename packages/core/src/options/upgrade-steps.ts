@@ -4,8 +4,10 @@ export const upgradeSteps = {
   durable: 'Store state with durable()',
   workflows: 'Make workflows strict',
   payloads: 'Send plain data',
+  deadlines: 'Give slow handlers a deadline',
   keys: 'Remove the options for keys',
   tests: 'List the errors that a test expects',
+  imports: 'Import each name from its entry point',
   stores: 'Complete a custom store',
 } as const;
 
