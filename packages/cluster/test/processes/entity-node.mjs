@@ -2,7 +2,7 @@
 // It takes its config as an argument, and serves the requests of a test over IPC.
 // tools/released keeps earlier versions of this file, so the IPC requests must stay compatible with them.
 
-import { actor, ask, isActorError, message, protocol, refuse, silentLogger, tell } from '@actor/core';
+import { ask, durable, isActorError, message, protocol, refuse, silentLogger, tell } from '@actor/core';
 import { ClusterManager, replicatedState } from '@actor/cluster';
 import { gossip } from '@actor/gossip';
 import { fileStorage, raft } from '@actor/raft';
@@ -12,24 +12,20 @@ const { dir, secret, ...config } = JSON.parse(process.argv[2]);
 // Not part of the argument, because released nodes would reject it.
 const snapshotAfterBytes = Number(process.env.SNAPSHOT_AFTER_BYTES) || undefined;
 const Register = protocol('register', { get: ask(), put: ask(), cas: ask(), set: tell() });
-const register = actor(Register, {
+const register = durable(Register, {
   state: () => ({ value: null }),
   apply: (state, value) => void (state.value = value),
   on: {
     get: (ctx) => answer(ctx, ctx.state.value),
-    async set(ctx, value) {
-      ctx.state.value = value;
-      await ctx.save();
-    },
-    async put(ctx, value) {
+    set: (ctx, value) => ctx.record(value),
+    put(ctx, value) {
       if (value === 'odd') throw refuse(Register, 'odd', { value });
-      ctx.state.value = value;
-      await ctx.save();
+      ctx.record(value);
       return answer(ctx, true);
     },
-    async cas(ctx, { expected, next }) {
+    cas(ctx, { expected, next }) {
       const isExpected = ctx.state.value === expected;
-      if (isExpected) await ctx.record(next);
+      if (isExpected) ctx.record(next);
       return answer(ctx, isExpected);
     },
   },
