@@ -3,7 +3,7 @@
 import {
   ask,
   collection,
-  entity,
+  durable,
   memoryStateStore,
   protocol,
   refuse,
@@ -40,7 +40,7 @@ export class Bank extends World {
   creditFailures = 0;
 
   define(own: typeof Account) {
-    return entity(own, {
+    return durable(own, {
       state: () => ({ balance: 100, isClosed: false }),
       onStart: (ctx) => void this.starts.push(ctx.entityId),
       on: {
@@ -62,10 +62,7 @@ export class Bank extends World {
           this.failures.push({ to, ...failure });
           ctx.state.balance += payload;
         },
-        close: async (ctx) => {
-          ctx.state.isClosed = true;
-          await ctx.save();
-        },
+        close: (ctx) => void (ctx.state.isClosed = true),
         balance: (ctx) => ctx.state.balance,
         ledger: async (ctx) => (await ctx.collection(Ledger).range({ limit: 1_000 })).items.length,
       },

@@ -1,6 +1,13 @@
 // The order entities and the stores that the query tests use.
 
-import { actor, ask, memoryStateStore, protocol, type StateStore, type StateStoreFactory } from '@actor/core';
+import {
+  ask,
+  durable,
+  memoryStateStore,
+  protocol,
+  type StateStore,
+  type StateStoreFactory,
+} from '@actor/core';
 import type { EntityFinder, FindQuery, FoundEntity } from '../../src/index.ts';
 
 export interface OrderState {
@@ -14,12 +21,10 @@ export interface OrderState {
 export type Change = Partial<OrderState>;
 
 export const Order = protocol('order', {
+  /** Stores the change as a snapshot. */
   save: ask<Change, void>(),
+  /** Appends the change as an event, unless it is the order's first. */
   record: ask<Change, void>(),
-  /** Changes the state in memory without saving it. */
-  change: ask<Change, void>(),
-  /** Records an event and saves concurrently. */
-  recordAndSave: ask<Change, void>(),
   state: ask<void, OrderState>(),
 });
 
@@ -33,7 +38,7 @@ export const blank = (): OrderState => ({
   note: '',
 });
 
-export const order = actor(Order, {
+export const order = durable(Order, {
   state: blank,
   apply(state, change: Change) {
     Object.assign(state, change);
@@ -41,12 +46,11 @@ export const order = actor(Order, {
   onStart: (ctx) => void activations.push(`${ctx.entityId}`),
   on: {
     save(ctx, change) {
-      Object.assign(ctx.state, change);
-      return ctx.save();
+      // A write of several events is a snapshot.
+      ctx.record(change);
+      ctx.record({});
     },
     record: (ctx, change) => ctx.record(change),
-    change: (ctx, change) => void Object.assign(ctx.state, change),
-    recordAndSave: async (ctx, change) => void (await Promise.all([ctx.record(change), ctx.save()])),
     state: (ctx) => ({ ...ctx.state }),
   },
 });
