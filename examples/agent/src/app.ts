@@ -5,7 +5,7 @@ import { gateway } from '@actor/gateway';
 import { Budget, budget } from './budget.ts';
 import { type Services, Support } from './support.ts';
 
-export const app = defineApp({ edition: 2027 }, (cluster, services: Services) => {
+export const app = defineApp((cluster, services: Services) => {
   const budgets = cluster.entities(budget);
   const chats = Support.host(cluster, services);
   // In this demo, the token is the user's name. Verify a real token here.

@@ -1,6 +1,6 @@
 // Tests the chat's actors on one node in simulated time.
 import { ClusterManager, replicatedState } from '@actor/cluster';
-import { ask, entity, isRefusal, live, protocol, reliable, silentLogger, withHeaders } from '@actor/core';
+import { ask, durable, isRefusal, live, protocol, reliable, silentLogger, withHeaders } from '@actor/core';
 import { SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { fileStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
@@ -12,18 +12,13 @@ import { Answer } from '../src/server/answer.ts';
 import { app } from '../src/server/chat.ts';
 import { Guests, tokenTtlMs } from '../src/server/guests.ts';
 import type { Model } from '../src/server/model.ts';
+import type { RoomEvent } from '../src/server/transcript.ts';
 
 /** A room without a history collection, which only stores the lines that it is given. */
-const seedingRoom = entity(protocol('room', { seed: ask<Line[], void>() }), {
+const seedingRoom = durable(protocol('room', { seed: ask<Line[], void>() }), {
   state: (): Line[] => [],
-  apply: (state, event: { lines: Line[] }) => [...state, ...event.lines],
-  on: {
-    async seed(ctx, lines) {
-      ctx.state = lines.slice(0, -1);
-      await ctx.save();
-      await ctx.record({ kind: 'posted', lines: lines.slice(-1), archived: 0 });
-    },
-  },
+  apply: (state, event: Extract<RoomEvent, { kind: 'posted' }>) => [...state, ...event.lines],
+  on: { seed: (ctx, lines) => ctx.record({ kind: 'posted', lines, archived: 0 }) },
 });
 
 /**
@@ -41,7 +36,8 @@ async function startSingleNode(word = ' la', storedLines: Line[] = []) {
     const earlier = new ClusterManager({ ...options, consensus, files });
     const rooms = earlier.entities(seedingRoom, { store: replicatedState() });
     await simulation.settle(earlier.start());
-    await simulation.settle(rooms.get('lobby').ask.seed(storedLines));
+    for (const lines of [storedLines.slice(0, -1), storedLines.slice(-1)])
+      await simulation.settle(rooms.get('lobby').ask.seed(lines));
     await simulation.settle(earlier.stop());
   }
   const cluster = new ClusterManager({ ...options, consensus, files });

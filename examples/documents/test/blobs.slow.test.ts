@@ -1,7 +1,7 @@
 // Tests the folder `blobs` with an entity that holds one file.
 import { defineApp } from '@actor/cluster';
 import { type ActorRef, ask, durable, protocol } from '@actor/core';
-import { testCluster, testCrashes } from '@actor/testkit';
+import { testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import { blobMaxBytes, Parts } from '../src/blobs/blob.ts';
 import * as blobs from '../src/blobs/index.ts';
@@ -36,7 +36,7 @@ const file = durable(File, {
   },
 });
 
-const host = defineApp({ edition: 2027 }, (cluster) => cluster.entities(file, { shards: 3 }));
+const host = defineApp((cluster) => cluster.entities(file, { shards: 3 }));
 const replace = async (ref: ActorRef<typeof File>, value: Uint8Array) =>
   ref.ask.replace(await writeBlob(ref, value));
 const isEqual = (one: Uint8Array | null, other: Uint8Array) =>
@@ -75,16 +75,15 @@ test('a read from a store that replies at once takes one part in each turn of th
 test('after a crash at any write, the entity has the whole old or new value, and soon no other part', async () => {
   const [older, newer] = [bytesOf(partBytes + 1, 1), bytesOf(2 * partBytes + 1, 2)];
   const sizes = new Set<number>();
-  await testCrashes({
-    host,
-    waitMs: uploadTimeoutMs + 60_000,
-    run: (files) => replace(files.get('a'), older).then(() => replace(files.get('a'), newer)),
-    async invariant(files) {
-      const value = await files.get('a').ask.read();
-      expect(value === null || isEqual(value, older) || isEqual(value, newer)).toBe(true);
-      expect(await files.get('a').ask.countParts()).toBe(Math.ceil((value?.length ?? 0) / partBytes));
-      sizes.add(value?.length ?? 0);
-    },
+  await testCluster({ host, standalone: true, crashes: true }, async (cluster) => {
+    const ref = () => cluster.app.get('a');
+    await cluster.withCrashes(() => replace(ref(), older).then(() => replace(ref(), newer)), {
+      waitMs: uploadTimeoutMs + 60_000,
+    });
+    const value = await ref().ask.read();
+    expect(value === null || isEqual(value, older) || isEqual(value, newer)).toBe(true);
+    expect(await ref().ask.countParts()).toBe(Math.ceil((value?.length ?? 0) / partBytes));
+    sizes.add(value?.length ?? 0);
   });
   expect(sizes).toEqual(new Set([0, older.length, newer.length]));
 });

@@ -58,7 +58,7 @@ interface World extends Pick<TestCluster<unknown>, 'sleep' | 'crash' | 'now'> {
 function withRoom(setup: Setup, body: (world: World) => Promise<void>): Promise<void> {
   const { limits, entityLimits = {}, interceptors = [], expectedErrors } = setup;
   const events: string[] = [];
-  const app = defineApp({ edition: 2027 }, (cluster) => ({
+  const app = defineApp((cluster) => ({
     rooms: cluster.entities(defineRoom(entityLimits, events), { shards: 3 }),
   }));
   const { host, connect } = simulatedNodes(app, limits);

@@ -6,7 +6,7 @@ import { Room } from './protocol.ts';
 import { room, type Settings } from './room.ts';
 import { bots } from './world.ts';
 
-export const app = defineApp({ edition: 2027 }, (cluster, settings: Settings) => {
+export const app = defineApp((cluster, settings: Settings) => {
   const rooms = cluster.entities(room, { args: () => settings });
   const web = gateway({
     // In this demo, the token is the player's name. Verify a real token here.

@@ -25,26 +25,22 @@ export function createCheckout(db: Postgres) {
     return commit(key, charge, orderId, cents);
   }
 
-  return workflow(
-    Checkout,
-    async (run, { cents }) => {
-      await run.step('pay', ({ key }) => pay(key, run.id, cents), {
-        // The undo also runs if this step failed. The statement refunds only existing bookings, so it needs
-        // no check.
-        async undo(_, { undoKey, entities }) {
-          await commit(undoKey, refund, run.id);
-          await entities(Order).get(run.id).ask.close('cancelled');
-        },
-      });
+  return workflow(Checkout, async (run, { cents }) => {
+    await run.step('pay', ({ key }) => pay(key, run.id, cents), {
+      // The undo also runs if this step failed. The statement refunds only existing bookings, so it needs
+      // no check.
+      async undo(_, { undoKey, entities }) {
+        await commit(undoKey, refund, run.id);
+        await entities(Order).get(run.id).ask.close('cancelled');
+      },
+    });
 
-      const decision = await run.until('decided', { timeoutMs: 3 * dayMs });
-      if (decision === undefined) throw run.cancel('the approval timed out');
-      if (!decision.payload.approves) throw run.cancel(`${decision.payload.by} declined the order`);
+    const decision = await run.until('decided', { timeoutMs: 3 * dayMs });
+    if (decision === undefined) throw run.cancel('the approval timed out');
+    if (!decision.payload.approves) throw run.cancel(`${decision.payload.by} declined the order`);
 
-      const [parcel] = await run.step('ship', ({ key }) => commit(key, ship, run.id));
-      await run.entities(Order).get(run.id).ask.close('shipped');
-      return parcel?.number ?? 0;
-    },
-    { strict: true },
-  );
+    const [parcel] = await run.step('ship', ({ key }) => commit(key, ship, run.id));
+    await run.entities(Order).get(run.id).ask.close('shipped');
+    return parcel?.number ?? 0;
+  });
 }

@@ -12,7 +12,7 @@ process.once('disconnect', () => process.exit());
 process.channel?.unref();
 
 const backend = postgresBackend();
-const app = defineApp({ edition: 2027 }, (cluster) => ({
+const app = defineApp((cluster) => ({
   orders: cluster.entities(order, { index: orderIndex }),
   checkouts: workflows(cluster, createCheckout(backend.db)),
 }));

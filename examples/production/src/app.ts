@@ -17,4 +17,4 @@ const cart = durable(Cart, {
   },
 });
 
-export const app = defineApp({ edition: 2027 }, (cluster) => cluster.entities(cart));
+export const app = defineApp((cluster) => cluster.entities(cart));

@@ -9,7 +9,7 @@ import { wallet } from './wallet.ts';
 // Idempotency keys expire after an hour, so that even a flood of refused calls fits in the store.
 const options = { deduplicateForMs: 3_600_000 };
 
-export const app = defineApp({ edition: 2027 }, (cluster) => ({
+export const app = defineApp((cluster) => ({
   shows: cluster.entities(show, options),
   wallets: cluster.entities(wallet, options),
   purchases: workflows(cluster, purchase, { keepMs: 0 }),

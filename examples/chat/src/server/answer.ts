@@ -12,22 +12,19 @@ export const Answer = protocol('answer', {
   run: ask<{ room: string; id: number; question: string }, Line['status']>(),
 });
 
-export const answer = workflow(
-  Answer,
-  (run, { room, id, question }, model: Model) =>
-    run.step(
-      'model',
-      async ({ entities, signal }): Promise<Line['status']> => {
-        const ref = entities(Room).get(room);
-        const written = (await ref.ask.history({ before: id + 1 })).at(-1)?.text ?? '';
-        let { length } = written;
-        for await (const text of model({ question, written, signal })) {
-          if ((length += text.length) > answerMaxLength) return 'stopped';
-          await ref.ask.extendAnswer({ id, text });
-        }
-        return 'done';
-      },
-      { retry: { max: 0, exhausted: 'throw' } },
-    ),
-  { strict: true },
+export const answer = workflow(Answer, (run, { room, id, question }, model: Model) =>
+  run.step(
+    'model',
+    async ({ entities, signal }): Promise<Line['status']> => {
+      const ref = entities(Room).get(room);
+      const written = (await ref.ask.history({ before: id + 1 })).at(-1)?.text ?? '';
+      let { length } = written;
+      for await (const text of model({ question, written, signal })) {
+        if ((length += text.length) > answerMaxLength) return 'stopped';
+        await ref.ask.extendAnswer({ id, text });
+      }
+      return 'done';
+    },
+    { retry: { max: 0, exhausted: 'throw' } },
+  ),
 );

@@ -11,7 +11,7 @@ import type { Model } from './model.ts';
 import { reader } from './reader.ts';
 import { room } from './room.ts';
 
-export const app = defineApp({ edition: 2027 }, (cluster, model: Model) => ({
+export const app = defineApp((cluster, model: Model) => ({
   rooms: cluster.entities(room, { args: () => cluster.self().nodeId }),
   // Users are waiting, so in a deploy an answer leaves its node and continues at once.
   answers: workflows(cluster, answer, { args: () => model, stopTimeoutMs: 100, deployGapMs: 0, keepMs: 0 }),

@@ -9,7 +9,7 @@ import { document } from './document.ts';
 import { library } from './library.ts';
 import type { Document } from './protocol.ts';
 
-export const app = defineApp({ edition: 2027 }, (cluster) => ({
+export const app = defineApp((cluster) => ({
   documents: cluster.entities(document, {
     args: () => ({ name: cluster.self().nodeId, runtime: cluster.system.runtime }),
     passivateAfterMs: 30_000,

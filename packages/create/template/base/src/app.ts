@@ -9,21 +9,19 @@ import { product } from './product.ts';
 // #if postgres
 import { cart, type CartArgs } from './cart.ts';
 
-// The edition selects the defaults, such as a handler's timeout and how long idempotency keys are remembered.
 // #if workflow
-export const app = defineApp({ edition: 2027 }, (cluster, deps: CartArgs & OrderArgs) => ({
+export const app = defineApp((cluster, deps: CartArgs & OrderArgs) => ({
 // #else
-export const app = defineApp({ edition: 2027 }, (cluster, deps: CartArgs) => ({
+export const app = defineApp((cluster, deps: CartArgs) => ({
 // #end
   carts: cluster.entities(cart, { args: () => deps }),
 // #else
 import { cart } from './cart.ts';
 
-// The edition selects the defaults, such as a handler's timeout and how long idempotency keys are remembered.
 // #if workflow
-export const app = defineApp({ edition: 2027 }, (cluster, deps: OrderArgs) => ({
+export const app = defineApp((cluster, deps: OrderArgs) => ({
 // #else
-export const app = defineApp({ edition: 2027 }, (cluster) => ({
+export const app = defineApp((cluster) => ({
 // #end
   carts: cluster.entities(cart),
 // #end

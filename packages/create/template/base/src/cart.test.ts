@@ -18,9 +18,9 @@ const tea = { product: 'tea' };
 // #if postgres
 function testShop(body: (shop: TestCluster<App>) => Promise<void>, db = fakePostgres()) {
   // #if workflow
-  return testCluster({ host: (cluster) => app(cluster, db.state, { db, payments }), strict: true }, body);
+  return testCluster({ host: (cluster) => app(cluster, db.state, { db, payments }) }, body);
   // #else
-  return testCluster({ host: (cluster) => app(cluster, db.state, { db }), strict: true }, body);
+  return testCluster({ host: (cluster) => app(cluster, db.state, { db }) }, body);
   // #end
 }
 
@@ -33,9 +33,9 @@ test('adding an item inserts a row into the addition table', async () => {
 // #else
 function testShop(body: (shop: TestCluster<App>) => Promise<void>) {
   // #if workflow
-  return testCluster({ host: (cluster, store) => app(cluster, store, { payments }), strict: true }, body);
+  return testCluster({ host: (cluster, store) => app(cluster, store, { payments }) }, body);
   // #else
-  return testCluster({ host: app, strict: true }, body);
+  return testCluster({ host: app }, body);
   // #end
 }
 // #end

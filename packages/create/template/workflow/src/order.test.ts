@@ -11,7 +11,7 @@ import { Cart } from './protocol.ts';
 const input = { orderId: 'ada-1', cents: 500, cartId: 'ada' };
 const FakeCart = protocol('cart', { closeOrder: Cart.messages.closeOrder });
 const entities = [durable(FakeCart, { state: () => ({}), on: { closeOrder() {} } })];
-const options = { entities, args: () => ({ payments }), edition: 2027, strict: true } as const;
+const options = { entities, args: () => ({ payments }) };
 
 // Every test runs the same simulation and gets the same idempotency keys, so reset the fake provider.
 beforeEach(() => payments.reset());

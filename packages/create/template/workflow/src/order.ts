@@ -46,5 +46,4 @@ export const order = workflow(
     await run.entities(Cart).get(cartId).ask.closeOrder({ orderId, isShipped: true });
     return `${orderId} is on its way`;
   },
-  { strict: true },
 );
