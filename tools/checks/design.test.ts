@@ -22,7 +22,7 @@ function installedWith(short: string): string[] {
 }
 
 test.each([
-  { tool: 'pnpm', config: 'pnpm-workspace.yaml', script: 'released', command: 'pnpm --filter' },
+  { tool: 'pnpm', config: 'pnpm-workspace.yaml', script: 'sim', command: 'pnpm --filter' },
   { tool: 'turbo', config: 'turbo.json', script: 'build', command: 'turbo run build' },
   { tool: 'vitest', config: 'vitest.config.ts', script: 'test:slow', command: 'vitest run' },
   {

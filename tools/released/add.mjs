@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { rolldown } from 'rolldown';
-import { collectPrograms } from './collect-programs.mjs';
 import { generateProjects } from './generate-projects.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -28,17 +27,14 @@ const stubPino = {
   load: (id) => (id === '\0pino' ? 'export const pino = undefined;' : null),
 };
 
-/**
- * Bundles a program and its dependencies into one minified module, and returns the code.
- * @param {(string | RegExp)[]} external - additional modules to leave out of the bundle
- */
-async function bundleProgram(program, external = []) {
+/** Bundles a program and its dependencies into one minified module, and returns the code. */
+async function bundleProgram(program) {
   const bundle = await rolldown({
     input: join(root, program),
     platform: 'node',
     resolve: { conditionNames: ['@actor/source', 'node'] },
     // lmdb is a native module. The others are optional accelerators for msgpackr, pg and ws.
-    external: ['lmdb', 'msgpackr-extract', 'pg-native', 'bufferutil', 'utf-8-validate', ...external],
+    external: ['lmdb', 'msgpackr-extract', 'pg-native', 'bufferutil', 'utf-8-validate'],
     plugins: [stubPino],
     // Node.js 20 can't parse `await using`.
     transform: { target: 'node20' },
@@ -57,10 +53,6 @@ for (const [file, program] of [
   ['packages.mjs.br', 'tools/released/packages.mjs'],
 ])
   writeFileSync(join(folder, file), compress(await bundleProgram(program)));
-// The workflow engine runs on later packages, so that a simulation can move runs between releases.
-const engine = await bundleProgram('packages/workflow/src/index.ts', [/^@actor\//]);
-writeFileSync(join(folder, 'workflow.mjs.br'), compress(engine));
-writeFileSync(join(folder, 'programs.json.br'), compress(JSON.stringify(collectPrograms())));
 writeFileSync(join(folder, 'projects.json.br'), compress(JSON.stringify(await generateProjects())));
 appendFileSync(new URL('releases.txt', import.meta.url), `${name}\n`);
 console.log(`Added the fixtures for release ${name}.`);

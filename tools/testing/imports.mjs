@@ -2,14 +2,14 @@
 import { posix } from 'node:path';
 
 /** Matches an import. The first group is the text before the quoted specifier, and the second is the specifier. */
-export const importPattern = /((?:\bfrom|\bimport\(?)\s*)'([^']+)'/g;
+const importPattern = /((?:\bfrom|\bimport\(?)\s*)'([^']+)'/g;
 
 /**
  * Returns the paths of the files that a source imports by a relative path.
  * @param {string} path
  * @param {string} source
  */
-export const relativeImportsOf = (path, source) =>
+const relativeImportsOf = (path, source) =>
   specifiersIn(source)
     .filter((name) => name.startsWith('.'))
     .map((name) => posix.join(path, '..', name));

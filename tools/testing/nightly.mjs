@@ -16,7 +16,6 @@ const parts = {
   files: vitest('nightly'),
   seeds: vitest('seeds'),
   postgres: vitest('postgres'),
-  released: ['pnpm', 'released'],
   packages: ['turbo', 'run', 'build', 'typecheck'],
   rehearsal: ['node', 'tools/release/release-rehearsal.mjs'],
 };
