@@ -3,7 +3,7 @@ import type { RandomStream } from '@actor/core/testkit';
 import { Audit } from './audit.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import type { History } from './history.ts';
-import { type CallMix, Round } from './round.ts';
+import { Round } from './round.ts';
 
 const roundMs = 30_000;
 const tickMs = 100;
@@ -24,11 +24,11 @@ export class Load {
     this.#random = random;
   }
 
-  start(mix: CallMix, callsPerSecond: number): void {
+  start(callsPerSecond: number): void {
     let dueCalls = 0;
     const tick = (): void => {
       dueCalls += (callsPerSecond * tickMs) / 1_000;
-      for (; dueCalls >= 1; dueCalls -= 1) this.#rounds[0]?.startCall(mix);
+      for (; dueCalls >= 1; dueCalls -= 1) this.#rounds[0]?.startCall();
     };
     this.#startRound();
     this.#timers = [setInterval(tick, tickMs), setInterval(() => this.#startRound(), roundMs)];

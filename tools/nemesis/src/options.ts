@@ -1,9 +1,8 @@
 // Parses the command line.
 import { randomInt } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { operationsOf, type Plan } from './planned/plan.ts';
-import { isOldestRelease } from './release-features.ts';
 
 export const usage = `Usage: pnpm nemesis raft|postgres [options]
   --minutes N, --seconds N  how long to start new faults (default: 3 minutes)
@@ -18,7 +17,7 @@ export const usage = `Usage: pnpm nemesis raft|postgres [options]
   --fast-failover           with postgres, gives the nodes of the current code the option fastFailover
   --pgbouncer               connects the nodes to PostgreSQL through PgBouncer in transaction mode
   --check-growth            fails a run of at least 10 minutes if memory or disk usage keeps growing
-  --sabotage                skips saves, to show that the run then fails
+  --sabotage                keeps the counters' adds in memory, to show that the run then fails
   --keep                    keeps the logs and the history of a run that passes
 
 Usage: pnpm nemesis raft|postgres --planned [--disk] [--seed N] [--keep] [options]
@@ -74,6 +73,14 @@ const flags = {
   keep: flag,
 };
 
+/** Returns the releases on which the test application runs. */
+export function deployableReleases(): readonly string[] {
+  const all = readFileSync(new URL('../../released/releases.txt', import.meta.url), 'utf8')
+    .trim()
+    .split(/\s+/);
+  return all.slice(all.indexOf('4187d223'));
+}
+
 /** @throws TypeError if the arguments are invalid. */
 export function parseOptions(args: string[]): Options {
   const { values, positionals } = parseArgs({ args, options: flags, allowPositionals: true });
@@ -94,16 +101,14 @@ export function parseOptions(args: string[]): Options {
   if (values.minutes !== undefined && values.seconds !== undefined)
     throw new TypeError('Pass either --minutes or --seconds.');
   const { release } = values;
-  if (values.disk && (consensus !== 'raft' || isOldestRelease(release)))
-    throw new TypeError('--disk needs raft, and a release that has replicas on disk.');
+  if (values.disk && consensus !== 'raft') throw new TypeError('--disk needs raft.');
   const hasDatabase = consensus === 'postgres' || values['external-store'];
   if (values['fast-failover'] && consensus !== 'postgres')
     throw new TypeError('--fast-failover needs postgres.');
   if (values.pgbouncer && !hasDatabase)
     throw new TypeError('--pgbouncer needs postgres or --external-store.');
-  const bundle = new URL(`../../released/releases/${release}/packages.mjs.br`, import.meta.url);
-  if (release !== undefined && !existsSync(bundle))
-    throw new TypeError(`The release "${release}" has no packages.mjs.br in tools/released/releases.`);
+  if (release !== undefined && !deployableReleases().includes(release))
+    throw new TypeError(`--release must be one of ${deployableReleases().join(', ')}, but is "${release}".`);
   const durationMs = (numberOf('seconds') ?? (numberOf('minutes') ?? 3) * 60) * 1_000;
   const plan = (): Plan => ({
     entities: numberOf('entities') ?? 50_000,

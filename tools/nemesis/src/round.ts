@@ -8,19 +8,13 @@ import { nowMs } from './clock.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import type { History } from './history.ts';
 import type { CounterKey, Input, Output, RequestName, Response } from './messages.ts';
-import { isOldestRelease } from './release-features.ts';
 
 /** The requests of clients. Each is as frequent as it is listed. */
-const callMix = [
+export const callMix = [
   ...(['add', 'add', 'add', 'add', 'read', 'read'] as const),
   ...(['transfer', 'transfer', 'transfer', 'startWorkflow', 'beacon', 'beacon'] as const),
   ...(['sell', 'sell'] as const),
 ];
-export type CallMix = readonly (typeof callMix)[number][];
-
-/** Returns the requests of a run. Any node may get a request, so the release must support them all. */
-export const callMixFor = (release: string | undefined): CallMix =>
-  callMix.filter((name) => !isOldestRelease(release) || name !== 'sell');
 
 /** A node with this many open requests gets no more calls, so the load adapts to a slow machine. */
 const pendingMax = 20;
@@ -56,8 +50,8 @@ export class Round {
   }
 
   /** Starts one random call. */
-  startCall(mix: CallMix): void {
-    this.#calls.push(this.#call(this.#random.pick(mix), this.#calls.length));
+  startCall(): void {
+    this.#calls.push(this.#call(this.#random.pick(callMix), this.#calls.length));
   }
 
   /** Resolves when every call has its response. */
@@ -65,7 +59,7 @@ export class Round {
     await Promise.all(this.#calls);
   }
 
-  async #call(name: CallMix[number], id: number): Promise<void> {
+  async #call(name: (typeof callMix)[number], id: number): Promise<void> {
     switch (name) {
       case 'add':
       case 'read':

@@ -13,9 +13,8 @@ import type { History } from './history.ts';
 import { Load } from './load.ts';
 import type { ReplicaReport } from './messages.ts';
 import type { Options } from './options.ts';
-import { writesPatches } from './release-features.ts';
 import { RollingDeploy } from './rolling-deploy.ts';
-import { callMixFor } from './round.ts';
+import { callMix } from './round.ts';
 import type { Schedule } from './schedule.ts';
 
 /** The cluster has recovered when every node is ready, and this many operations of each kind have succeeded. */
@@ -35,7 +34,6 @@ export class Run {
   readonly #load: Load;
   readonly #operations: readonly string[];
   readonly #deploy: RollingDeploy | undefined;
-  #mayHavePatches: boolean;
 
   constructor(options: Options, schedule: Schedule, history: History) {
     this.#options = options;
@@ -44,8 +42,7 @@ export class Run {
     this.#cluster = new Cluster(options, history);
     this.#load = new Load(this.#cluster, history, new RandomStream(options.seed).fork('load'));
     const { release } = options;
-    this.#mayHavePatches = writesPatches(release);
-    this.#operations = [...new Set(callMixFor(release)), 'lock'];
+    this.#operations = [...new Set(callMix), 'lock'];
     this.#deploy = release === undefined ? undefined : new RollingDeploy(release, this.#cluster, history);
   }
 
@@ -55,7 +52,7 @@ export class Run {
     await cluster.open(this.#schedule.needsStandby);
     if (!(await this.#waitUntilReady('the start'))) return;
     if (!cluster.network.isUsed) throw new Error('The nodes bypass the proxies. Adapt node/routes.ts.');
-    this.#load.start(callMixFor(this.#options.release), this.#options.callsPerSecond);
+    this.#load.start(this.#options.callsPerSecond);
     await this.#recover('the start');
     await this.#injectFaults();
     await this.#finishDeploy();
@@ -91,7 +88,7 @@ export class Run {
     }
   }
 
-  /** Deploys the current code for good and upgrades the store, so that a run with a release also writes patches. */
+  /** Deploys the current code for good, and upgrades the cluster. */
   async #finishDeploy(): Promise<void> {
     const [cluster, history, deploy] = [this.#cluster, this.#history, this.#deploy];
     if (deploy === undefined || this.#options.consensus !== 'raft') return;
@@ -99,17 +96,11 @@ export class Run {
       await deploy.step(false);
       await this.#recover('the last deploy');
     }
-    this.#mayHavePatches = true;
     const findBlockers = async (): Promise<string[]> => {
       const response = await cluster.request('upgrade', undefined);
       return response.isOk ? [...response.value] : [response.code];
     };
-    const findUnpatched = async (): Promise<string[]> => {
-      const response = await cluster.request('replica', undefined);
-      return response.isOk && response.value.patchCount > 0 ? [] : ['no patch was applied'];
-    };
     await this.#waitUntilNone(findBlockers, 'the upgrade does not finish');
-    await this.#waitUntilNone(findUnpatched, 'the upgrade has no effect');
     await this.#recover('the upgrade');
   }
 
@@ -177,7 +168,7 @@ export class Run {
       return missing();
     };
     if (!(await this.#waitUntilNone(findUnhashed, `replicas don't catch up after ${cause}`))) return;
-    history.violate(...checkReplicas(reports, this.#mayHavePatches));
+    history.violate(...checkReplicas(reports));
     history.observed.add(replicaEvents.compared);
     if ([...reports.values()].some(({ patchCount }) => patchCount > 0))
       history.observed.add(replicaEvents.patched);

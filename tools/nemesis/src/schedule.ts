@@ -2,7 +2,6 @@
 import { RandomStream } from '@actor/core/testkit';
 import { type Fault, faults } from './faults.ts';
 import type { Options } from './options.ts';
-import { isOldestRelease } from './release-features.ts';
 
 const defaultLeaseMs = { raft: 2_000, postgres: 10_000 };
 
@@ -22,11 +21,9 @@ export class Schedule {
   #count = 0;
 
   /** @throws TypeError if the options name a fault that this run can't have. */
-  constructor({ consensus, hasDatabase, isOnDisk, faultNames, leaseMs, release, seed }: Options) {
+  constructor({ consensus, hasDatabase, isOnDisk, faultNames, leaseMs, seed }: Options) {
     const has = { raft: consensus === 'raft', disk: isOnDisk, database: hasDatabase, standby: hasDatabase };
-    const possible = Object.entries(faults)
-      .filter(([, { needs }]) => needs === undefined || has[needs])
-      .filter(([name]) => name !== 'failover-stale' || !isOldestRelease(release));
+    const possible = Object.entries(faults).filter(([, { needs }]) => needs === undefined || has[needs]);
     const names = possible.map(([name]) => name);
     const unknown = faultNames?.find((name) => !names.includes(name));
     if (unknown !== undefined)

@@ -170,14 +170,13 @@ test.each(['heapBytes', 'diskBytes', 'files'])('a run fails if %s keeps growing'
   expect(rulesOf(checkGrowth(usages([1, 8, 10, 16])))).toEqual(['growth']);
 });
 
-test('replicas must have the same hash, and no patches before the upgrade', () => {
-  const rulesFor = (hash: string, patchCount: number, mayHavePatches: boolean): string[] => {
+test('replicas must have the same hash', () => {
+  const rulesFor = (hash: string): string[] => {
     const reports = new Map([
       ['a', { digest: { index: 7, hash: 'x' }, patchCount: 0 }],
-      ['b', { digest: { index: 7, hash }, patchCount }],
+      ['b', { digest: { index: 7, hash }, patchCount: 1 }],
     ]);
-    return rulesOf(checkReplicas(reports, mayHavePatches));
+    return rulesOf(checkReplicas(reports));
   };
-  expect([rulesFor('x', 0, false), rulesFor('x', 1, true)]).toEqual([[], []]);
-  expect([rulesFor('y', 0, true), rulesFor('x', 1, false)]).toEqual([['unequal-replicas'], ['early-patch']]);
+  expect([rulesFor('x'), rulesFor('y')]).toEqual([[], ['unequal-replicas']]);
 });

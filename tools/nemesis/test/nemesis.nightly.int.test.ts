@@ -1,15 +1,14 @@
 // Runs of `pnpm nemesis` with replaced disks, and with deploys from a release.
 import { expect, test } from 'vitest';
 import { hasPostgres } from '../../../packages/postgres/test/server.int.ts';
-import { releasesWith, runsTonight } from '../../released/programs.mjs';
+import { runsTonight } from '../../released/programs.mjs';
+import { deployableReleases } from '../src/options.ts';
 import { nemesis, timeoutMs } from './command.int.ts';
 
-const deploys = releasesWith('packages.mjs.br')
+const deploys = deployableReleases()
   .filter(runsTonight)
   .flatMap((release) =>
-    [release === 'da64e3d6' ? 'raft' : 'raft --disk', 'postgres'].map(
-      (backend) => `${backend} --minutes 1 --release ${release}`,
-    ),
+    ['raft --disk', 'postgres'].map((backend) => `${backend} --minutes 1 --release ${release}`),
   );
 
 test
@@ -24,7 +23,7 @@ test
 });
 
 test(
-  'a run fails and keeps its history if the nodes skip saves',
+  'a run fails and keeps its history if the nodes acknowledge unstored adds',
   async (context) => {
     const { status, output, keptFiles } = await nemesis('raft --seconds 0 --seed 1 --sabotage', context);
     expect(output).toContain('VIOLATION lost');

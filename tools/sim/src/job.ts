@@ -50,8 +50,6 @@ export interface Size {
   readonly workflows?: boolean;
   /** True to run only the workload of money transfers, which uses the outbox and collections. */
   readonly transfers?: boolean;
-  /** True to run only the money transfers on `durable()`, with deploys from and to `entity()`. */
-  readonly durable?: boolean;
   /** True to run only the calls of the fetch client through gateways. Requires consensus. */
   readonly calls?: boolean;
   /** True to run only the workload of large values, with small send queues. Requires consensus. */
@@ -118,7 +116,6 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const subscriptions = size?.subscriptions === true ? ' --subscriptions' : '';
   const workflows = size?.workflows === true ? ' --workflows' : '';
   const transfers = size?.transfers === true ? ' --transfers' : '';
-  const durable = size?.durable === true ? ' --durable' : '';
   const calls = size?.calls === true ? ' --calls' : '';
   const large = size?.large === true ? ' --large' : '';
   const disk = size?.disk === true ? ' --disk' : '';
@@ -135,5 +132,5 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const copies = size?.copies === true ? ' --copies' : '';
   const seconds =
     simulation === 'lasting' && size?.faultsMs !== undefined ? ` --seconds ${size.faultsMs / 1_000}` : '';
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${calls}${large}${disk}${duplicates}${fastFailover}${pgbouncer}${strict}${release}${without}${lasting}${deploy}${copies}${seconds}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${calls}${large}${disk}${duplicates}${fastFailover}${pgbouncer}${strict}${release}${without}${lasting}${deploy}${copies}${seconds}`;
 }

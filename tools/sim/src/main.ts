@@ -20,7 +20,6 @@ const usage = `Usage:
   pnpm sim cluster | postgres --tickets  only indexed entities with reminders (default: some runs)
   pnpm sim cluster | postgres --subscriptions   only entities that expire, under load balancing, rollbacks and a wrong clock (default: some runs)
   pnpm sim cluster | postgres --transfers   only money transfers through the outbox (default: some runs)
-  pnpm sim cluster | postgres --durable     only money transfers on durable(), with deploys from and to entity() (default: some runs)
   pnpm sim cluster --workflows           only workflows with a limit, children and cancellation (default: some runs)
   pnpm sim cluster --calls               only calls of the fetch client, through a gateway on each node (default: some runs)
   pnpm sim cluster --large               only large values, which fill the send queues (default: some runs from seed 1000)
@@ -66,7 +65,6 @@ const options = {
   tickets: { type: 'boolean' },
   subscriptions: { type: 'boolean' },
   transfers: { type: 'boolean' },
-  durable: { type: 'boolean' },
   calls: { type: 'boolean' },
   large: { type: 'boolean' },
   disk: { type: 'boolean' },
@@ -180,7 +178,6 @@ const sizeOf = (
     subscriptions,
     workflows,
     transfers,
-    durable,
     calls,
     large,
     disk,
@@ -206,7 +203,6 @@ const sizeOf = (
   ...(subscriptions === undefined ? {} : { subscriptions }),
   ...(workflows === undefined ? {} : { workflows }),
   ...(transfers === undefined ? {} : { transfers }),
-  ...(durable === undefined ? {} : { durable }),
   ...(calls === undefined ? {} : { calls }),
   ...(large === undefined ? {} : { large }),
   ...(disk === undefined ? {} : { disk }),

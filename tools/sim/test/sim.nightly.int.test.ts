@@ -14,12 +14,13 @@ describe('pnpm sim cluster', () => {
 
   test('--transfers checks that every transfer is credited or refunded once', () => {
     const { status, stdout } = sim('cluster', '--transfers', '--seeds', '1', '--mode', 'alone');
-    expect(stdout).toMatch(/^ +\d+ refunds\n1 seeds, 0 failed\./m);
+    expect(stdout).toMatch(/^ +[1-9]\d* refunds$/m);
+    expect(stdout).toMatch(/^1 seeds, 0 failed\./m);
     expect(status).toBe(0);
   });
 
-  test('--durable passes with calls that share writes, and repeated reliable asks', () => {
-    const { status, stdout } = sim('cluster', '--durable', '--seeds', '1', '--first-seed', '2');
+  test('--transfers passes with calls that share writes, and repeated reliable asks', () => {
+    const { status, stdout } = sim('cluster', '--transfers', '--seeds', '1', '--first-seed', '2');
     expect(stdout).toMatch(/^ +[1-9]\d* debits that shared a write$/m);
     expect(stdout).toMatch(/^ +[1-9]\d* repeated replies on another node$/m);
     expect(stdout).toMatch(/^1 seeds, 0 failed\./m);

@@ -3,7 +3,7 @@
 type Rule =
   | ('lost' | 'repeated' | 'forked' | 'stale' | 'refused-but-applied' | 'not-deleted')
   | ('unbalanced' | 'reordered' | 'unequal-replies')
-  | ('unequal-replicas' | 'early-patch')
+  | 'unequal-replicas'
   | ('two-holders' | 'token-order')
   | ('unfinished' | 'wrong-result' | 'step-repeated' | 'step-key')
   | ('failed-call' | 'lost-lease' | 'incomplete')

@@ -7,29 +7,34 @@ import { sampleIf } from './report.ts';
 const beaconIntervalMs = 250;
 const padding = Array.from({ length: 600 }, (_, at) => at).join();
 
+interface Adds {
+  readonly adds: number[];
+}
+
+const noAdds = (): Adds => ({ adds: [] });
+
 export function counterEntity({ core }: Packages, type: CounterType, isSabotaged: boolean) {
   const Counter = core.protocol(type, {
     add: core.ask<number, number>(),
     read: core.ask<void, number>(),
     list: core.ask<void, number[]>(),
   });
-  return core.entity(Counter, {
-    state: () => ({ adds: [] as number[] }),
-    apply: (state, id: number) => void state.adds.push(id),
+  const hasEvents = type === 'journal';
+  // A sabotaged counter keeps its adds where they are not stored.
+  const addsOf = (ctx: { readonly state: Adds; readonly local: Adds }): number[] =>
+    (isSabotaged ? ctx.local : ctx.state).adds;
+  return core.durable(Counter, {
+    state: noAdds,
+    local: noAdds,
+    apply: hasEvents ? (state, id: number) => void state.adds.push(id) : undefined,
     on: {
-      async add(ctx, id) {
-        if (isSabotaged) {
-          ctx.state.adds.push(id);
-        } else if (type === 'journal') {
-          await ctx.record(id);
-        } else {
-          ctx.state.adds.push(id);
-          await ctx.save();
-        }
-        return ctx.state.adds.length;
+      add(ctx, id) {
+        if (hasEvents && !isSabotaged) ctx.record(id);
+        else addsOf(ctx).push(id);
+        return addsOf(ctx).length;
       },
-      read: (ctx) => ctx.state.adds.length,
-      list: (ctx) => [...ctx.state.adds],
+      read: (ctx) => addsOf(ctx).length,
+      list: (ctx) => [...addsOf(ctx)],
     },
   });
 }
@@ -44,7 +49,6 @@ function credit(state: AccountState, { id, cents }: Transfer): void {
   state.received.push(id);
 }
 
-/** Uses `durable()`, or `entity()` in a release without it. Both forms store the same data. */
 export function accountEntity({ core }: Packages) {
   const Account = core.protocol('account', {
     transfer: core.ask<Transfer, void>(),
@@ -52,42 +56,24 @@ export function accountEntity({ core }: Packages) {
     close: core.ask<void, AccountState>(),
   });
   const state = (): AccountState => ({ cents: 0, sent: [], received: [], isClosed: false, padding });
-  if (Object.hasOwn(core, 'durable'))
-    return core.durable(Account, {
-      state,
-      on: {
-        transfer(ctx, transfer) {
-          if (ctx.state.isClosed) return;
-          debit(ctx.state, transfer);
-          ctx.outbox(Account, transfer.to).tell.credit(transfer);
-        },
-        credit: (ctx, transfer) => credit(ctx.state, transfer),
-        close(ctx) {
-          ctx.state.isClosed = true;
-          return ctx.state;
-        },
-      },
-    });
-  return core.entity(Account, {
+  return core.durable(Account, {
     state,
     on: {
-      async transfer(ctx, transfer) {
+      transfer(ctx, transfer) {
         if (ctx.state.isClosed) return;
         debit(ctx.state, transfer);
         ctx.outbox(Account, transfer.to).tell.credit(transfer);
-        await ctx.save();
       },
       credit: (ctx, transfer) => credit(ctx.state, transfer),
-      async close(ctx) {
+      close(ctx) {
         ctx.state.isClosed = true;
-        await ctx.save();
-        return structuredClone(ctx.state);
+        return ctx.state;
       },
     },
   });
 }
 
-/** Receives reliable asks, so only the current code can host it. */
+/** Receives reliable asks. */
 export function tillEntity({ core }: Packages) {
   const Till = core.protocol('till', {
     sell: core.ask<Sale, string, { declined: { receipt: string } }>(),
@@ -106,20 +92,21 @@ export function tillEntity({ core }: Packages) {
   });
 }
 
-/**
- * Samples `ctx.isOwner` from a plain timer, which the lease doesn't hold back, like code after an `await`.
- * @param staysOwner - true for a release in which `isOwner` stays true after the entity has moved gracefully
- */
-export function beaconEntity({ core }: Packages, staysOwner: boolean) {
+/** Samples `ctx.isOwner` from a plain timer, which the lease doesn't hold back, like code after an `await`. */
+export function beaconEntity({ core }: Packages) {
   const holder = randomUUID();
-  return core.entity(core.protocol('beacon', { ping: core.ask<void, void>() }), {
+  return core.actor(core.protocol('beacon', { ping: core.ask<void, void>() }), {
     state: () => ({}),
     onStart(ctx) {
-      const claim = { source: 'entity', resource: ctx.entityId, holder, token: ctx.epoch ?? 0 } as const;
+      const claim = {
+        source: 'entity',
+        resource: ctx.entityId ?? '',
+        holder,
+        token: ctx.epoch ?? 0,
+      } as const;
       const timer = setInterval(() => {
         if (!sampleIf(claim, () => ctx.isOwner)) clearInterval(timer);
       }, beaconIntervalMs);
-      if (staysOwner) ctx.stopping.addEventListener('abort', () => clearInterval(timer));
     },
     on: { ping: () => {} },
   });

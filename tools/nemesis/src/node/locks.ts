@@ -20,13 +20,12 @@ export class LockContender {
     this.#cluster = cluster;
   }
 
-  /** @param trustsSignal - false for a release whose signal can abort late while its node is busy */
-  start(trustsSignal: boolean): void {
+  start(): void {
     const isRequested = (acquiredMs: number): boolean => this.#releaseRequestedMs > acquiredMs;
     void this.#compete('brief', 'lock.isHeld', (acquiredMs) => nowMs() > acquiredMs + briefHoldMs);
     void this.#compete('long', 'lock.isHeld', isRequested);
     // The signal has a lock of its own, because reading `isHeld` can abort it.
-    void this.#compete('signal', trustsSignal ? 'lock.signal' : 'lock.isHeld', isRequested);
+    void this.#compete('signal', 'lock.signal', isRequested);
   }
 
   releaseLongHeld(): void {

@@ -11,19 +11,24 @@ const stepMs = 300;
 
 export function orderWorkflow({ core, workflow }: Packages) {
   const Order = core.protocol('order', { run: core.ask<void, string[]>() });
-  return workflow.workflow(Order, async (run) => {
-    const receipts: string[] = [];
-    for (let step = 0; step < stepCount; step += 1) {
-      const call = { run: run.id, step, earlierReceipts: [...receipts], requestedMs: nowMs() };
-      const receipt = await run.step(`step-${step}`, async ({ key }) => {
-        const effect = { ...call, idempotencyKey: key, receipt: randomUUID(), startedMs: nowMs() };
-        await report({ kind: 'effect', effect });
-        await sleep(stepMs);
-        return effect.receipt;
-      });
-      receipts.push(receipt);
-      if (step === 0) await run.sleep('wait', stepMs);
-    }
-    return receipts;
-  });
+  return workflow.workflow(
+    Order,
+    async (run) => {
+      const receipts: string[] = [];
+      for (let step = 0; step < stepCount; step += 1) {
+        const call = { run: run.id, step, earlierReceipts: [...receipts], requestedMs: nowMs() };
+        const receipt = await run.step(`step-${step}`, async ({ key }) => {
+          const effect = { ...call, idempotencyKey: key, receipt: randomUUID(), startedMs: nowMs() };
+          await report({ kind: 'effect', effect });
+          await sleep(stepMs);
+          return effect.receipt;
+        });
+        receipts.push(receipt);
+        if (step === 0) await run.sleep('wait', stepMs);
+      }
+      return receipts;
+    },
+    // The release 4187d223 needs this option.
+    { strict: true },
+  );
 }

@@ -11,7 +11,8 @@ import { callSituations } from '../calls/fetch-clients.ts';
 import { type Job, type Outcome, replayCommand, type Size } from '../job.ts';
 import { ReplicaCheck } from '../replica-check.ts';
 import { eagerBalancing } from '../subscriptions/subscription.ts';
-import { Deploys } from '../transfers/deploys.ts';
+import { hasTicketEvents } from '../tickets/ticket.ts';
+import { restartsInTurn } from '../transfers/restarts.ts';
 import { situations } from '../transfers/transfer.ts';
 import { callRun } from './call-run.ts';
 import { largeValueRun, largeValueSituations, smallSendQueues } from './large-value-run.ts';
@@ -115,7 +116,7 @@ function subscriptionFaults(seed: number, count: number, faultsMs: number): Faul
   return withOneWrongClock({ faults }, seed, count);
 }
 
-const diskWorkloads = ['tickets', 'subscriptions', 'transfers', 'durable'] as const;
+const diskWorkloads = ['tickets', 'subscriptions', 'transfers'] as const;
 
 /** Chooses the workload and the mode of a run on disk, unless the job does. */
 function withDiskDefaults(seed: number, size: Size): Size {
@@ -138,7 +139,6 @@ function workloadsOf(seed: number, size: Size, hasConsensus: boolean) {
     size.subscriptions,
     size.workflows,
     size.transfers,
-    size.durable,
     size.calls,
     size.large,
   ].includes(true);
@@ -146,21 +146,14 @@ function workloadsOf(seed: number, size: Size, hasConsensus: boolean) {
     tickets = isChosenBySeed && seed % 5 === 0,
     subscriptions = isChosenBySeed && hasConsensus && seed % 5 === 1,
     workflows = isChosenBySeed && !tickets && !subscriptions && hasConsensus && seed % 7 === 6,
-    transfers = isChosenBySeed && !tickets && !subscriptions && !workflows && seed % 11 === 7,
-    durable = isChosenBySeed && !tickets && !subscriptions && !workflows && seed % 11 === 9,
-    calls = isChosenBySeed &&
-      !tickets &&
-      !subscriptions &&
-      !transfers &&
-      !durable &&
-      hasConsensus &&
-      seed % 7 === 0,
+    transfers = isChosenBySeed && !tickets && !subscriptions && !workflows && [7, 9].includes(seed % 11),
+    calls = isChosenBySeed && !tickets && !subscriptions && !transfers && hasConsensus && seed % 7 === 0,
     large = isChosenBySeed &&
-      ![tickets, subscriptions, workflows, transfers, durable, calls].includes(true) &&
+      ![tickets, subscriptions, workflows, transfers, calls].includes(true) &&
       hasConsensus &&
       drawsLargeValues(seed),
   } = size;
-  return { tickets, subscriptions, workflows, transfers, durable, calls, large };
+  return { tickets, subscriptions, workflows, transfers, calls, large };
 }
 
 /** Returns the cluster, workload and faults of a run. The seed decides whatever the job leaves open. */
@@ -169,7 +162,7 @@ function planOf(job: Job) {
   const size = job.size?.disk === true ? withDiskDefaults(seed, job.size) : (job.size ?? {});
   const mode =
     size.mode ??
-    (size.durable === true ? chooseModeWithoutGossip(seed) : undefined) ??
+    (size.transfers === true ? chooseModeWithoutGossip(seed) : undefined) ??
     chooseMode(
       seed,
       [size.workflows, size.calls, size.subscriptions, size.images, size.observers, size.large].includes(
@@ -181,23 +174,21 @@ function planOf(job: Job) {
   // In half of the runs, nodes that leave are replaced as in a rolling deploy.
   const quarter = Math.floor(Math.abs(seed) / (2 * modesBySeed.length)) % 4;
   const {
-    nodes = size.transfers === true || size.durable === true ? 3 : 5,
+    nodes = size.transfers === true ? 3 : 5,
     // A single node can't be replaced, because losing its disk loses the whole cluster.
     renewals = nodes > 1 &&
       (size.images === true || Math.floor(Math.abs(seed) / modesBySeed.length) % 2 === 1),
     images = renewals && config.consensus !== undefined && quarter > 0,
   } = size;
   const workloads = workloadsOf(seed, size, config.consensus !== undefined);
-  const { subscriptions, transfers, durable } = workloads;
-  const deploys = durable ? new Deploys(seed, nodes) : undefined;
-  // Such a run has `durable()` only between its deploy and the rollback, which must leave time for calls.
-  const { faultsMs = deploys?.startsWithEntity === true ? 23_000 : 11_500 } = size;
+  const { subscriptions, transfers } = workloads;
+  const { faultsMs = 11_500 } = size;
   // Random faults rarely leave an opportunity to restore a disk image.
   const isDeploy = renewals && (quarter === 3 || (images && quarter !== 1));
   // A given schedule comes from a file, and `simulate` validates it.
   const faults =
     (schedule as FaultSchedule | undefined) ??
-    (deploys?.isRolling === true
+    (transfers && restartsInTurn(seed)
       ? planRollingDeploy(seed, nodes, faultsMs, Math.floor(faultsMs / (2 * nodes + 0.5)))
       : undefined) ??
     (subscriptions ? subscriptionFaults : isDeploy ? planRollingDeploy : undefined)?.(seed, nodes, faultsMs);
@@ -212,8 +203,6 @@ function planOf(job: Job) {
     images,
     reconfigure: seed % 3 !== 0,
     ...workloads,
-    deploys,
-    transfers: transfers || durable,
   };
 }
 
@@ -229,25 +218,26 @@ function consensusOf({ seed, size }: Job, plan: ReturnType<typeof planOf>): Simu
 
 /** Returns the test application of a run, or undefined for the default workload. */
 function programOf(
+  seed: number,
   plan: ReturnType<typeof planOf>,
   onDisk: StateStoreFactory | undefined,
 ): Program | undefined {
-  const { config, nodes, faults, faultsMs, deploys } = plan;
+  const { config, nodes, faults, faultsMs } = plan;
   const hasConsensus = config.consensus !== undefined;
   if (plan.workflows) return workflowRun();
   if (plan.calls) return callRun();
   if (plan.large) return largeValueRun();
-  if (plan.tickets) return ticketRun(hasConsensus, onDisk);
+  if (plan.tickets) return ticketRun(hasConsensus, hasTicketEvents(seed), onDisk);
   if (plan.subscriptions && faults !== undefined) return subscriptionRun(faults, nodes, onDisk);
   if (!plan.transfers) return undefined;
-  return transferRun(hasConsensus, deploys && { deploys, callsMs: faultsStartMs + faultsMs + 1_000 }, onDisk);
+  return transferRun(hasConsensus, faultsStartMs + faultsMs + 1_000, onDisk);
 }
 
 export async function simulateCluster(job: Job): Promise<Outcome> {
   const { seed, size = {} } = job;
   const plan = planOf(job);
-  const { config, nodes, durationMs, faults, renewals, images, reconfigure, subscriptions, deploys } = plan;
-  const program = programOf(plan, size.disk === true ? diskStore : undefined);
+  const { config, nodes, durationMs, faults, renewals, images, reconfigure, subscriptions } = plan;
+  const program = programOf(seed, plan, size.disk === true ? diskStore : undefined);
   const replicas = new ReplicaCheck();
   const chosen = consensusOf(job, plan);
   const memory = drawEntitiesMemory(new RandomStream(seed).fork('memory'));
@@ -295,7 +285,11 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     expected: [
       ...(plan.calls ? callSituations : []),
       ...(plan.large ? largeValueSituations : []),
-      ...(size.disk === true ? ['replicas reopened', 'snapshots installed'] : deploys ? situations : []),
+      ...(size.disk === true
+        ? ['replicas reopened', 'snapshots installed']
+        : plan.transfers
+          ? situations
+          : []),
       ...(hasPatches(plan) ? ['replicas compared', 'patches applied'] : []),
     ],
   };

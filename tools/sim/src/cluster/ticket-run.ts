@@ -23,7 +23,7 @@ const consoleReadMs = 1_000;
 const upgradeMs = 15_000;
 
 /** Creates the ticket workload. Without consensus, each node stores the state of its own shards. */
-export function ticketRun(hasConsensus: boolean, onDisk?: StateStoreFactory): Program {
+export function ticketRun(hasConsensus: boolean, hasEvents: boolean, onDisk?: StateStoreFactory): Program {
   const store = hasConsensus ? (onDisk ?? replicatedState()) : memoryStateStore();
   const failures: { readonly text: string; readonly unlessClockOf?: string }[] = [];
   const broken = (text: string): void => void failures.push({ text });
@@ -35,7 +35,7 @@ export function ticketRun(hasConsensus: boolean, onDisk?: StateStoreFactory): Pr
       const { cluster, random, nodeId } = process;
       const program = random.pick([1, 2] as const);
       const early = (text: string): void => void failures.push({ text, unlessClockOf: nodeId });
-      const node = { program, call: hostTickets(cluster, { program, store, broken, early }) };
+      const node = { program, call: hostTickets(cluster, { program, hasEvents, store, broken, early }) };
       nodes.set(process, node);
       await process.started;
       process.every(changeMs, () => clients.change(node, random).catch(ignoreActorError));

@@ -5,7 +5,6 @@ import { isActorError, type StateStoreFactory } from '@actor/core';
 import type { SimulatedProcess } from '@actor/testkit';
 import type { Violation } from '@actor/testkit/plugin';
 import { hostAccounts } from '../transfers/accounts.ts';
-import type { Deploys } from '../transfers/deploys.ts';
 import { TransferClients } from '../transfers/transfer-clients.ts';
 import type { TransferNode } from '../transfers/transfer.ts';
 import { defaultRates, UnreliableDatabase } from '../transfers/unreliable-database.ts';
@@ -14,31 +13,21 @@ import type { Program } from './ticket-run.ts';
 /** The mean interval between one process's calls. */
 const callMs = 350;
 
-export interface DurableRun {
-  readonly deploys: Deploys;
-  /** The virtual time at which the clients stop. Calls after the last fault cost time and find little. */
-  readonly callsMs: number;
-}
-
-export function transferRun(
-  hasConsensus: boolean,
-  durable?: DurableRun,
-  onDisk?: StateStoreFactory,
-): Program {
+/** @param callsMs - The virtual time at which the clients stop. Calls after the last fault cost time and find little. */
+export function transferRun(hasConsensus: boolean, callsMs: number, onDisk?: StateStoreFactory): Program {
   const violations: Violation[] = [];
   const broken = (text: string): void => void violations.push({ promise: 'check', text });
   let [nowMs, hasClients] = [(): number => 0, true];
   let databases: readonly UnreliableDatabase[] = [];
-  const hasDurable = durable !== undefined;
-  const rates = { ...defaultRates, ...(hasDurable && { rejected: 0.01 }) };
-  const clients = new TransferClients({ nowMs: () => nowMs(), broken, hasDurable });
+  const rates = { ...defaultRates, rejected: 0.01 };
+  const clients = new TransferClients({ nowMs: () => nowMs(), broken });
   const nodes = new Map<SimulatedProcess, TransferNode>();
   return {
     counts: clients.counts,
     outside(simulation) {
       const clock = simulation.runtime('true clock');
       nowMs = () => clock.wallMs();
-      if (hasDurable) clock.after(durable.callsMs, () => (hasClients = false));
+      clock.after(callsMs, () => (hasClients = false));
       databases = ['first', 'second'].map(
         (name) => new UnreliableDatabase(clock, simulation.random(`${name} database`), rates),
       );
@@ -53,7 +42,6 @@ export function transferRun(
           () => second.connect(runtime, calm),
         ],
         hostsAllTypes,
-        definition: durable?.deploys.next(nodeId),
         processName: process.id,
         runtime,
         nowMs,

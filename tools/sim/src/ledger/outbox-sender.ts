@@ -40,7 +40,7 @@ export const createClerk = (
   { core }: Engine,
   ledger: Ledger,
 ): Entity<(typeof Clerk)['messages'], ClerkState, void> =>
-  core.entity(Clerk, {
+  core.durable(Clerk, {
     state: (): ClerkState => ({ hasSent: false, failures: [], ends: [] }),
     on: {
       send(ctx, { to, content }) {

@@ -24,7 +24,8 @@ import { interceptWrites } from './store-outages.ts';
 const messages = { swap: ask<number, number>(), read: ask<void, number>(), value: view<void, number>() };
 const Durable = protocol('register-durable', messages);
 const Events = protocol('register-events', messages);
-const Saved = protocol('register-saved', messages);
+/** Its handlers don't run ahead: each call waits until the earlier ones are stored. */
+const Serial = protocol('register-serial', messages);
 const Single = protocol('register-singleton', messages);
 
 interface State {
@@ -77,26 +78,15 @@ export class Registers {
       apply,
       on: { read, swap: (ctx, value) => swap(Events, ctx.state, value, () => ctx.record(value)) },
     });
-    const saved = core.entity(Saved, {
+    const serial = core.durable(Serial, {
       ...common,
-      apply,
-      on: {
-        read,
-        async swap(ctx, value) {
-          let written: Promise<void> | undefined;
-          const before = swap(Saved, ctx.state, value, () => {
-            if (value % 3 === 0) apply(ctx.state, value);
-            written = value % 3 === 0 ? ctx.save() : ctx.record(value);
-          });
-          await written;
-          return before;
-        },
-      },
+      runAhead: false,
+      on: { read, swap: ({ state }, value) => swap(Serial, state, value, () => apply(state, value)) },
     });
     const options = { store, shards: 1, passivateAfterMs: 2_000 };
     cluster.entities(createDurable(Durable), options);
     cluster.entities(events, options);
-    cluster.entities(saved, options);
+    cluster.entities(serial, options);
     cluster.singleton(createDurable(Single), { name: id, store });
   }
 
@@ -125,7 +115,7 @@ export class Registers {
   }
 
   start(cluster: ClusterManager, engine: Engine, runtime: Runtime): void {
-    for (const type of [Durable, Events, Saved, Single]) {
+    for (const type of [Durable, Events, Serial, Single]) {
       const ref = type === Single ? cluster.singleton(type, { name: id }) : cluster.entities(type).get(id);
       this.#callers.push(this.#use(type.name, ref, engine, runtime));
     }

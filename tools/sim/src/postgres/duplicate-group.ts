@@ -114,7 +114,7 @@ export class DuplicateGroup {
       else if (report.kind === 'replaced') member.hasEnded = true;
     };
     const { connectionString } = proxy;
-    const unused = { subscriptions: undefined, transfers: undefined };
+    const unused = { hasTicketEvents: false, subscriptions: undefined, transfers: undefined };
     const process = new NodeProcess(
       { ...options, ...unused, connectionString, after: 0, program: 1 },
       onReport,

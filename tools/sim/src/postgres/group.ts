@@ -1,7 +1,6 @@
 // Manages the nodes and the database of a run, and applies faults to them.
 import { setTimeout as pause } from 'node:timers/promises';
 import type { RandomStream } from '@actor/core/testkit';
-import type { Deploys } from '../transfers/deploys.ts';
 import type { Observation } from '../transfers/transfer.ts';
 import { DatabaseServer } from './database-server.ts';
 import type { DatabaseFault } from './faults.ts';
@@ -13,16 +12,17 @@ import { FaultProxy } from './fault-proxy.ts';
 export interface GroupOptions extends Pick<NodeOptions, 'subscriptions'> {
   readonly names: readonly string[];
   readonly hasTransfers: boolean;
+  readonly hasTicketEvents: boolean;
   /** The share of the processes that have the option `fastFailover`. */
   readonly fastShare: number;
   readonly hasPooler: boolean;
-  /** Set if the transfers run on `durable()`. */
-  readonly deploys: Deploys | undefined;
   readonly observe: (observation: Observation) => void;
   readonly random: RandomStream;
   readonly invariants: Invariants;
   readonly tell: (line: string) => void;
 }
+
+export const failedStatements = 'unawaited statements that failed';
 
 interface Member {
   readonly name: string;
@@ -37,6 +37,7 @@ export class Group {
   readonly server: DatabaseServer;
   /** The number of leases that `fastFailover` has ended, according to the nodes' logs. */
   #fastFailoverCount = 0;
+  #failedStatementCount = 0;
   readonly #options: GroupOptions;
   readonly #members: ReadonlyMap<string, Member>;
   /** The number of active faults that keep the server down. */
@@ -63,7 +64,10 @@ export class Group {
   }
 
   get counts(): Readonly<Record<string, number>> {
-    return this.#options.fastShare > 0 ? { 'fast failovers': this.#fastFailoverCount } : {};
+    return {
+      [failedStatements]: this.#failedStatementCount,
+      ...(this.#options.fastShare > 0 && { 'fast failovers': this.#fastFailoverCount }),
+    };
   }
 
   /** The running nodes. */
@@ -166,7 +170,7 @@ export class Group {
   }
 
   #startNode(member: Member): NodeProcess {
-    const { invariants, subscriptions, hasTransfers, fastShare, deploys, random } = this.#options;
+    const { invariants, subscriptions, hasTransfers, hasTicketEvents, fastShare, random } = this.#options;
     const { name, proxy, aheadMs } = member;
     const onReport = (report: Report): void => this.#handleReport(name, report);
     const after = invariants.lastPosition(name);
@@ -179,11 +183,10 @@ export class Group {
         aheadMs,
         after,
         program,
+        hasTicketEvents,
         fastFailover: fastShare > 0 && random.chance(fastShare),
         subscriptions,
-        transfers: hasTransfers
-          ? { hostsAllTypes: name !== 'node-3', definition: deploys?.next(name) }
-          : undefined,
+        transfers: hasTransfers ? { hostsAllTypes: name !== 'node-3' } : undefined,
       },
       onReport,
     );
@@ -201,6 +204,7 @@ export class Group {
     else if (report.kind === 'event') invariants.read(name, report.event);
     else if (report.kind === 'broken') invariants.broken(report.why);
     else if (report.kind === 'observed') observe(report.observation);
+    else if (report.kind === 'statement failed') this.#failedStatementCount += 1;
     else if (report.kind === 'said') tell(report.text);
     else tell(`${name} has started`);
   }

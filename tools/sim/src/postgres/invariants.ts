@@ -10,7 +10,7 @@ export class Invariants {
   readonly violations: string[] = [];
   /** Whether each recorded event was confirmed or rejected. Events with an unknown outcome are absent. */
   readonly #records = new Map<number, boolean>();
-  /** Whether each `db.save` write was confirmed or rejected. */
+  /** Whether each write with `db.onCommit` was confirmed or rejected. */
   readonly #writes = new Map<number, boolean>();
   /** The latest report of each lock holder, by lock name and token. */
   readonly #holdings = new Map<string, LockInterval>();
@@ -78,12 +78,12 @@ export class Invariants {
 
   /**
    * Runs the final checks.
-   * @param written - The values in the table that `db.save` writes to.
+   * @param written - The values in the table that `db.onCommit` writes to.
    */
   check(written: readonly number[]): void {
     this.#checkLocks();
     for (const [reader, events] of this.#reads) this.#checkEvents(reader, events);
-    this.#checkOnce('db.save', this.#writes, written);
+    this.#checkOnce('db.onCommit', this.#writes, written);
     const result = checkLinearizability(this.recorder.operations, kvRegister);
     if (result.verdict === 'illegal') this.broken(result.explanation);
   }

@@ -7,7 +7,7 @@ import type { BuyerCall } from './buyers.ts';
 
 /** An operation that a node performs for a client. */
 export type Task =
-  /** Sets and saves an entity's value, with `db.save` if its key is even and `ctx.save` otherwise. */
+  /** Sets an entity's value. If its key is even, the same write inserts a row with `db.onCommit`. */
   | { readonly what: 'put'; readonly key: string; readonly value: number }
   | { readonly what: 'get'; readonly key: string }
   /** Makes an entity record an event. */
@@ -67,6 +67,8 @@ export type Report =
   | { readonly kind: 'answer'; readonly id: number; readonly value?: unknown; readonly failure?: Failure }
   | { readonly kind: 'holding'; readonly holding: LockInterval }
   | { readonly kind: 'event'; readonly event: ReadEvent }
+  /** A statement that a `put` did not await has failed, as planned. */
+  | { readonly kind: 'statement failed' }
   | { readonly kind: 'observed'; readonly observation: Observation }
   | { readonly kind: 'broken'; readonly why: string }
   | { readonly kind: 'said'; readonly text: string };
@@ -79,10 +81,11 @@ export interface NodeOptions {
   /** The position of the last event that the node's follower has read. */
   readonly after: number;
   readonly program: Program;
+  readonly hasTicketEvents: boolean;
   /** Set in runs with subscriptions, in which shards are rebalanced at the slightest load. */
   readonly subscriptions: { readonly earlyMaxMs: number } | undefined;
   /** Set in runs with money transfers. */
-  readonly transfers: Pick<AccountsOptions, 'hostsAllTypes' | 'definition'> | undefined;
+  readonly transfers: Pick<AccountsOptions, 'hostsAllTypes'> | undefined;
   readonly fastFailover?: boolean | undefined;
   readonly leaseMs?: number | undefined;
   /** Set if several processes use this node's name. They all advertise this port. */

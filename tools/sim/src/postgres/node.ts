@@ -1,8 +1,8 @@
 // A node of the simulated cluster. It runs in its own process so that it can be paused and killed.
 import { ClusterManager, type Lock } from '@actor/cluster';
 import {
-  actor,
   ask,
+  durable,
   isActorError,
   type Logger,
   protocol,
@@ -25,7 +25,7 @@ const { nodeName, connectionString, after, program, subscriptions, transfers, ..
 ) as NodeOptions;
 const timeoutMs = 5_000;
 const sampleMs = 5;
-/** One in this many `db.save` calls is made to roll back. */
+/** One in this many `db.onCommit` calls is made to roll back. */
 const rollbackEvery = 10;
 const { leaseMs = 5_000, sharedPort } = given;
 let { aheadMs } = given;
@@ -48,35 +48,34 @@ const asyncCommitDb = postgres({
 const db = postgres({ connectionString, keepEvents: true });
 
 const Register = protocol('register', { put: ask<number, EntityReply>(), get: ask<void, EntityReply>() });
-const register = actor(Register, {
+const register = durable(Register, {
   state: () => ({ value: null as number | null }),
   on: {
-    async put(ctx, value) {
+    put(ctx, value) {
       ctx.state.value = value;
       const usesTransaction = Number(ctx.entityId) % 2 === 0;
       if (usesTransaction)
-        await db.save(ctx, async (tx) => {
+        db.onCommit(ctx, async (tx) => {
           await tx.query('insert into sim.written (key, value) values ($1, $2)', [ctx.entityId, value]);
           if (value % rollbackEvery !== 0) return;
           // These statements are deliberately not awaited. The second one fails between the state write and
           // the commit.
           tx.query('select 1')
             .then(() => tx.query('select 1 / 0'))
-            .catch(() => {});
+            .catch(() => report({ kind: 'statement failed' }));
         });
-      else await ctx.save();
       return { value, epoch: ctx.epoch ?? 0, life: process.pid };
     },
     get: (ctx) => ({ value: ctx.state.value, epoch: ctx.epoch ?? 0, life: process.pid }),
   },
 });
 const Ledger = protocol('ledger', { record: ask<number, EntityReply>() });
-const ledger = actor(Ledger, {
+const ledger = durable(Ledger, {
   state: () => ({ value: 0 }),
   apply: (state, value: number) => void (state.value = value),
   on: {
-    async record(ctx, value) {
-      await ctx.record(value);
+    record(ctx, value) {
+      ctx.record(value);
       return { value, epoch: ctx.epoch ?? 0, life: process.pid };
     },
   },
@@ -105,7 +104,8 @@ const callBuyers = hostBuyers(cluster, db);
 const callTickets = hostTickets(cluster, {
   program,
   store: db.state,
-  transact: (ctx, options) => db.save(ctx, async (tx) => void (await tx.query('select 1')), options),
+  hasEvents: given.hasTicketEvents,
+  transact: (ctx) => db.onCommit(ctx, (tx) => tx.query('select 1')),
   broken: (why) => report({ kind: 'broken', why }),
   early: (why) => void (isClockSet || report({ kind: 'broken', why })),
 });
@@ -125,8 +125,6 @@ const callSubscriptions =
   });
 const insertEntrySql = 'insert into sim.entry (account, kind, transfer) values ($1, $2, $3)';
 const table: EntryTable = {
-  save: (ctx, account, { kind, transfer }) =>
-    db.save(ctx, async (tx) => void (await tx.query(insertEntrySql, [account, kind, transfer]))),
   onCommit: (ctx, account, { kind, transfer }, fails) =>
     db.onCommit(ctx, async (tx) => {
       await tx.query(insertEntrySql, [account, kind, transfer]);

@@ -6,15 +6,16 @@ import { drawFaults, type FaultSchedule, RandomStream } from '@actor/core/testki
 import type { Job, Outcome } from '../job.ts';
 import { SubscriptionClients } from '../subscriptions/subscription-clients.ts';
 import { TicketClients } from '../tickets/ticket-clients.ts';
-import { Deploys } from '../transfers/deploys.ts';
+import { hasTicketEvents } from '../tickets/ticket.ts';
 import type { Row } from '../transfers/durable-model.ts';
+import { restartsInTurn } from '../transfers/restarts.ts';
 import { TransferClients } from '../transfers/transfer-clients.ts';
 import { type Observation, situations } from '../transfers/transfer.ts';
 import { BuyerClients } from './buyer-clients.ts';
 import { consensusKinds, allKinds, Clients, ticketKinds } from './clients.ts';
 import { simulateDuplicates } from './duplicate-run.ts';
 import { type DatabaseFault, habits } from './faults.ts';
-import { Group } from './group.ts';
+import { failedStatements, Group } from './group.ts';
 import { Invariants } from './invariants.ts';
 import { describeViolations, until, waitForAllKinds } from './verdict.ts';
 import { clockErrorsOf, withOneWrongClock } from './wrong-clock.ts';
@@ -25,10 +26,10 @@ const startMaxMs = 60_000;
  * 5 s.
  */
 const recoveryMaxMs = 20_000;
-/** The fraction of collection items that the server rejects during the faults of a run with `durable()`. */
+/** The fraction of collection items that the server rejects during the faults of a run with transfers. */
 const rejectedItemRate = 0.01;
-/** What runs with `durable()` must exercise. A caller usually times out before the node gives up on an unconfirmed write. */
-const expected = [
+/** What runs with transfers must exercise. A caller usually times out before the node gives up on an unconfirmed write. */
+const expectedOfTransfers = [
   ...situations.filter((situation) => situation !== 'calls whose write failed with outcome unknown'),
   ...['SQL rows', 'retained events'],
 ];
@@ -38,7 +39,7 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   if (size.duplicates === true) return simulateDuplicates(job);
   const { nodes = 3, clients: count = 6, faultsMs = 12_000, pgbouncer: hasPooler = false } = size;
   const names = Array.from({ length: nodes }, (_, at) => `node-${at + 1}`);
-  const { hasSubscriptions, hasTransfers, fastShare, deploys, schedule } = planOf(job, names, faultsMs);
+  const { hasSubscriptions, hasTransfers, fastShare, isRolling, schedule } = planOf(job, names, faultsMs);
   const errors = clockErrorsOf(schedule, names);
   const story: string[] = [];
   const startedMs = performance.now();
@@ -49,12 +50,22 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   const expiry = hasSubscriptions ? errors : undefined;
   const broken = (why: string): void => invariants.broken(why);
   const readRows = async () => (await group.server.query('select * from sim.entry')) as readonly Row[];
-  const transfers = new TransferClients({ nowMs: Date.now, broken, hasDurable: !!deploys, readRows });
+  const transfers = new TransferClients({ nowMs: Date.now, broken, readRows });
   const buyers = new BuyerClients(broken);
   const observe = (observation: Observation): void => transfers.observe(observation);
-  const workload = { subscriptions: expiry, hasTransfers, fastShare, hasPooler, deploys, observe };
-  const group: Group = new Group({ names, random, invariants, tell, ...workload });
+  const workload = { subscriptions: expiry, hasTransfers, fastShare, hasPooler, observe };
+  const group: Group = new Group({
+    names,
+    random,
+    invariants,
+    tell,
+    hasTicketEvents: hasTicketEvents(seed),
+    ...workload,
+  });
   let calls = 0;
+  let expected: readonly string[] = hasTransfers
+    ? [...expectedOfTransfers, ...Object.keys(buyers.counts)]
+    : [];
   try {
     await group.start();
     // A slow start indicates a busy machine, so allow recovery to take as long.
@@ -63,6 +74,7 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     const tickets = new TicketClients({ areKept: true, broken });
     const subscriptions = new SubscriptionClients({ ...errors, nowMs: Date.now, broken });
     const kinds = size.tickets === true ? ticketKinds : drawKinds(random);
+    if (!hasSubscriptions && !hasTransfers && kinds.includes('put')) expected = [failedStatements];
     const clients = new Clients({
       count,
       random,
@@ -75,7 +87,12 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
       largeShare: random.chance(0.2) ? 0.2 : 0,
       nodes: () => group.nodes,
     });
-    await runClients(clients, () => injectFaults(group, schedule, deploys), withinMs, tell);
+    await runClients(
+      clients,
+      () => injectFaults(group, schedule, { hasTransfers, isRolling }),
+      withinMs,
+      tell,
+    );
     ({ calls } = clients);
     await until(() => invariants.areAllRead, withinMs, 'the followers have not read all recorded events');
     // Reset the clocks, because a node with a wrong clock deletes nothing.
@@ -100,7 +117,7 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     traceHash: '',
     stats,
     counts: { ...transfers.counts, ...buyers.counts, ...group.counts },
-    ...(deploys && { expected: [...expected, ...Object.keys(buyers.counts)] }),
+    expected,
     failure: violations.length === 0 ? undefined : describeViolations(job, violations, faults),
     ...(isTold === true ? { story } : {}),
   };
@@ -132,24 +149,19 @@ function drawKinds(random: RandomStream): typeof allKinds {
 
 /** Returns the workload and faults of a run. The seed decides whatever the job leaves open. */
 function planOf({ seed, size, schedule }: Job, nodes: readonly string[], faultsMs: number) {
-  const isDrawn = ![size?.tickets, size?.transfers, size?.durable].includes(true);
+  const isDrawn = ![size?.tickets, size?.transfers].includes(true);
   const hasSubscriptions = size?.subscriptions ?? (isDrawn && seed % 3 === 1);
-  const hasDurable = !hasSubscriptions && (size?.durable ?? (isDrawn && seed % 6 === 5));
-  const hasTransfers = hasDurable || (!hasSubscriptions && (size?.transfers ?? (isDrawn && seed % 6 === 3)));
-  const deploys = hasDurable ? new Deploys(seed, nodes.length) : undefined;
+  const hasTransfers = !hasSubscriptions && (size?.transfers ?? (isDrawn && [3, 5].includes(seed % 6)));
+  const isRolling = hasTransfers && restartsInTurn(seed);
   const drawn = drawFaults(habits, { seed, nodes, fromMs: 500, untilMs: faultsMs });
   // A rolling deploy does its own restarts.
   const mild = { faults: drawn.faults.filter(({ kind }) => kind === 'mishaps' || kind === 'node-clock') };
-  const own = hasSubscriptions
-    ? withOneWrongClock(drawn, seed, nodes)
-    : deploys?.isRolling === true
-      ? mild
-      : drawn;
+  const own = hasSubscriptions ? withOneWrongClock(drawn, seed, nodes) : isRolling ? mild : drawn;
   return {
     hasSubscriptions,
     hasTransfers,
     fastShare: size?.fastFailover !== true ? 0 : seed % 4 === 0 ? 0.7 : 1,
-    deploys,
+    isRolling,
     schedule: (schedule as FaultSchedule<DatabaseFault> | undefined) ?? own,
   };
 }
@@ -158,16 +170,16 @@ function planOf({ seed, size, schedule }: Job, nodes: readonly string[], faultsM
 async function injectFaults(
   group: Group,
   { faults }: FaultSchedule<DatabaseFault>,
-  deploys: Deploys | undefined,
+  { hasTransfers, isRolling }: Pick<ReturnType<typeof planOf>, 'hasTransfers' | 'isRolling'>,
 ): Promise<void> {
-  if (deploys !== undefined) await group.server.rejectItems(rejectedItemRate);
+  if (hasTransfers) await group.server.rejectItems(rejectedItemRate);
   const injected = faults.map(async (fault) => {
     await pause(fault.atMs);
     await group.injectFault(fault);
   });
-  await Promise.all([...injected, deploys?.isRolling === true && deployAndRollBack(group)]);
+  await Promise.all([...injected, isRolling && deployAndRollBack(group)]);
   await until(() => group.areAllRunning, startMaxMs, 'not all nodes have restarted');
-  if (deploys !== undefined) await group.server.rejectItems(0);
+  if (hasTransfers) await group.server.rejectItems(0);
 }
 
 /** Restarts the nodes one after another, twice. */

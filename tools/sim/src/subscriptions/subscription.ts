@@ -1,7 +1,16 @@
 // An entity with long handlers that expires unless it is renewed. The application has two versions: the
 // second migrates the price from euros to cents, and has a different index.
 import type { ClusterManager } from '@actor/cluster';
-import { actor, ask, message, protocol, type Runtime, type StateStoreFactory, tell } from '@actor/core';
+import {
+  ask,
+  type ContextOf,
+  durable,
+  message,
+  protocol,
+  type Runtime,
+  type StateStoreFactory,
+  tell,
+} from '@actor/core';
 import type { Program } from '../tickets/ticket.ts';
 
 /**
@@ -62,50 +71,52 @@ const Subscription = protocol('subscription', {
   renew: ask<void, boolean>(),
   look: ask<void, boolean>(),
   export: ask<{ forMs: number; renews: boolean }, boolean>(),
+  /** Runs an export that the entity has queued itself, for this many milliseconds. */
+  runExport: tell<number>(),
   /** The payload is true if a reminder or the entity itself sent the renewal in time. */
   autoRenew: tell<boolean>(),
 });
 
-interface Renewable {
-  readonly state: State;
-  save(options: { deleteAt: number }): Promise<void>;
+interface Local {
+  /** The node incarnation in which the running export started. */
+  exportIncarnation?: number | undefined;
 }
 
-async function renew(ctx: Renewable): Promise<boolean> {
+type SubscriptionContext = ContextOf<typeof Subscription, { state: State; local: Local }>;
+
+function renew(ctx: SubscriptionContext): boolean {
   if (ctx.state.price === 0) return false;
   ctx.state.deleteAt = ctx.state.renewUntil;
-  await ctx.save({ deleteAt: ctx.state.deleteAt });
+  ctx.deleteAt(ctx.state.deleteAt);
   return true;
 }
 
 function defineSubscription(cluster: ClusterManager, options: SubscriptionsOptions) {
   const { program, runtime, nowMs, compute, areMovesGraceful, earlyMaxMs, broken } = options;
   const toCents = (old: State): State => ({ ...old, price: old.price * centsPerEuro });
-  /** The node incarnation in which each running export started, keyed by the entity's state. */
-  const exports = new WeakMap<State, number>();
-  return actor(Subscription, {
+  const runExport = async ({ local }: SubscriptionContext, forMs: number): Promise<void> => {
+    local.exportIncarnation = cluster.self().incarnation;
+    await new Promise<void>((resolve) => runtime.after(forMs, resolve));
+    local.exportIncarnation = undefined;
+  };
+  return durable(Subscription, {
     state: (): State => ({ price: 0, deleteAt: 0, renewUntil: 0 }),
+    local: (): Local => ({}),
     ...(program === 2 && { migrate: { 1: { state: toCents } } }),
     stopTimeoutMs: 200,
     onStop(ctx, { kind }) {
       const isHealthy = cluster.status() === 'running' && cluster.health().ready;
-      if (kind === 'moved' && isHealthy && exports.get(ctx.state) === cluster.self().incarnation)
+      if (kind === 'moved' && isHealthy && ctx.local.exportIncarnation === cluster.self().incarnation)
         broken(
           `a shard move interrupted a handler of subscription ${ctx.entityId}, although its node is healthy`,
         );
     },
     on: {
-      async open(ctx, { euros, deleteAt, remindAt, renewUntil }) {
+      open(ctx, { euros, deleteAt, remindAt, renewUntil }) {
         const state = { price: euros, deleteAt, renewUntil };
         Object.assign(ctx.state, program === 2 ? toCents(state) : state);
-        const remind =
-          remindAt === undefined
-            ? undefined
-            : { name: 'renew', time: { at: remindAt }, message: message('autoRenew', true) };
-        await ctx.save({ deleteAt, remind }).catch((error: unknown) => {
-          ctx.state.price = 0;
-          throw error;
-        });
+        ctx.deleteAt(deleteAt);
+        if (remindAt !== undefined) ctx.remind('renew', { at: remindAt }, message('autoRenew', true));
       },
       renew,
       look(ctx) {
@@ -115,15 +126,17 @@ function defineSubscription(cluster: ClusterManager, options: SubscriptionsOptio
       async export(ctx, { forMs, renews }) {
         const { state } = ctx;
         if (state.price === 0) return false;
-        // An export may start after the deadline, which this node's clock doesn't show if it is behind.
-        if (renews) ctx.self.tell.autoRenew(areMovesGraceful && nowMs() + 2 * earlyMaxMs < state.deleteAt);
-        exports.set(state, cluster.self().incarnation);
-        await new Promise<void>((resolve) => runtime.after(forMs, resolve));
-        exports.delete(state);
+        if (renews) {
+          // A tell leaves when its handler has ended. To wait behind the export, the renewal needs a tell before it.
+          ctx.self.tell.runExport(forMs);
+          // An export may start after the deadline, which this node's clock doesn't show if it is behind.
+          ctx.self.tell.autoRenew(areMovesGraceful && nowMs() + 2 * earlyMaxMs < state.deleteAt);
+        } else await runExport(ctx, forMs);
         return true;
       },
-      async autoRenew(ctx, wasInTime) {
-        if (!(await renew(ctx)) && wasInTime)
+      runExport,
+      autoRenew(ctx, wasInTime) {
+        if (!renew(ctx) && wasInTime)
           broken(`subscription ${ctx.entityId} was deleted before a renewal that had arrived in time`);
       },
     },

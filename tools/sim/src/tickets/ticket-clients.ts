@@ -219,21 +219,11 @@ export class TicketClients {
       random.chance(soonShare)
         ? random.below(random.pick([1, 300, soonMaxMs]))
         : random.pick([undefined, undefined, null, neverMs]);
-    const hows = [
-      'save',
-      'save',
-      'save',
-      'record',
-      'record',
-      'record',
-      'transaction',
-      'transaction',
-      'delete',
-    ] as const;
+    const how = random.chance(1 / 9) ? 'delete' : random.chance(0.25) ? 'transaction' : 'update';
     const other = { stamp: this.#now(), owner: random.pick(owners), size: random.below(sizes) };
     return {
       step: (known.step += 1),
-      how: known.content === undefined ? 'create' : random.pick(hows),
+      how: known.content === undefined ? 'create' : how,
       // Sometimes keep the same content, because a write with unchanged fields skips the index update.
       content: random.chance(0.3) ? (known.content ?? other) : other,
       ringInMs: drawTime(0.35),

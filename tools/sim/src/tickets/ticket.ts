@@ -1,7 +1,8 @@
 // An indexed entity that sets its reminder and expiry with each write, and checks each reminder against the
 // state saved with it. Two application versions index it differently, as during a deploy.
 import type { ClusterManager, FindQuery } from '@actor/cluster';
-import { actor, ask, message, protocol, type SaveOptions, type StateStoreFactory, tell } from '@actor/core';
+import { ask, type ContextOf, durable, message, protocol, type StateStoreFactory, tell } from '@actor/core';
+import { RandomStream } from '@actor/core/testkit';
 import { padding } from '../padding.ts';
 
 export type Program = 1 | 2;
@@ -20,7 +21,7 @@ export interface Content {
 export interface Change {
   /** The ticket's change counter. A change that arrives after a later one is ignored. */
   readonly step: number;
-  readonly how: 'create' | 'save' | 'record' | 'transaction' | 'delete';
+  readonly how: 'create' | 'update' | 'transaction' | 'delete';
   readonly content: Content;
   readonly ringInMs?: number | null | undefined;
   readonly expireInMs?: number | null | undefined;
@@ -48,8 +49,10 @@ export type TicketCall =
 export interface TicketsOptions {
   readonly program: Program;
   readonly store: StateStoreFactory;
-  /** Saves in a transaction, if the store supports transactions. */
-  readonly transact?: (ctx: Savable, options: SaveOptions) => Promise<void>;
+  /** True if every change is stored as an event. All processes of a run must agree on this. */
+  readonly hasEvents: boolean;
+  /** Adds an SQL statement to the handler's write, if the store supports transactions. */
+  readonly transact?: (ctx: Pick<TicketContext, 'joinCommit'>) => void;
   readonly broken: (why: string) => void;
   /**
    * Reports an early reminder. That is allowed if the clock was set back between the reminder firing and its
@@ -58,9 +61,12 @@ export interface TicketsOptions {
   readonly early: (why: string) => void;
 }
 
-interface Savable {
-  save(options?: SaveOptions): Promise<void>;
-}
+type PaddedState = State & { readonly padding: string };
+type TicketContext = ContextOf<typeof Ticket, { state: PaddedState; event: Partial<State> }>;
+
+/** Returns true if the tickets of this seed's run are event-sourced. */
+export const hasTicketEvents = (seed: number): boolean =>
+  new RandomStream(seed).fork('ticket events').chance(0.5);
 
 const timeoutMs = 3_000;
 const emptyState: State = {
@@ -81,31 +87,31 @@ const Ticket = protocol('ticket', {
   ring: tell<number>(),
 });
 
-function defineTicket({ transact, broken, early }: TicketsOptions) {
-  return actor(Ticket, {
-    state: (): State & { readonly padding: string } => ({ ...emptyState, padding }),
-    apply: (state, patch: Partial<State>) => void Object.assign(state, patch),
+const applyPatch = (state: State, patch: Partial<State>): void => void Object.assign(state, patch);
+
+function defineTicket({ hasEvents, transact, broken, early }: TicketsOptions) {
+  const write = (ctx: TicketContext, patch: Partial<State>): void =>
+    hasEvents ? ctx.record(patch) : applyPatch(ctx.state, patch);
+  return durable(Ticket, {
+    state: (): PaddedState => ({ ...emptyState, padding }),
+    apply: hasEvents ? applyPatch : undefined,
     on: {
-      async change(ctx, change) {
-        const { step, how } = change;
+      change(ctx, change) {
+        const { step, how, content } = change;
         const exists = ctx.state.step > 0;
         if (exists === (how === 'create') || step <= ctx.state.step) return exists;
-        const [patch, options] = planWrite(change, ctx.now(), ctx.state);
-        if (how === 'delete') await ctx.delete();
-        else if (how === 'record') await ctx.record(patch, options);
-        else if (how === 'transaction' && transact)
-          await saveOrRollBack(ctx.state, patch, () => transact(ctx, options));
-        else await saveOrRollBack(ctx.state, patch, () => ctx.save(options));
+        if (how === 'delete') ctx.delete();
+        else write(ctx, { step, ...content, ...setTimers(ctx, change) });
+        if (how === 'transaction') transact?.(ctx);
         return exists;
       },
-      async ring(ctx, step) {
+      ring(ctx, step) {
         const { bell, ringsAtMs } = ctx.state;
         const what = `ticket ${ctx.entityId} received the reminder for step ${step}`;
         if (bell !== step || ringsAtMs === null)
           return broken(`${what}, but its saved state is ${JSON.stringify(ctx.state)}`);
         if (ctx.now() < ringsAtMs) early(`${what}, ${ringsAtMs - ctx.now()} ms early`);
-        const patch = { ringsAtMs: null };
-        await (step % 2 === 0 ? ctx.record(patch) : saveOrRollBack(ctx.state, patch, () => ctx.save()));
+        write(ctx, { ringsAtMs: null });
       },
       async look(ctx) {
         const { bell, ringsAtMs } = ctx.state;
@@ -122,40 +128,21 @@ function defineTicket({ transact, broken, early }: TicketsOptions) {
   });
 }
 
-function planWrite(
-  { step, content, ringInMs, expireInMs }: Change,
-  nowMs: number,
-  { ringsAtMs }: State,
-): readonly [Partial<State>, SaveOptions] {
+/** Sets the reminder and the expiry of a change, and returns the fields of the state that mirror them. */
+function setTimers(ctx: TicketContext, { step, ringInMs, expireInMs }: Change): Partial<State> {
+  const nowMs = ctx.now();
   const [wantedAt, deleteAt] = [ringInMs, expireInMs].map((ms) =>
     typeof ms === 'number' ? Math.ceil(nowMs + ms) : ms,
   );
   // A due reminder that is set again for the same time still runs, and this model expects it to be replaced.
-  const at = typeof wantedAt === 'number' && wantedAt === ringsAtMs ? wantedAt + 1 : wantedAt;
-  const patch = {
-    step,
-    ...content,
+  const at = typeof wantedAt === 'number' && wantedAt === ctx.state.ringsAtMs ? wantedAt + 1 : wantedAt;
+  if (at === null) ctx.forget('bell');
+  else if (at !== undefined) ctx.remind('bell', { at }, message('ring', step));
+  if (deleteAt !== undefined) ctx.deleteAt(deleteAt);
+  return {
     ...(at !== undefined && { bell: at === null ? 0 : step, ringsAtMs: at }),
     ...(deleteAt !== undefined && { expiresAtMs: deleteAt }),
   };
-  if (at === undefined) return [patch, { deleteAt }];
-  const remind =
-    at === null
-      ? { name: 'bell', time: null }
-      : { name: 'bell', time: { at }, message: message('ring', step) };
-  return [patch, { remind, deleteAt }];
-}
-
-/** Applies the patch and saves it, rolling the state back if the save fails. */
-async function saveOrRollBack(state: State, patch: Partial<State>, save: () => Promise<void>): Promise<void> {
-  const before = { ...state };
-  Object.assign(state, patch);
-  try {
-    await save();
-  } catch (error) {
-    Object.assign(state, before);
-    throw error;
-  }
 }
 
 /**

@@ -2,16 +2,15 @@
 // a collection, and short-lived wallets that pass money on.
 import type { ClusterManager } from '@actor/cluster';
 import {
+  actor,
   type ActorRef,
-  entity,
   isRefusal,
   reliable,
   type Runtime,
   type StateStore,
   type StateStoreFactory,
 } from '@actor/core';
-import { durableAccount, durableWallet } from './durable-accounts.ts';
-import { entityAccount, entityWallet } from './entity-accounts.ts';
+import { defineAccount, defineWallet } from './durable-accounts.ts';
 import { retryDeadLetters, retryFailingMessages } from './operator.ts';
 import { Accounts, type AccountsOptions, Auditor, handlerTimeoutMs, pause, Wallet } from './protocols.ts';
 import type {
@@ -132,22 +131,14 @@ export function hostAccounts(
       return store;
     };
   const [first, second] = [observed(options.stores[0]), observed(options.stores[1])];
-  const { hostsAllTypes, definition, runtime, observe } = options;
-  const common = {
-    shards: 4,
-    passivateAfterMs: 500,
-    deduplicateForMs,
-    ...(definition && { handlerTimeoutMs }),
-  };
-  const [defineAccount, defineWallet] =
-    definition === 'durable' ? [durableAccount, durableWallet] : [entityAccount, entityWallet];
+  const { hostsAllTypes, runtime, observe } = options;
+  const common = { shards: 4, passivateAfterMs: 500, deduplicateForMs, handlerTimeoutMs };
   const host = (type: AccountType, store: StateStoreFactory) =>
     cluster.entities(defineAccount(type, options), { store, ...common });
-  if (definition !== undefined)
-    cluster.entities(
-      entity(Auditor, { on: { debited: (_, transfer) => observe({ effect: 'plain tell', transfer }) } }),
-      { shards: 1 },
-    );
+  cluster.entities(
+    actor(Auditor, { on: { debited: (_, transfer) => observe({ effect: 'plain tell', transfer }) } }),
+    { shards: 1 },
+  );
   const accounts = {
     checking: host('checking', first),
     legacy: host('legacy', (context) => withoutQueue(options.stores[1](context))),
@@ -172,7 +163,6 @@ export function hostAccounts(
     const account = accounts[type]?.get(id);
     if (account === undefined) throw new TypeError(`This node doesn't host "${type}".`);
     if (call.f === 'transfer') return sendTransfer(account, call.transfer, call.delivery ?? {}, runtime);
-    if (call.f === 'save in background') return account.ask.saveInBackground(call.afterMs, { timeoutMs });
     return account.ask[call.f](undefined, { timeoutMs });
   };
 }

@@ -1,4 +1,4 @@
-// The accounts and wallets of the transfer workload, defined with `durable()`. A handler that fails does so last, after
+// The accounts and wallets of the transfer workload. A handler that fails does so last, after
 // it has made all of its changes.
 import { durable, type DurableContext, message, refuse } from '@actor/core';
 import {
@@ -58,8 +58,8 @@ class Bookkeeper {
     const { table } = this.#options;
     const fails = booked.kind === 'debit' && transfer?.mishap === 'statement fails';
     const isInFirstStore = type === 'checking' || type === 'payroll';
-    const hasRow = table !== undefined && isInFirstStore && (fails || transfer?.style === 'transaction');
-    const entry = { ...booked, isDurable: true, ...(hasRow && { hasRow }) };
+    const hasRow = table !== undefined && isInFirstStore && (fails || transfer?.hasRows === true);
+    const entry = { ...booked, ...(hasRow && { hasRow }) };
     if (type !== 'legacy') ctx.collection(Log).append(entry);
     if (eventSourcedTypes.includes(type)) ctx.record(entry);
     else applyEntry(type, ctx.state, entry);
@@ -120,7 +120,7 @@ class Bookkeeper {
   }
 }
 
-export function durableAccount(type: AccountType, options: AccountsOptions) {
+export function defineAccount(type: AccountType, options: AccountsOptions) {
   const keeper = new Bookkeeper(type, options);
   const endLater = async <T>(ctx: AccountContext, transfer: Transfer, end: () => T): Promise<T> => {
     const { id, slowMs } = transfer;
@@ -165,12 +165,11 @@ export function durableAccount(type: AccountType, options: AccountsOptions) {
         ctx.collection(Log).delete('absent');
         return { ...ctx.state, entries };
       },
-      saveInBackground() {},
     },
   });
 }
 
-export function durableWallet({ broken, processName }: AccountsOptions) {
+export function defineWallet({ broken, processName }: AccountsOptions) {
   let stampCount = 0;
   type WalletContext = DurableContext<typeof walletMessages, { passed: number[] }, void>;
   /** Logs a transfer. The wallet then either deletes itself or expires soon. */

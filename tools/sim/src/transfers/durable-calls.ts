@@ -1,4 +1,4 @@
-// The calls that clients make in a transfer run with `durable()`: bursts of transfers and reads on one account, so that
+// The calls that clients make in a transfer run: bursts of transfers and reads on one account, so that
 // they share writes. It records what the callers were shown.
 import { isDeepStrictEqual } from 'node:util';
 import { isActorError } from '@actor/core';

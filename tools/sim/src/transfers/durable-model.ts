@@ -1,4 +1,4 @@
-// The checks and counts that a transfer run with `durable()` adds. The final statements are the truth: whatever a reply,
+// Checks and counts what the transactions of a transfer run have shown. The final statements are the truth: whatever a reply,
 // a read, a refusal or an effect has shown must be in them.
 import type { RequestedTransfer } from './transfer-model.ts';
 import {
@@ -54,7 +54,7 @@ const entriesOf = (statements: DurableHistory['statements'], kind: Entry['kind']
 /** Returns the transfers whose debit has set a reminder, sent a tell and registered an `afterCommit` function. */
 const debitsWithEffects = ({ transfers, statements }: DurableHistory): readonly number[] =>
   entriesOf(statements, 'debit')
-    .filter(({ transfer, isDurable }) => isDurable === true && transfers[transfer]?.hasEffects === true)
+    .filter(({ transfer }) => transfers[transfer]?.hasEffects === true)
     .map(({ transfer }) => transfer);
 
 /** Returns the transfers whose stored reminder has not been handled yet. */
@@ -115,23 +115,12 @@ export function* situationsIn(
   transfers: DurableHistory['transfers'],
   statements: DurableHistory['statements'],
 ): Generator<Situation> {
-  const debits = new Map(entriesOf(statements, 'debit').map((entry) => [entry.transfer, entry]));
-  for (const { entries } of statements.values())
-    for (const [at, { kind, transfer, isDurable }] of entries.entries()) {
-      if (at > 0 && entries[at - 1]?.isDurable !== isDurable)
-        yield isDurable === true ? 'moves from entity() to durable()' : 'moves from durable() to entity()';
-      if (kind !== 'debit' && debits.get(transfer)?.isDurable !== isDurable)
-        yield isDurable === true
-          ? 'messages from entity() to durable()'
-          : 'messages from durable() to entity()';
-    }
+  const debited = new Set(entriesOf(statements, 'debit').map(({ transfer }) => transfer));
   for (const { id, from, isCommitted, isSync, channel } of transfers) {
-    const debit = debits.get(id);
+    const isStored = debited.has(id);
     if (isCommitted === undefined)
-      yield debit === undefined
-        ? 'unknown outcomes that were not stored'
-        : 'unknown outcomes that were stored';
-    if (debit?.isDurable !== true) continue;
+      yield isStored ? 'unknown outcomes that were stored' : 'unknown outcomes that were not stored';
+    if (!isStored) continue;
     yield isSync === true ? 'debits by synchronous handlers' : 'debits by async handlers';
     if (eventSourcedTypes.includes(from.type)) yield 'debits stored as events';
     if (channel !== undefined) yield 'debits checked for their order';

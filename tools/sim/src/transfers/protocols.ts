@@ -1,11 +1,9 @@
-// What the `entity()` and `durable()` versions of the transfer application share: protocols, stored data and options.
+// The protocols, stored data and options of the transfer application.
 import {
   ask,
   collection,
   type CollectionReader,
-  type Context,
   type DurableContext,
-  type EntityContext,
   isActorError,
   type Messages,
   protocol,
@@ -17,7 +15,6 @@ import { padding } from '../padding.ts';
 import {
   type AccountType,
   advance,
-  type Definition,
   type Entry,
   type Observation,
   type Position,
@@ -28,7 +25,6 @@ import {
 
 /** The application's own SQL table, which has a row for each entry that was booked in a database transaction. */
 export interface EntryTable {
-  save(ctx: Pick<Context<Messages, unknown, unknown>, 'save'>, account: string, entry: Entry): Promise<void>;
   /** @param fails - true to follow the insert with a statement that fails */
   onCommit(
     ctx: Pick<DurableContext<Messages, unknown, unknown>, 'joinCommit'>,
@@ -42,8 +38,6 @@ export interface AccountsOptions {
   readonly stores: readonly [first: StateStoreFactory, second: StateStoreFactory];
   /** False if this node hosts only `checking` and `legacy`, and so must reach the second store through other nodes. */
   readonly hostsAllTypes: boolean;
-  /** How this process defines the entities. Undefined in a run in which no process uses `durable()`. */
-  readonly definition: Definition | undefined;
   /** A name that no other process of the run has. */
   readonly processName: string;
   readonly runtime: Runtime;
@@ -69,7 +63,7 @@ const receiving = {
   credit: tell<Transfer, { declined: void }>(),
   refund: tell<{ payload: Transfer }>(),
 };
-/** `durable()` handles the messages that end in `Sync` without `async`, so that they run ahead of earlier writes. */
+/** The handlers of the messages that end in `Sync` are not `async`, so that they run ahead of earlier writes. */
 export const messages = {
   ...receiving,
   credit: tell<Transfer, { declined: Position }>(),
@@ -83,7 +77,6 @@ export const messages = {
   filler: tell(),
   position: ask<void, Position>(),
   statement: ask<void, Statement>(),
-  saveInBackground: ask<number>(),
 };
 export const Accounts = {
   checking: protocol('checking', messages),
@@ -93,7 +86,7 @@ export const Accounts = {
 };
 export const walletMessages = { ...receiving, stamp: ask<number, string, { declined: { stamp: string } }>() };
 export const Wallet = protocol('wallet', walletMessages);
-/** An entity without a store, which reports the plain tells that it receives. */
+/** An actor in memory, which reports the plain tells that it receives. */
 export const Auditor = protocol('auditor', { debited: tell<number>() });
 export const Log = collection<Entry>('log');
 export const Passed = collection<number>('passed');
@@ -122,7 +115,7 @@ const backlogMessages = 100;
 
 /** Stages the messages that wait behind the credit of a transfer with `hasBacklog`. */
 export function stageBacklog(
-  ctx: Pick<EntityContext<Messages, unknown, unknown>, 'outbox'>,
+  ctx: Pick<DurableContext<Messages, unknown, unknown>, 'outbox'>,
   { to, hasBacklog }: Transfer,
 ): void {
   if (hasBacklog !== true) return;
@@ -141,11 +134,11 @@ export const plannedError = (): Error => new Error('This handler fails on purpos
 export const pause = (runtime: Runtime, ms: number): Promise<void> =>
   new Promise((resolve) => runtime.after(ms, resolve));
 
-/** The deadline of all handlers in a run with `durable()`. */
+/** The deadline of all handlers. */
 export const handlerTimeoutMs = 500;
 
 /**
- * Fails a handler with `error`. In a run with `durable()`, some handlers hang instead of throwing. Most of those continue
+ * Fails a handler with `error`. Some handlers hang instead of throwing. Most of those continue
  * after their deadline as if nothing had happened, and the model expects the same as if they had thrown.
  */
 export async function throwOrHang(
@@ -153,8 +146,8 @@ export async function throwOrHang(
   transferId: number,
   options: AccountsOptions,
 ): Promise<void> {
-  const { definition, runtime, observe } = options;
-  if (definition === undefined || isActorError(error) || transferId % 4 === 0) throw error;
+  const { runtime, observe } = options;
+  if (isActorError(error) || transferId % 4 === 0) throw error;
   observe({ situation: 'handlers that hung' });
   if (transferId % 4 === 1) return new Promise(() => {});
   // The deadline starts when the handler first awaits, so this timer must start later.

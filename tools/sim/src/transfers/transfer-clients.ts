@@ -17,30 +17,19 @@ import {
   type StoreContents,
   type Transfer,
   type TransferNode,
-  type TransferResult,
 } from './transfer.ts';
 
 export interface TransferClientsOptions {
   /** Returns the true date, in milliseconds. */
   readonly nowMs: () => number;
   readonly broken: (why: string) => void;
-  /** True if some processes define the entities with `durable()`. */
-  readonly hasDurable?: boolean;
   /** Reads the application's SQL table. If it is given, the first store must also retain events. */
   readonly readRows?: () => Promise<readonly Row[]>;
 }
 
 const accounts: readonly Address[] = accountTypes.flatMap((type) => ['a', 'b'].map((id) => ({ type, id })));
 const wallets = ['v', 'w'];
-const mishaps = [
-  'sender refuses',
-  'wallet refuses',
-  'refuses',
-  'refuses',
-  'throws',
-  'stashes',
-  'dead letter',
-] as const;
+const mishaps = ['sender refuses', 'wallet refuses', 'refuses', 'refuses', 'throws', 'dead letter'] as const;
 /** The chance that a credit always fails. It is low, because such a credit holds up the later ones of its sender. */
 const alwaysThrowsChance = 0.01;
 /** The number of failing credits per run that get a long backlog. It is low, because each costs a hundred writes. */
@@ -57,14 +46,13 @@ export class TransferClients {
   readonly #options: TransferClientsOptions;
   readonly #transfers: RequestedTransfer[] = [];
   readonly #effects: Effect[] = [];
-  readonly #durableCalls: DurableCalls | undefined;
+  readonly #durableCalls: DurableCalls;
   #backlogsLeft = backlogsMax;
   /** The number of entries of each kind in the final statements, and of each other situation. */
   readonly counts: Record<string, number> = {};
 
   constructor(options: TransferClientsOptions) {
     this.#options = options;
-    if (options.hasDurable !== true) return;
     for (const situation of situations) this.counts[situation] = 0;
     this.#durableCalls = new DurableCalls({
       request: (...all) => this.#request(...all),
@@ -96,18 +84,7 @@ export class TransferClients {
     const from = random.pick(hosted.filter(({ type }) => type !== 'legacy'));
     const to = random.pick(accounts);
     const via = random.chance(0.3) ? random.pick(wallets) : undefined;
-    const calls: Promise<unknown>[] = [];
-    if (random.chance(0.3)) {
-      const saver = random.pick([from, hosted.includes(to) ? to : account]);
-      calls.push(node.callAccounts({ f: 'save in background', account: saver, afterMs: random.below(80) }));
-    }
-    if (this.#durableCalls !== undefined)
-      calls.push(this.#durableCalls.burst(node, { from, to, via }, random));
-    else
-      for (let left = random.pick([1, 1, 2, 4]); left > 0; left -= 1)
-        calls.push(this.#transfer(node, { from, to, via }, random));
-    for (const result of await Promise.allSettled(calls))
-      if (result.status === 'rejected') throw result.reason;
+    return this.#durableCalls.burst(node, { from, to, via }, random);
   }
 
   /** Runs the final checks, after the faults and the clients have stopped. */
@@ -150,7 +127,7 @@ export class TransferClients {
       }
       const violations = checkTransfers(this.#transfers, statements);
       for (const why of violations) this.#options.broken(why);
-      const unfinished = await this.#checkDurable(node, statements);
+      const unfinished = await this.#checkTransactions(node, statements);
       if (unfinished !== undefined && violations.length === 0) return unfinished;
       const logs = [...statements].flatMap(([key, one]) => (key.startsWith('legacy/') ? [] : one.entries));
       const extra = (await inspect()).itemCount - logs.length;
@@ -158,7 +135,7 @@ export class TransferClients {
         return `the stores hold ${extra} items that belong to no account`;
       if (entries.length === 0) return 'no transfer has succeeded';
       for (const { kind } of entries) this.#count(`${kind}s`);
-      if (this.#durableCalls !== undefined) this.#countDurable(statements);
+      this.#countSituations(statements);
       this.counts['exhausted'] = entries.filter(
         ({ kind, transfer }) => kind === 'refund' && this.#transfers[transfer]?.mishap === 'always throws',
       ).length;
@@ -166,12 +143,11 @@ export class TransferClients {
     }
   }
 
-  /** Runs the checks for `durable()`, and returns what is still left. */
-  async #checkDurable(
+  /** Checks what the transactions have shown and caused, and returns what is still left. */
+  async #checkTransactions(
     node: TransferNode,
     statements: ReadonlyMap<string, Statement>,
   ): Promise<string | undefined> {
-    if (this.#durableCalls === undefined) return undefined;
     const { broken, readRows } = this.#options;
     const { sightings } = this.#durableCalls;
     const history = { transfers: this.#transfers, sightings, effects: this.#effects, statements };
@@ -190,10 +166,10 @@ export class TransferClients {
     return undefined;
   }
 
-  #countDurable(statements: ReadonlyMap<string, Statement>): void {
+  #countSituations(statements: ReadonlyMap<string, Statement>): void {
     for (const situation of situationsIn(this.#transfers, statements)) this.#count(situation);
     if (this.counts['debits by synchronous handlers'] === 0)
-      this.#options.broken('no synchronous handler of durable() has stored a transfer');
+      this.#options.broken('no synchronous handler has stored a transfer');
   }
 
   #count(name: string, count = 1): void {
@@ -214,12 +190,12 @@ export class TransferClients {
     return statement;
   }
 
-  #request(route: Route, random: RandomStream, extras?: Partial<Transfer>): RequestedTransfer {
+  #request(route: Route, random: RandomStream, extras: Partial<Transfer>): RequestedTransfer {
     const transfer: Transfer = {
       ...route,
       id: this.#transfers.length,
       sum: 1 + random.below(99),
-      style: random.pick(['implicit', 'save', 'record', 'transaction'] as const),
+      hasRows: random.chance(0.25),
       slowMs: random.chance(0.25) ? 1 + random.below(40) : 0,
       mishap: drawMishap(random),
       mishapUntilMs: Math.floor(this.#options.nowMs()) + random.below(500),
@@ -232,17 +208,5 @@ export class TransferClients {
     const requested = { ...transfer, hasBacklog, isCommitted: failsAtSender(transfer) ? false : undefined };
     this.#transfers.push(requested);
     return requested;
-  }
-
-  async #transfer(node: TransferNode, route: Route, random: RandomStream): Promise<void> {
-    const requested = this.#request(route, random);
-    const { isCommitted: _, ...transfer } = requested;
-    try {
-      const { kind } = (await node.callAccounts({ f: 'transfer', transfer })) as TransferResult;
-      requested.isCommitted = kind !== 'refused';
-    } catch (error) {
-      if (isActorError(error) && error.outcome === 'none') requested.isCommitted = false;
-      throw error;
-    }
   }
 }

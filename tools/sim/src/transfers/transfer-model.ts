@@ -64,7 +64,7 @@ function checkOutcome(transfer: RequestedTransfer, bookings: readonly Booking[])
     : [`transfer ${id} was booked as ${found} instead of ${expected}: ${JSON.stringify(transfer)}`];
 }
 
-/** Checks that the transfers on each route are credited in the order of their debits. A stashed one or a dead letter may be overtaken. */
+/** Checks that the transfers on each route are credited in the order of their debits. A dead letter may be overtaken. */
 function checkOrder(
   transfers: readonly Transfer[],
   bookings: readonly (readonly Booking[])[],
@@ -73,8 +73,7 @@ function checkOrder(
     const [debit, credit] = ['debit', 'credit'].map(
       (wanted) => bookings[id]?.find(({ kind }) => kind === wanted)?.position,
     );
-    if (debit === undefined || credit === undefined || mishap === 'stashes' || mishap === 'dead letter')
-      return [];
+    if (debit === undefined || credit === undefined || mishap === 'dead letter') return [];
     const route = `from ${keyOf(from)} to ${keyOf(to)}${via === undefined ? '' : ` via wallet/${via}`}`;
     return { id, route, debit, credit };
   });

@@ -7,19 +7,13 @@
 export const accountTypes = ['checking', 'payroll', 'savings', 'legacy'] as const;
 export type AccountType = (typeof accountTypes)[number];
 
-/** The types that store every change as an event in a run with `durable()`. */
+/** The types that store every change as an event. */
 export const eventSourcedTypes: readonly AccountType[] = ['payroll', 'savings'];
-
-/** The function with which a version of the application defines its entities. */
-export type Definition = 'entity' | 'durable';
 
 export interface Address {
   readonly type: AccountType;
   readonly id: string;
 }
-
-/** How a handler stores its changes. With `implicit`, it just returns. */
-type WriteStyle = 'implicit' | 'save' | 'record' | 'transaction';
 
 /** The mishaps that make the sender fail after its changes. With `statement fails`, its own SQL statement does. */
 export const senderMishaps = ['sender refuses', 'sender throws', 'statement fails'] as const;
@@ -31,12 +25,13 @@ export interface Transfer {
   readonly to: Address;
   /** The id of a wallet that passes the money on. A wallet holds no money, so it may be deleted at any time. */
   readonly via: string | undefined;
-  readonly style: WriteStyle;
-  /** How long each handler waits before it writes, which lets a background save start in between. */
+  /** True if each booking also inserts a row into the application's table, where there is one. */
+  readonly hasRows: boolean;
+  /** How long each `async` handler waits before it returns. */
   readonly slowMs: number;
   /**
    * What goes wrong. The sender, the wallet or the receiver refuses the transfer after it has made its changes, or the
-   * receiver throws or stashes it until `mishapUntilMs`. With `dead letter`, the receiver refuses it until then, and
+   * receiver throws until `mishapUntilMs`. With `dead letter`, the receiver refuses it until then, and
    * there is no `onFailure`, so an operator must retry it. With `always throws`, it uses up all its attempts.
    */
   readonly mishap:
@@ -44,15 +39,14 @@ export interface Transfer {
     | 'wallet refuses'
     | 'refuses'
     | 'throws'
-    | 'stashes'
     | 'dead letter'
     | 'always throws'
     | undefined;
   /** A date on the true clock. */
   readonly mishapUntilMs: number;
-  /** True if `durable()` handles the debit and the credit without `async`. */
+  /** True if the handlers of the debit and the credit are not `async`. */
   readonly isSync?: boolean;
-  /** True if a `durable()` sender also sets a reminder, sends a plain tell and calls `afterCommit`. */
+  /** True if the sender also sets a reminder, sends a plain tell and calls `afterCommit`. */
   readonly hasEffects?: boolean;
   /** True if the sender stages a full page of other messages behind the credit. */
   readonly hasBacklog?: boolean;
@@ -65,8 +59,6 @@ export interface Entry {
   readonly kind: 'debit' | 'credit' | 'refund' | 'reminder';
   readonly transfer: number;
   readonly change: number;
-  /** True if a `durable()` handler has booked the entry. */
-  readonly isDurable?: boolean;
   /** True if the same write has inserted a row into the application's table. */
   readonly hasRow?: boolean;
 }
@@ -108,7 +100,7 @@ export interface Delivery {
   readonly cancelAfterMs?: number;
 }
 
-/** What runs with `durable()` count. Each must occur in a long enough series of runs. */
+/** What the runs count. Each must occur in a long enough series of runs. */
 export const situations = [
   'afterCommit calls',
   'calls that failed otherwise with outcome none',
@@ -126,10 +118,6 @@ export const situations = [
   'debits that ran ahead of a write',
   'debits that shared a write',
   'handlers that hung',
-  'messages from durable() to entity()',
-  'messages from entity() to durable()',
-  'moves from durable() to entity()',
-  'moves from entity() to durable()',
   'plain tells',
   'reads',
   'reads that ran ahead of a write',
@@ -172,7 +160,6 @@ export interface StoreContents {
 export type TransferCall =
   | { readonly f: 'transfer'; readonly transfer: Transfer; readonly delivery?: Delivery }
   | { readonly f: 'statement' | 'position'; readonly account: Address }
-  | { readonly f: 'save in background'; readonly account: Address; readonly afterMs: number }
   | { readonly f: 'delete wallet'; readonly id: string }
   /** Sends a reliable ask to a wallet, with `serial` as its key. Returns a string that differs for each run of the handler. */
   | { readonly f: 'stamp'; readonly id: string; readonly serial: number }
