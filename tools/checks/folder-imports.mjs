@@ -138,6 +138,5 @@ export const folderImports = {
       'batches',
       'inspection',
     ),
-    legacy: ['contract', 'history', 'replay'],
   },
 };

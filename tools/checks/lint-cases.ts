@@ -249,8 +249,6 @@ export const violations: readonly Violation[] = [
       [cluster, './entity-engine/legacy'],
       [`${cluster}/entity-engine/persistence`, '../explicit-saves'],
       [`${cluster}/entity-engine/entities`, '../legacy'],
-      ['packages/workflow/src', './legacy'],
-      ['packages/workflow/src/history', '../legacy'],
       ['packages/workflow/src/replay', '../steps'],
       ['packages/workflow/src/runs', '..'],
     ] as const
@@ -390,7 +388,6 @@ export const allowed: readonly (readonly [file: string, code: string])[] = [
   ],
   [`${core}/explicit-saves/cell.ts`, "export * from '../cell/cell.ts';\nexport * from './b.ts';"],
   [`${cluster}/entity-engine/own-writes/state.ts`, "export * from '../persistence/entity-state.ts';"],
-  ['packages/workflow/src/legacy/rules.ts', "export * from '../replay/run-rules.ts';"],
   [`${core}/plugin/index.ts`, "export * from '../kernel/bridge.ts';"],
   ...[cluster, plugin, 'packages/ops/src', 'packages/testkit/src'].map(
     (folder) => [`${folder}/plugin-entry.ts`, "export { pause } from '@actor/core/plugin';"] as const,

@@ -33,7 +33,7 @@ import {
 
 /** The options that {@link fairQueue} and {@link mutex} share. */
 export interface SemaphoreOptions {
-  /** The protocols of the workflows whose runs call `hold`. The workflows must be strict. */
+  /** The protocols of the workflows whose runs call `hold`. */
   readonly workflows: readonly Protocol<WorkflowMessages>[];
   /**
    * The maximum number of runs that wait for one tenant or key. Further runs try again for about an hour, and

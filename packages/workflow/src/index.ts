@@ -9,6 +9,7 @@ export type * from './contract/run.ts';
 export type {
   EnqueueOptions,
   EveryOptions,
+  RetryRunOptions,
   RunHandle,
   Schedule,
   SendOptions,

@@ -71,6 +71,7 @@ Options for workflows, entities and outbox:
   --reason REASON    cancel: the reason to store with each run
   --allow-steps-after-failure
                      retry: include runs that ran steps after their failure
+  --reuse STEP       retry with an ID: confirm the reuse of the step that the run's error names
 
 Filters for list, dead-letters and --all:
 

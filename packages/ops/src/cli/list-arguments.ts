@@ -19,6 +19,7 @@ export const listOptions = {
   limit: { type: 'string' },
   after: { type: 'string' },
   reason: { type: 'string' },
+  reuse: { type: 'string' },
   yes: { type: 'boolean' },
   'dry-run': { type: 'boolean' },
   'allow-steps-after-failure': { type: 'boolean' },

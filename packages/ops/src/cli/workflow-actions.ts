@@ -37,8 +37,8 @@ interface ActionContext extends CommandContext {
   readonly call: SendRunMessage;
 }
 
-function toRunAction({ action, id, why, filter, allowsStepsAfterFailure }: ActionCommand): RunAction {
-  if (action === 'retry') return { name: action, allowsStepsAfterFailure };
+function toRunAction({ action, id, why, filter, allowsStepsAfterFailure, reuse }: ActionCommand): RunAction {
+  if (action === 'retry') return { name: action, allowsStepsAfterFailure, reuse };
   return { name: action, why, onlyIfState: id === undefined ? filter.state : undefined };
 }
 
@@ -135,14 +135,14 @@ function printDryRun(
  * without a terminal, the warning is enough for old steps, but steps after a failure need their flag.
  */
 async function confirmRiskyRetry(
-  { isConfirmed, allowsStepsAfterFailure }: ActionCommand,
+  { isConfirmed, allowsStepsAfterFailure, reuse }: ActionCommand,
   shell: Shell,
   question: string,
 ): Promise<RunAction | undefined> {
   if (shell.signal.aborted) return undefined;
   if (isConfirmed || shell.confirm === undefined)
-    return { name: 'retry', allowsStepsAfterFailure, allowsOldSteps: true };
-  return (await shell.confirm(sanitizeText(question))) ? confirmedRetry : undefined;
+    return { name: 'retry', allowsStepsAfterFailure, allowsOldSteps: true, reuse };
+  return (await shell.confirm(sanitizeText(question))) ? { ...confirmedRetry, reuse } : undefined;
 }
 
 const needsFlag = (result: ActionResult): boolean =>

@@ -34,6 +34,8 @@ export interface ActionCommand extends BulkChoices {
   readonly id: string | undefined;
   readonly why: string | undefined;
   readonly allowsStepsAfterFailure: boolean;
+  /** The step whose reuse the operator confirms. It is never set with `--all`. */
+  readonly reuse: string | undefined;
 }
 
 export type RunCommand = ListCommand | ShowCommand | ActionCommand | StartCommand;
@@ -76,8 +78,8 @@ export function readRunCommand([action, kind, ...rest]: readonly string[], value
   const [id, why = values.reason, ...surplus] = rest;
   if (!isBulk && (id === undefined || surplus.length > 0 || (action === 'retry' && rest.length > 1)))
     throw usageError(workflowsUsage);
-  const actionOptions: readonly OptionName[] =
-    action === 'retry' ? ['allow-steps-after-failure'] : ['reason'];
+  const actionOptions: OptionName[] = action === 'retry' ? ['allow-steps-after-failure'] : ['reason'];
+  if (action === 'retry' && !isBulk) actionOptions.push('reuse');
   const bulkOptions: OptionName[] = ['all', 'dry-run', ...filterOptions];
   if (action === 'cancel') bulkOptions.push('state');
   rejectUnsupportedOptions(values, `workflows ${action} ${isBulk ? '--all' : 'with an ID'}`, [
@@ -95,6 +97,7 @@ export function readRunCommand([action, kind, ...rest]: readonly string[], value
     why,
     ...readBulkChoices(values),
     allowsStepsAfterFailure: values['allow-steps-after-failure'] === true,
+    reuse: values.reuse,
   };
 }
 

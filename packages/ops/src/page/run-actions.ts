@@ -11,8 +11,16 @@ export type SendRunMessage = (
   question: ConsoleQuestions['call']['question'] & { readonly confirm: string },
 ) => Promise<CallOutcome>;
 
+interface RetryAction {
+  readonly name: 'retry';
+  readonly allowsStepsAfterFailure: boolean;
+  readonly allowsOldSteps?: boolean;
+  /** The step whose reuse the operator confirms. It ran after the failure, so this allows such steps. */
+  readonly reuse?: string | undefined;
+}
+
 export type RunAction =
-  | { readonly name: 'retry'; readonly allowsStepsAfterFailure: boolean; readonly allowsOldSteps?: boolean }
+  | RetryAction
   | {
       readonly name: 'cancel';
       readonly why: string | undefined;
@@ -20,7 +28,7 @@ export type RunAction =
       readonly onlyIfState?: string | undefined;
     };
 
-export const confirmedRetry: RunAction = {
+export const confirmedRetry: RetryAction = {
   name: 'retry',
   allowsStepsAfterFailure: true,
   allowsOldSteps: true,
@@ -63,17 +71,22 @@ export async function applyRunAction(
     const status = extractStatus(before);
     if (status.state !== requiredState) return { is: 'skipped', status };
     if (action.name === 'retry') {
-      const stepsAfterFailure = action.allowsStepsAfterFailure ? [] : (status.stepsAfterFailure ?? []);
+      const allowsSteps = action.allowsStepsAfterFailure || action.reuse !== undefined;
+      const stepsAfterFailure = allowsSteps ? [] : (status.stepsAfterFailure ?? []);
       const oldSteps = action.allowsOldSteps === true ? [] : (status.oldSteps ?? []);
       if (stepsAfterFailure.length + oldSteps.length > 0)
         return { is: 'unconfirmed', stepsAfterFailure, oldSteps };
     }
   }
-  const payload = action.name === 'cancel' && action.why !== undefined ? { why: action.why } : undefined;
-  const outcome = await send(`workflow-${action.name}`, payload);
+  const outcome = await send(`workflow-${action.name}`, toPayload(action));
   return outcome.kind === 'failed'
     ? toFailedResult(outcome)
     : { is: 'applied', status: extractStatus(outcome) };
+}
+
+function toPayload(action: RunAction): object | undefined {
+  if (action.name === 'retry') return action.reuse === undefined ? undefined : { reuse: action.reuse };
+  return action.why === undefined ? undefined : { why: action.why };
 }
 
 const extractStatus = (outcome: CallOutcome): RunStatus =>

@@ -15,6 +15,8 @@ export interface StoredRun {
     readonly dueMs?: number;
     readonly limit?: string;
     readonly result?: string;
+    /** The step whose reuse an operator must confirm. */
+    readonly reusableStep?: string;
   };
   readonly sinceMs: number;
   readonly first?: RunTags;

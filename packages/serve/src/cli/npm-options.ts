@@ -9,7 +9,7 @@
 const reportedOptions: readonly string[] =
   `abandon accept-loss after all allow-inconsistent allow-steps-after-failure
   deadline-ms drain-ms dry-run error id interval-ms json label limit message messages reason receiver-type replace
-  replace-registry-host since state step token token-description type url user verify`.split(/\s+/);
+  replace-registry-host reuse since state step token token-description type url user verify`.split(/\s+/);
 const devOptions = ['port', 'inspect', 'inspect-brk', 'inspect-wait', 'env-file', 'import', 'watch-path'];
 
 const advice = 'Run the command with "npx @actor/serve", or without npm as "node_modules/.bin/actor".';

@@ -8,7 +8,7 @@ export interface FinalErrorOptions {
 
 /**
  * A final failure: the step that throws it is not retried, and the workflow function receives a copy. If the
- * function of a strict run doesn't catch the copy, or throws a `FinalError` itself, the run is cancelled.
+ * function doesn't catch the copy, or throws a `FinalError` itself, the run is cancelled.
  *
  * The copy is a `FinalError` with the same `name`, `message`, `code`, `cause` and plain fields. It is not an
  * instance of your subclass.

@@ -65,6 +65,15 @@ export interface SendOptions extends WaitOptions {
   readonly subject?: string | undefined;
 }
 
+export interface RetryRunOptions extends WaitOptions {
+  /**
+   * Confirms that the step in `status().reusableStep` is the one that has already run after the failure, so that the run
+   * reuses its outcome or its key. Only a run that an earlier release has started as non-strict asks for this. The call
+   * rejects with ACTOR_CONFIG_INVALID if the run is stuck for another reason or at another step.
+   */
+  readonly reuse?: string | undefined;
+}
+
 export interface CancelOptions extends WaitOptions {
   /**
    * If false, the run ends immediately and no step is undone. Use it for a run whose code no longer exists,
@@ -178,7 +187,7 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
    * Resumes a stuck run with the current code. The steps that made it stuck get a full set of attempts again.
    * Does nothing if the run is not stuck.
    */
-  retry(options?: WaitOptions): Promise<RunStatus<StoredResultOf<M>>>;
+  retry(options?: RetryRunOptions): Promise<RunStatus<StoredResultOf<M>>>;
   /**
    * Cancels the run, and resolves once the cancellation is stored. The undo follows in the background. For a
    * schedule, it ends the schedule, and for a batch, it cancels each of the batch's runs. Does nothing if the

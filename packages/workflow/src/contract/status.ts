@@ -60,8 +60,13 @@ export interface RunStatus<R = unknown> {
   readonly result?: R | undefined;
   /** The last value that the function has passed to `run.progress`. */
   readonly progress?: unknown;
-  /** The steps of a stuck run that completed after its failure, such as a refund in a `catch`. Check them before `retry()`. Absent if none, and in a strict run. */
+  /**
+   * For a stuck run that an earlier release has started as non-strict, the steps that completed after its failure, such
+   * as a refund in a `catch`. Check them before `retry()`. Absent if none.
+   */
   readonly stepsAfterFailure?: readonly string[] | undefined;
+  /** If such a run is stuck until an operator confirms the reuse of a step, the name to pass as `retry({ reuse })`. */
+  readonly reusableStep?: string | undefined;
   /**
    * The steps and undos of a stuck run that first ran over a day ago. An outside service may have forgotten their keys,
    * so check what they did before `retry()`. Absent if none.
@@ -69,12 +74,6 @@ export interface RunStatus<R = unknown> {
   readonly oldSteps?: readonly string[] | undefined;
   /** The messages that a finished run accepted but never consumed, oldest first. Absent if none. */
   readonly unreadMessages?: readonly UnreadMessage[] | undefined;
-  /**
-   * The last 20 messages that went to a branch which the workflow function was not awaiting, such as an async
-   * function that lost a race or a background listener. The function may never have used them. Payloads over
-   * 1,000 bytes are left out. Absent if there are none, and in a strict run.
-   */
-  readonly lateMessages?: readonly UnreadMessage[] | undefined;
   /**
    * The number of unfinished children that the run has stopped tracking because it had too many. A
    * cancellation doesn't reach them. Absent if there are none.
@@ -211,9 +210,9 @@ export interface RunHistory {
   readonly input?: string | undefined;
   /** The time at which the round started, in milliseconds since 1970. */
   readonly beganMs: number;
-  /** True if the run is strict. Absent if it is not. */
+  /** True unless an earlier release has started the round as non-strict. */
   readonly strict?: boolean | undefined;
-  /** The highest `run.version` that a strict run has read in this round. Absent if that is 1. */
+  /** The highest `run.version` that the run has read in this round. Absent if that is 1. */
   readonly versionRead?: number | undefined;
   /** The user who started the run. */
   readonly startedBy?: string | undefined;
@@ -231,7 +230,7 @@ export interface RunHistory {
   readonly replayOrder?: readonly number[] | undefined;
   /** The steps that have started but not finished. Absent if there are none. */
   readonly started?: readonly StartedStep[] | undefined;
-  /** Hashes of the replies that a strict run's function has given and the run still retains. Absent if there are none. */
+  /** Hashes of the replies that the function has given and the run still retains. Absent if there are none. */
   readonly replies?:
     | readonly { readonly name: string; readonly key: string; readonly hash: string }[]
     | undefined;

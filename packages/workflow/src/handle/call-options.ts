@@ -7,6 +7,7 @@ import type {
   DeleteOptions,
   EnqueueOptions,
   EveryOptions,
+  RetryRunOptions,
   Schedule,
   SendOptions,
   StartOptions,
@@ -65,6 +66,11 @@ export const sendOptions: OptionTable<SendOptions, 'signal' | 'key' | 'subject'>
   ...waitOptionRules,
   key: { rule: rules.text(256) },
   subject: runTagOptions.rows.subject,
+});
+
+export const retryRunOptions: OptionTable<RetryRunOptions, 'signal' | 'reuse'> = new OptionTable({
+  ...waitOptionRules,
+  reuse: { rule: rules.string },
 });
 
 export const cancelOptions: OptionTable<CancelOptions, 'signal'> = new OptionTable({

@@ -151,6 +151,11 @@ export interface SendRequest extends CallIdentity {
   readonly withDescendants?: ChildAddress | undefined;
 }
 
+export interface RetryRequest extends CallIdentity {
+  /** The step whose reuse an operator confirms. An older release ignores it, and decides by itself. */
+  readonly reuse?: string | undefined;
+}
+
 export interface CancelRequest extends CallIdentity {
   readonly why?: string | undefined;
   readonly undo?: boolean | undefined;
@@ -241,7 +246,7 @@ export type RunMessages = {
   readonly 'workflow-replace-labelled': AskSpec<StartRequest, StartReply>;
   /** The form for a job of `enqueue` whose batch may not be stored. An older release would report that its id is taken. */
   readonly 'workflow-start-enqueued': AskSpec<StartRequest, StartReply>;
-  readonly 'workflow-retry': AskSpec<CallIdentity | undefined, RunStatus>;
+  readonly 'workflow-retry': AskSpec<RetryRequest | undefined, RunStatus>;
   readonly 'workflow-cancel': AskSpec<CancelRequest | undefined, CancelReply>;
   readonly 'workflow-schedule': AskSpec<ScheduleRequest, RunStatus>;
   /** The form for a schedule with a `subject` or a `label`, which an older release would drop. */
@@ -409,7 +414,9 @@ export const runMessages: RunMessages = {
   'workflow-start-labelled': startMessageSpec,
   'workflow-replace-labelled': startMessageSpec,
   'workflow-start-enqueued': startMessageSpec,
-  'workflow-retry': ask<CallIdentity | undefined, RunStatus>(objectSchema(identityRules)),
+  'workflow-retry': ask<RetryRequest | undefined, RunStatus>(
+    objectSchema({ ...identityRules, reuse: optional(rules.string) }),
+  ),
   'workflow-cancel': ask<CancelRequest | undefined, CancelReply>(
     objectSchema({
       ...identityRules,

@@ -3,8 +3,8 @@
 // For example, version 2 requests a step behind `run.version > 1`, but that step never starts. Version 1 skips the
 // step and runs the next one. When version 2 is deployed again, it no longer matches the history, unless it reads
 // `run.version` as 1 on that line. So the older code leaves a note in the history, and if the newer code then doesn't
-// match, the recorded versions are lowered. Each entry retains its original version for its `undo`. Strict runs are
-// never lowered.
+// match, the recorded versions are lowered. Each entry retains its original version for its `undo`. Only a non-strict
+// round is lowered, because an earlier release didn't record which version it had read.
 
 import { isMarker } from './keys.ts';
 import type { StepState } from './records.ts';

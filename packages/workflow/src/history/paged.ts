@@ -27,7 +27,8 @@ const pageTargetBytes = 300_000;
 export const inlineBytesOf = ({ bytes, pagedBytes = 0 }: Readonly<History>): number => bytes - pagedBytes;
 
 /**
- * A strict run's failures move like results, because `retry()` never replaces them. `run.usage` still counts them as
+ * Failures move like results, except in a non-strict round, where `retry()` replaces them.
+ * `run.usage` still counts them as
  * part of the state, because it must be the same in every release.
  */
 const canMoveToPage = (history: Readonly<History>, entry: LoggedEntry): boolean =>

@@ -9,7 +9,7 @@ export interface Receipt {
   readonly name: string;
   readonly key: string;
   readonly answer?: { readonly value?: Serialized } | undefined;
-  /** True if the function of a strict run gave the reply outside any step, so that a replay computes it again. */
+  /** True if the workflow function gave the reply outside any step, so that a replay computes it again. */
   readonly isReplayed?: boolean | undefined;
   /** True if the message is an ask that has no reply yet. */
   readonly isOpen?: boolean | undefined;

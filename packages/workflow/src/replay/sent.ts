@@ -53,7 +53,7 @@ export function findChangedMessage(
   { steps }: Replay,
   replayed: readonly Receipt[],
 ): { readonly step: string; readonly why: string } | undefined {
-  // After `retry()`, the unchanged code of a run that is not strict can take a new path, and give a step's name to another child.
+  // After `retry()`, the unchanged code of a non-strict round can take a new path, and give a step's name to another child.
   if (strict !== true) return undefined;
   const describe = (step: string, what: string): { step: string; why: string } => ({
     step,

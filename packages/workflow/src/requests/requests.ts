@@ -12,11 +12,12 @@ import {
   type CancelRequest,
   validatePayload,
   type ResultRequest,
+  type RetryRequest,
   type SendRequest,
 } from '../handle/messages.ts';
 import type { RunHistory, RunStatus } from '../contract/status.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
-import { callStartMs, keyReusedError, rejectExpiredRetry, retainedUntil } from './call-keys.ts';
+import { admitOnce, callStartMs, keyReusedError, rejectExpiredRetry, retainedUntil } from './call-keys.ts';
 import { listDetachedChildren } from '../runs/children.ts';
 import { rejectExcessivePolling } from './polling.ts';
 import type { Runner } from '../runs/runner.ts';
@@ -236,6 +237,26 @@ async function replyTo(runner: Runner, request: SendRequest): Promise<unknown> {
     return hasEnded(history.summary) ? handleSendRequest(runner, request) : replyLater;
   await runner.flush();
   return runner.host.node.values.read(answer.value);
+}
+
+/**
+ * Resumes the run if it is stuck.
+ * @throws ACTOR_CONFIG_INVALID if the request confirms another step than the one at which the run is stuck.
+ */
+export function handleRetryRequest(runner: Runner, request: RetryRequest): Promise<RunStatus> {
+  const { state, reusableStep, reuseKey } = runner.journal.history.summary;
+  const { reuse } = request;
+  const isStuck = state === 'stuck';
+  const isValid = reuse === undefined || reuse === reusableStep;
+  if (admitOnce(runner, '$retry', request, isStuck && isValid) && isStuck) {
+    if (!isValid) {
+      const awaited = reusableStep === undefined ? 'no step' : `"${reusableStep}"`;
+      const why = `${describeRun(runner)} was not retried, because it needs a confirmation for ${awaited}, and "${reuse}" was given. Read the error in its status.`;
+      throw new ActorError('ACTOR_CONFIG_INVALID', why);
+    }
+    runner.retry(reuse === undefined ? undefined : reuseKey);
+  }
+  return handleStatusRequest(runner);
 }
 
 export async function handleCancelRequest(runner: Runner, request: CancelRequest = {}): Promise<CancelReply> {

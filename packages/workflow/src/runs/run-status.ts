@@ -2,7 +2,6 @@
 
 import type { Logger } from '@actor/core';
 import { childOutcomeMessageName, hasEnded, type History } from '../history/history.ts';
-import type { LateMessage } from '../history/late-messages.ts';
 import { listOldSteps, stepsAfterFailure } from '../history/retry.ts';
 import type { ValueCodec } from '../history/values.ts';
 import type { RunError, RunStatus, UnreadMessage } from '../contract/status.ts';
@@ -29,7 +28,7 @@ export function reportSummary(
     );
 }
 
-const toPublicMessages = (messages: readonly LateMessage[], values: ValueCodec): readonly UnreadMessage[] =>
+const toPublicMessages = (messages: History['inbox'], values: ValueCodec): readonly UnreadMessage[] =>
   messages.map(({ name, key, value }) => ({ name, key, payload: values.read(value) }));
 
 /**
@@ -59,11 +58,10 @@ export function buildRunStatus(
   if (history.failedCalls !== undefined) status.failedCalls = history.failedCalls;
   const after = stepsAfterFailure(history);
   if (after.length > 0) status.stepsAfterFailure = after;
+  if (summary.reusableStep !== undefined) status.reusableStep = summary.reusableStep;
   const oldSteps = listOldSteps(history, nowMs);
   if (oldSteps.length > 0) status.oldSteps = oldSteps;
   const unread = listUnreadMessages(history);
   if (unread.length > 0) status.unreadMessages = toPublicMessages(unread, values);
-  const { lateMessages = [] } = history;
-  if (lateMessages.length > 0) status.lateMessages = toPublicMessages(lateMessages, values);
   return status;
 }

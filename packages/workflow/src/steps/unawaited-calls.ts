@@ -1,4 +1,4 @@
-// Extends an attempt of a strict run's step or undo to the calls that its code has not awaited. The attempt succeeds only
+// Extends an attempt of a step or an undo to the calls that its code has not awaited. The attempt succeeds only
 // when each call has an outcome, and the code has left no error unhandled. Both are known one macrotask after the code
 // has ended: by then it has reacted to the latest outcome, and Node.js has reported the unhandled rejections.
 

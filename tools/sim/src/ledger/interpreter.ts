@@ -96,7 +96,7 @@ export const paymentWorkflow = (
     (run, input) => new Interpreter(environment, run, input).execute(),
     {
       version: environment.release.version,
-      strict: environment.release.isStrict,
+      strict: environment.release.isStrict as true,
       deadlineMs,
     },
   );

@@ -42,7 +42,7 @@ export function hostJobs(
   const { engine } = environment.worker;
   const { workflow, workflows } = engine.workflow;
   for (const form of ['batched', 'unbatched'] as const) {
-    const settings = { strict: true, ...optionsOf(engine, form) };
+    const settings = { strict: true as const, ...optionsOf(engine, form) };
     const code = workflow(protocols[form], (run, name) => execute(environment, run, name), settings);
     workflows(cluster, code, { ...options, shards: 2, deployGapMs: 0 });
   }

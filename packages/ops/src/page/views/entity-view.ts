@@ -90,7 +90,10 @@ export class EntityView implements View {
         isRun && 'state' in details.saved && isStoredRun(details.saved.state)
           ? details.saved.state
           : undefined;
-      actions?.show(run?.summary.state ?? (kind.shows === 'all' ? 'new' : undefined));
+      actions?.show(
+        run?.summary.state ?? (kind.shows === 'all' ? 'new' : undefined),
+        run?.summary.reusableStep,
+      );
       return run === undefined
         ? this.#renderState(details, kind)
         : [...renderRun(entity.kind, run), mutedText(describeEntityStatus(details))];

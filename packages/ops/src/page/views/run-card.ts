@@ -129,7 +129,7 @@ function renderStep(
  */
 export function createRunControls(operator: EntityActions): {
   readonly element: HTMLElement;
-  show(state: string | undefined): void;
+  show(state: string | undefined, reusableStep?: string): void;
 } {
   const outcome = outcomeBox();
   const reasonInput = input({ required: '' });
@@ -138,7 +138,8 @@ export function createRunControls(operator: EntityActions): {
       const result = await applyRunAction(operator.session.sendRunMessage, entity, action);
       if (result.is !== 'unconfirmed')
         return [createBox('p', result.is === 'failed' ? 'trouble' : 'fine', describeResult(result))];
-      const retryAnywayButton = button('Retry anyway', () => send(retry, confirmedRetry));
+      const reuse = action.name === 'retry' ? action.reuse : undefined;
+      const retryAnywayButton = button('Retry anyway', () => send(source, { ...confirmedRetry, reuse }));
       return [
         createBox(
           'div',
@@ -152,6 +153,11 @@ export function createRunControls(operator: EntityActions): {
     send(retry, { name: 'retry', allowsStepsAfterFailure: false }),
   );
   retry.className = 'primary';
+  let shownStep: string | undefined;
+  const reuseButton: HTMLElement = button('', () =>
+    send(reuseButton, { name: 'retry', allowsStepsAfterFailure: false, reuse: shownStep }),
+  );
+  reuseButton.hidden = true;
   const submit = createElement('button', {}, 'Cancel run');
   const cancel = form(
     'inline',
@@ -166,11 +172,15 @@ export function createRunControls(operator: EntityActions): {
       { class: 'card fields', 'aria-label': 'Retry or cancel' },
       createBox('h3', '', 'Retry or cancel'),
       retry,
+      reuseButton,
       cancel,
       nothingToDoNote,
       outcome,
     ),
-    show(state) {
+    show(state, reusableStep) {
+      shownStep = reusableStep;
+      reuseButton.textContent = reusableStep === undefined ? '' : `Reuse "${reusableStep}" and retry`;
+      reuseButton.hidden = reusableStep === undefined;
       retry.hidden = (state ?? 'stuck') !== 'stuck';
       cancel.hidden = ['new', 'done', 'cancelled'].includes(state ?? '');
       nothingToDoNote.hidden = !cancel.hidden;
