@@ -78,22 +78,15 @@ export class CrashInjector {
   }
 }
 
-/**
- * Calls `repeat` once without a crash, and then twice for each of its writes.
- * @param noWritesAdvice - Ends the error for a test that makes no write.
- * @returns The number of crashes.
- */
-export async function repeatWithCrashes(
-  repeat: (injector: CrashInjector) => Promise<void>,
-  noWritesAdvice: string,
-): Promise<number> {
+/** Calls `repeat` once without a crash, and then twice for each of its writes. */
+export async function repeatWithCrashes(repeat: (injector: CrashInjector) => Promise<void>): Promise<void> {
   const faultless = new CrashInjector(undefined);
   await repeat(faultless);
   const { writes } = faultless;
   if (writes.length === 0)
     throw new ActorError(
       'ACTOR_ASSERTION',
-      `The test checked no crash, because no entity wrote to the store that host() receives or to that of fakePostgres(). ${noWritesAdvice}`,
+      'The test checked no crash, because no entity wrote to the store that host() receives or to that of fakePostgres(). Make the calls inside test.withCrashes().',
     );
   for (const [index, write] of writes.entries())
     for (const when of ['before', 'after'] as const) {
@@ -101,7 +94,6 @@ export async function repeatWithCrashes(
       await repeat(injector);
       if (injector.crash === undefined) throw differentWritesError(index, write, injector.writes[index]);
     }
-  return 2 * writes.length;
 }
 
 const differentWritesError = (index: number, first: string, repeated = 'missing'): ActorError =>
