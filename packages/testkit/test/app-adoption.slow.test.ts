@@ -4,7 +4,7 @@ import { type ClusterManager, defineApp } from '@actor/cluster';
 import type { StateStoreFactory } from '@actor/core';
 import { expect, test } from 'vitest';
 import { testCluster } from '../src/index.ts';
-import { addOnce, probe, type ProbeRef, repeat, runSlowHandler } from './app-probe.ts';
+import { addOnce, probe, type ProbeRef, repeat } from './app-probe.ts';
 
 function hostProbes(cluster: ClusterManager, options: { readonly store?: StateStoreFactory }) {
   const probes = cluster.entities(probe, { ...options, shards: 6 });
@@ -13,10 +13,10 @@ function hostProbes(cluster: ClusterManager, options: { readonly store?: StateSt
 }
 
 const plain = (cluster: ClusterManager, store: StateStoreFactory) => hostProbes(cluster, { store });
-const app = defineApp({ edition: 2027 }, (cluster) => hostProbes(cluster, {}));
+const app = defineApp((cluster) => hostProbes(cluster, {}));
 
-test('states and keys survive the adoption and the rollback, and each key keeps the lifetime that it was stored with', () =>
-  testCluster({ host: plain, expectedErrors: [/did not finish within/] }, async (t) => {
+test('states and keys survive the adoption and the rollback', () =>
+  testCluster({ host: plain }, async (t) => {
     const expectOfAll = async (call: (ref: ProbeRef) => Promise<unknown>, expected: unknown) =>
       expect(await Promise.all(t.app.map(call))).toEqual(t.app.map(() => expected));
     const keys: string[] = [];
@@ -27,25 +27,17 @@ test('states and keys survive the adoption and the rollback, and each key keeps 
     };
 
     await addKey('before');
-    await expectOfAll((ref) => runSlowHandler(t, ref), 'finishes');
     await t.deploy(app, { nodes: ['node-1'], appVersion: '2' });
     await addKey('during the adoption');
     await t.deploy(app, { nodes: ['node-2', 'node-3'], appVersion: '2' });
-    await addKey('edition');
-    await expectOfAll((ref) => runSlowHandler(t, ref), 'ACTOR_REMOTE');
+    await addKey('adopted');
     await t.deploy(plain, { nodes: ['node-1'], appVersion: '3' });
     await addKey('during the rollback');
     await t.deploy(plain, { nodes: ['node-2', 'node-3'], appVersion: '3' });
     await addKey('after');
-    await expectOfAll((ref) => runSlowHandler(t, ref), 'finishes');
 
     await t.skip(3 * 86_400_000);
     await expectOfAll((ref) => ref.ask.add(), 6);
-    await expectOfAll((ref) => repeat(ref, 'after', 5), 'ACTOR_REPLY_EXPIRED');
-    await expectOfAll((ref) => repeat(ref, 'edition', 3), 'runs again');
-
-    await t.deploy(app);
-    await t.skip(3 * 86_400_000);
-    await expectOfAll((ref) => ref.ask.add(), 8);
-    await expectOfAll((ref) => repeat(ref, 'before', 1), 'ACTOR_REPLY_EXPIRED');
+    for (const [at, key] of keys.entries())
+      await expectOfAll((ref) => repeat(ref, key, at + 1), 'ACTOR_REPLY_EXPIRED');
   }));

@@ -1,4 +1,4 @@
-// An entity type that shows which of an edition's rules apply to it.
+// An entity type that shows how its payloads, its deadline and its keys are treated.
 
 import { type ActorError, type ActorRef, ask, durable, protocol, reliable } from '@actor/core';
 import { expect } from 'vitest';
@@ -24,12 +24,15 @@ export const probeDefinition = {
 };
 export const probe = durable(Probe, probeDefinition);
 
-class Money {
+export class Money {
   cents = 1;
 }
 
-export const oldRules = { payload: 'Money', slowHandler: 'finishes', lateRepeat: 'ACTOR_REPLY_EXPIRED' };
-export const editionRules = { payload: 'Object', slowHandler: 'ACTOR_REMOTE', lateRepeat: 'runs again' };
+export const defaultRules = {
+  payload: 'Object',
+  slowHandler: 'ACTOR_REMOTE',
+  lateRepeat: 'ACTOR_REPLY_EXPIRED',
+};
 
 const codeOf = (error: unknown): string => (error as ActorError).code;
 
@@ -46,13 +49,13 @@ export function runSlowHandler(t: TestCluster<unknown>, ref: ProbeRef, ms = 30_1
   return ref.ask.wait(ms, { timeoutMs: 60_000 }).then(() => 'finishes', codeOf);
 }
 
-export async function observeRules(t: TestCluster<ProbeRef>): Promise<typeof oldRules> {
+export async function observeRules(t: TestCluster<ProbeRef>): Promise<typeof defaultRules> {
   const payload = await t.app.ask.typeOf(new Money());
   expect(await runSlowHandler(t, t.app, 29_900)).toBe('finishes');
   const slowHandler = await runSlowHandler(t, t.app);
   const first = await addOnce(t.app, 'k');
   await t.skip(3 * 86_400_000);
-  // An expired key leaves the state with the next write.
+  // A write removes what has expired.
   await t.app.ask.add();
   return { payload, slowHandler, lateRepeat: await repeat(t.app, 'k', first) };
 }

@@ -12,18 +12,17 @@ import {
   type ActorRef,
   type EntityHandle,
   durable,
-  entity,
   memoryStateStore,
   silentLogger,
   type StateStoreFactory,
 } from '@actor/core';
 import { memory } from '@actor/transport-memory';
 import { describe, expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
-import { type TestClusterOptions, testCluster, testCrashes } from '../src/index.ts';
+import { type TestClusterOptions, testCluster } from '../src/index.ts';
 import {
-  editionRules,
+  defaultRules,
+  Money,
   observeRules,
-  oldRules,
   Probe,
   probe,
   probeDefinition,
@@ -31,87 +30,72 @@ import {
   runSlowHandler,
 } from './app-probe.ts';
 
-const edition = { edition: 2027 } as const;
-const editionOptions = { deduplicateBy: 'time', handlerTimeoutMs: 30_000, serializePayloads: true } as const;
-const oldOptions = {
-  deduplicateBy: 'time-and-count',
-  handlerTimeoutMs: Infinity,
-  serializePayloads: false,
-} as const;
-
 type Host = TestClusterOptions<ProbeRef>['host'];
 const run = (host: Host, body: Parameters<typeof testCluster<ProbeRef>>[1]) =>
   testCluster({ host, standalone: true, expectedErrors: [/did not finish within/] }, body);
 const expectRules = (host: Host, rules: object) =>
   run(host, async (t) => expect(await observeRules(t)).toEqual(rules));
 const appWith = (options?: EntityOptions<void, false>) =>
-  defineApp(edition, (cluster) => cluster.entities(probe, options).get('a'));
+  defineApp((cluster) => cluster.entities(probe, options).get('a'));
 
-function createNode(logger = silentLogger): ClusterManager {
-  const cluster = new ClusterManager({ clusterName: 'c', nodeName: 'a', transport: memory(), logger });
+function createNode(): ClusterManager {
+  const cluster = new ClusterManager({
+    clusterName: 'c',
+    nodeName: 'a',
+    transport: memory(),
+    logger: silentLogger,
+  });
   onTestFinished(() => cluster.stop());
   return cluster;
 }
 
-describe('edition 2027', () => {
-  // The edition is frozen, so never change these expectations.
+describe('the defaults', () => {
   test.each<[string, Host]>([
     ['an entity of an application', appWith()],
-    ['an entity whose options are undefined', appWith({ store: undefined, deduplicateBy: undefined })],
+    ['an entity whose options are undefined', appWith({ store: undefined, deduplicateForMs: undefined })],
     ['an entity with a store of its own', appWith({ store: memoryStateStore(), stateLoss: 'accepted' })],
+    ['a singleton of an application', defineApp((cluster) => cluster.singleton(probe, { name: 'a' }))],
     [
-      'a singleton of an application',
-      defineApp(edition, (cluster) => cluster.singleton(probe, { name: 'a' })),
+      'an entity of an application that names an edition',
+      defineApp({ edition: 2027 }, (cluster) => cluster.entities(probe).get('a')),
     ],
+    ['an entity without an application', (cluster, store) => cluster.entities(probe, { store }).get('a')],
     [
-      'an entity with the three options',
-      (cluster, store) => cluster.entities(probe, { store, ...editionOptions }).get('a'),
+      'a singleton without an application',
+      (cluster, store) => cluster.singleton(probe, { store, name: 'a' }),
     ],
-  ])('%s has expiring keys, a deadline and serialized payloads', (_, host) =>
-    expectRules(host, editionRules),
+  ])('%s has serialized payloads, a deadline, and keys that outlast their replies', (_, host) =>
+    expectRules(host, defaultRules),
   );
 
+  const patient = durable(Probe, { ...probeDefinition, handlerTimeoutMs: 60_000 });
+
   test.each<[string, Host]>([
-    ['an entity without an application', (cluster, store) => cluster.entities(probe, { store }).get('a')],
-    ['an entity that overrides the edition', appWith(oldOptions)],
+    ['a definition', defineApp((cluster) => cluster.entities(patient).get('a'))],
+    ['an entity type', appWith({ handlerTimeoutMs: Infinity })],
     [
-      'a singleton that overrides the edition',
-      defineApp(edition, (cluster) => cluster.singleton(probe, { name: 'a', ...oldOptions })),
+      'a singleton',
+      defineApp((cluster) => cluster.singleton(probe, { name: 'a', handlerTimeoutMs: Infinity })),
     ],
-  ])('%s has none of its rules', (_, host) => expectRules(host, oldRules));
+  ])('the handlerTimeoutMs of %s takes precedence', (_, host) =>
+    expectRules(host, { ...defaultRules, slowHandler: 'finishes' }),
+  );
 
-  test("a definition's handlerTimeoutMs and receiptsMax take precedence", () => {
-    const patient = durable(Probe, { ...probeDefinition, handlerTimeoutMs: 60_000, receiptsMax: 10 });
-    const app = defineApp(edition, (cluster) => cluster.entities(patient).get('a'));
-    return expectRules(app, { ...oldRules, payload: editionRules.payload });
-  });
+  const longKeys = { name: 'a', deduplicateForMs: 30 * 86_400_000 };
 
-  test("a singleton's deduplicateForMs extends the life of its keys", () => {
-    const options = { name: 'a', deduplicateForMs: 30 * 86_400_000 };
-    const app = defineApp(edition, (cluster) => cluster.singleton(probe, options));
-    return expectRules(app, { ...editionRules, lateRepeat: 'gets its reply' });
-  });
+  test.each<[string, Host]>([
+    ['with', defineApp((cluster) => cluster.singleton(probe, longKeys))],
+    ['without', (cluster, store) => cluster.singleton(probe, { ...longKeys, store })],
+  ])("a singleton's deduplicateForMs extends the life of its replies, %s an application", (_, host) =>
+    expectRules(host, { ...defaultRules, lateRepeat: 'gets its reply' }),
+  );
 
-  test('a singleton without an application ignores the options for keys, and the node warns', async () => {
-    const options = { name: 'a', deduplicateBy: 'time', deduplicateForMs: 60_000 } as const;
-    await expectRules((cluster, store) => cluster.singleton(probe, { store, ...options }), oldRules);
-
-    const warn = vi.fn();
-    const logger = { ...silentLogger, warn, child: () => logger };
-    const storage = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
-    defineApp(edition, (cluster) => cluster.singleton(probe, options))(createNode(logger), storage);
-    createNode(logger).singleton(probe, { name: 'a', ...storage });
-    expect(warn).not.toHaveBeenCalled();
-    createNode(logger).singleton(probe, { ...options, ...storage });
-    expect(warn).toHaveBeenCalledExactlyOnceWith({ entities: 'probe.a' }, expect.stringContaining('ignores'));
-  });
-
-  test("a singleton's deduplicateForMs must be in range only in an application", () => {
+  test("a singleton's deduplicateForMs must be in range", () => {
     const storage = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
     const host = (cluster: ClusterManager) =>
       cluster.singleton(probe, { name: 'a', deduplicateForMs: 30_000, ...storage });
-    expect(() => host(createNode())).not.toThrow();
-    expect(() => defineApp(edition, host)(createNode(), storage)).toThrow('deduplicateForMs');
+    expect(() => host(createNode())).toThrow('deduplicateForMs');
+    expect(() => defineApp(host)(createNode(), storage)).toThrow('deduplicateForMs');
   });
 });
 
@@ -129,27 +113,13 @@ describe('the store', () => {
     });
     return total;
   };
-  const saving = {
-    state: probeDefinition.state,
-    on: {
-      ...probeDefinition.on,
-      async add(ctx: { state: { total: number }; save(): Promise<void> }) {
-        ctx.state.total += 1;
-        await ctx.save();
-        return ctx.state.total;
-      },
-    },
-  };
 
   test.each<[string, (cluster: ClusterManager) => ProbeRef]>([
     ['a durable() entity', (cluster) => cluster.entities(probe).get('a')],
     ['a durable() singleton', (cluster) => cluster.singleton(probe, { name: 'a' })],
-    [
-      'an entity() with appStorage',
-      (cluster) => cluster.entities(entity(Probe, saving), cluster.appStorage).get('a'),
-    ],
+    ['an entity that is given appStorage', (cluster) => cluster.entities(probe, cluster.appStorage).get('a')],
   ])("%s uses the application's store", async (_, host) => {
-    expect(await countAfterCrash(defineApp(edition, host))).toBe(2);
+    expect(await countAfterCrash(defineApp(host))).toBe(2);
   });
 
   test("an entity's own store takes precedence", async () => {
@@ -157,17 +127,16 @@ describe('the store', () => {
   });
 
   test.each<[string, (cluster: ClusterManager) => ProbeRef]>([
-    ['an entity()', (cluster) => cluster.entities(entity(Probe, probeDefinition)).get('a')],
     ['an actor()', (cluster) => cluster.entities(actor(Probe, probeDefinition)).get('a')],
     ['a singleton actor()', (cluster) => cluster.singleton(actor(Probe, probeDefinition), { name: 'a' })],
-  ])('%s inherits neither the store nor the edition', async (_, host) => {
+  ])('%s has no store, but serialized payloads and a deadline', async (_, host) => {
     const store = vi.fn(memoryStateStore());
-    const app = defineApp(edition, host);
+    const app = defineApp(host);
     await run(
       (cluster) => app(cluster, { store, stateLoss: 'accepted' }),
       async (t) => {
-        expect(await t.app.ask.typeOf(new URL('about:blank'))).toBe('URL');
-        expect(await runSlowHandler(t, t.app)).toBe('finishes');
+        expect(await t.app.ask.typeOf(new Money())).toBe('Object');
+        expect(await runSlowHandler(t, t.app)).toBe('ACTOR_REMOTE');
       },
     );
     expect(store).not.toHaveBeenCalled();
@@ -198,7 +167,7 @@ describe('the store', () => {
   });
 
   test('an async host gets its dependencies, and its parts inherit after an await', async () => {
-    const app = defineApp(edition, async (cluster, deps: { loadId(): Promise<string> }) => {
+    const app = defineApp(async (cluster, deps: { loadId(): Promise<string> }) => {
       const id = await deps.loadId();
       return cluster.entities(probe).get(id);
     });
@@ -207,10 +176,7 @@ describe('the store', () => {
   });
 
   test.each<[string, () => unknown, string]>([
-    ['no edition', () => defineApp({} as never, () => {}), 'edition'],
-    ['an unknown edition', () => defineApp({ edition: 2028 as never }, () => {}), 'edition'],
-    ['an edition as a string', () => defineApp({ edition: '2027' as never }, () => {}), 'edition'],
-    ['no host', () => defineApp(edition, undefined as never), 'host'],
+    ['no host', () => defineApp(undefined as never), 'host'],
     ['no store', () => appWith()(createNode(), undefined as never), 'store'],
     ['a URL as the store', () => appWith()(createNode(), 'postgres://' as never), 'store'],
     [
@@ -231,7 +197,7 @@ test('an application keeps the types of its handles and its dependencies', () =>
     ...probeDefinition,
     state: (_: { probes: EntityHandle<typeof Probe> }) => ({ total: 0 }),
   });
-  const app = defineApp(edition, (cluster, _: { region: string }) => {
+  const app = defineApp((cluster, _: { region: string }) => {
     const probes = cluster.entities(probe, { index: { fields: ({ total }) => ({ total }) } });
     return {
       probes,
@@ -244,7 +210,7 @@ test('an application keeps the types of its handles and its dependencies', () =>
   expectTypeOf<Handles['probes']>().toEqualTypeOf<FindableEntities<typeof Probe, { total: number }>>();
   expectTypeOf<Handles['relays']>().toEqualTypeOf<FindableEntities<typeof Probe>>();
   expectTypeOf<Handles['one']>().toEqualTypeOf<ActorRef<typeof Probe>>();
-  expectTypeOf(appWith()).toExtend<Parameters<typeof testCrashes>[0]['host']>();
+  expectTypeOf(appWith()).toExtend<Host>();
 
   void ((cluster: ClusterManager, store: StateStoreFactory) => {
     // @ts-expect-error -- the dependencies are missing
@@ -254,10 +220,8 @@ test('an application keeps the types of its handles and its dependencies', () =>
     // @ts-expect-error -- testCluster passes no dependencies
     void testCluster({ host: app }, () => {});
     // @ts-expect-error -- args is missing
-    defineApp(edition, (node) => node.entities(relay));
+    defineApp((node) => node.entities(relay));
     // @ts-expect-error -- there is no such edition
     defineApp({ edition: 2026 }, () => {});
-    // @ts-expect-error -- the edition is missing
-    defineApp({}, () => {});
   });
 });

@@ -1,7 +1,7 @@
 import { type ClusterManager, defineApp } from '@actor/cluster';
 import { ask, durable, memoryStateStore, protocol, type StateStoreFactory, tell } from '@actor/core';
-import { afterEach, describe, expect, test, vi } from 'vitest';
-import { type FakePostgres, fakePostgres, type TestCluster, testCluster, testCrashes } from '../src/index.ts';
+import { describe, expect, test } from 'vitest';
+import { type FakePostgres, fakePostgres, type TestCluster, testCluster } from '../src/index.ts';
 
 const Wallet = protocol('wallet', {
   send: ask<void, string>(),
@@ -28,7 +28,7 @@ const walletsWith = (transfer: Transfer, db?: FakePostgres) =>
     },
   });
 const appWith = (transfer: Transfer, db?: FakePostgres) =>
-  defineApp({ edition: 2027 }, (cluster) => cluster.entities(walletsWith(transfer, db)));
+  defineApp((cluster) => cluster.entities(walletsWith(transfer, db)));
 type Wallets = ReturnType<ReturnType<typeof appWith>>;
 const send = (t: TestCluster<Wallets>) => t.withCrashes(() => t.app.get('ada').ask.send());
 
@@ -44,8 +44,6 @@ async function checkLedger(wallets: Wallets): Promise<void> {
   for (const { values } of db.committed)
     expect(await wallets.get(values[0] as string).ask.balance()).toBe(30);
 }
-
-afterEach(() => void vi.restoreAllMocks());
 
 describe('testCluster with crashes', () => {
   test.each([{}, { standalone: true }, { nodes: 3, seeds: 1 }])(
@@ -75,6 +73,12 @@ describe('testCluster with crashes', () => {
     await expect(run).rejects.toThrow(
       /^With seed 1 and a crash after write 1 of 2 \(transaction of wallet\/ada\)/,
     );
+  });
+
+  test('it rejects a fakePostgres() that has the data of an earlier repetition', async () => {
+    db = fakePostgres();
+    const run = testCluster({ host: onFakePostgres('outbox').host, standalone: true, crashes: true }, send);
+    await expect(run).rejects.toThrow('Create it in the option beforeEach');
   });
 });
 
@@ -121,41 +125,19 @@ describe('the scope of withCrashes', () => {
   });
 });
 
-describe('testCrashes', () => {
-  const run = (wallets: Wallets) => wallets.get('ada').ask.send();
-
-  test('it crashes at the writes to fakePostgres(), with random ids', async () => {
-    const testWith = (transfer: Transfer) =>
-      testCrashes({ ...onFakePostgres(transfer), run, invariant: checkLedger });
-    expect(await testWith('outbox')).toEqual({ crashes: 4 });
-    await expect(testWith('plain tell')).rejects.toThrow(/^With a crash after write 1 of 2/);
-  });
-
-  test('it rejects a fakePostgres() that has the data of an earlier repetition', async () => {
-    db = fakePostgres();
-    const result = testCrashes({ host: onFakePostgres('outbox').host, run, invariant() {} });
-    await expect(result).rejects.toThrow('Create it in the option beforeEach');
-  });
-
-  test('it fails if nothing is written', async () => {
-    const result = testCrashes({ host: appWith('outbox'), run() {}, invariant() {} });
-    await expect(result).rejects.toThrow('The test checked no crash');
-  });
-});
-
 describe('a crash test with a second store', () => {
   const cache = durable(protocol('cache', {}), { state: () => ({}), on: {} });
   const hostWith = (other: StateStoreFactory) => (cluster: ClusterManager, store: StateStoreFactory) => {
     cluster.entities(cache, { store: other, stateLoss: 'accepted' });
     return cluster.entities(walletsWith('outbox'), { store });
   };
-  const testWith = (other: StateStoreFactory) =>
-    testCrashes({ host: hostWith(other), run: (wallets) => wallets.get('ada').ask.send(), invariant() {} });
+  const testWith = (host: ReturnType<typeof hostWith>, expectedErrors: RegExp[] = []) =>
+    testCluster({ host, standalone: true, crashes: true, expectedErrors }, send);
   const problem = "can't crash at the writes to one of the application's stores";
 
-  test('a durable one is rejected', async () => {
+  test('a durable one is rejected, even if that is expected', async () => {
     const database = () => Object.assign(memoryStateStore()(), { scope: 'cluster' });
-    await expect(testWith(database)).rejects.toThrow(problem);
+    await expect(testWith(hostWith(database), [/can't crash/])).rejects.toThrow(problem);
   });
 
   test('a durable one is rejected inside a wrapper that also opens the given store', async () => {
@@ -166,15 +148,11 @@ describe('a crash test with a second store', () => {
       };
       return cluster.entities(walletsWith('outbox'), { store: mirrored });
     };
-    const run = testCrashes({ host, run: (wallets) => wallets.get('ada').ask.send(), invariant() {} });
-    await expect(run).rejects.toThrow(problem);
+    await expect(testWith(host, [/can't crash/])).rejects.toThrow(problem);
   });
 
-  test('one in memory fails testCluster, and makes testCrashes warn', async () => {
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
-    await testWith(memoryStateStore());
-    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(problem));
-    const run = testCluster({ host: hostWith(memoryStateStore()), standalone: true, crashes: true }, send);
-    await expect(run).rejects.toThrow(problem);
+  test('one in memory fails the test, unless that is expected', async () => {
+    await expect(testWith(hostWith(memoryStateStore()))).rejects.toThrow(problem);
+    await testWith(hostWith(memoryStateStore()), [/can't crash/]);
   });
 });

@@ -1,4 +1,4 @@
-// Tests `testCrashes` and `fakePostgres` with entities that are defined with `durable()`.
+// Tests `withCrashes` and `fakePostgres` with entities that are defined with `durable()`.
 
 import { ClusterManager } from '@actor/cluster';
 import {
@@ -16,9 +16,9 @@ import {
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { describe, expect, test } from 'vitest';
-import { type FakeConnection, type FakePostgres, fakePostgres, testCrashes } from '../src/index.ts';
+import { type FakeConnection, type FakePostgres, fakePostgres, testCluster } from '../src/index.ts';
 
-describe('testCrashes', () => {
+describe('withCrashes', () => {
   const Ledger = collection<number>('ledger');
   const Account = protocol('account', {
     transfer: ask<{ to: string; sum: number }, void, { tooLow: void }>(),
@@ -58,16 +58,14 @@ describe('testCrashes', () => {
   });
 
   const host = (cluster: ClusterManager, store: StateStoreFactory) => cluster.entities(account, { store });
+  const options = { host, standalone: true, crashes: true };
 
   test('a transfer is applied whole or not at all, with a crash before and after each write', async () => {
     const seen: unknown[] = [];
-    await testCrashes({
-      host,
-      run: (accounts) => accounts.get('ada').ask.transfer({ to: 'bob', sum: 30 }),
-      async invariant(accounts, { crash }) {
-        const [ada, bob] = [accounts.get('ada').ask, accounts.get('bob').ask];
-        seen.push([crash, await ada.balance(), await bob.balance(), await ada.debits()]);
-      },
+    await testCluster(options, async (t) => {
+      const { crash } = await t.withCrashes(() => t.app.get('ada').ask.transfer({ to: 'bob', sum: 30 }));
+      const [ada, bob] = [t.app.get('ada').ask, t.app.get('bob').ask];
+      seen.push([crash, await ada.balance(), await bob.balance(), await ada.debits()]);
     });
     expect(seen).toEqual([
       [undefined, 70, 130, [30]],
@@ -86,42 +84,36 @@ describe('testCrashes', () => {
       { to: 'bob', sum: 30 },
     ];
     const outcomes = new Set<string>();
-    await testCrashes({
-      host,
-      run: (accounts) => Promise.allSettled(transfers.map((one) => accounts.get('ada').ask.transfer(one))),
-      async invariant(accounts, { deadLetters }) {
-        const balances = await Promise.all(
-          ['ada', 'bob', 'closed'].map((id) => accounts.get(id).ask.balance()),
-        );
-        outcomes.add(`${balances.join()} after ${(await accounts.get('ada').ask.debits()).join()}`);
-        expect(deadLetters).toBe(0);
-      },
+    await testCluster(options, async (t) => {
+      const { deadLetters } = await t.withCrashes(() =>
+        Promise.allSettled(transfers.map((one) => t.app.get('ada').ask.transfer(one))),
+      );
+      const balances = await Promise.all(['ada', 'bob', 'closed'].map((id) => t.app.get(id).ask.balance()));
+      outcomes.add(`${balances.join()} after ${(await t.app.get('ada').ask.debits()).join()}`);
+      expect(deadLetters).toBe(0);
     });
     // The first call is written at once, and the others share the second write.
     expect([...outcomes]).toEqual(['60,140,100 after 10,20,30', '100,100,100 after ', '90,110,100 after 10']);
   });
 
   test('a reminder is stored with its change, and is applied once', async () => {
-    const { crashes } = await testCrashes({
-      host,
-      waitMs: 60_000,
-      run: (accounts) => accounts.get('ada').ask.lend(30),
-      invariant: async (accounts) => expect(await accounts.get('ada').ask.balance()).toBe(100),
+    let crashes = 0;
+    await testCluster(options, async (t) => {
+      const { crash } = await t.withCrashes(() => t.app.get('ada').ask.lend(30), { waitMs: 60_000 });
+      if (crash !== undefined) crashes += 1;
+      expect(await t.app.get('ada').ask.balance()).toBe(100);
     });
     expect(crashes).toBe(4);
   });
 
   test('a plain tell that a crash loses after the commit fails the test', async () => {
-    const result = testCrashes({
-      host,
-      run: (accounts) => accounts.get('ada').ask.transferWithPlainTell('bob'),
-      async invariant(accounts) {
-        const total = (await accounts.get('ada').ask.balance()) + (await accounts.get('bob').ask.balance());
-        if (total !== 200) throw new Error(`the total is ${total}`);
-      },
+    const result = testCluster(options, async (t) => {
+      await t.withCrashes(() => t.app.get('ada').ask.transferWithPlainTell('bob'));
+      const total = (await t.app.get('ada').ask.balance()) + (await t.app.get('bob').ask.balance());
+      if (total !== 200) throw new Error(`the total is ${total}`);
     });
     await expect(result).rejects.toThrow(
-      'With a crash after write 1 of 2 (save of account/ada): the total is 170',
+      /a crash after write 1 of 2 \(save of account\/ada\), .*: the total is 170/,
     );
   });
 });

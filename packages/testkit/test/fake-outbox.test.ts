@@ -1,5 +1,5 @@
 import { ClusterManager } from '@actor/cluster';
-import { ask, entity, protocol, silentLogger, tell } from '@actor/core';
+import { ask, durable, protocol, silentLogger, tell } from '@actor/core';
 import { databaseLimits } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
@@ -11,12 +11,12 @@ const Mail = protocol('mail', {
   forward: ask<string>(),
   sent: ask<void, unknown[]>(),
 });
-const mail = entity(Mail, {
+const mail = durable(Mail, {
   state: (_: { db: FakePostgres }) => ({ sent: [] as unknown[] }),
   on: {
     send: (ctx, text) => void ctx.state.sent.push(text),
     forward: (ctx, text) =>
-      ctx.args.db.save(ctx, (tx) => ctx.args.db.outbox(tx, Mail, 'bob').tell.send(text)),
+      ctx.args.db.onCommit(ctx, (tx) => ctx.args.db.outbox(tx, Mail, 'bob').tell.send(text)),
     sent: (ctx) => [...ctx.state.sent],
   },
 });

@@ -1,24 +1,25 @@
 import { ClusterManager } from '@actor/cluster';
-import { actor, ask, message, protocol, silentLogger } from '@actor/core';
+import { ask, collection, durable, protocol, silentLogger, tell } from '@actor/core';
 import { Simulation, stateItemsSuite, stateQueueSuite, virtualTime } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { describe, expect, test } from 'vitest';
-import { type FakeConnection, type FakePostgres, fakePostgres } from '../src/index.ts';
+import { type FakeConnection, type FakePostgres, fakePostgres, testCluster } from '../src/index.ts';
 
-const Order = protocol('order', { pay: ask<void, unknown>(), payments: ask<void, number>() });
+const Order = protocol('order', { pay: ask(), payments: ask<void, number>() });
 type Body = (tx: FakeConnection) => Promise<unknown>;
-const order = actor(Order, {
+const order = durable(Order, {
   state: (_: { db: FakePostgres; body: Body }) => ({ payments: 0 }),
   on: {
     pay(ctx) {
       ctx.state.payments += 1;
-      return ctx.args.db.save(ctx, ctx.args.body, { deleteAt: ctx.now() + 1_000 });
+      ctx.deleteAt(ctx.now() + 1_000);
+      ctx.args.db.onCommit(ctx, ctx.args.body);
     },
     payments: (ctx) => ctx.state.payments,
   },
 });
 
-async function start(db: FakePostgres, body: Body, store = db.state, hosted = order) {
+async function start(db: FakePostgres, body: Body, store = db.state) {
   const simulation = new Simulation({ seed: 1 });
   const cluster = new ClusterManager({
     clusterName: 'test',
@@ -27,7 +28,7 @@ async function start(db: FakePostgres, body: Body, store = db.state, hosted = or
     runtime: simulation.runtime('one'),
     transport: memory({ fabric: memoryFabric() }),
   });
-  const { ask } = cluster.entities(hosted, { store, args: () => ({ db, body }) }).get('7');
+  const { ask } = cluster.entities(order, { store, args: () => ({ db, body }) }).get('7');
   await simulation.settle(cluster.start());
   return {
     pay: () => simulation.settle(ask.pay()),
@@ -39,29 +40,12 @@ async function start(db: FakePostgres, body: Body, store = db.state, hosted = or
 
 const insert: Body = (tx) => tx.query('insert', [7]);
 
-test("db.save checks a reminder against the entity's protocol, at compile time and at run time", async () => {
-  const db = fakePostgres();
-  const time = { afterMs: 60_000 };
-  const reminding = actor(Order, {
-    state: (_: { db: FakePostgres; body: Body }) => ({ payments: 0 }),
-    on: {
-      async pay(ctx) {
-        await db.save(ctx, insert, { remind: { name: 'x', time, message: message('payments') } });
-        // @ts-expect-error The name is misspelt.
-        await db.save(ctx, insert, { remind: { name: 'x', time, message: message('paiments') } });
-      },
-      payments: () => 0,
-    },
-  });
-  const node = await start(db, insert, db.state, reminding);
-  await expect(node.pay()).rejects.toThrow('no message "paiments"');
-  await node.stop();
-});
-
-test('db.save commits the state with its statements, and a restarted node loads that state', async () => {
+test('db.onCommit commits the state with its statements, and a restarted node loads that state', async () => {
   const db = fakePostgres({ answer: ({ values }) => [{ number: values[0] }] });
-  const first = await start(db, insert);
-  expect(await first.pay()).toEqual({ rows: [{ number: 7 }], rowCount: 1 });
+  let result: unknown;
+  const first = await start(db, async (tx) => (result = await insert(tx)));
+  await first.pay();
+  expect(result).toEqual({ rows: [{ number: 7 }], rowCount: 1 });
   expect(db.committed).toEqual([{ text: 'insert', values: [7] }]);
   await first.stop();
 
@@ -79,7 +63,7 @@ test.each<[string, Body, string]>([
     'rolled back',
   ],
   ['the body does not await a statement that fails', async (tx) => void tx.query('bad'), 'rolled back'],
-])('db.save commits neither the state nor the statements when %s', async (_, rest, message) => {
+])('db.onCommit commits neither the state nor the statements when %s', async (_, rest, message) => {
   const db = fakePostgres({
     answer({ text }) {
       if (text === 'bad') throw new Error('no such table');
@@ -97,14 +81,14 @@ test('a statement is rejected after its transaction has ended', async () => {
   await expect(kept.query('late')).rejects.toMatchObject({ code: 'ACTOR_TERMINATED' });
 });
 
-test('db.save rejects for an entity whose state is in another database', async () => {
+test('db.onCommit rejects for an entity whose state is in another database', async () => {
   const db = fakePostgres();
   const { pay } = await start(db, insert, fakePostgres().state);
   await expect(pay()).rejects.toThrow('stores its state in a different database');
   expect(db.committed).toEqual([]);
 });
 
-test('db.save stores the deleteAt option with the state', async () => {
+test('db.onCommit stores the expiry with the state', async () => {
   const { pay, payments, advance } = await start(fakePostgres(), insert);
   await pay();
   await advance(10_000);
@@ -130,19 +114,29 @@ test.each<[string, Body, string]>([
   expect([await next, db.committed]).toEqual(['next', []]);
 });
 
-test('db.save commits the messages and items of its write', async () => {
+test('db.onCommit commits the messages and items of its write', async () => {
   const db = fakePostgres();
-  const store = db.state({} as never);
-  await store.start();
-  await store.load('order/7', 1);
-  const bytes = new TextEncoder().encode('[1]');
-  const send = [{ id: 'paid', receiver: 'mail/7', sender: 'order/7', sentMs: 1, content: bytes }];
-  const changes = { send, consume: [], items: [{ name: bytes, value: bytes }] };
-  const write = async (tx: unknown) =>
-    store.saveWithin?.(tx, 'order/7', bytes, { epoch: 1, version: 1 }, { changes });
-  await db.save({ save: async (options) => options?.within?.(write) }, insert);
-  expect(await store.queue?.heads('', 9)).toMatchObject([{ receiver: 'mail/7', id: 'paid', count: 1 }]);
-  expect(await store.items?.get([bytes])).toEqual([bytes]);
+  const Receipts = collection<number>('receipts');
+  const Till = protocol('till', { pay: ask(), paid: tell(), read: ask<void, unknown[]>() });
+  const till = durable(Till, {
+    state: () => ({ notices: 0 }),
+    on: {
+      pay(ctx) {
+        ctx.collection(Receipts).put('last', 7);
+        ctx.outbox(Till, ctx.entityId).tell.paid();
+        db.onCommit(ctx, insert);
+      },
+      paid: (ctx) => void (ctx.state.notices += 1),
+      read: async (ctx) => [ctx.state.notices, await ctx.collection(Receipts).get('last')],
+    },
+  });
+  const host = (cluster: ClusterManager) => cluster.entities(till, { store: db.state }).get('a');
+  await testCluster({ host, standalone: true }, async (t) => {
+    await t.app.ask.pay();
+    await t.crash();
+    await t.drainOutbox();
+    expect([await t.app.ask.read(), db.committed.length]).toEqual([[1, 7], 1]);
+  });
 });
 
 describe.each([

@@ -26,7 +26,7 @@ function hostOf(initial: unknown, { handsOver = true, onStart = (_: unknown): vo
       read: ({ local }) => local.world,
     },
   });
-  return defineApp({ edition: 2027 }, (cluster) => cluster.entities(room).get('r'));
+  return defineApp((cluster) => cluster.entities(room).get('r'));
 }
 
 test.each([

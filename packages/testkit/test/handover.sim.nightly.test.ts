@@ -18,7 +18,7 @@ const pause = (cluster: ClusterManager, maxMs: number) =>
   sleepOn(cluster, maxMs * cluster.system.runtime.random());
 
 function createHost(histories: Map<string, Instance[]>) {
-  const app = defineApp({ edition: 2027 }, (cluster) => {
+  const app = defineApp((cluster) => {
     const room = durable(Room, {
       state: () => ({ points: 0 }),
       local: () => ({ count: 0, instance: {} as Instance }),

@@ -42,7 +42,7 @@ function setUp({ handsOver = true, writeMs = 0 } = {}) {
       erase: (ctx) => ctx.delete(),
     },
   });
-  const app = defineApp({ edition: 2027 }, (cluster) => cluster.entities(room, { remember: true }));
+  const app = defineApp((cluster) => cluster.entities(room, { remember: true }));
   const host: Parameters<typeof testCluster<ReturnType<typeof app>>>[0]['host'] = (cluster, createStore) =>
     app(cluster, (context) => {
       const store = createStore(context);
@@ -142,7 +142,7 @@ function hostTables(local: () => { ball?: number }) {
       read: (ctx) => ({ ...ctx.local }),
     },
   });
-  return defineApp({ edition: 2027 }, (cluster) => cluster.entities(table));
+  return defineApp((cluster) => cluster.entities(table));
 }
 
 test.each([
@@ -164,7 +164,7 @@ test('a tell from onStop is sent although the handover has failed', async () => 
     onStop: ({ self }) => void results.push(self.tell.start()),
     on: { start: ({ local }) => void (local.socket = () => {}) },
   });
-  const host = defineApp({ edition: 2027 }, (cluster) => cluster.entities(leaver));
+  const host = defineApp((cluster) => cluster.entities(leaver));
   await testCluster({ host, expectedErrors: [/failed to hand over/] }, async (sim) => {
     sim.app.get('x').tell.start();
     await sim.sleep(1_000);

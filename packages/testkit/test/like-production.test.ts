@@ -2,7 +2,7 @@ import type { test as nodeTest } from 'node:test';
 import { defineApp } from '@actor/cluster';
 import { ask, durable, type Interceptor, protocol } from '@actor/core';
 import { expect, expectTypeOf, test, vi } from 'vitest';
-import { testCluster, testCrashes } from '../src/index.ts';
+import { testCluster } from '../src/index.ts';
 
 const counter = durable(protocol('counter', { add: ask<void, number>(), hang: ask() }), {
   state: () => ({ total: 0 }),
@@ -11,7 +11,7 @@ const counter = durable(protocol('counter', { add: ask<void, number>(), hang: as
 
 test("the nodes have the application's config", async () => {
   const send = vi.fn<NonNullable<Interceptor['send']>>((_, next) => next());
-  const host = defineApp({ edition: 2027 }, (cluster) => cluster.entities(counter));
+  const host = defineApp((cluster) => cluster.entities(counter));
   await testCluster(
     { host, standalone: true, config: { askTimeoutMs: 300, interceptors: [{ send }] } },
     async (t) => {
@@ -23,13 +23,11 @@ test("the nodes have the application's config", async () => {
   );
 });
 
-test('testCrashes infers the handles of an inline application, and fits the body of a node:test test', async () => {
+test('testCluster infers the handles of an inline application, and fits the body of a node:test test', async () => {
   const body = () =>
-    testCrashes({
-      host: defineApp({ edition: 2027 }, (cluster) => cluster.entities(counter)),
-      run: (counters) => counters.get('a').ask.add(),
-      invariant: async (counters) => expect(await counters.get('a').ask.add()).toBeLessThan(3),
-    });
+    testCluster({ host: defineApp((cluster) => cluster.entities(counter)), standalone: true }, async (t) =>
+      expect(await t.app.get('a').ask.add()).toBe(1),
+    );
   expectTypeOf(body).toExtend<Parameters<typeof nodeTest>[0]>();
-  expect((await body()).crashes).toBe(2);
+  await body();
 });

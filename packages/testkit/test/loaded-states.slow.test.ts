@@ -1,18 +1,9 @@
 // Tests that an entity loads the state that its callers have seen, with a store that holds JSON and after a deploy.
 
-import {
-  ask,
-  collection,
-  durable,
-  entity,
-  protocol,
-  reliable,
-  tell,
-  type StateStoreFactory,
-} from '@actor/core';
+import { ask, collection, durable, protocol, reliable, tell, type StateStoreFactory } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import type { ClusterManager } from '@actor/cluster';
-import { fakePostgres, testCluster, testCrashes } from '../src/index.ts';
+import { fakePostgres, testCluster } from '../src/index.ts';
 
 type Roles = Record<string, string | undefined>;
 interface State {
@@ -50,15 +41,6 @@ const teams = {
     state,
     apply: revoke,
     on: { change: (ctx) => ctx.record({ bob: 'revoked' }), read },
-  }),
-  'entity()': entity(Team, {
-    state,
-    on: { change: (ctx, change) => (apply(ctx.state, change), ctx.save()), read },
-  }),
-  'entity() with events': entity(Team, {
-    state,
-    apply,
-    on: { change: (ctx, change) => ctx.record(change), read },
   }),
 };
 
@@ -106,11 +88,11 @@ describe('an undefined field in a store that holds JSON', () => {
   });
 });
 
-describe('an entity() with apply', () => {
+describe('an entity with apply', () => {
   const Wallet = protocol('wallet', { pay: ask<number>(), cents: ask<void, number>() });
   const release = (create: () => { cents: number }) => (cluster: ClusterManager, store: StateStoreFactory) =>
     cluster.entities(
-      entity(Wallet, {
+      durable(Wallet, {
         state: create,
         apply: (wallet, paid: number) => void (wallet.cents -= paid),
         on: {
@@ -132,58 +114,22 @@ describe('an entity() with apply', () => {
   test('a crash before its first event is stored does not turn the retry into a duplicate', async () => {
     const Receipts = collection<number>('receipts');
     const Payer = protocol('payer', { pay: tell<number>(), cents: ask<void, number>() });
-    const payer = entity(Payer, {
+    const payer = durable(Payer, {
       state: () => ({ cents: 100 }),
       apply: (wallet, paid: number) => void (wallet.cents -= paid),
       on: {
         pay(ctx, paid) {
           ctx.collection(Receipts).put('last', paid);
-          return ctx.record(paid);
+          ctx.record(paid);
         },
         cents: (ctx) => ctx.state.cents,
       },
     });
-    await testCrashes({
-      host: (cluster, store) => cluster.entities(payer, { store, shards: 1 }).get('ada'),
-      run: (ada) => reliable(ada).tell.pay(80, { key: 'order-1' }),
-      rerun: true,
-      invariant: async (ada) => expect(await ada.ask.cents()).toBe(20),
-    });
-  });
-
-  test('replays onto state() if a snapshot would split an object that is in two places', async () => {
-    const create = () => {
-      const main = { cents: 100 };
-      return { current: main, accounts: [main] };
-    };
-    const wallet = entity(Wallet, {
-      state: create,
-      apply: ({ current }, paid: number) => void (current.cents -= paid),
-      on: { pay: (ctx, paid) => ctx.record(paid), cents: (ctx) => ctx.state.accounts[0]?.cents ?? 0 },
-    });
     const host = (cluster: ClusterManager, store: StateStoreFactory) =>
-      cluster.entities(wallet, { store, shards: 1 });
-    await testCluster({ ...settings, host }, async (cluster) => {
-      await cluster.app.get('ada').ask.pay(80);
-      await cluster.crash();
-      expect(await cluster.app.get('ada').ask.cents()).toBe(20);
-    });
-  });
-
-  test('replays onto state() if a snapshot would lose a getter', async () => {
-    const create = () => ({
-      euros: 1,
-      get cents() {
-        return this.euros * 100;
-      },
-      set cents(cents) {
-        this.euros = cents / 100;
-      },
-    });
-    await testCluster({ ...settings, host: release(create) }, async (before) => {
-      await before.app.get('ada').ask.pay(50);
-      const { app } = await before.deploy(release(() => Object.assign(create(), { euros: 2 })));
-      expect(await app.get('ada').ask.cents()).toBe(150);
+      cluster.entities(payer, { store, shards: 1 }).get('ada');
+    await testCluster({ host, standalone: true, crashes: true }, async (t) => {
+      await t.withCrashes(() => reliable(t.app).tell.pay(80, { key: 'order-1' }), { rerun: true });
+      expect(await t.app.ask.cents()).toBe(20);
     });
   });
 });

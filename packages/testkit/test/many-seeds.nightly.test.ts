@@ -15,7 +15,7 @@ const stock = durable(Stock, {
     takeIfLeft: ({ state }) => void (state.left = Math.max(0, state.left - 1)),
   },
 });
-const host = defineApp({ edition: 2027 }, (cluster) => ({ cluster, stocks: cluster.entities(stock) }));
+const host = defineApp((cluster) => ({ cluster, stocks: cluster.entities(stock) }));
 type Shop = TestCluster<ReturnType<typeof host>>;
 
 /** Two buyers want the last item, 5 ms apart. `take` is the planted bug: it trusts the buyer's earlier check. */
@@ -46,7 +46,7 @@ test('the random ids and numbers of handlers and of the test follow the seed, an
   const dice = durable(protocol('dice', { roll: ask<void, string[]>() }), {
     on: { roll: async () => await Promise.resolve().then(draw) },
   });
-  const app = defineApp({ edition: 2027 }, (cluster) => cluster.entities(dice));
+  const app = defineApp((cluster) => cluster.entities(dice));
   const drawAll = async (seed: number): Promise<string[]> => {
     const drawn: string[] = [];
     await testCluster({ host: app, standalone: true, seed, seeds: 1 }, async (cluster) => {
