@@ -137,13 +137,16 @@ test('a handler that throws sends nothing, closes its socket, and is the last to
   }));
 
 test('a frame whose write is rejected reaches no socket', () =>
-  withRoom({ expectedErrors: [/ACTOR_STORAGE_FULL/] }, async ({ connect, sleep, lines }) => {
-    const [ada, bob] = [connect(1), connect(2, 'bob')];
-    await sleep(100);
-    ada.write('overflow');
-    await sleep(5_000);
-    expect([bob.received, await lines(), bob.closeCode]).toEqual([[], [], 1012]);
-  }));
+  withRoom(
+    { expectedErrors: [/ACTOR_STORAGE_FULL/, /raise valueMaxBytes/] },
+    async ({ connect, sleep, lines }) => {
+      const [ada, bob] = [connect(1), connect(2, 'bob')];
+      await sleep(100);
+      ada.write('overflow');
+      await sleep(5_000);
+      expect([bob.received, await lines(), bob.closeCode]).toEqual([[], [], 1012]);
+    },
+  ));
 
 test('a closed socket gets the frames sent before the close, and its later frames are not handled', () =>
   withRoom({}, async ({ connect, sleep, lines, events }) => {

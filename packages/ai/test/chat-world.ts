@@ -104,7 +104,7 @@ export function supportApp(hosting?: AppWorkflowsOptions) {
     },
     { keepMs: 86_400_000 },
   );
-  const app = defineApp({ edition: 2027 }, (cluster) =>
+  const app = defineApp((cluster) =>
     Support.host(cluster, (ms, signal) => sleepOn(cluster, ms, signal), hosting),
   );
   return { script, code, payments, Support, app };

@@ -1,5 +1,5 @@
 import { live } from '@actor/core';
-import { testCrashes } from '@actor/testkit';
+import { testCluster } from '@actor/testkit';
 import type { RunHistory } from '@actor/workflow';
 import { isToolUIPart } from 'ai';
 import { expect, test } from 'vitest';
@@ -19,24 +19,23 @@ const shapeOf = (parts: string[]) =>
 
 test('with a crash before and after each write, a chat stores one whole answer, and each tool has one key', async () => {
   const { app, payments } = supportApp();
-  const { crashes } = await testCrashes({
-    host: app,
-    // A crash ends `run`, and the answer alone takes five seconds.
-    waitMs: 20_000,
-    async run(chats) {
+  let crashes = 0;
+  await testCluster({ host: app, standalone: true, crashes: true }, async (t) => {
+    const action = async () => {
       payments.clear();
-      await chats
+      await t.app
         .get('a')
         .ask.send({ message: { id: 'q', role: 'user', parts: [{ type: 'text', text: '1 pay pay' }] } });
-      for await (const { isAnswering } of live(chats.get('a')).transcript()) if (!isAnswering) break;
-    },
-    async invariant(chats) {
-      const { messages, isAnswering } = await live(chats.get('a')).transcript().get();
-      const found = [isAnswering, messages.length, payments.size, ...shapeOf(outline(messages[1]))];
-      expect(found).toEqual(
-        messages.length === 0 ? [false, 0, 0] : [false, 2, 2, 1, 'output-available', 'output-available', 1],
-      );
-    },
+      for await (const { isAnswering } of live(t.app.get('a')).transcript()) if (!isAnswering) break;
+    };
+    // A crash ends the action, and the answer alone takes five seconds.
+    const { crash } = await t.withCrashes(action, { waitMs: 20_000 });
+    if (crash !== undefined) crashes += 1;
+    const { messages, isAnswering } = await live(t.app.get('a')).transcript().get();
+    const found = [isAnswering, messages.length, payments.size, ...shapeOf(outline(messages[1]))];
+    expect(found).toEqual(
+      messages.length === 0 ? [false, 0, 0] : [false, 2, 2, 1, 'output-available', 'output-available', 1],
+    );
   });
   expect(crashes).toBeGreaterThan(20);
 });

@@ -214,7 +214,6 @@ test.each([400, 429])('the status of a workflow whose model replies %i has no pr
     protocol('agent', { run: ask<void, string>() }),
     async (run, _, model: LanguageModel) =>
       (await generateText({ model: durableModel(run, model), prompt: 'SECRET' })).text,
-    { strict: true },
   );
   const host = (cluster: ClusterManager, store: StateStoreFactory) =>
     workflows(cluster, agent, {

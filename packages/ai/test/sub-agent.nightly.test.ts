@@ -1,5 +1,6 @@
+import { defineApp } from '@actor/cluster';
 import { live } from '@actor/core';
-import { sleepOn, testCrashes } from '@actor/testkit';
+import { sleepOn, testCluster } from '@actor/testkit';
 import { isToolUIPart, tool } from 'ai';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
@@ -21,22 +22,25 @@ test("with a crash before and after each write, the guide's parallel sub-agents 
     inputSchema: z.object({ order: z.string() }),
     execute: ({ order }, call) => void refunds.set(`${stepOf(call).key} ${order}`, order.slice(0, 4)),
   });
-  const { crashes } = await testCrashes({
-    host(cluster, store) {
-      const model = provider.model('openai-chat', (ms) => sleepOn(cluster, ms));
-      return Support.host(cluster, { model, tools: { refund } }, { store, stateLoss: 'accepted' });
-    },
-    // A crash ends `run`, so this is all the time that the restarted answer gets.
-    waitMs: 20_000,
-    async run(chats) {
-      refunds.clear();
-      await chats
-        .get('a')
-        .ask.send({ message: { id: 'q', role: 'user', parts: [{ type: 'text', text: 'Refund.' }] } });
-      for await (const { isAnswering } of live(chats.get('a')).transcript()) if (!isAnswering) break;
-    },
-    async invariant(chats) {
-      const { messages } = await live(chats.get('a')).transcript().get();
+  let crashes = 0;
+  const host = defineApp((cluster) => {
+    const model = provider.model('openai-chat', (ms) => sleepOn(cluster, ms));
+    return Support.host(cluster, { model, tools: { refund } });
+  });
+  await testCluster(
+    { host, standalone: true, crashes: true, expectedErrors: [/AI_APICallError, statusCode 400/] },
+    async (t) => {
+      const action = async () => {
+        refunds.clear();
+        await t.app
+          .get('a')
+          .ask.send({ message: { id: 'q', role: 'user', parts: [{ type: 'text', text: 'Refund.' }] } });
+        for await (const { isAnswering } of live(t.app.get('a')).transcript()) if (!isAnswering) break;
+      };
+      // A crash ends the action, so this is all the time that the restarted answer gets.
+      const { crash } = await t.withCrashes(action, { waitMs: 20_000 });
+      if (crash !== undefined) crashes += 1;
+      const { messages } = await live(t.app.get('a')).transcript().get();
       const states = messages[1]?.parts.filter(isToolUIPart).map(({ state }) => state);
       expect([states, [...refunds.values()].toSorted()]).toEqual(
         messages.length === 0
@@ -47,6 +51,6 @@ test("with a crash before and after each write, the guide's parallel sub-agents 
             ],
       );
     },
-  });
+  );
   expect(crashes).toBeGreaterThan(20);
 });

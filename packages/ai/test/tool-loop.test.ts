@@ -17,23 +17,19 @@ function agentOf(
 ) {
   const inputSchema = z.object({ index: z.int() });
   const tools = { pay: tool({ inputSchema, execute: ({ index }, call) => pay(stepOf(call).key, index) }) };
-  return workflow(
-    Agent,
-    async (run, prompt) => {
-      const options = {
-        model: durableModel(run, model),
-        tools: durableTools(run, tools),
-        prompt,
-        stopWhen: stepCountIs(5),
-      };
-      const result = loop === 'streamText' ? streamText(options) : await generateText(options);
-      const outputs = (await result.steps).flatMap(({ toolResults }) =>
-        toolResults.map(({ output }) => output),
-      );
-      return { text: await result.text, outputs };
-    },
-    { strict: true },
-  );
+  return workflow(Agent, async (run, prompt) => {
+    const options = {
+      model: durableModel(run, model),
+      tools: durableTools(run, tools),
+      prompt,
+      stopWhen: stepCountIs(5),
+    };
+    const result = loop === 'streamText' ? streamText(options) : await generateText(options);
+    const outputs = (await result.steps).flatMap(({ toolResults }) =>
+      toolResults.map(({ output }) => output),
+    );
+    return { text: await result.text, outputs };
+  });
 }
 
 test.each(['generateText', 'streamText'])(
@@ -83,6 +79,7 @@ test.each<[string, (parts: ModelPart[]) => ModelPart[]]>([
     async (runs) => {
       expect(await runs.get('a').run('1 pay')).toEqual({ text: '3.0 ', outputs: [1] });
     },
+    { expectedErrors: [/model: The model's stream ended early/, /model: Error\. To see the message/] },
   );
 });
 
@@ -97,10 +94,14 @@ test.each([
     statusCode,
   });
   const model = new MockLanguageModelV4({ doGenerate: () => Promise.reject(error) });
-  await testWorkflow(agentOf(model, undefined, 'generateText'), async (runs) => {
-    await expect(runs.get('a').run('1')).rejects.toMatchObject({ code: `WORKFLOW_${state.toUpperCase()}` });
-    expect(model.doGenerateCalls).toHaveLength(count);
-  });
+  await testWorkflow(
+    agentOf(model, undefined, 'generateText'),
+    async (runs) => {
+      await expect(runs.get('a').run('1')).rejects.toMatchObject({ code: `WORKFLOW_${state.toUpperCase()}` });
+      expect(model.doGenerateCalls).toHaveLength(count);
+    },
+    { expectedErrors: [new RegExp(`AI_APICallError, statusCode ${statusCode}`)] },
+  );
 });
 
 test.each([
@@ -113,6 +114,7 @@ test.each([
     await testWorkflow(
       agentOf(script.model(), (key) => (keys.push(key), Promise.reject(error))),
       (runs) => runs.get('a').run('1 pay'),
+      { expectedErrors: isUnknown ? [/pay call-1-0: Error/] : [] },
     );
     expect([keys.length, new Set(keys).size]).toEqual([count, 1]);
     const result = JSON.stringify(script.calls[1]?.prompt.at(-1));

@@ -61,7 +61,7 @@ function hostWith({ seed, size, ending }: Scenario, fails: Bug, isMigrated: bool
       log: ({ state }) => state.log,
     },
   });
-  return defineApp({ edition: 2027 }, (cluster) => {
+  return defineApp((cluster) => {
     const chargers = manyEntities(cluster, charger, {
       shards: 6,
       index: {

@@ -1,5 +1,5 @@
 import { defineApp } from '@actor/cluster';
-import { testCluster, testCrashes } from '@actor/testkit';
+import { testCluster } from '@actor/testkit';
 import { reliable } from '@actor/core';
 import { expect, test } from 'vitest';
 import { isNightly } from '../../testkit/test/seeds.ts';
@@ -7,7 +7,7 @@ import { callEveryMatch, manyEntities } from '../src/index.ts';
 import { withSlowWrites } from './faults.ts';
 import { device, index } from './fleet.ts';
 
-const host = defineApp({ edition: 2027 }, (cluster) => {
+const host = defineApp((cluster) => {
   const devices = manyEntities(cluster, device, { index, shards: 1 });
   const options = {
     name: 'raise',
@@ -43,14 +43,14 @@ test('whenever a run is cancelled, it ends with all entities changed or none', (
   }));
 
 test.runIf(isNightly)('a refused run is undone, whichever write a crash interrupts', () =>
-  testCrashes({
-    host,
-    rerun: true,
-    async run({ raises, create }) {
+  testCluster({ host, standalone: true, crashes: true }, async (t) => {
+    const action = async () => {
+      const { raises, create } = t.app;
       for (const id of ['a', 'locked']) await create(id);
       // Vitest would wait forever for a `rejects` whose node has crashed.
       expect(await raises.get('r').run(input, { timeoutMs: Infinity }).catch(String)).toMatch(/refused/);
-    },
-    invariant: async ({ amps }) => expect(await amps()).toEqual([6, 6]),
+    };
+    await t.withCrashes(action, { rerun: true });
+    expect(await t.app.amps()).toEqual([6, 6]);
   }),
 );

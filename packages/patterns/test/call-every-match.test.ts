@@ -7,7 +7,7 @@ import { callEveryMatch, manyEntities } from '../src/index.ts';
 import { device, index } from './fleet.ts';
 
 /** Each page arrives a second late, so that a test can change an entity between the query and the call. */
-const host = defineApp({ edition: 2027 }, (cluster) => {
+const host = defineApp((cluster) => {
   const hosted = manyEntities(cluster, device, { index });
   const devices: typeof hosted = {
     ...hosted,
@@ -128,7 +128,7 @@ test('a mistyped input names its cause, and changes nothing', () =>
 
 test('the types and the options reject entities without the check, and unsuitable asks', async () => {
   const start = (body: (cluster: ClusterManager) => unknown) =>
-    testCluster({ host: defineApp({ edition: 2027 }, body), standalone: true }, () => {});
+    testCluster({ host: defineApp(body), standalone: true }, () => {});
   await expect(
     start((cluster) => {
       const unchecked = cluster.entities(device, { index });
@@ -192,7 +192,7 @@ const note = durable(Note, {
   },
 });
 const hostNotes = (undo?: 'write') =>
-  defineApp({ edition: 2027 }, (cluster) => {
+  defineApp((cluster) => {
     const notes = manyEntities(cluster, note, {});
     const options = {
       name: 'edit',

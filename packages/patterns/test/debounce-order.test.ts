@@ -19,10 +19,8 @@ function setUp(order?: (revision: number) => number) {
     /** Adds an input from an entity. The entity `slow` takes a second to commit it. */
     edit: async (_editor: string, _revision: number): Promise<void> => {},
   };
-  const app = defineApp({ edition: 2027 }, (cluster) => {
-    const index = workflow(Index, (run, revision) => run.step('index', () => void world.log.push(revision)), {
-      strict: true,
-    });
+  const app = defineApp((cluster) => {
+    const index = workflow(Index, (run, revision) => run.step('index', () => void world.log.push(revision)));
     workflows(cluster, index, fewShards);
     const Edits = debounce('edits', { workflow: Index, by: () => 'doc', waitMs: 2_000, order });
     const edits = Edits.host(cluster, fewShards);

@@ -6,7 +6,7 @@ import { feed, type FeedItem, type FeedOptions } from '../src/index.ts';
 import { exportEntity } from './restore.ts';
 
 const setUp = (options?: FeedOptions<number>) => ({
-  host: defineApp({ edition: 2027 }, (cluster) => feed('numbers', options).host(cluster)),
+  host: defineApp((cluster) => feed('numbers', options).host(cluster)),
   standalone: true,
 });
 const refusal = (name: string) => ({ refusal: { name } });
@@ -58,7 +58,7 @@ test('a closed feed is deleted, and its positions do not fit the next feed with 
   }));
 
 test.each([1, 2])('a reader of an item that a restore has removed is refused after %i new items', (count) => {
-  const host = defineApp({ edition: 2027 }, (cluster) => ({
+  const host = defineApp((cluster) => ({
     cluster,
     feeds: feed<number>('numbers').host(cluster),
   }));
@@ -103,7 +103,7 @@ test('an entity closes a feed after the values that it has published', () => {
       },
     },
   });
-  const host = defineApp({ edition: 2027 }, (cluster) => ({
+  const host = defineApp((cluster) => ({
     feeds: Numbers.host(cluster, { inspect: false }),
     writers: cluster.entities(writer),
   }));

@@ -24,7 +24,7 @@ async function start() {
   const [logs, queue] = [Log.host(cluster, storage), Queue.host(cluster, storage)];
   workflows(
     cluster,
-    workflow(Job, (run) => run.sleep('work', 3_600_000), { strict: true }),
+    workflow(Job, (run) => run.sleep('work', 3_600_000)),
     storage,
   );
   const web = gateway({ authenticate: () => ({ subject: 'ada' }) });

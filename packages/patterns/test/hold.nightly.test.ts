@@ -10,9 +10,9 @@ const Job = protocol('job', { run: ask<void, unknown>() });
 const Lock = mutex('lock', { workflows: [Job] });
 const hold = <T>(run: Run, body: () => T) => Lock.hold(run, 'lock', 'db', body);
 
-function setUp(body: (run: Run) => unknown, options?: { batched?: boolean; strict?: boolean }) {
-  const job = workflow(Job, body, { strict: true, ...options });
-  const host = defineApp({ edition: 2027 }, (cluster) => {
+function setUp(body: (run: Run) => unknown, options?: { batched?: boolean }) {
+  const job = workflow(Job, body, options);
+  const host = defineApp((cluster) => {
     const locks = Lock.host(cluster);
     return { runs: workflows(cluster, job), status: () => locks.status('db').get() };
   });
@@ -135,9 +135,3 @@ test('parallel calls of one run take turns', () => {
     expect(await app.runs.get('a').run()).toBeGreaterThanOrEqual(10_000);
   });
 });
-
-test('a run that is not strict is told so', () =>
-  testCluster(
-    { ...setUp((run) => hold(run, () => {}), { strict: false }).options, expectedErrors: [/strict/] },
-    ({ app }) => expect(app.runs.get('a').run()).rejects.toThrow(/strict: true/),
-  ));

@@ -13,19 +13,15 @@ const Job = protocol('job', { run: ask<Input>() });
 const Other = protocol('other', { run: ask<Input>() });
 
 const hostWith = (log: string[], { listsOther = true, hostsOther = true } = {}) =>
-  defineApp({ edition: 2027 }, (cluster) => {
+  defineApp((cluster) => {
     const Lock = mutex('lock', { workflows: listsOther ? [Job, Other] : [Job], waitingMax: 1 });
     const define = (Hosted: typeof Job) =>
-      workflow(
-        Hosted,
-        async (run, { name, ms = 5_000, timeoutMs }) => {
-          const work = () => run.sleep('work', ms).then(() => run.step('log', () => log.push(name)));
-          await Lock.hold(run, 'lock', 'db', work, { timeoutMs }).catch(({ code }: { code: string }) =>
-            run.step('log', () => log.push(`${name} ${code}`)),
-          );
-        },
-        { strict: true },
-      );
+      workflow(Hosted, async (run, { name, ms = 5_000, timeoutMs }) => {
+        const work = () => run.sleep('work', ms).then(() => run.step('log', () => log.push(name)));
+        await Lock.hold(run, 'lock', 'db', work, { timeoutMs }).catch(({ code }: { code: string }) =>
+          run.step('log', () => log.push(`${name} ${code}`)),
+        );
+      });
     return {
       cluster,
       jobs: workflows(cluster, define(Job)),
@@ -175,13 +171,11 @@ test("after its timeout, hold leaves the queue and doesn't call its body, also i
 test('a queue continues after a deleted run, although no node hosted its workflow when the notice arrived', () => {
   const log: string[] = [];
   const Queue = oneAtATime('queue', { workflow: Job, by: () => 'key' });
-  const job = workflow(
-    Job,
-    (run, { name }) => run.sleep('work', 5_000).then(() => run.step('log', () => void log.push(name))),
-    { strict: true },
+  const job = workflow(Job, (run, { name }) =>
+    run.sleep('work', 5_000).then(() => run.step('log', () => void log.push(name))),
   );
   const hostOf = (...parts: ('queue' | 'job')[]) =>
-    defineApp({ edition: 2027 }, (cluster) => {
+    defineApp((cluster) => {
       if (parts.includes('job')) workflows(cluster, job, { keepMs: 0 });
       return parts.includes('queue') ? Queue.host(cluster) : Queue.connect(cluster);
     });

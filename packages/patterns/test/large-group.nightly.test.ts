@@ -7,7 +7,7 @@ import { manyEntities } from '../src/index.ts';
 import { inBatches, withSlowWrites } from './faults.ts';
 import { device, Usage } from './fleet.ts';
 
-const app = defineApp({ edition: 2027 }, (cluster) => {
+const app = defineApp((cluster) => {
   const meters = manyEntities(cluster, device, { totals: { usage: Usage } });
   return { cluster, meters, totals: () => live(meters.totals.usage.get('acme')).totals().get() };
 });

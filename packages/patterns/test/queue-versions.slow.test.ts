@@ -6,16 +6,16 @@ import { expect, test } from 'vitest';
 import { oneAtATime, type Versioned } from '../src/index.ts';
 
 const Pay = protocol('pay', { run: ask<number, number>() });
-const pay = workflow(Pay, (_, amount) => amount, { strict: true });
+const pay = workflow(Pay, (_, amount) => amount);
 const define = (options?: Versioned<number>) =>
   oneAtATime('payments', { workflow: Pay, by: () => 'all', ...options });
 
 test('an input from a node with older code is migrated', () => {
-  const old = defineApp({ edition: 2027 }, (cluster) => ({
+  const old = defineApp((cluster) => ({
     queue: define().connect(cluster),
     runs: workflows(cluster, Pay),
   }));
-  const next = defineApp({ edition: 2027 }, (cluster) => {
+  const next = defineApp((cluster) => {
     define({ version: 2, migrate: (euros: number) => euros * 100 }).host(cluster);
     workflows(cluster, pay);
   });

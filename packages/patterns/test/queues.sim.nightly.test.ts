@@ -1,7 +1,7 @@
 // The queues, the locks and the feeds at their limits through faults, and with a crash at every write.
 import { defineApp } from '@actor/cluster';
 import { ask, protocol, reliable } from '@actor/core';
-import { sleepOn, testCrashes } from '@actor/testkit';
+import { sleepOn, testCluster } from '@actor/testkit';
 import { FinalError, workflow, workflows } from '@actor/workflow';
 import { expect, test, vi } from 'vitest';
 import { isFullSizeOn } from '../../testkit/test/rotation.mjs';
@@ -29,15 +29,12 @@ async function sendAll(send: (number: number) => Promise<string>): Promise<numbe
 test(`${size} waiting inputs run in order`, () => {
   const Queue = oneAtATime('queue', { workflow: Job, by: () => 'key', waitingMax: limit });
   const ran: number[] = [];
-  const job = workflow(
-    Job,
-    (run, number) =>
-      number < 0
-        ? run.sleep('block', 3_600_000)
-        : run.step('work', () => void (ran.at(-1) === number || ran.push(number))),
-    { strict: true },
+  const job = workflow(Job, (run, number) =>
+    number < 0
+      ? run.sleep('block', 3_600_000)
+      : run.step('work', () => void (ran.at(-1) === number || ran.push(number))),
   );
-  const host = defineApp({ edition: 2027 }, (cluster) => ({
+  const host = defineApp((cluster) => ({
     queue: Queue.host(cluster),
     runs: workflows(cluster, job),
   }));
@@ -55,15 +52,12 @@ test(`${size} waiting inputs run in order`, () => {
 test(`${size} waiting runs of one tenant all get a slot, and do not delay another tenant`, () => {
   const Slots = fairQueue('slots', { workflows: [Job], atOnce: 2, waitingMax: limit });
   const ran = new Set<number>();
-  const job = workflow(
-    Job,
-    (run, number) =>
-      Slots.hold(run, 'slot', number === size ? 'light' : 'heavy', () =>
-        number < 0 ? run.sleep('block', 3_600_000) : run.step('work', () => void ran.add(number)),
-      ),
-    { strict: true },
+  const job = workflow(Job, (run, number) =>
+    Slots.hold(run, 'slot', number === size ? 'light' : 'heavy', () =>
+      number < 0 ? run.sleep('block', 3_600_000) : run.step('work', () => void ran.add(number)),
+    ),
   );
-  const host = defineApp({ edition: 2027 }, (cluster) => ({
+  const host = defineApp((cluster) => ({
     slots: Slots.host(cluster),
     runs: workflows(cluster, job),
   }));
@@ -84,7 +78,7 @@ test(`${size} waiting runs of one tenant all get a slot, and do not delay anothe
 });
 
 test(`a reader gets ${size} items in order, and then they expire`, () => {
-  const host = defineApp({ edition: 2027 }, (cluster) => ({
+  const host = defineApp((cluster) => ({
     cluster,
     feeds: feed<number>('numbers', { itemsMax: limit }).host(cluster),
   }));
@@ -114,38 +108,33 @@ test('after a crash at any write, queued runs that fail or are cancelled hold a 
   const Queue = oneAtATime('queue', { workflow: Job, by: (number) => `${number % 2}` });
   const Lock = mutex('lock', { workflows: [Job] });
   let log: number[] = [];
-  const job = workflow(
-    Job,
-    (run, number) =>
-      Lock.hold(run, 'lock', 'db', async () => {
-        const record = () => void (log.at(-1) === number || log.push(number));
-        await run.step('enter', record, { undo: record });
-        await run.sleep('work', number === 0 ? 3_600_000 : 1_000);
-        if (number === 1) throw new FinalError('failed');
-        await run.step('leave', record);
-      }),
-    { strict: true },
+  const job = workflow(Job, (run, number) =>
+    Lock.hold(run, 'lock', 'db', async () => {
+      const record = () => void (log.at(-1) === number || log.push(number));
+      await run.step('enter', record, { undo: record });
+      await run.sleep('work', number === 0 ? 3_600_000 : 1_000);
+      if (number === 1) throw new FinalError('failed');
+      await run.step('leave', record);
+    }),
   );
-  const host = defineApp({ edition: 2027 }, (cluster) => ({
+  const host = defineApp((cluster) => ({
     cluster,
     queue: Queue.host(cluster),
     locks: Lock.host(cluster),
     runs: workflows(cluster, job),
   }));
-  await testCrashes({
-    host,
-    rerun: true,
-    async run({ queue, runs, cluster }) {
+  await testCluster({ host, standalone: true, crashes: true }, async (t) => {
+    log = [];
+    const action = async () => {
+      const { queue, runs, cluster } = t.app;
       const add = (number: number) => queue.add(number, { key: `${number}` });
       const [first, , last] = [await add(0), await add(1), await add(3)];
       await sleepOn(cluster, 500);
       await queue.cancel(first, { key: 'cancel' });
       await runs.get(last).result({ timeoutMs: 600_000 });
-    },
-    async invariant({ locks }) {
-      expect(log.join('')).toMatch(/^(0?13|103)$/);
-      expect(await locks.status('db').get()).toEqual({ holders: [], waiting: 0 });
-      log = [];
-    },
+    };
+    await t.withCrashes(action, { rerun: true });
+    expect(log.join('')).toMatch(/^(0?13|103)$/);
+    expect(await t.app.locks.status('db').get()).toEqual({ holders: [], waiting: 0 });
   });
 });

@@ -33,7 +33,7 @@ test.each(seeds({ first: 1, count: 20, always: 1 }))(
       feedModel(4, random),
       feedModel(1_000, random),
     ];
-    const host = defineApp({ edition: 2027 }, (cluster) => models.map((model) => model.host(cluster)));
+    const host = defineApp((cluster) => models.map((model) => model.host(cluster)));
     return withFaults({ seed, host, expectedErrors: [/injected failure/] }, async (sim) => {
       const workloads = models.map((model, index) =>
         model.run({

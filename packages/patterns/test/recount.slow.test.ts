@@ -5,11 +5,11 @@ import { expect, test } from 'vitest';
 import { callEveryMatch, manyEntities } from '../src/index.ts';
 import { device, Usage } from './fleet.ts';
 
-const withTotal = defineApp({ edition: 2027 }, (cluster) => {
+const withTotal = defineApp((cluster) => {
   const meters = manyEntities(cluster, device, { totals: { usage: Usage } });
   return { meters, recounts: callEveryMatch(cluster, meters, { name: 'recount', call: 'recount' }) };
 });
-const withoutTotal = defineApp({ edition: 2027 }, (cluster) => manyEntities(cluster, device, {}));
+const withoutTotal = defineApp((cluster) => manyEntities(cluster, device, {}));
 
 test('the total of a large group is exact as soon as its recount has finished', () =>
   testCluster({ host: withTotal, standalone: true }, async (sim) => {

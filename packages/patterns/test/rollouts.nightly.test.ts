@@ -10,7 +10,7 @@ type Options = Omit<CallEveryMatchOptions, 'name' | 'call' | 'undo'> & { brokenI
 const Counter = protocol('counter', { add: ask<number, number>() });
 
 const hostWith = ({ brokenId, ...options }: Options) =>
-  defineApp({ edition: 2027 }, (cluster) => {
+  defineApp((cluster) => {
     const counter = durable(Counter, {
       state: () => ({ value: 0 }),
       on: {

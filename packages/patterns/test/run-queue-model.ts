@@ -30,9 +30,7 @@ export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
   /** For each run that has left its queue after a cancellation, the length of the log at that time. */
   const goneAt = new Map<string, number>();
 
-  const job = workflow(Job, (run, input) => log.work(run, { ...input, startMs: run.now() }), {
-    strict: true,
-  });
+  const job = workflow(Job, (run, input) => log.work(run, { ...input, startMs: run.now() }));
   const sender = durable(
     protocol(`${kind}-sender`, {
       send: tell<Input>(),

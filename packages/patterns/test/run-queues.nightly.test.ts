@@ -20,20 +20,17 @@ function setUp(Queue: RunQueue<string>, { stepMs = 3_000, Hosted = Job, log = []
       },
     },
   );
-  const host = defineApp({ edition: 2027 }, (cluster) => {
-    const job = workflow(
-      Hosted,
-      (run, text) =>
-        run.step(
-          'work',
-          async ({ signal }) => {
-            await sleepOn(cluster, stepMs, signal);
-            if (text.endsWith('!')) throw new FinalError('failed');
-            log.push(text);
-          },
-          { undo: () => sleepOn(cluster, 5_000).then(() => void log.push(`undo ${text}`)) },
-        ),
-      { strict: true },
+  const host = defineApp((cluster) => {
+    const job = workflow(Hosted, (run, text) =>
+      run.step(
+        'work',
+        async ({ signal }) => {
+          await sleepOn(cluster, stepMs, signal);
+          if (text.endsWith('!')) throw new FinalError('failed');
+          log.push(text);
+        },
+        { undo: () => sleepOn(cluster, 5_000).then(() => void log.push(`undo ${text}`)) },
+      ),
     );
     const Adder = protocol('adder', { add: ask<string, string>() });
     const adder = cluster

@@ -20,15 +20,11 @@ export function semaphoreModel(kind: 'fair' | 'mutex', random: RandomStream) {
   const log = new WorkLog<Input>(random);
   /** For each run, the times between which its request has reached the queue. */
   const requests = new Map<string, { fromMs: number; toMs: number }>();
-  const job = workflow(
-    Job,
-    (run, input) => {
-      const held = Slots.hold(run, 'slot', input.key, () => log.work(run, input));
-      if (input.style === 'race') return Promise.race([held, run.sleep('give up', 2_000)]);
-      return input.style === 'catch' ? held.catch(() => {}) : held;
-    },
-    { strict: true },
-  );
+  const job = workflow(Job, (run, input) => {
+    const held = Slots.hold(run, 'slot', input.key, () => log.work(run, input));
+    if (input.style === 'race') return Promise.race([held, run.sleep('give up', 2_000)]);
+    return input.style === 'catch' ? held.catch(() => {}) : held;
+  });
   const host = (cluster: ClusterManager) => ({
     slots: Slots.host(cluster, fewShards),
     runs: workflows(cluster, job, fewShards),

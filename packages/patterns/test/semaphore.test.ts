@@ -10,21 +10,18 @@ const Lock = mutex('lock', { workflows: [Job] });
 
 function setUp(Slots: Semaphore) {
   const log: string[] = [];
-  const job = workflow(
-    Job,
-    (run, { key, ms = 3_000, end }) =>
-      Slots.hold(run, 'slot', key, async () => {
-        await run.step('enter', () => void log.push(`+${run.id}`), {
-          undo: () => void log.push(`undo ${run.id}`),
-        });
-        await run.sleep('work', ms);
-        await run.step('leave', () => void log.push(`-${run.id}`));
-        if (end === 'fail') throw new FinalError('failed');
-        if (end === 'again') await run.again({ key });
-      }),
-    { strict: true },
+  const job = workflow(Job, (run, { key, ms = 3_000, end }) =>
+    Slots.hold(run, 'slot', key, async () => {
+      await run.step('enter', () => void log.push(`+${run.id}`), {
+        undo: () => void log.push(`undo ${run.id}`),
+      });
+      await run.sleep('work', ms);
+      await run.step('leave', () => void log.push(`-${run.id}`));
+      if (end === 'fail') throw new FinalError('failed');
+      if (end === 'again') await run.again({ key });
+    }),
   );
-  const host = defineApp({ edition: 2027 }, (cluster) => {
+  const host = defineApp((cluster) => {
     const [slots, runs] = [Slots.host(cluster), workflows(cluster, job)];
     const end = (id: string) => runs.get(id).result({ timeoutMs: 600_000 });
     return { slots, runs, end };

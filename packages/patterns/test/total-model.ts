@@ -10,7 +10,7 @@ const tenants = ['a', 'b', 'c'];
 const timeoutMs = 300_000;
 
 const hostWith = (isBroken: () => boolean) =>
-  defineApp({ edition: 2027 }, (cluster) => {
+  defineApp((cluster) => {
     const by: typeof Usage.options.by = (state) => {
       if (isBroken() && state.tenant !== undefined) throw new Error('planted failure');
       return state.tenant;

@@ -26,7 +26,7 @@ const [ids, tenantIds] = [
 const newTenant = (): Tenant => ({ byMeter: new Map(), final: new Set(), isDeleted: true });
 
 const hostWith = (resetOn: ResetOn | undefined) =>
-  defineApp({ edition: 2027 }, (cluster) => {
+  defineApp((cluster) => {
     const usage = total('usage', device, { ...Usage.options, resetOn });
     const totals = (resetOn === undefined ? {} : { usage }) as { usage: typeof usage };
     const meters = manyEntities(cluster, device, { index, totals, shards: 2 });

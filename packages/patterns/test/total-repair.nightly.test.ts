@@ -8,13 +8,13 @@ import { device, index, Usage } from './fleet.ts';
 import { exportEntity, exportLines } from './restore.ts';
 
 const hostWith = (options?: Partial<typeof Usage.options>) =>
-  defineApp({ edition: 2027 }, (cluster) => {
+  defineApp((cluster) => {
     const usage = total('usage', device, { ...Usage.options, ...options });
     const meters = manyEntities(cluster, device, { index, totals: { usage } });
     const recounts = callEveryMatch(cluster, meters, { name: 'recount', call: 'recount' });
     return { cluster, meters, recounts, meter: meters.get('m').ask };
   });
-const withoutTotals = defineApp({ edition: 2027 }, (cluster) => ({
+const withoutTotals = defineApp((cluster) => ({
   cluster,
   ...manyEntities(cluster, device, { index }),
 }));
@@ -330,7 +330,5 @@ test.each([
 ])("a total with which no entity could start stops the node's start (%#)", async (t, cause) => {
   const host = (cluster: ClusterManager) =>
     manyEntities(cluster, order, { args: () => ({ status: 'new' }), totals: { t } });
-  await expect(
-    testCluster({ host: defineApp({ edition: 2027 }, host), standalone: true }, () => {}),
-  ).rejects.toThrow(cause);
+  await expect(testCluster({ host: defineApp(host), standalone: true }, () => {})).rejects.toThrow(cause);
 });

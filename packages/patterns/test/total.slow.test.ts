@@ -6,7 +6,7 @@ import { callEveryMatch, manyEntities, total } from '../src/index.ts';
 import { device, index, Usage } from './fleet.ts';
 
 const hostWith = (usage: typeof Usage) =>
-  defineApp({ edition: 2027 }, (cluster) => {
+  defineApp((cluster) => {
     const meters = manyEntities(cluster, device, { index, totals: { usage } });
     return {
       meters,
@@ -103,7 +103,7 @@ test('a total catches up without a further change, after its reminder has failed
 test('a recount adds the entities that are older than the total, also those with an expiry', () =>
   testCluster(
     {
-      host: defineApp({ edition: 2027 }, (cluster) => cluster.entities(device, { index })),
+      host: defineApp((cluster) => cluster.entities(device, { index })),
       standalone: true,
     },
     async (sim) => {
@@ -118,7 +118,7 @@ test('a recount adds the entities that are older than the total, also those with
     },
   ));
 
-const withoutTotals = defineApp({ edition: 2027 }, (cluster) => manyEntities(cluster, device, { index }));
+const withoutTotals = defineApp((cluster) => manyEntities(cluster, device, { index }));
 
 test('an entity that stored a fraction before it had a total can be called and repaired', () =>
   testCluster({ host: withoutTotals, standalone: true }, async (sim) => {
@@ -171,9 +171,7 @@ test.each([
     by: ({ cents }) => (cents > 0 ? 'all' : undefined),
     current: { cents: ({ cents }) => cents },
   });
-  const accounts = defineApp({ edition: 2027 }, (cluster) =>
-    manyEntities(cluster, account, { totals: { funds } }),
-  );
+  const accounts = defineApp((cluster) => manyEntities(cluster, account, { totals: { funds } }));
   return testCluster({ host: accounts, standalone: true }, async ({ app, sleep }) => {
     await app.get('a').ask.forgetAll();
     await app.get('b').ask.add(10);
