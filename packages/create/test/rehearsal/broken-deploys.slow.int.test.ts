@@ -53,24 +53,19 @@ function defineCart(bug: string) {
 const Order = protocol('order', { run: ask<{ currency?: string }>(), shipped: tell() });
 
 const defineOrder = (bug: string) =>
-  workflow(
-    Order,
-    async (run, { currency }) => {
-      if (bug === 'a step is inserted') await run.step('check', () => {});
-      const paid = await run.step('pay', (): { receipt?: string } => ({}), { undo() {} });
-      await run.sleep('cool-off', dayMs);
-      await run.step('pack', () => {
-        if (bug === 'the code cancels old runs' && currency === undefined)
-          throw new FinalError('No currency.');
-      });
-      await run.until('shipped');
-      if (bug === 'the code after a wait needs a new result') paid.receipt!.trim();
-    },
-    { strict: true },
-  );
+  workflow(Order, async (run, { currency }) => {
+    if (bug === 'a step is inserted') await run.step('check', () => {});
+    const paid = await run.step('pay', (): { receipt?: string } => ({}), { undo() {} });
+    await run.sleep('cool-off', dayMs);
+    await run.step('pack', () => {
+      if (bug === 'the code cancels old runs' && currency === undefined) throw new FinalError('No currency.');
+    });
+    await run.until('shipped');
+    if (bug === 'the code after a wait needs a new result') paid.receipt!.trim();
+  });
 
 const shop = (bug: string) =>
-  defineApp({ edition: 2027 }, (cluster) => ({
+  defineApp((cluster) => ({
     carts: cluster.entities(defineCart(bug), {
       index: {
         fields: ({ owner, address }) => ({

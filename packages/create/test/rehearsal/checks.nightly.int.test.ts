@@ -2,7 +2,6 @@
 
 import { defineApp } from '@actor/cluster';
 import {
-  actor,
   ask,
   collection,
   durable,
@@ -25,7 +24,7 @@ const emitWarning = vi.spyOn(process, 'emitWarning');
 beforeEach(() => void emitWarning.mockReset().mockImplementation(() => {}));
 
 const notes = (definition: object, messages: object = {}) =>
-  defineApp({ edition: 2027 }, (cluster) =>
+  defineApp((cluster) =>
     cluster.entities(durable(protocol('note', { ...messages }), { on: {}, ...definition })),
   );
 const note = (value: unknown) => ({ record: 'entity', type: 'note', id: 'n', state: { value } });
@@ -156,65 +155,28 @@ test("a log line's fields don't decide what it is about", async () => {
   ]);
 });
 
-test.each(['save', 'record'] as const)('a failed %s that is caught is only a warning', async (method) => {
-  const careful = actor(protocol('note', { save: ask<string>(), record: ask<string>() }), {
+test('a failed write whose error the caller catches is only a warning', async () => {
+  const Note = protocol('note', { write: ask<string>() });
+  const careful = durable(Note, {
     state: () => ({ text: '' }),
-    apply: (state, text: string) => void (state.text = text),
-    on: {
-      async save(ctx, text) {
-        ctx.state.text = text;
-        await ctx.save().catch(() => (ctx.state.text = ''));
-      },
-      record: (ctx, text) => ctx.record(text).catch(() => {}),
-    },
+    on: { write: (ctx, text) => void (ctx.state.text = text) },
   });
   const { warnings } = await rehearse(
     {
-      host: (cluster, store) => cluster.entities(careful, { store }),
+      host: defineApp((cluster) => cluster.entities(careful)),
       file: writeExport([note({ text: '' })]),
       skipMs: 0,
     },
-    ({ app }) => app.get('n').ask[method]('x'.repeat(3_000_000)),
+    ({ app }) => expect(app.get('n').ask.write('x'.repeat(3_000_000))).rejects.toThrow('valueMaxBytes'),
   );
   expect(warnings).toMatchObject([{ kind: 'logged', message: expect.stringContaining('valueMaxBytes') }]);
-});
-
-test.each([
-  ['delete', false, 'has no store'],
-  ['save', false, 'has no store'],
-  ['record', true, 'requires an `apply` function'],
-] as const)('a %s that can never work is a problem even if it is caught', async (method, hasStore, why) => {
-  const mistaken = actor(protocol('draft', { delete: ask(), save: ask(), record: ask() }), {
-    state: () => ({ text: '' }),
-    on: {
-      delete: (ctx) => ctx.delete().catch(() => {}),
-      save: (ctx) => ctx.save().catch(() => {}),
-      record: (ctx) => ctx.record('text').catch(() => {}),
-    },
-  });
-  const stored = actor(protocol('note', {}), { state: () => ({}), on: {} });
-  const rehearsal = rehearse(
-    {
-      host(cluster, store) {
-        cluster.entities(stored, { store });
-        return cluster.entities(mistaken, hasStore ? { store } : {});
-      },
-      file: writeExport([note({})]),
-      skipMs: 0,
-    },
-    ({ app }) => app.get('d').ask[method](),
-  );
-  expect((await failureOf(rehearsal)).causes).toMatchObject([{ message: expect.stringContaining(why) }]);
 });
 
 const Job = protocol('job', { run: ask<string, unknown>(), go: tell() });
 const jobs = (
   body: (run: Run<typeof Job.messages>, input: string) => Promise<unknown>,
   options: object = {},
-) =>
-  defineApp({ edition: 2027 }, (cluster) =>
-    workflows(cluster, workflow(Job, body, { strict: true, ...options }), { keepMs: 0 }),
-  );
+) => defineApp((cluster) => workflows(cluster, workflow(Job, body, options), { keepMs: 0 }));
 
 test('every run is counted although it is deleted, and only an unexplained cancellation is reported', async () => {
   const host = jobs(async (run, plan) => {
@@ -276,8 +238,8 @@ test('an unread message of a run is checked against the protocol', async () => {
     await app.get('j').start('');
     await app.get('j').tell.go();
   });
-  const renamed = workflow(protocol('job', { run: Job.messages.run }), body, { strict: true });
-  const host = defineApp({ edition: 2027 }, (cluster) => workflows(cluster, renamed));
+  const renamed = workflow(protocol('job', { run: Job.messages.run }), body);
+  const host = defineApp((cluster) => workflows(cluster, renamed));
   const { causes } = await failureOf(rehearse({ host, file, strict: true, skipMs: 0 }));
   expect(causes).toMatchObject([{ kind: 'unread-message', at: 'go', ids: ['j'] }]);
 });

@@ -95,7 +95,7 @@ test('the orders, of which one is unpaid and one waits for approval', async () =
   const { runs, reminders } = await rehearseOwnExport(
     () => {
       const db = fakePostgres();
-      const app = defineApp({ edition: 2027 }, (cluster) => ({
+      const app = defineApp((cluster) => ({
         orders: cluster.entities(order, { index: orderIndex }),
         checkouts: workflows(cluster, createCheckout(db as never)),
       }));
@@ -139,15 +139,11 @@ test('the queues, a mutex and a feed, with runs that hold and wait', async () =>
   const Machines = fairQueue('machines', { workflows: [Build], atOnce: 2 });
   const Servers = mutex('servers', { workflows: [Build] });
   const Log = feed<string>('log', { keepMs: 3_600_000 });
-  const build = workflow(
-    Build,
-    async (run, team) => {
-      await Machines.hold(run, 'machine', team, () => run.sleep('compile', 60_000));
-      await Servers.hold(run, 'server', team, () => run.sleep('observe', 60_000));
-    },
-    { strict: true },
-  );
-  const host = defineApp({ edition: 2027 }, (cluster) => ({
+  const build = workflow(Build, async (run, team) => {
+    await Machines.hold(run, 'machine', team, () => run.sleep('compile', 60_000));
+    await Servers.hold(run, 'server', team, () => run.sleep('observe', 60_000));
+  });
+  const host = defineApp((cluster) => ({
     ...{
       builds: workflows(cluster, build),
       branches: Branches.host(cluster),
@@ -171,7 +167,7 @@ test('the queues, a mutex and a feed, with runs that hold and wait', async () =>
 test('a total with unsent reports, and a bulk call in progress', async () => {
   const Device = protocol('device', { record: ask<number, number>() });
   const host: TestClusterOptions<ReturnType<typeof hostDevices>>['host'] = (cluster, store) =>
-    defineApp({ edition: 2027 }, hostDevices)(cluster, store);
+    defineApp(hostDevices)(cluster, store);
   function hostDevices(cluster: Parameters<typeof sleepOn>[0]) {
     const device = durable(Device, {
       state: () => ({ wh: 0 }),

@@ -36,15 +36,11 @@ async function startServer(replyAfterMs = 0) {
 }
 
 async function rehearseStep(send: () => unknown, options: object = {}) {
-  const mail = workflow(
-    protocol('mail', { run: ask() }),
-    async (run) => {
-      await run.sleep('later', 3_600_000);
-      await run.step('send', send);
-    },
-    { strict: true },
-  );
-  const host = defineApp({ edition: 2027 }, (cluster) => workflows(cluster, mail));
+  const mail = workflow(protocol('mail', { run: ask() }), async (run) => {
+    await run.sleep('later', 3_600_000);
+    await run.step('send', send);
+  });
+  const host = defineApp((cluster) => workflows(cluster, mail));
   const file = await exportAfter(host, ({ app }) =>
     Promise.all(['ada', 'bob'].map((id) => app.get(id).start())),
   );
@@ -125,7 +121,7 @@ test('a fake in place of fetch works, and so do the connections of other code in
 
 const Plan = protocol('plan', { renew: tell() });
 const plans = (renew: (ctx: ContextOf<typeof Plan>) => unknown, options = {}) =>
-  defineApp({ edition: 2027 }, (cluster) =>
+  defineApp((cluster) =>
     cluster.entities(durable(Plan, { on: { renew: async (ctx) => void (await renew(ctx)) } }), options),
   );
 const exportPlan = () =>

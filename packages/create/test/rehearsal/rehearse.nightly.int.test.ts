@@ -25,7 +25,7 @@ const fail = (why: string): never => {
   throw new RangeError(why);
 };
 const wallets = (definition: object = {}, options: object = {}) =>
-  defineApp({ edition: 2027 }, (cluster) =>
+  defineApp((cluster) =>
     cluster.entities(
       durable(Wallet, {
         state: () => ({ cents: 0 }),
@@ -58,10 +58,7 @@ const Job = protocol('job', { run: ask<number, unknown>(), go: tell() });
 const jobs = (
   body: (run: Run<typeof Job.messages>, input: number) => Promise<unknown>,
   options: object = {},
-) =>
-  defineApp({ edition: 2027 }, (cluster) =>
-    workflows(cluster, workflow(Job, body, { strict: true, ...options })),
-  );
+) => defineApp((cluster) => workflows(cluster, workflow(Job, body, options)));
 
 test("the test continues at the export's time with the waiting messages delivered, and the file is unchanged", async () => {
   const file = writeExport([entity('ada'), sent('wallet/ada', 2), sent('$dead', 4)]);
@@ -239,9 +236,7 @@ test('a late reminder whose payload the new code rejects is reported', async () 
   const Strict = protocol('wallet', {
     credit: tell({ '~standard': { version: 1, vendor: 'test', validate } }),
   });
-  const app = defineApp({ edition: 2027 }, (cluster) =>
-    cluster.entities(durable(Strict, { on: { credit() {} } })),
-  );
+  const app = defineApp((cluster) => cluster.entities(durable(Strict, { on: { credit() {} } })));
   const { causes } = await failureOf(rehearse({ host: app, file }));
   expect(causes).toMatchObject([{ ids: ['ada'], message: expect.stringContaining('is not a price') }]);
 });

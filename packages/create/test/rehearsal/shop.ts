@@ -53,11 +53,11 @@ const defineOrder = (build: Build) =>
       await run.until('shipped');
       return 'shipped';
     },
-    { strict: true, version: build === 'fixed' ? 2 : 1 },
+    { version: build === 'fixed' ? 2 : 1 },
   );
 
 export const shop = (build: Build) =>
-  defineApp({ edition: 2027 }, (cluster) => ({
+  defineApp((cluster) => ({
     customers: cluster.entities(defineCustomer(build)),
     orders: workflows(cluster, defineOrder(build)),
   }));
