@@ -1,4 +1,4 @@
-import { ask, collection, type CollectionItems, entity, protocol, stream } from '@actor/core';
+import { ask, collection, type CollectionItems, durable, protocol, stream } from '@actor/core';
 import { expect, test } from 'vitest';
 import { World } from '../world.ts';
 import { observedStore } from '../outbox/bank.ts';
@@ -7,20 +7,16 @@ const Lines = collection<unknown>('lines');
 const Other = collection<unknown>('line');
 const Room = protocol('room', { use: ask<void, unknown>(), latest: stream<void, unknown>() });
 
-type Body = (
-  items: CollectionItems<unknown>,
-  more: { other: CollectionItems<unknown>; save: () => Promise<void> },
-) => unknown;
+type Body = (items: CollectionItems<unknown>, more: { other: CollectionItems<unknown> }) => unknown;
 
 async function open() {
   const world = new World();
   const { simulation } = world;
   const observed = observedStore();
   let body: Body = () => {};
-  const room = entity(Room, {
+  const room = durable(Room, {
     on: {
-      use: async (ctx) =>
-        body(ctx.collection(Lines), { other: ctx.collection(Other), save: () => ctx.save() }),
+      use: async (ctx) => body(ctx.collection(Lines), { other: ctx.collection(Other) }),
       async *latest(ctx) {
         for (const { value } of (await ctx.collection(Lines).range({ reverse: true, limit: 2 })).items)
           yield value;
@@ -68,13 +64,12 @@ test('range() on a collection excludes both bounds, reads in both directions, an
   expect(await use((items) => items.range({ limit: 6 }))).toMatchObject({ hasMore: false });
 });
 
-test('a handler that reads a collection sees its own unsaved changes', async () => {
+test('a handler that reads a collection sees its own changes', async () => {
   const { use } = await open();
   await use((items) => ['a', 'b', 'c', 'd'].forEach((key) => items.put(key, 'old')));
-  const seen = await use(async (items, { save }) => {
+  const seen = await use(async (items) => {
     items.delete('a');
     items.put('b', 'new');
-    void save();
     items.put('bb', 'new');
     return [await items.get('a'), await items.get('b'), await items.range({ limit: 3 })];
   });

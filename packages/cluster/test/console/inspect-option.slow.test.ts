@@ -1,6 +1,6 @@
 // Tests that data hidden by the `inspect` option never leaves its node.
 
-import { actor, ask as asked, memoryStateStore, protocol } from '@actor/core';
+import { actor, ask as asked, durable, memoryStateStore, protocol } from '@actor/core';
 import { expect, test } from 'vitest';
 import { type OrderState, startShop } from './shop.ts';
 
@@ -14,6 +14,8 @@ async function collectReplies(options: object) {
   const fixture = await startShop(options, 'node');
   const { world, orders, settle, ask } = fixture;
   const ref = orders.get('7');
+  // The first event is stored as a snapshot, so it is not in the history.
+  await settle(ref.ask.pay(''));
   await settle(ref.ask.add('pen'));
   await settle(ref.ask.pay(secret));
   await settle(ref.ask.delegate(secret));
@@ -72,10 +74,11 @@ test('the console hides the errors of an entity that redacts its data, even when
   const { world, orders, settle } = await startShop({ inspect: () => null }, 'node');
   const Relay = protocol('relay', { pass: asked<number>(), quote: asked() });
   const fail = () => orders.get('7').ask.fail(secret);
-  const relay = actor(Relay, {
+  const relay = durable(Relay, {
     on: {
-      pass: (_, left): Promise<void> => (left === 0 ? fail() : relays.get(`${left}`).ask.pass(left - 1)),
-      quote: () => fail().catch((error: Error) => Promise.reject(new Error(`no: ${error.message}`))),
+      pass: async (_, left): Promise<void> =>
+        left === 0 ? fail() : relays.get(`${left}`).ask.pass(left - 1),
+      quote: async () => fail().catch((error: Error) => Promise.reject(new Error(`no: ${error.message}`))),
     },
   });
   const relays = world.node('a').entities(relay, { store: memoryStateStore(), stateLoss: 'accepted' });

@@ -22,7 +22,7 @@ describe('inspecting an entity', () => {
           status: 'unloaded',
           waiting: 0,
           next: [],
-          version: 2,
+          version: 1,
           saved: { state: { card: '', items: ['pen'] } },
         });
       expect(world.node('b').inspect().entities).toMatchObject([{ count: 0 }]);
@@ -31,11 +31,11 @@ describe('inspecting an entity', () => {
     },
   );
 
-  test('the console shows the current message, queued messages and unsaved state of a blocked entity', async () => {
+  test('the console shows the current message, queued messages and state of a blocked entity', async () => {
     const { world, orders, settle, ask } = await startShop();
     const ref = orders.get('7');
     await settle(ref.ask.add('pen'));
-    ref.tell.note('unsaved');
+    ref.tell.note('pad');
     ref.ask.hang('here').catch(() => {});
     ref.ask.add('ink').catch(() => {});
     for (let at = 0; at < 30; at += 1) ref.tell.note(`${at}`);
@@ -45,8 +45,8 @@ describe('inspecting an entity', () => {
       status: 'loaded',
       inHand: { name: 'hang', payload: 'here' },
       waiting: 31,
-      live: { state: { items: ['pen', 'unsaved'] } },
-      saved: { state: { items: ['pen'] } },
+      live: { state: { items: ['pen', 'pad'] } },
+      saved: { state: { items: ['pen', 'pad'] } },
     });
     expect(details.next).toHaveLength(20);
     expect(details.next.slice(0, 2)).toEqual([

@@ -1,10 +1,14 @@
-import { actor, ask as asked, memoryStateStore, protocol, tell } from '@actor/core';
+import { actor, ask as asked, durable, memoryStateStore, protocol, tell } from '@actor/core';
 import { describe, expect, test } from 'vitest';
-import { order, startShop } from './shop.ts';
+import { startShop } from './shop.ts';
 
 describe('inspecting an entity', () => {
   test('the console shows the in-memory state of a singleton, and rejects a call with the wrong id', async () => {
     const { world, settle } = await startShop({}, 'node');
+    const order = actor(protocol('order', { note: tell<string>(), echo: asked() }), {
+      state: () => ({ items: [] as string[] }),
+      on: { note: (ctx, sku) => void ctx.state.items.push(sku), echo() {} },
+    });
     world.node('a').singleton(order, { name: 'main' }).tell.note('pen');
     await world.simulation.advance(10_000);
     const kind = 'order.main';
@@ -24,7 +28,8 @@ describe('inspecting an entity', () => {
 
 test('an entity’s history lists, in pages, the state changes of each event since the last snapshot', async () => {
   const { orders, settle, ask } = await startShop({}, 'node');
-  for (let at = 1; at <= 103; at += 1) await settle(orders.get('7').ask.add(`${at}`));
+  // The first event and the 102nd are stored as snapshots.
+  for (let at = 1; at <= 105; at += 1) await settle(orders.get('7').ask.add(`${at}`));
   await settle(orders.get('7').ask.pay('4111'));
   const last = await ask('history', { id: '7', limit: 2 });
   expect(last).toMatchObject({ since: 'saved', after: { state: { card: '4111' } } });
@@ -32,8 +37,8 @@ test('an entity’s history lists, in pages, the state changes of each event sin
     {
       number: 3,
       name: 'added',
-      event: { type: 'added', sku: '103' },
-      changes: [{ path: 'items[102]', after: '103' }],
+      event: { type: 'added', sku: '105' },
+      changes: [{ path: 'items[104]', after: '105' }],
       isCut: false,
     },
     {
@@ -46,16 +51,21 @@ test('an entity’s history lists, in pages, the state changes of each event sin
   ]);
   const first = await ask('history', { id: '7', before: 2 });
   expect(first.steps.map(({ number }) => number)).toEqual([1]);
-  expect(first.after).toMatchObject({ state: { card: '', items: { length: 101 } } });
-  expect(await settle(orders.get('7').ask.add('more'))).toBe(104);
+  expect(first.after).toMatchObject({ state: { card: '', items: { length: 103 } } });
+  expect(await settle(orders.get('7').ask.add('more'))).toBe(106);
 });
 
 test('inspecting an entity does not mutate an initial state that the application shares', async () => {
   const { world, settle } = await startShop({}, 'node');
-  const tally = actor(protocol('tally', { add: asked<void, number>() }), {
+  const tally = durable(protocol('tally', { add: asked<void, number>() }), {
     state: (first: { count: number }) => first,
     apply: (state, by: number) => void (state.count += by),
-    on: { add: (ctx) => ctx.record(1).then(() => ctx.state.count) },
+    on: {
+      add(ctx) {
+        ctx.record(1);
+        return ctx.state.count;
+      },
+    },
   });
   const storeOptions = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
   const ref = world.node('a').singleton(tally, { name: 'main', args: { count: 0 }, ...storeOptions });
@@ -77,7 +87,7 @@ describe('calling an entity from the console', () => {
       answer: { payload, headers: { operator: 'ann' } },
     });
     expect(await call('note', 'pen')).toEqual({ kind: 'sent', result: 'accepted' });
-    expect(await call('items')).toEqual({ kind: 'answered', answer: [] });
+    expect(await call('items')).toEqual({ kind: 'answered', answer: ['pen'] });
     expect(await call('count', 2)).toEqual({ kind: 'streamed', values: [0, 1], isOver: true });
     expect(await call('count', 1e9)).toMatchObject({ values: { length: 20 }, isOver: false });
     expect(await call('add', 'gold')).toMatchObject({
@@ -118,7 +128,7 @@ test('the console can set, list and delete reminders, and lists failed ones firs
 test('a reminder set from the console carries the operator header', async () => {
   const { world, settle } = await startShop({}, 'node');
   const seen: unknown[] = [];
-  const bell = actor(protocol('bell', { ring: tell() }), {
+  const bell = durable(protocol('bell', { ring: tell() }), {
     on: { ring: (ctx) => void seen.push(ctx.headers) },
   });
   world.node('a').entities(bell, { store: memoryStateStore(), stateLoss: 'accepted' });
@@ -184,7 +194,7 @@ test('an invalid console request is rejected with the reason', async () => {
 });
 
 test('a node records recent trends and mailbox ages even when no console is open', async () => {
-  const { world, orders, settle, idOwnedBy } = await startShop({}, 'node');
+  const { world, orders, settle, idOwnedBy } = await startShop({ handlerTimeoutMs: Infinity }, 'node');
   const ref = orders.get(await idOwnedBy('a'));
   await settle(ref.ask.fail('once').catch(() => {}));
   ref.ask.hang('').catch(() => {});

@@ -4,6 +4,7 @@
 import {
   actor,
   ask,
+  durable,
   memoryStateStore,
   protocol,
   refuse,
@@ -48,7 +49,7 @@ const Order = protocol('order', {
 const Helper = protocol('helper', { fail: tell<string>() });
 const helper = actor(Helper, { on: { fail: (_, why) => Promise.reject(new Error(why)) } });
 
-export const order = actor(Order, {
+export const order = durable(Order, {
   state: (): OrderState => ({ card: '', items: [] }),
   apply(state, event: OrderEvent) {
     if (event.type === 'added') state.items.push(event.sku);
@@ -56,17 +57,19 @@ export const order = actor(Order, {
   },
   views: { items: ({ state }) => state.items },
   on: {
-    async add(ctx, sku) {
+    add(ctx, sku) {
       if (sku === 'gold') throw refuse(Order, 'soldOut', { sku });
-      await ctx.record({ type: 'added', sku });
+      ctx.record({ type: 'added', sku });
       return ctx.state.items.length;
     },
     pay: (ctx, card) => ctx.record({ type: 'paid', card }),
-    note: (ctx, sku) => void ctx.state.items.push(sku),
+    note: (ctx, sku) => ctx.record({ type: 'added', sku }),
     echo: (ctx, payload) => ({ payload, headers: ctx.headers }),
-    fail: (_, why) => Promise.reject(new TypeError(why)),
-    delegate: (ctx, why) => void ctx.spawn(helper).tell.fail(why),
-    hang: () => new Promise<void>(() => {}),
+    fail(_, why) {
+      throw new TypeError(why);
+    },
+    delegate: async (ctx, why) => void ctx.spawn(helper).tell.fail(why),
+    hang: async () => new Promise<void>(() => {}),
     async *count(_, to) {
       for (let number = 0; number < to; number += 1) yield number;
     },

@@ -102,15 +102,16 @@ test('a receiver that is not durable ignores the id', async () => {
   expect(await all(witness.ask.echo(1, withId('a')), witness.ask.echo(2, withId('a')))).toEqual([1, 2]);
 });
 
-test('ids do not displace the keys of an entity that sets receiptsMax', async () => {
-  const { send, all, boxes, stored } = await openBox({ definition: { receiptsMax: 5 } });
+test('more than 1,000 ids do not displace a caller’s key that has not expired', async () => {
+  const { send, all, boxes, stored } = await openBox();
   const credit = () => all(reliable(boxes.get('x')).tell.add(100, { key: 'credit' }));
   await credit();
-  await all(...Array.from({ length: 10 }, (_, at) => send(`${at}`, add)));
-  expect(await all(send('9', add))).toMatchObject([rejected]);
+  for (let round = 0; round < 11; round += 1)
+    await all(...Array.from({ length: 100 }, (_, at) => send(`${round} ${at}`, add)));
+  expect(await all(send('10 99', add))).toMatchObject([rejected]);
   await stored();
   await credit();
-  expect((await stored()).n).toBe(110);
+  expect((await stored()).n).toBe(1_200);
 });
 
 test('waiting asks share one lookup of their ids', async () => {

@@ -1,17 +1,6 @@
 // Tests `handlerTimeoutMs`: a handler that misses its deadline has failed, and can't affect later ones.
 
-import {
-  ask,
-  durable,
-  entity,
-  memoryStateStore,
-  message,
-  protocol,
-  reliable,
-  resume,
-  tell,
-  topic,
-} from '@actor/core';
+import { actor, ask, durable, memoryStateStore, message, protocol, reliable, tell, topic } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { Box, type Context, Log, open, Witness, writeMs } from './harness.ts';
 
@@ -31,19 +20,15 @@ const Product = protocol('product', {
 });
 
 /** Hosts a product whose first `hangs` refreshes wait with `wait`, after they have changed the state. */
-async function openProduct(kind: string, hangs: number, wait: (signal: AbortSignal) => Promise<unknown>) {
+async function openProduct(hangs: number, wait: (signal: AbortSignal) => Promise<unknown>) {
   const box = await open();
   const signals: AbortSignal[] = [];
-  const save = (ctx: object) => (kind === 'entity' ? (ctx as { save(): Promise<void> }).save() : undefined);
   const refresh = async (ctx: { state: { n: number }; signal: AbortSignal }): Promise<void> => {
     ctx.state.n += 1;
     if (signals.push(ctx.signal) <= hangs) await wait(ctx.signal);
-    await save(ctx);
   };
-  const define = (kind === 'entity' ? entity : durable) as typeof durable;
-  const product = define(Product, {
+  const product = durable(Product, {
     state: () => ({ n: 0 }),
-    ...(kind === 'entity' && { supervise: resume(), onStop: save }),
     on: {
       refresh,
       byAsk: refresh,
@@ -63,7 +48,7 @@ async function openProduct(kind: string, hangs: number, wait: (signal: AbortSign
   return { ...box, products, ref: products.get('p'), signals };
 }
 
-describe.each(['durable', 'entity'])('a hung handler of %s()', (kind) => {
+describe('a hung handler', () => {
   const aborted = (signal: AbortSignal) =>
     new Promise((resolve) => signal.addEventListener('abort', resolve));
   describe.each([
@@ -81,7 +66,7 @@ describe.each(['durable', 'entity'])('a hung handler of %s()', (kind) => {
       ['byReminder', 1],
       ['byOutbox', 1],
     ] as const)('fails and frees the entity: %s, with %i retries', async (way, retries) => {
-      const { ref, products, signals, warnings, all, settle, simulation } = await openProduct(kind, 1, wait);
+      const { ref, products, signals, warnings, all, settle, simulation } = await openProduct(1, wait);
       expect(await all(ref.ask[way]())).toMatchObject([way === 'byAsk' ? timedOut : undefined]);
       await simulation.advance(20_000);
       expect(signals[0]?.reason).toMatchObject(timeout);
@@ -95,7 +80,7 @@ describe.each(['durable', 'entity'])('a hung handler of %s()', (kind) => {
     'is retried with the backoff of one that throws: %s',
     async (way) => {
       const run = async (wait: () => Promise<never>) => {
-        const { ref, signals, settle, simulation } = await openProduct(kind, Infinity, wait);
+        const { ref, signals, settle, simulation } = await openProduct(Infinity, wait);
         await settle(ref.ask[way]());
         await simulation.advance(55_000);
         return signals.length;
@@ -105,7 +90,7 @@ describe.each(['durable', 'entity'])('a hung handler of %s()', (kind) => {
   );
 
   test('does not use up the key of a reliable message', async () => {
-    const { ref, all } = await openProduct(kind, 1, hang);
+    const { ref, all } = await openProduct(1, hang);
     const send = () => reliable(ref).tell.refresh(undefined, { key: 'k' });
     expect(await all(send())).toMatchObject([timedOut]);
     await all(send(), send());
@@ -200,7 +185,7 @@ test('writes, streams and background work have no deadline', async () => {
 });
 
 test.each([
-  ['no deadline is set', {}],
+  ['the host removes the deadline', { options: { handlerTimeoutMs: Infinity } }],
   ['the definition has a longer deadline', { options, definition: { handlerTimeoutMs: 50_000 } }],
   ['the definition removes the deadline', { options, definition: { handlerTimeoutMs: Infinity } }],
 ])('a long handler succeeds if %s', async (_, setup) => {
@@ -227,9 +212,9 @@ test('entities with hung handlers move to a node that joins, and their node can 
   await simulation.settle(cluster.stop(), { withinMs: 20_000 });
 });
 
-test('a singleton of entity() takes the deadline', async () => {
+test('a singleton of actor() takes the deadline', async () => {
   const { cluster, all } = await open();
-  const job = entity(protocol('job', { run: ask() }), { on: { run: hang } });
+  const job = actor(protocol('job', { run: ask() }), { on: { run: hang } });
   expect(await all(cluster.singleton(job, { name: 'one', ...options }).ask.run())).toMatchObject([timedOut]);
 });
 

@@ -2,7 +2,7 @@
 
 /* oxlint-disable typescript/unbound-method -- the subject of these tests */
 
-import { actor, ask, entity, message, protocol, topic, view } from '@actor/core';
+import { actor, ask, message, protocol, topic, view } from '@actor/core';
 import { expect, test, vi } from 'vitest';
 import { Box, Log, open, Witness } from './harness.ts';
 
@@ -71,15 +71,15 @@ test('every method of a stream works without its context', async () => {
   expect((await settle(values[Symbol.asyncIterator]().next())).value).toEqual({});
 });
 
-test('every method of an entity() works without its context', async () => {
-  const { cluster, store, simulation, witness } = await open();
-  const own = { save: [], work: [Promise.resolve()], unstashAll: [], become: [], stash: [] };
+test('every method of an actor() works without its context', async () => {
+  const { cluster, simulation, witness } = await open();
+  const own = { work: [Promise.resolve()], unstashAll: [], become: [], stash: [] };
   let errors: unknown;
-  const definition = entity(protocol('plain', { add: ask<number>(), n: view<void, number>() }), {
+  const definition = actor(protocol('plain', { add: ask<number>(), n: view<void, number>() }), {
     views: { n: () => 0 },
     on: { add: (ctx) => void (errors ??= callDetached(ctx, { ...own, ...writes(witness) })) },
   });
-  const plain = cluster.entities(definition, { store: () => store, stateLoss: 'accepted' }).get('x');
+  const plain = cluster.entities(definition).get('x');
   await simulation.settle(Promise.allSettled([plain.ask.add(1)]));
   expect(errors).toEqual({});
 });

@@ -113,13 +113,13 @@ test.each<[(ctx: any) => unknown, string]>([
   [(ctx) => ctx.publish(undefined, 1), 'must be a topic'],
   [(ctx) => ctx.record(1), 'requires an `apply` function'],
   [(ctx) => ctx.afterCommit(Promise.resolve()), 'must be a function'],
-])('code written for entity() is told what to do instead: %s', async (body, advice) => {
+])('a handler that misuses its context is told what to do instead: %s', async (body, advice) => {
   const { call, all } = await open();
   const [error] = await all(call(body));
   expect(error.message).toContain(advice);
 });
 
-test('a definition with an option of entity(), or without a handler, is rejected', () => {
+test('a definition with an option of actor(), or without a handler, is rejected', () => {
   const on = { add() {} };
   expect(() => durable(Counter, { on, supervise: resume() } as never)).toThrow(
     /supervise.*nothing restarts/s,

@@ -1,22 +1,33 @@
-// Tests the payloads that a durable() entity gets from a caller on its own node.
+// Tests the payloads that a durable() entity gets. A caller's payload is serialized, but a schema can return any object.
 
 /* oxlint-disable typescript/no-explicit-any -- each test passes its own payload */
 
+import { ask, durable, protocol, type StandardSchema } from '@actor/core';
 import { expect, test } from 'vitest';
-import { type Context, open } from './harness.ts';
+import { type Context, open, type State } from './harness.ts';
 
-async function send(payload: unknown, handler: (ctx: Context, payload: any) => unknown) {
-  const on = {
-    act: (ctx: Context) => ctx.state,
-    actAsync: handler,
-    run() {},
-    add() {},
-    failed() {},
-    async *follow() {},
+type Handler = (ctx: Pick<Context, 'state' | 'copy'>, payload: any) => unknown;
+
+/** Gives the handler the payload as the result of its message's schema, or as a caller sends it. */
+async function send(payload: unknown, handler: Handler, from: 'schema' | 'caller' = 'schema') {
+  const { cluster, store, simulation, all, settle } = await open();
+  const schema: StandardSchema = {
+    '~standard': { version: 1, vendor: 'test', validate: () => ({ value: payload }) },
   };
-  const { boxes, all, stored } = await open({ definition: { on } });
-  const [reply] = await all(boxes.get('x').ask.actAsync(payload as number));
-  return { reply, list: (await stored()).list };
+  const messages = {
+    schema: ask<unknown, unknown>(schema),
+    caller: ask<unknown, unknown>(),
+    list: ask<void, unknown[]>(),
+  };
+  const cart = durable(protocol('cart', messages), {
+    state: (): State => ({ n: 0, list: [] }),
+    on: { schema: handler, caller: handler, list: (ctx) => ctx.state.list },
+  });
+  const options = { store: () => store, stateLoss: 'accepted', passivateAfterMs: 5_000 } as const;
+  const ref = cluster.entities(cart, options).get('x');
+  const [reply] = await all(ref.ask[from](from === 'caller' ? payload : 0));
+  await simulation.advance(20_000);
+  return { reply, list: await settle(ref.ask.list()) };
 }
 
 class Dto {
@@ -34,6 +45,17 @@ class Secret {
     return this.#text;
   }
 }
+
+test('an instance from a caller on the same node arrives as a plain copy', async () => {
+  const sent = new Order();
+  const discount: Handler = (ctx, order) => {
+    ctx.state.list.push(order);
+    order.lines[0].cents -= 10;
+    return order.constructor === Object;
+  };
+  const { reply, list } = await send(sent, discount, 'caller');
+  expect([reply, list, sent.lines]).toStrictEqual([true, [{ lines: [{ cents: 90 }] }], [{ cents: 100 }]]);
+});
 
 test.each([{ lines: [{ cents: 100 }] }, new Dto()])('a handler gets its own copy of %o', async (sent) => {
   const { list } = await send(sent, (ctx, order) => {
@@ -112,8 +134,9 @@ test.each<(state: any, order: any) => unknown>([
 test.each<(state: any, order: Order) => Order>([
   (state, order) => ((state.list = []), state.list.push(order), state.list[0]),
   (state, order) => (state.list.push(new Set()), state.list[0].add(order), [...state.list[0]][0]),
-])("a call that stores and changes the caller's own object is rejected: %s", async (store) => {
-  const discount = (ctx: Context, order: Order) => void (store(ctx.state, order).lines[0]!.cents -= 10);
+])("a call that stores and changes the schema's own object is rejected: %s", async (store) => {
+  const discount = (ctx: Parameters<Handler>[0], order: Order) =>
+    void (store(ctx.state, order).lines[0]!.cents -= 10);
   const { reply, list } = await send(new Order(), discount);
   expect([reply?.message, list]).toEqual([expect.stringContaining('shared it with the caller'), []]);
   const cloned = await send(new Order(), (ctx, order) => discount(ctx, structuredClone(order)));

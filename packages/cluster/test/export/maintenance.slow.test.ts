@@ -1,5 +1,5 @@
 // Tests that an export or an import in maintenance mode has the stores to itself, whichever nodes join meanwhile.
-import { ask, entity, message, protocol, tell } from '@actor/core';
+import { ask, durable, message, protocol, tell } from '@actor/core';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import {
@@ -14,7 +14,7 @@ let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const counter = entity(protocol('counter', { add: ask(), tick: tell() }), {
+const counter = durable(protocol('counter', { add: ask(), tick: tell() }), {
   state: () => ({ count: 0 }),
   on: { add: ({ state }) => void (state.count += 1), tick: () => {} },
 });

@@ -1,6 +1,6 @@
 // Tests collection items and outbox messages that were stored by another version of the application.
 
-import { ask, type Collection, collection, entity, protocol, type StandardSchema, tell } from '@actor/core';
+import { ask, type Collection, collection, durable, protocol, type StandardSchema, tell } from '@actor/core';
 import { expect, test } from 'vitest';
 import { World } from '../world.ts';
 import { observedStore } from './bank.ts';
@@ -24,10 +24,10 @@ const Third = collection<{ words: string[] }>('lines', {
 async function openRoom() {
   const world = new World();
   let lines: Collection<unknown> = First;
-  const room = entity(Room, {
+  const room = durable(Room, {
     on: {
       post: (ctx, line) => ctx.collection(lines).append(line),
-      get: (ctx, key) => ctx.collection(lines).get(key),
+      get: async (ctx, key) => ctx.collection(lines).get(key),
       all: async (ctx) => (await ctx.collection(lines).range()).items.map(({ value }) => value),
     },
   });
@@ -99,14 +99,14 @@ test('the schema of the receiver converts the payload of a message that an earli
   };
   const Sender = protocol('sender', { send: ask() });
   const OldLog = protocol('log', { add: tell<string>() });
-  const sender = entity(Sender, { on: { send: (ctx) => ctx.outbox(OldLog, '1').tell.add('a') } });
+  const sender = durable(Sender, { on: { send: (ctx) => ctx.outbox(OldLog, '1').tell.add('a') } });
   const world = new World();
   const cluster = await world.start('a', { joinAddresses: [] });
   const options = { store: observedStore().factory, stateLoss: 'accepted' } as const;
   await world.simulation.settle(cluster.entities(sender, options).get('1').ask.send());
   const received: unknown[] = [];
   const NewLog = protocol('log', { add: tell(Line) });
-  cluster.entities(entity(NewLog, { on: { add: (_, line) => void received.push(line) } }), options);
+  cluster.entities(durable(NewLog, { on: { add: (_, line) => void received.push(line) } }), options);
   await world.simulation.advance(10_000);
   expect(received).toEqual([{ text: 'a' }]);
 });

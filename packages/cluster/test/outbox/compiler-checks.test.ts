@@ -1,6 +1,6 @@
 // The compiler checks this file. Each `@ts-expect-error` is a mistake that the types must reject.
 
-import { ask, collection, entity, protocol, tell, type Undelivered } from '@actor/core';
+import { ask, collection, durable, protocol, tell, type Undelivered } from '@actor/core';
 import { expect, test } from 'vitest';
 
 const Account = protocol('account', {
@@ -17,7 +17,7 @@ const Order = protocol('order', {
 });
 const Ledger = collection<{ to: string; sum: number }>('ledger');
 
-export const order = entity(Order, {
+export const order = durable(Order, {
   on: {
     go(ctx) {
       const [account, run] = [ctx.outbox(Account, 'a'), ctx.outbox(Shipping, 'o-7')];

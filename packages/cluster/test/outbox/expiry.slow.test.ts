@@ -1,6 +1,6 @@
 // Tests that an outbox message which was sent before its receiver's deadline delays the receiver's deletion.
 
-import { ActorError, ask, entity, memoryStateStore, protocol, type StateStore, tell } from '@actor/core';
+import { ActorError, ask, durable, memoryStateStore, protocol, type StateStore, tell } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { World } from '../world.ts';
 
@@ -12,27 +12,26 @@ async function open(layout: (typeof layouts)[number], passivateAfterMs = 120_000
   const world = new World();
   const { simulation } = world;
   const failuresLeft = new Map<string, number>();
-  const plan = entity(Plan, {
+  const plan = durable(Plan, {
     state: () => ({ notes: [] as string[] }),
     on: {
-      async open(ctx) {
+      open(ctx) {
         ctx.state.notes.push('opened');
-        await ctx.save({ deleteAfterMs: 3_000 });
+        ctx.deleteAfter(3_000);
       },
-      async note(ctx, note) {
-        if (note === 'stash' && ctx.state.notes.length > 0) return ctx.stash();
+      note(ctx, note) {
         const left = failuresLeft.get(ctx.entityId) ?? 0;
         if (left > 0 && note !== 'late') {
           failuresLeft.set(ctx.entityId, left - 1);
           throw new Error('the service is down');
         }
         ctx.state.notes.push(note);
-        return ctx.save(note === 'renew' ? { deleteAt: null } : {});
+        if (note === 'renew') ctx.deleteAt(null);
       },
       notes: (ctx) => [...ctx.state.notes],
     },
   });
-  const billing = entity(Billing, {
+  const billing = durable(Billing, {
     state: () => ({}),
     on: { send: (ctx, { id, note }) => ctx.outbox(Plan, id).tell.note(note) },
   });
@@ -128,16 +127,3 @@ test('the entity is deleted once the message has used up its attempts', async ()
   await simulation.advance(5 * 60_000);
   expect(await isStored()).toBe(false);
 });
-
-test.each([120_000, 1_000])(
-  'a stashed outbox message delays the deletion only for a minute (passivateAfterMs: %d)',
-  async (passivateAfterMs) => {
-    const { simulation, start, send, notes } = await open('the same store', passivateAfterMs);
-    await start();
-    await send('stash');
-    await simulation.advance(30_000);
-    expect(await notes()).toEqual(['opened']);
-    await simulation.advance(60_000);
-    expect(await notes()).toEqual(['stash']);
-  },
-);

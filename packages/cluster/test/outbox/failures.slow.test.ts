@@ -3,8 +3,8 @@
 import {
   ask,
   collection,
-  entity,
-  type HandlerContext,
+  durable,
+  type DurableContext,
   memoryStateStore,
   message,
   protocol,
@@ -14,7 +14,7 @@ import {
   type Undelivered,
 } from '@actor/core';
 import { expect, test } from 'vitest';
-import { LogRecorder, World } from '../world.ts';
+import { World } from '../world.ts';
 
 type Refusals = { closed: { note?: string | undefined } };
 const messages = {
@@ -22,11 +22,11 @@ const messages = {
   note: tell<string, Refusals>(),
   failed: tell<Undelivered<string, Refusals>>(),
   grow: ask(),
-  fill: ask(),
+  fill: ask<number>(),
 };
 const Box = protocol('box', messages);
 const Log = collection<string>('log');
-type Context = HandlerContext<typeof messages, { text: string }, void>;
+type Context = DurableContext<typeof messages, { text: string }, void>;
 
 const tooLarge = 'x'.repeat(100_000);
 const allAttemptsMs = 45 * 60_000;
@@ -34,36 +34,34 @@ const allAttemptsMs = 45 * 60_000;
 /** Sends the receiver a message that runs `handle`, and then an ordinary message from another sender. */
 async function deliver(handle: (ctx: Context) => unknown, { isReceiverFull = false } = {}) {
   const world = new World();
-  const log = new LogRecorder();
   const handled: string[] = [];
   const failures: unknown[] = [];
-  const box = entity(Box, {
+  const box = durable(Box, {
     state: () => ({ text: '' }),
     on: {
       send: (ctx, note) => ctx.outbox(Box, 'receiver').tell.note(note, { onFailure: 'failed' }),
       note: async (ctx, note) => void (note === 'first' ? await handle(ctx) : handled.push(note)),
       failed: (_, { failure }) => void failures.push(failure),
-      async grow(ctx) {
-        ctx.state.text = tooLarge;
-        await ctx.save();
-      },
-      async fill(ctx) {
-        for (ctx.state.text = 'x'.repeat(9_950); ; ctx.state.text += 'x') await ctx.save();
-      },
+      grow: (ctx) => void (ctx.state.text = tooLarge),
+      fill: (ctx, length) => void (ctx.state.text = 'x'.repeat(length)),
     },
   });
   const store: StateStore = memoryStateStore({ valueMaxBytes: 10_000 })();
   const extension: Partial<StateStore> = { saveWithin: (_, ...write) => store.save(...write) };
   Object.assign(store, extension);
-  const cluster = await world.start('a', { joinAddresses: [], logger: log.logger });
+  const cluster = await world.start('a', { joinAddresses: [] });
   const boxes = cluster.entities(box, { store: () => store, stateLoss: 'accepted', shards: 1 });
   if (isReceiverFull) {
-    const filling = world.simulation.settle(boxes.get('receiver').ask.fill());
-    await expect(filling).rejects.toMatchObject({ details: { isValueTooLarge: true } });
+    const fill = async (): Promise<void> => {
+      for (let length = 9_500; ; length += 1) await boxes.get('receiver').ask.fill(length);
+    };
+    await expect(world.simulation.settle(fill())).rejects.toMatchObject({
+      details: { remote: { code: 'ACTOR_STORAGE_FULL' } },
+    });
   }
   for (const note of ['first', 'second']) await world.simulation.settle(boxes.get(note).ask.send(note));
   await world.simulation.advance(4_000);
-  return { simulation: world.simulation, log, handled, failures };
+  return { simulation: world.simulation, handled, failures };
 }
 
 test.each<[string, (ctx: Context) => unknown]>([
@@ -90,7 +88,10 @@ test("a message fails if it doesn't fit into a receiver whose state has reached 
   const { simulation, failures } = await deliver((ctx) => (ctx.state.text += 'x'), { isReceiverFull: true });
   await simulation.advance(allAttemptsMs);
   // The second message changes nothing, but the write that consumes it adds a token to the stored value.
-  expect(failures).toMatchObject([{ code: 'ACTOR_STORAGE_FULL' }, { code: 'ACTOR_STORAGE_FULL' }]);
+  expect(failures).toMatchObject([
+    { code: 'ACTOR_REMOTE', message: expect.stringContaining('10000') },
+    { code: 'ACTOR_STORAGE_FULL' },
+  ]);
 });
 
 test('a refusal whose details are too large to store reaches the sender as a failure', async () => {
@@ -108,20 +109,12 @@ test('a refusal with empty details reaches the sender with an empty object', asy
   expect(failures).toEqual([{ reason: 'refused', name: 'closed', details: {} }]);
 });
 
-test('a message fails immediately if its handler refuses after its transaction has failed', async () => {
+test('a message fails immediately if the statements of its handler refuse', async () => {
   const { failures } = await deliver((ctx) =>
-    ctx.save({ within: () => Promise.reject(new Error('duplicate key')) }).catch(() => {
-      throw refuse(Box, 'closed', { note: 'duplicate' });
-    }),
+    ctx.joinCommit(
+      (body) => body({}, {}),
+      () => Promise.reject(refuse(Box, 'closed', { note: 'duplicate' })),
+    ),
   );
   expect(failures).toEqual([{ reason: 'refused', name: 'closed', details: { note: 'duplicate' } }]);
-});
-
-test('a refusal after the write that has applied a message is logged as an error', async () => {
-  const { log, failures } = await deliver(async (ctx) => {
-    await ctx.save();
-    throw refuse(Box, 'closed', {});
-  });
-  expect(failures).toEqual([]);
-  expect(log.at('error')).toEqual([expect.stringContaining('refuse before you save')]);
 });

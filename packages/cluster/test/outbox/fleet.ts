@@ -3,7 +3,6 @@
 import {
   ask,
   durable,
-  entity,
   memoryStateStore,
   message,
   protocol,
@@ -24,8 +23,8 @@ export const Tenant = protocol('tenant', {
 const Device = protocol('device', {
   /** Sends this many readings, and replies with the number of all that the device has sent. */
   report: ask<number, number>(),
-  /** Runs the function in an asynchronous handler, and then sends one reading. */
-  reportAfter: ask<() => unknown>(),
+  /** Runs the function of `Fleet.reportAfter` in an asynchronous handler, and then sends one reading. */
+  reportAfter: ask(),
   arm: ask(),
   silent: tell(),
   returned: tell<Undelivered<Reading>>(),
@@ -37,8 +36,6 @@ export const names = (prefix: string, length: number): string[] =>
 export interface TenantScript {
   /** Runs before a reading is counted, and may throw. */
   readonly onReading?: ((device: string) => unknown) | undefined;
-  /** Defines the tenant with `entity()`, which restarts after each failure. */
-  readonly isPlain?: boolean | undefined;
 }
 
 /** Throws for the devices whose ids start with "bad". */
@@ -55,6 +52,7 @@ export class Fleet extends World {
   readonly tries = new Map<string, number>();
   readonly returned: Reading[] = [];
   alerts = 0;
+  #beforeReport: () => unknown = () => {};
   /** The nodes share this store, which outlives them. */
   readonly store: StateStore & ReturnType<ReturnType<typeof memoryStateStore>> = Object.assign(
     memoryStateStore()(),
@@ -71,8 +69,8 @@ export class Fleet extends World {
           tenant.tell.used([ctx.entityId, (ctx.state.sent += 1)], { onFailure: 'returned' });
         return ctx.state.sent;
       },
-      async reportAfter(ctx, first) {
-        await first();
+      reportAfter: async (ctx) => {
+        await this.#beforeReport();
         ctx.outbox(Tenant, 'acme').tell.used([ctx.entityId, (ctx.state.sent += 1)]);
       },
       arm: (ctx) => ctx.remind('silent', { afterMs: 1_000 }, message('silent')),
@@ -81,7 +79,7 @@ export class Fleet extends World {
     },
   });
 
-  tenant({ onReading, isPlain = false }: TenantScript = {}) {
+  tenant({ onReading }: TenantScript = {}) {
     const start = (id: string): unknown => {
       this.tries.set(id, (this.tries.get(id) ?? 0) + 1);
       return onReading?.(id);
@@ -97,7 +95,7 @@ export class Fleet extends World {
       alert: () => void (this.alerts += 1),
       touch: () => undefined,
     };
-    return isPlain ? entity(Tenant, { state: () => ({}), on }) : durable(Tenant, { state: () => ({}), on });
+    return durable(Tenant, { state: () => ({}), on });
   }
 
   /** Starts or restarts the node `a` alone. It hosts the tenant only if `script` is given. */
@@ -111,6 +109,12 @@ export class Fleet extends World {
 
   devices(node = 'a') {
     return this.node(node).entities(Device);
+  }
+
+  /** Makes the device run `first` in its handler, and then send one reading. */
+  reportAfter(id: string, first: () => unknown): Promise<void> {
+    this.#beforeReport = first;
+    return this.devices().get(id).ask.reportAfter();
   }
 
   /** Makes each device send `count` readings. Resolves with "ok" or the error's code for each. */

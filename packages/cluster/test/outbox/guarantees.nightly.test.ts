@@ -117,11 +117,11 @@ test(
   timeoutMs,
 );
 
-test.each([false, true])(
-  'each message fails once after ten attempts, and its sender is told (entity(): %s)',
-  async (isPlain) => {
+test(
+  'each message fails once after ten attempts, and its sender is told',
+  async () => {
     const fleet = new Fleet();
-    await fleet.alone({ ...brokenTenant, isPlain });
+    await fleet.alone(brokenTenant);
     await fleet.fillBacklog('bad', 1_000);
     await fleet.pass(41 * minuteMs);
     expect([new Set(fleet.tries.values()), fleet.returned]).toEqual([new Set([9]), []]);

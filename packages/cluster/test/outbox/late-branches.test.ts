@@ -18,18 +18,17 @@ test('a branch of Promise.all cannot send a message after another branch has cau
   );
   await expect(paying).rejects.toMatchObject({ code: 'ACTOR_REFUSED' });
   await simulation.advance(100);
-  await act('from', (ctx) => ctx.save());
-  expect(await storedBalances('from', 'to')).toEqual([100, 100]);
+  await act('from', (ctx) => (ctx.state.balance += 1));
+  expect(await storedBalances('from', 'to')).toEqual([101, 100]);
 });
 
-test('a branch of Promise.all cannot save after another branch has caused a rollback', async () => {
+test('a branch of Promise.all cannot change the state after another branch has caused a rollback', async () => {
   const { act, storedBalances, pause } = await openWallets();
   const paying = act('from', (ctx) => {
     ctx.outbox(Wallet, 'to').tell.credit(10);
     const debit = async (): Promise<void> => {
       await pause(30);
       ctx.state.balance -= 10;
-      await ctx.save();
     };
     return Promise.all([debit(), Promise.reject(refuse(Wallet, 'declined'))]);
   });

@@ -1,7 +1,7 @@
 // Tests outbox messages and reminders that one application version stores and another receives.
 
 import {
-  entity,
+  durable,
   type Logger,
   memoryStateStore,
   message,
@@ -257,7 +257,7 @@ test('a payload with the fields `to` and `failure` is not taken for an Undeliver
   const cluster = await world.start('a', { joinAddresses: [] });
   const Mailer = protocol('mailer', { send: second.credit, report: tell<object>() });
   const reports: object[] = [];
-  const mailer = entity(Mailer, {
+  const mailer = durable(Mailer, {
     on: {
       send: (ctx) => ctx.outbox(Mailer, 'log').tell.report({ to: ctx.entityId, failure: 'bounced' }),
       report: (_, report) => void reports.push(report),
@@ -269,7 +269,7 @@ test('a payload with the fields `to` and `failure` is not taken for an Undeliver
 });
 
 describe('a reminder', () => {
-  test('is migrated, whether a handler, a save or a handle has set it', async () => {
+  test('is migrated, whether a handler or a handle has set it', async () => {
     const world = new Deploys();
     for (const [version, sum, id] of [
       [first, 1, 'open'],
@@ -344,12 +344,12 @@ describe('a reminder', () => {
   });
 });
 
-test('a durable() entity stores and receives versioned messages and reminders', async () => {
+test('an entity receives the reminders and outbox messages of several earlier versions', async () => {
   const world = new Deploys();
-  const older = await world.deploy({ ...second, isDurable: true }, 'receiver');
+  const older = await world.deploy(second, 'receiver');
   await world.settle(older.shops().get('open').ask.creditLater(1));
   await (await world.deploy(first, 'sender')).pay('open', 10);
-  const app = await world.deploy({ ...third, isDurable: true });
+  const app = await world.deploy(third);
   await app.pay('closed', 100);
   await world.simulation.advance(120_000);
   expect([await app.shopBalance(), await app.payerBalance()]).toEqual([12, -10]);

@@ -4,15 +4,15 @@ import {
   actor,
   ActorError,
   ask,
-  entity,
-  type HandlerContext,
+  durable,
+  type DurableContext,
   memoryStateStore,
   protocol,
   refuse,
   type StateStore,
   tell,
 } from '@actor/core';
-import { LogRecorder, World } from '../world.ts';
+import { World } from '../world.ts';
 
 const messages = {
   act: ask<void, unknown, { declined: void }>(),
@@ -23,11 +23,10 @@ export const Purse = protocol('purse', messages);
 const Sender = protocol('sender', { send: ask() });
 const Limit = protocol('limit', { check: ask<void, void, { tooMuch: void }>() });
 
-export interface PurseState {
+interface PurseState {
   balance: number;
-  lines: [{ count: number }];
 }
-export type Context = HandlerContext<typeof messages, PurseState, void> & { readonly local: never };
+export type Context = DurableContext<typeof messages, PurseState, void, unknown, string>;
 type Action = (ctx: Context) => unknown;
 
 export function decline(): never {
@@ -38,33 +37,28 @@ export function decline(): never {
 export const checkLimit = (ctx: Context): Promise<void> => ctx.entities(Limit).get('daily').ask.check();
 
 /** Starts the node. The purse starts with 100, and `options` are added to its definition. */
-export async function openPurse(
-  options: Record<string, unknown> = {},
-  {
-    define = entity,
-    store = memoryStateStore()(),
-  }: { define?: typeof actor | typeof entity; store?: StateStore } = {},
-) {
+export async function openPurse(options: Record<string, unknown> = {}) {
+  const store: StateStore = memoryStateStore()();
   const world = new World();
   const { simulation } = world;
-  const log = new LogRecorder();
-  const cluster = await world.start('a', { joinAddresses: [], logger: log.logger });
+  const cluster = await world.start('a', { joinAddresses: [] });
   const pause = (ms: number, signal?: AbortSignal): Promise<void> =>
     new Promise((resolve, reject) => {
       world.seat('a').runtime.after(ms, resolve);
       signal?.addEventListener('abort', () => reject(signal.reason as Error));
     });
-  const faults = { isAway: false, delayMs: 0 };
+  const faults = { isAway: false, delayMs: 0, saves: 0 };
   const save = store.save.bind(store);
   store.save = async (...write) => {
+    faults.saves += 1;
     if (faults.delayMs > 0) await pause(faults.delayMs);
     if (faults.isAway) throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'away', { outcome: 'none' });
     return save(...write);
   };
   const script: { act?: Action; receive?: Action } = {};
   const rings: string[] = [];
-  const purse = define(Purse, {
-    state: (): PurseState => ({ balance: 100, lines: [{ count: 0 }] }),
+  const purse = durable(Purse, {
+    state: (): PurseState => ({ balance: 100 }),
     ...(options as object),
     on: {
       act: async (ctx: unknown) => script.act?.(ctx as Context),
@@ -72,13 +66,13 @@ export async function openPurse(
       ring: (_, name) => void rings.push(name),
     },
   });
-  const hosting = { stateLoss: 'accepted', passivateAfterMs: 10_000 } as const;
-  const purses = cluster.entities(purse, { store: () => store, ...hosting });
+  const hosting = { store: () => store, stateLoss: 'accepted', passivateAfterMs: 10_000 } as const;
+  const purses = cluster.entities(purse, hosting);
   const senders = cluster.entities(
-    entity(Sender, { on: { send: (ctx) => ctx.outbox(Purse, 'ada').tell.receive() } }),
-    { store: store.index === undefined ? memoryStateStore() : () => store, ...hosting },
+    durable(Sender, { on: { send: (ctx) => ctx.outbox(Purse, 'ada').tell.receive() } }),
+    hosting,
   );
-  cluster.entities(entity(Limit, { on: { check: () => Promise.reject(refuse(Limit, 'tooMuch')) } }));
+  cluster.entities(actor(Limit, { on: { check: () => Promise.reject(refuse(Limit, 'tooMuch')) } }));
   /** Runs `body` as the handler of an ask, and resolves with its result or its error code. */
   const act = (body: Action, timeoutMs = 20_000): Promise<unknown> => {
     script.act = body;
@@ -95,6 +89,5 @@ export async function openPurse(
     await simulation.advance(30_000);
     return act((ctx) => ctx.state.balance);
   };
-  const warnings = (): string[] => log.at('warn').filter((line) => line.includes('durable()'));
-  return { simulation, purses, store, script, faults, rings, pause, act, receive, storedBalance, warnings };
+  return { simulation, purses, store, script, faults, rings, pause, act, receive, storedBalance };
 }

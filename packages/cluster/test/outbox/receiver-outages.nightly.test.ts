@@ -1,6 +1,6 @@
 // Tests that a receiver's outage or full backlog never counts as a bug of the handler that sends to it.
 
-import { ask, durable, entity, message, protocol, reliable, tell } from '@actor/core';
+import { ask, durable, message, protocol, reliable, tell } from '@actor/core';
 import { expect, test } from 'vitest';
 import { Fleet, names, Tenant } from './fleet.ts';
 
@@ -20,8 +20,7 @@ test('a caller may retry a call that has met a full backlog, and learns whether 
   const meters = a.entities(meter, fleet.options);
   const send = (ctx: { outbox(type: typeof Tenant, id: string): { tell: { alert(): void } } }): void =>
     ctx.outbox(Tenant, 'acme').tell.alert();
-  const [Plain, Starter] = [protocol('plain', { send: ask() }), protocol('starter', { send: ask() })];
-  a.entities(entity(Plain, { state: () => ({}), on: { send } }), fleet.options);
+  const Starter = protocol('starter', { send: ask() });
   a.entities(durable(Starter, { onStart: send, on: { send() {} } }), fleet.options);
   await fleet.pass(3_000);
   await fleet.fillBacklog('d');
@@ -32,17 +31,15 @@ test('a caller may retry a call that has met a full backlog, and learns whether 
   expect(
     await errorOf(
       fleet,
-      device.ask.reportAfter(() => undefined),
+      fleet.reportAfter('new', () => undefined),
     ),
   ).toMatchObject(rejected);
   expect(await errorOf(fleet, b.entities(Starter).get('1').ask.send())).toMatchObject(rejected);
 
-  const afterAsk = device.ask.reportAfter(() => meters.get('1').ask.read());
+  const afterAsk = fleet.reportAfter('new', () => meters.get('1').ask.read());
   expect(await errorOf(fleet, afterAsk)).toMatchObject(uncertain);
-  const nested = device.ask.reportAfter(() => fleet.devices().get('other').ask.report(1));
+  const nested = fleet.reportAfter('new', () => fleet.devices().get('other').ask.report(1));
   expect(await errorOf(fleet, nested)).toMatchObject(rejected);
-  const ofPlain = await errorOf(fleet, b.entities(Plain).get('1').ask.send());
-  expect(ofPlain).toMatchObject(uncertain);
 
   const patient = reliable(device).ask.report(1, { timeoutMs: 120_000 });
   await fleet.pass(1_000);
@@ -55,7 +52,7 @@ test('a caller may retry a call whose handler has asked an unavailable entity, b
   const cluster = await fleet.alone({});
   const read = (): Promise<unknown> =>
     cluster.entities(Meter).get('1').ask.read(undefined, { timeoutMs: 1_000 });
-  const after = (first: () => unknown) => errorOf(fleet, fleet.devices().get('1').ask.reportAfter(first));
+  const after = (first: () => unknown) => errorOf(fleet, fleet.reportAfter('1', first));
   const unavailable = { code: 'ACTOR_NO_ROUTE', retryable: true, outcome: 'none' };
   expect(await after(read)).toMatchObject(unavailable);
   const wrapped = () => read().catch((cause: unknown) => Promise.reject(new Error('no meter', { cause })));
@@ -99,27 +96,24 @@ test('a reminder uses no attempt on a full backlog, and its message arrives soon
   expect(fleet.alerts).toBe(1);
 });
 
-test.each([false, true])(
-  'a message whose handler asks an unavailable entity uses no attempt, and delays no other sender (entity(): %s)',
-  async (isPlain) => {
-    const fleet = new Fleet();
-    const onReading = (id: string): unknown =>
-      id === 'metered' && fleet.node('a').entities(Meter).get(id).ask.read(undefined, { timeoutMs: 100 });
-    const cluster = await fleet.alone({ onReading, isPlain });
-    await fleet.report(['metered'], 2);
-    await fleet.report(['other']);
-    await fleet.pass(1_000);
-    expect([...fleet.readings.keys()]).toEqual(['other']);
-    await fleet.pass(outageMs);
-    const queued = await fleet.store.queue.read('tenant/acme', { limit: 9, maxBytes: 1e6 });
-    expect(queued).toMatchObject([{ attempts: 0 }, { attempts: 0 }]);
-    expect(cluster.health().warnings).toEqual([expect.stringContaining('for tenant/acme has been due')]);
-    cluster.entities(meter, fleet.options);
-    await fleet.pass(35_000);
-    expect(fleet.readings.get('metered')).toEqual([1, 2]);
-    expect(cluster.health().warnings).toBeUndefined();
-  },
-);
+test('a message whose handler asks an unavailable entity uses no attempt, and delays no other sender', async () => {
+  const fleet = new Fleet();
+  const onReading = (id: string): unknown =>
+    id === 'metered' && fleet.node('a').entities(Meter).get(id).ask.read(undefined, { timeoutMs: 100 });
+  const cluster = await fleet.alone({ onReading });
+  await fleet.report(['metered'], 2);
+  await fleet.report(['other']);
+  await fleet.pass(1_000);
+  expect([...fleet.readings.keys()]).toEqual(['other']);
+  await fleet.pass(outageMs);
+  const queued = await fleet.store.queue.read('tenant/acme', { limit: 9, maxBytes: 1e6 });
+  expect(queued).toMatchObject([{ attempts: 0 }, { attempts: 0 }]);
+  expect(cluster.health().warnings).toEqual([expect.stringContaining('for tenant/acme has been due')]);
+  cluster.entities(meter, fleet.options);
+  await fleet.pass(35_000);
+  expect(fleet.readings.get('metered')).toEqual([1, 2]);
+  expect(cluster.health().warnings).toBeUndefined();
+});
 
 test('reminders that keep waiting for an unavailable entity delay no other reminder', async () => {
   const fleet = new Fleet();

@@ -1,100 +1,96 @@
-// Tests that the reminders of an all-or-nothing handler are stored or discarded with its other changes.
+// Tests that the reminders of a handler are stored or discarded with its other changes.
 
-import { memoryStateStore, message, type StateStore } from '@actor/core';
-import { describe, expect, test } from 'vitest';
+import { message } from '@actor/core';
+import { expect, test } from 'vitest';
 import { type Context, decline, openPurse, Purse } from './purses.ts';
 
-const remind = (ctx: Context, name: string): Promise<void> =>
+const remind = (ctx: Context, name: string): void =>
   ctx.remind(name, { afterMs: 5_000 }, message('ring', name));
 
-async function replaceReminder(ctx: Context): Promise<void> {
-  await ctx.forget('old');
-  await remind(ctx, 'new');
+function replaceReminder(ctx: Context): void {
+  ctx.forget('old');
+  remind(ctx, 'new');
 }
 
-function storeWithoutIndex(): StateStore {
-  const store = memoryStateStore()();
-  return {
-    start: (...call) => store.start(...call),
-    stop: () => store.stop(),
-    load: (...call) => store.load(...call),
-    save: (...call) => store.save(...call),
-    append: (...call) => store.append(...call),
-    delete: (...call) => store.delete(...call),
-  } as StateStore;
-}
+const creditOne = (ctx: Context): number => (ctx.state.balance += 1);
 
-describe.each([
-  ['with an index', () => memoryStateStore()()],
-  ['without an index', storeWithoutIndex],
-])('in a store %s', (_, createStore) => {
-  test.each<[string, () => unknown, string]>([
-    ['returns stores', () => {}, 'new'],
-    ['refuses discards', decline, 'old'],
-  ])('the handler of an outbox message that %s its reminder changes', async (__, end, fired) => {
-    const { simulation, act, receive, rings } = await openPurse({}, { store: createStore() });
-    await act((ctx) => remind(ctx, 'old'));
-    await receive((ctx) => replaceReminder(ctx).then(end));
-    await act((ctx) => ctx.save());
-    await simulation.advance(30_000);
-    expect(rings).toEqual([fired]);
+test.each<[string, () => unknown, string]>([
+  ['returns stores', () => {}, 'new'],
+  ['refuses discards', decline, 'old'],
+])('the handler of an outbox message that %s its reminder changes', async (_, end, fired) => {
+  const { simulation, act, receive, rings } = await openPurse();
+  await act((ctx) => remind(ctx, 'old'));
+  await receive((ctx) => {
+    replaceReminder(ctx);
+    end();
   });
+  await act(creditOne);
+  await simulation.advance(30_000);
+  expect(rings).toEqual([fired]);
 });
 
-test('a handler that has staged a message loses its later reminder changes in a rollback', async () => {
+test('a rollback discards the outbox message and the reminder changes of a handler', async () => {
   const { simulation, act, rings } = await openPurse();
   await act((ctx) => remind(ctx, 'old'));
-  await act(async (ctx) => {
+  await act((ctx) => {
     ctx.state.balance -= 30;
     ctx.outbox(Purse, 'bob').tell.ring('credit');
-    await replaceReminder(ctx);
+    replaceReminder(ctx);
     decline();
   });
-  await act((ctx) => ctx.save());
+  await act(creditOne);
   await simulation.advance(30_000);
   expect(rings).toEqual(['old']);
 });
 
-test('staged reminders are not stored if the write fails', async () => {
+test('a reminder is not stored if the write fails', async () => {
   const { simulation, act, faults, rings } = await openPurse();
   faults.isAway = true;
-  await act(async (ctx) => {
+  const result = await act((ctx) => {
     ctx.outbox(Purse, 'bob').tell.ring('credit');
-    await remind(ctx, 'new');
+    remind(ctx, 'new');
   });
   faults.isAway = false;
-  await act((ctx) => ctx.save());
+  await act(creditOne);
   await simulation.advance(30_000);
-  expect(rings).toEqual([]);
+  expect([result, rings]).toEqual(['ACTOR_STORAGE_UNAVAILABLE', []]);
 });
 
-test('a recorded event stores the staged reminders', async () => {
-  const { simulation, receive, rings } = await openPurse({ apply() {} });
-  await receive(async (ctx) => {
-    await remind(ctx, 'new');
-    await ctx.record('paid');
+test('a reminder is stored together with a recorded event', async () => {
+  const { simulation, act, receive, rings, store } = await openPurse({ apply() {} });
+  await act((ctx) => ctx.record('opened'));
+  await receive((ctx) => {
+    remind(ctx, 'new');
+    ctx.record('paid');
   });
+  expect((await store.read?.('purse/ada'))?.events).toHaveLength(1);
   await simulation.advance(30_000);
   expect(rings).toEqual(['new']);
 });
 
-test('a handler sees its staged reminders, and an invalid one is rejected at once', async () => {
+test('a handler lists the reminders that were stored before it started, and an invalid reminder is rejected at once', async () => {
   const { act, receive } = await openPurse();
   await act((ctx) => remind(ctx, 'old'));
   let seen: unknown;
   await receive(async (ctx) => {
-    await replaceReminder(ctx);
-    const error = await ctx
-      .remind('bad', { cron: 'never' }, message('ring', ''))
-      .catch((why: unknown) => why);
-    seen = { error, reminders: await ctx.reminders() };
+    replaceReminder(ctx);
+    try {
+      ctx.remind('bad', { cron: 'never' }, message('ring', ''));
+    } catch (error) {
+      seen = { error, reminders: await ctx.reminders() };
+    }
   });
-  expect(seen).toMatchObject({ error: { code: 'ACTOR_CONFIG_INVALID' }, reminders: [{ name: 'new' }] });
+  expect(seen).toMatchObject({ error: { code: 'ACTOR_CONFIG_INVALID' }, reminders: [{ name: 'old' }] });
 });
 
 test('a remaining branch of a refused handler cannot set a reminder', async () => {
   const { simulation, receive, pause, rings } = await openPurse();
-  await receive((ctx) => Promise.all([pause(50).then(() => remind(ctx, 'late')), pause(10).then(decline)]));
+  let late: Promise<void> | undefined;
+  await receive((ctx) => {
+    late = pause(50).then(() => remind(ctx, 'late'));
+    return Promise.all([late, pause(10).then(decline)]);
+  });
   await simulation.advance(30_000);
   expect(rings).toEqual([]);
+  await expect(late).rejects.toThrow('The handler has ended');
 });

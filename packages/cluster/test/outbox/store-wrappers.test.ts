@@ -1,6 +1,6 @@
 // Tests the outbox, collections and deduplication keys with a store wrapper that transforms values.
 
-import { entity, memoryStateStore, protocol, reliable, type StateStoreFactory, tell } from '@actor/core';
+import { durable, memoryStateStore, protocol, reliable, type StateStoreFactory, tell } from '@actor/core';
 import type { ChangeOptions, NewMessage } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
 import { LogRecorder } from '../world.ts';
@@ -131,7 +131,7 @@ test('if a wrapper encrypts only states, deduplication keys stay in the state, a
   const log = new LogRecorder();
   const cluster = await bank.start('a', { joinAddresses: [], logger: log.logger });
   const till = cluster
-    .entities(entity(Till, { state: () => 0, on: { add: (ctx) => ctx.save() } }), {
+    .entities(durable(Till, { state: () => 0, on: { add: (ctx) => void (ctx.state += 1) } }), {
       store: factory,
       stateLoss: 'accepted',
     })

@@ -1,10 +1,9 @@
-// Tests outbox messages for an event-sourced receiver whose state can't be stored as a snapshot, and the log of
-// an inbox that is stuck.
+// Tests outbox messages that fail at an event-sourced receiver, and the log of an inbox that is stuck.
 
 import {
   ActorError,
   ask,
-  entity,
+  durable,
   memoryStateStore,
   protocol,
   refuse,
@@ -22,34 +21,26 @@ const Account = protocol('account', {
 });
 const Payer = protocol('payer', { pay: ask<number>(), failed: tell<Undelivered<number, Refusals>>() });
 
-class Ledger {
-  balance = 0;
-
-  book(sum: number): void {
-    this.balance += sum;
-  }
-}
-
 async function open({ hasTwoStores = false } = {}) {
   const world = new World();
   const { simulation } = world;
   const log = new LogRecorder();
   const failures: unknown[] = [];
   const script = { beforeCredit: (_: number): unknown => undefined };
-  const account = entity(Account, {
-    state: () => new Ledger(),
-    apply: (ledger, sum: number) => ledger.book(sum),
+  const account = durable(Account, {
+    state: () => ({ balance: 0 }),
+    apply: (state, sum: number) => void (state.balance += sum),
     on: {
       open: (ctx) => ctx.record(100),
       async credit(ctx, sum) {
         await script.beforeCredit(sum);
         if (sum > 1_000) throw refuse(Account, 'tooMuch');
-        await ctx.record(sum);
+        ctx.record(sum);
       },
       balance: (ctx) => ctx.state.balance,
     },
   });
-  const payer = entity(Payer, {
+  const payer = durable(Payer, {
     state: () => ({}),
     on: {
       pay: (ctx, sum) => ctx.outbox(Account, 'bob').tell.credit(sum, { onFailure: 'failed' }),

@@ -1,4 +1,4 @@
-// Tests the outbox together with a save in a transaction of the application, as `db.save` makes it.
+// Tests the outbox together with statements that join the write, as `db.onCommit` adds them.
 
 import { memoryStateStore, type StateStore } from '@actor/core';
 import { expect, test } from 'vitest';
@@ -10,29 +10,27 @@ function storeWithTransactions(): StateStore {
   return Object.assign(store, extension);
 }
 
-test('a handler can add outbox messages before and after a database transaction', async () => {
+const runTransaction = (body: (connection: object, transaction: object) => Promise<void>) => body({}, {});
+
+test('a handler can add outbox messages before and after its statements', async () => {
   const { act, storedBalances } = await openWallets(storeWithTransactions());
-  await act('from', async (ctx) => {
+  let statements = 0;
+  await act('from', (ctx) => {
     ctx.state.balance -= 10;
     ctx.outbox(Wallet, 'to').tell.credit(10);
-    await ctx.save({ within: (save) => save({}) });
+    ctx.joinCommit(runTransaction, () => (statements += 1));
     ctx.state.balance -= 1;
     ctx.outbox(Wallet, 'to').tell.credit(1);
   });
-  expect(await storedBalances('from', 'to')).toEqual([89, 111]);
+  expect([await storedBalances('from', 'to'), statements]).toEqual([[89, 111], 1]);
 });
 
-test('adding an outbox message inside a database transaction fails the save, and nothing is stored', async () => {
+test('adding an outbox message inside the statements fails the call, and nothing is stored', async () => {
   const { act, storedBalances } = await openWallets(storeWithTransactions());
   const paying = act('from', (ctx) => {
     ctx.state.balance -= 10;
-    return ctx.save({
-      within: (save) => {
-        ctx.outbox(Wallet, 'to').tell.credit(10);
-        return save({});
-      },
-    });
+    ctx.joinCommit(runTransaction, () => ctx.outbox(Wallet, 'to').tell.credit(10));
   });
-  await expect(paying).rejects.toThrow('before you call db.save()');
+  await expect(paying).rejects.toThrow('The handler has ended');
   expect(await storedBalances('from', 'to')).toEqual([100, 100]);
 });

@@ -1,17 +1,7 @@
 // An application whose message `credit` changes its payload type: a number in version 1, `{ amount }` in version 2 and
 // `{ cents }` in version 3. A handler that gets another version's payload makes a balance NaN.
 
-import {
-  ask,
-  durable,
-  entity,
-  message,
-  protocol,
-  refuse,
-  tell,
-  type TellSpec,
-  type Undelivered,
-} from '@actor/core';
+import { ask, durable, message, protocol, refuse, tell, type TellSpec, type Undelivered } from '@actor/core';
 
 type Returned = Undelivered<unknown, { closed: void }>;
 
@@ -19,8 +9,6 @@ export interface Version {
   readonly credit: TellSpec<unknown, { closed: void }>;
   readonly toPayload: (sum: number) => unknown;
   readonly toSum: (payload: never) => number;
-  /** Defines the shop with `durable()`. */
-  readonly isDurable?: boolean;
   readonly refund?: TellSpec<Returned>;
 }
 
@@ -45,30 +33,14 @@ export const third: Version = {
   toSum: ({ cents }: { cents: number }) => cents / 100,
 };
 
-export function defineShop({ credit, toPayload, toSum, refund = tell<Returned>(), isDurable }: Version) {
+export function defineShop({ credit, toPayload, toSum, refund = tell<Returned>() }: Version) {
   const Shop = protocol('shop', { credit, creditLater: ask<number>(), balance: ask<void, number>() });
   const Payer = protocol('payer', {
     pay: ask<{ to: string; sum: number; isAnonymous?: boolean }>(),
     refund,
     balance: ask<void, number>(),
   });
-  const shop = entity(Shop, {
-    state: () => ({ balance: 0 }),
-    on: {
-      async credit(ctx, payload) {
-        if (ctx.entityId === 'closed') throw refuse(Shop, 'closed');
-        ctx.state.balance += toSum(payload as never);
-        await ctx.save();
-      },
-      async creditLater(ctx, sum) {
-        const later = { time: { afterMs: 60_000 }, message: message('credit', toPayload(sum)) };
-        await ctx.remind('set', later.time, later.message);
-        await ctx.save({ remind: { name: 'saved', ...later } });
-      },
-      balance: (ctx) => ctx.state.balance,
-    },
-  });
-  const durableShop = durable(Shop, {
+  const shop = durable(Shop, {
     state: () => ({ balance: 0 }),
     on: {
       credit(ctx, payload) {
@@ -76,13 +48,13 @@ export function defineShop({ credit, toPayload, toSum, refund = tell<Returned>()
         ctx.state.balance += toSum(payload as never);
       },
       creditLater(ctx, sum) {
-        ctx.remind('set', { afterMs: 60_000 }, message('credit', toPayload(sum)));
-        ctx.outbox(Shop, ctx.entityId).tell.credit(toPayload(sum));
+        for (const name of ['one', 'other'])
+          ctx.remind(name, { afterMs: 60_000 }, message('credit', toPayload(sum)));
       },
       balance: (ctx) => ctx.state.balance,
     },
   });
-  const payer = entity(Payer, {
+  const payer = durable(Payer, {
     state: () => ({ balance: 0 }),
     on: {
       pay(ctx, { to, sum, isAnonymous }) {
@@ -93,5 +65,5 @@ export function defineShop({ credit, toPayload, toSum, refund = tell<Returned>()
       balance: (ctx) => ctx.state.balance,
     },
   });
-  return { Shop, Payer, shop: isDurable === true ? (durableShop as unknown as typeof shop) : shop, payer };
+  return { Shop, Payer, shop, payer };
 }

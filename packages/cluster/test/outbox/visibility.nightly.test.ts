@@ -1,6 +1,6 @@
 // Tests what operators see of the outbox: inspections, metrics, health warnings and console requests.
 
-import { entity, type Labels, memoryStateStore, type Metrics, tell, protocol } from '@actor/core';
+import { durable, type Labels, memoryStateStore, type Metrics, protocol, tell } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { NodeConsole } from '../../src/operations/console/node-console.ts';
@@ -171,7 +171,7 @@ test('health() warns about an overdue outbox message until its receiver is able 
   const cluster = await bank.start('a', { joinAddresses: [] });
   const store = memoryStateStore();
   let isBroken = true;
-  const broken = entity(protocol('savings', { credit: tell<number>() }), {
+  const broken = durable(protocol('savings', { credit: tell<number>() }), {
     state: () => ({}),
     onStart: () => {
       if (isBroken) throw new Error('no configuration');

@@ -2,12 +2,11 @@
 
 import {
   ask,
-  entity,
-  type HandlerContext,
+  durable,
+  type DurableContext,
   type Interceptor,
   memoryStateStore,
   protocol,
-  refuse,
   type StateStore,
   tell,
 } from '@actor/core';
@@ -16,13 +15,11 @@ import { World } from '../world.ts';
 const messages = {
   act: ask<void, unknown, { declined: void }>(),
   credit: tell<number, { declined: void }>(),
-  debit: tell<number, { declined: void }>(),
-  refuseAfter: tell<number, { declined: void }>(),
 };
 export const Wallet = protocol('wallet', messages);
-export type Action = (ctx: HandlerContext<typeof messages, { balance: number }, void>) => unknown;
+type Action = (ctx: DurableContext<typeof messages, { balance: number }, void>) => unknown;
 
-/** Starts the node. Each wallet starts with 100, and refuses a negative credit. */
+/** Starts the node. Each wallet starts with 100. */
 export async function openWallets(
   store: StateStore = memoryStateStore()(),
   interceptors: readonly Interceptor[] = [],
@@ -30,19 +27,11 @@ export async function openWallets(
   const world = new World();
   const { simulation } = world;
   let action: Action | undefined;
-  const wallet = entity(Wallet, {
+  const wallet = durable(Wallet, {
     state: () => ({ balance: 100 }),
     on: {
       act: async (ctx) => action?.(ctx),
-      credit: (ctx, sum) => {
-        if (sum < 0) throw refuse(Wallet, 'declined');
-        ctx.state.balance += sum;
-      },
-      debit: (ctx, sum) => {
-        if ((ctx.state.balance -= sum) < 0) throw refuse(Wallet, 'declined');
-      },
-      refuseAfter: (_, ms): Promise<never> =>
-        pause(ms).then(() => Promise.reject(refuse(Wallet, 'declined'))),
+      credit: (ctx, sum) => void (ctx.state.balance += sum),
     },
   });
   const cluster = await world.start('a', { joinAddresses: [], interceptors });

@@ -1,6 +1,6 @@
 // Type-level tests of indexes and queries. No code in them runs.
 
-import { actor, type Messages, protocol } from '@actor/core';
+import { durable, type Messages, protocol } from '@actor/core';
 import { expectTypeOf, test } from 'vitest';
 import type { AnyFields, ClusterManager, EntitiesOf, EntityFinder, EntityOptions } from '../../src/index.ts';
 import { replicatedState } from '../../src/index.ts';
@@ -58,7 +58,7 @@ test(
 test(
   'an index can be combined with `args`',
   compiles(async (cluster) => {
-    const sized = actor(protocol('sized', {}), { state: (size: number) => ({ size }), on: {} });
+    const sized = durable(protocol('sized', {}), { state: (size: number) => ({ size }), on: {} });
     const all = cluster.entities(sized, {
       store,
       args: (id) => id.length,
@@ -101,7 +101,7 @@ test(
     );
     type ByHand = 'get' | 'delete' | 'remind' | 'forget' | 'reminders' | 'allReminders' | 'events';
     expectTypeOf<keyof typeof orders>().toEqualTypeOf<ByHand>();
-    return <M extends Messages, S>(any: ReturnType<typeof actor<M, S, void>>) =>
+    return <M extends Messages, S>(any: ReturnType<typeof durable<M, S, void>>) =>
       cluster.entities(any, options);
   }),
 );

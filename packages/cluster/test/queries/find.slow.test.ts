@@ -96,7 +96,7 @@ describe.each(Object.entries(stores))('with %s', (_, storeOf) => {
     const states = new Map<string, OrderState>();
     for (let step = 1; step <= 300; step += 1) {
       const [id, change, dice] = [`${random.below(40)}`, changeBy(random), random.below(20)];
-      const way = dice < 8 ? 'save' : dice < 17 ? 'record' : 'recordAndSave';
+      const way = dice < 10 ? 'save' : 'record';
       if (dice === 19) states.delete(id);
       else states.set(id, { ...(states.get(id) ?? blank()), ...change });
       await settle(dice === 19 ? orders.delete(id) : orders.get(id).ask[way](change));
@@ -152,7 +152,7 @@ describe.each(Object.entries(stores))('without an index, %s', (_, storeOf) => {
     const ids = ['', '/', '1', '10', '2', 'a/b', 'ä', '\ufeff', '\uffff', '😀'];
     for (const id of [...ids, 'gone']) await settle(orders.get(id).ask.record({}));
     await settle(orders.delete('gone'));
-    await settle(orders.get('unsaved').ask.change({}));
+    await settle(orders.get('unchanged').ask.state());
     expect(await settle(findAll(orders, { limit: 1 }))).toEqual(ids.map((id) => ({ id })));
     expect(idsOf(await settle(findAll(orders, { limit: 3, descending: true })))).toEqual(ids.toReversed());
     expect(await settle(orders.count())).toBe(ids.length);

@@ -1,9 +1,9 @@
 // While an index or a state version changes, each list is either complete or rejects its queries, independently of the others.
 
 import {
-  actor,
-  type Migrations,
+  durable,
   memoryStateStore,
+  type Migrations,
   type StateStore,
   type StateStoreFactory,
 } from '@actor/core';
@@ -12,7 +12,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { AnyFields, FindableEntities, IndexOptions } from '../../src/index.ts';
 import { World } from '../world.ts';
-import { blank, database, findAll, idsOf, Order, order, type OrderState } from './shop.ts';
+import { database, findAll, idsOf, Order, order, type OrderState } from './shop.ts';
 
 type Orders = FindableEntities<typeof Order, AnyFields>;
 type Index = IndexOptions<OrderState, AnyFields>;
@@ -42,7 +42,7 @@ const withStatus: Index = {
 };
 
 const migrated = (migrate: Migrations): typeof order =>
-  actor(Order, { ...order.definition, migrate } as never);
+  durable(Order, { ...order.definition, migrate } as never);
 const inCents = migrated({ 1: { state: (old: OrderState) => ({ ...old, total: old.total * 100 }) } });
 
 const host = (name: string, index: Index | undefined, hosted = order): Orders =>
@@ -427,15 +427,4 @@ describe('a migrate step', () => {
     await advance(2_000);
     await expect(settle(cents.count(fromHundred))).rejects.toMatchObject({ code: 'ACTOR_SHARD_MOVING' });
   });
-});
-
-test('an index row contains no field value that the `stored` codec omits', async () => {
-  const stored = {
-    encode: ({ total }: OrderState) => total,
-    decode: (total: number) => ({ ...blank(), total }),
-  };
-  const orders = await deploy(withStatus, actor(Order, { ...order.definition, stored } as never));
-  await settle(orders.get('1').ask.save({ total: 4 }));
-  await settle(orders.get('1').ask.save({ total: 5, status: 'paid' }));
-  expect((await settle(orders.find())).items).toEqual([{ id: '1', total: 5, status: 'open' }]);
 });

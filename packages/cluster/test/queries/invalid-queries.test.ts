@@ -1,11 +1,11 @@
 // Tests the runtime errors for invalid queries and indexes.
 
-import { actor, ask, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
+import { actor, ask, durable, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager, FindableEntities } from '../../src/index.ts';
 import { World } from '../world.ts';
-import { database, index, Order, order, type OrderFields } from './shop.ts';
+import { blank, database, index, Order, order, type OrderFields } from './shop.ts';
 
 let world: World;
 let node: ClusterManager;
@@ -20,6 +20,8 @@ const invalid = (why: string): unknown =>
   expect.objectContaining({ code: 'ACTOR_CONFIG_INVALID', message: expect.stringContaining(why) });
 const host = (store = database().factory): FindableEntities<typeof Order, OrderFields> =>
   node.entities(order, { store, index, shards: 2 });
+
+const inMemory = actor(protocol('draft', {}), { state: blank, on: {} });
 
 /** A store without an index, like one written for an earlier release. */
 const plainStore: StateStoreFactory = () =>
@@ -103,7 +105,7 @@ test('entities() throws for an invalid index', () => {
     expect(() => node.entities(order, { store: database().factory, index: given as never })).toThrow(
       invalid(why),
     );
-  expect(() => node.entities(order, { index })).toThrow(invalid('index needs a store'));
+  expect(() => node.entities(inMemory, { index })).toThrow(invalid('index needs a store'));
   expect(() => node.entities(order, { store: plainStore, stateLoss: 'accepted', index })).toThrow(
     invalid('index needs a store that supports queries'),
   );
@@ -113,7 +115,7 @@ test.each([
   [{}, 'they have no store'],
   [{ store: plainStore, stateLoss: 'accepted' }, 'their store has no `index`'],
 ] as const)('entities with the options %o can’t be queried', async (options, why) => {
-  const orders = node.entities(order, options);
+  const orders = 'store' in options ? node.entities(order, options) : node.entities(inMemory);
   for (const call of [() => orders.find(), () => orders.count(), () => orders.exists('7')])
     await expect(settle<unknown>(call())).rejects.toEqual(invalid(why));
 });
@@ -146,16 +148,20 @@ test('a query rejects if no node hosts the entity type, or if the node has not s
 });
 
 test('a handler can query its own entity type', async () => {
-  const Nosy = protocol('nosy', { look: ask<void, unknown>() });
-  const nosy = actor(Nosy, {
+  const Nosy = protocol('nosy', { add: ask(), look: ask<void, unknown>() });
+  const nosy = durable(Nosy, {
     state: () => 1,
-    on: { look: (ctx) => ctx.save().then(() => Promise.all([all.exists('0'), all.count()])) },
+    on: {
+      add: (ctx) => void (ctx.state += 1),
+      look: async () => Promise.all([all.exists('0'), all.count()]),
+    },
   });
   const all: FindableEntities<typeof Nosy> = node.entities(nosy, {
     store: memoryStateStore(),
     stateLoss: 'accepted',
     shards: 1,
   });
+  await settle(all.get('0').ask.add());
   expect(await settle(all.get('0').ask.look())).toEqual([true, 1]);
 });
 
