@@ -4,16 +4,16 @@ import {
   ask,
   collection,
   durable,
-  entity,
-  type EntityContext,
+  type DurableContext,
   live,
   memoryStateStore,
+  message,
   protocol,
   type StateStore,
   tell,
   view,
 } from '@actor/core';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { World } from '../world.ts';
 
 const Account = protocol('account', {
@@ -25,31 +25,20 @@ const Account = protocol('account', {
   summary: view<void, string>(),
 });
 type State = { name: string; createdAtMs: number };
-type Context = EntityContext<typeof Account.messages, State, void, { greeting: string }>;
+type Context = DurableContext<typeof Account.messages, State, void, { greeting: string }>;
 const Notes = collection<string>('notes');
 
-/** The same hooks and handlers serve both definitions. A `durable()` entity saves by itself. */
-const save = (ctx: Context): unknown => 'afterCommit' in ctx || ctx.save();
-const create = (ctx: Context): unknown => ((ctx.state.createdAtMs ||= ctx.now()), save(ctx));
+const create = (ctx: Context): void => void (ctx.state.createdAtMs ||= ctx.now());
 
 interface Setup {
-  readonly define?: unknown;
   readonly onStart?: (ctx: Context) => unknown;
-  readonly onStop?: (ctx: Context) => unknown;
   readonly remember?: boolean;
   readonly loadMs?: number;
   /** By default, the entity has been deleted. */
   readonly isNew?: boolean;
 }
 
-async function open({
-  define = entity,
-  onStart = create,
-  onStop,
-  remember = false,
-  loadMs,
-  isNew,
-}: Setup = {}) {
+async function open({ onStart = create, remember = false, loadMs, isNew }: Setup = {}) {
   const world = new World();
   const { simulation } = world;
   // The store outlives its node, as a database does.
@@ -70,7 +59,7 @@ async function open({
       new Promise<void>((resolve) => simulation.after(loadMs, resolve)).then(() => load(...all));
   const warn = (...line: unknown[]): void => void seen.warnings.push(line);
   const logger = { trace() {}, debug() {}, info() {}, warn, error: warn, child: () => logger };
-  const account = (define as typeof entity)(Account, {
+  const account = durable(Account, {
     state: (): State => ({ name: '', createdAtMs: 0 }),
     local: () => ({ greeting: '' }),
     views: { summary: ({ state, local }) => `${local.greeting} ${state.name} ${state.createdAtMs > 0}` },
@@ -79,13 +68,12 @@ async function open({
       ctx.local.greeting = 'hello';
       await onStart(ctx);
     },
-    ...(onStop && { onStop: async (ctx: Context) => void (await onStop(ctx)) }),
     on: {
-      rename: async (ctx, name) => void ((ctx.state.name = name), await save(ctx)),
-      close: async (ctx) => ctx.delete(),
-      expire: async (ctx) => ctx.save({ deleteAfterMs: 100 }),
+      rename: (ctx, name) => void (ctx.state.name = name),
+      close: (ctx) => ctx.delete(),
+      expire: (ctx) => ctx.deleteAfter(100),
       invite: (ctx, id) => ctx.outbox(Account, id).tell.init(),
-      init: async (ctx) => void (await create(ctx)),
+      init: create,
     },
   });
   const start = async (name: string) => {
@@ -118,55 +106,50 @@ async function open({
   return { world, simulation, seen, start, ...node };
 }
 
-describe.each([
-  ['entity()', entity],
-  ['durable()', durable],
-])('with %s', (_, define) => {
-  test.each([false, true])(
-    'a watch leaves a deleted entity deleted, and shows it once a message recreates it (remember: %s)',
-    async (remember) => {
-      const { simulation, accounts, ref, watch, shows, storedIds } = await open({ define, remember });
-      watch();
-      for (const remove of [() => accounts.delete('one'), () => ref.ask.close()]) {
-        await simulation.settle(ref.ask.rename('Ada'));
-        await shows('hello Ada true');
-        await simulation.settle(remove());
-        expect(await storedIds()).toEqual([]);
-        await shows('hello  false');
-      }
-    },
-  );
-
-  test('onStart may save an entity that has never existed, even if only a watch activates it', async () => {
-    const { watch, shows, storedIds } = await open({ define, isNew: true });
+test.each([false, true])(
+  'a watch leaves a deleted entity deleted, and shows it once a message recreates it (remember: %s)',
+  async (remember) => {
+    const { simulation, accounts, ref, watch, shows, storedIds } = await open({ remember });
     watch();
-    expect(await storedIds()).toEqual(['one']);
-    await shows('hello  true');
-  });
+    for (const remove of [() => accounts.delete('one'), () => ref.ask.close()]) {
+      await simulation.settle(ref.ask.rename('Ada'));
+      await shows('hello Ada true');
+      await simulation.settle(remove());
+      expect(await storedIds()).toEqual([]);
+      await shows('hello  false');
+    }
+  },
+);
 
-  test('an outbox message creates a watched entity, even if the watch reconnects during the load', async () => {
-    const { simulation, accounts, watch, shows, storedIds } = await open({ define, loadMs: 300 });
-    watch();
-    await shows('hello  false');
-    await simulation.settle(accounts.get('two').ask.invite('one'));
-    await shows('hello  true');
-    expect(await storedIds()).toEqual(['one', 'two']);
-  });
+test('onStart may store an entity that has never existed, even if only a watch activates it', async () => {
+  const { watch, shows, storedIds } = await open({ isNew: true });
+  watch();
+  expect(await storedIds()).toEqual(['one']);
+  await shows('hello  true');
+});
 
-  test.each<[string, (ctx: Context) => unknown]>([
-    ['saves', create],
-    ['sets a reminder', (ctx) => ctx.remind('soon', { afterMs: 10 }, { name: 'init' } as never)],
-    ['uses the outbox', (ctx) => ctx.outbox(Account, 'two').tell.init()],
-    ['adds an item', (ctx) => ctx.collection(Notes).append('note')],
-    ['sends itself a message', (ctx) => ctx.self.tell.init()],
-  ])('a watch writes nothing, and logs no warning, if onStart %s', async (_what, onStart) => {
-    const { seen, watch, shows, storedIds } = await open({ define, onStart });
-    const unsubscribe = watch();
-    expect(await storedIds()).toEqual([]);
-    await shows('hello  false');
-    unsubscribe();
-    expect([await storedIds(), seen]).toEqual([[], { starts: 1, writes: 0, warnings: [] }]);
-  });
+test('an outbox message creates a watched entity, even if the watch reconnects during the load', async () => {
+  const { simulation, accounts, watch, shows, storedIds } = await open({ loadMs: 300 });
+  watch();
+  await shows('hello  false');
+  await simulation.settle(accounts.get('two').ask.invite('one'));
+  await shows('hello  true');
+  expect(await storedIds()).toEqual(['one', 'two']);
+});
+
+test.each<[string, (ctx: Context) => unknown]>([
+  ['changes the state', create],
+  ['sets a reminder', (ctx) => ctx.remind('soon', { afterMs: 10 }, message('init'))],
+  ['uses the outbox', (ctx) => ctx.outbox(Account, 'two').tell.init()],
+  ['adds an item', (ctx) => ctx.collection(Notes).append('note')],
+  ['sends itself a message', (ctx) => ctx.self.tell.init()],
+])('a watch writes nothing, and logs no warning, if onStart %s', async (_what, onStart) => {
+  const { seen, watch, shows, storedIds } = await open({ onStart });
+  const unsubscribe = watch();
+  expect(await storedIds()).toEqual([]);
+  await shows('hello  false');
+  unsubscribe();
+  expect([await storedIds(), seen]).toEqual([[], { starts: 1, writes: 0, warnings: [] }]);
 });
 
 test('a watch leaves an expired entity deleted', async () => {
@@ -188,13 +171,12 @@ test.each([false, true])('no reader creates the entity on a later owner (remembe
   expect(await storedIds()).toEqual([]);
 });
 
-test('timers, background work and onStop write nothing either', async () => {
+test('timers and background work write nothing either', async () => {
   const { seen, watch, storedIds } = await open({
     onStart(ctx) {
-      ctx.every(1_000, () => void ctx.collection(Notes).append('note'), { keepAlive: false });
-      ctx.work(Promise.resolve().then(() => create(ctx)));
+      ctx.every(1_000, message('init'), { keepAlive: false });
+      ctx.afterCommit(async () => ctx.self.ask.rename('Ada'));
     },
-    onStop: create,
   });
   const unsubscribe = watch();
   await storedIds();
@@ -202,20 +184,27 @@ test('timers, background work and onStop write nothing either', async () => {
   expect([await storedIds(), seen]).toEqual([[], { starts: 1, writes: 0, warnings: [] }]);
 });
 
-test.each<[string, (ctx: Context) => unknown]>([
-  ['saves', async (ctx) => void (await create(ctx))],
-  ['deletes the entity', (ctx) => ctx.delete()],
-  ['asks the entity to save', (ctx) => Promise.resolve().then(() => ctx.self.ask.rename('Ada'))],
-])('the process survives a promise that nothing awaits, and that %s', async (_what, write) => {
-  const { watch, storedIds } = await open({ onStart: (ctx) => ctx.after(10, () => void write(ctx)) });
-  watch();
-  // Vitest fails the run if a rejection is unhandled.
-  expect(await storedIds()).toEqual([]);
-});
+test.each(['rename', 'close'] as const)(
+  'the process survives an ask to %s the entity that nothing awaits',
+  async (name) => {
+    const { watch, storedIds } = await open({
+      onStart: (ctx) =>
+        ctx.afterCommit(
+          () =>
+            void Promise.resolve().then(() =>
+              name === 'close' ? ctx.self.ask.close() : ctx.self.ask.rename('Ada'),
+            ),
+        ),
+    });
+    watch();
+    // Vitest fails the run if a rejection is unhandled.
+    expect(await storedIds()).toEqual([]);
+  },
+);
 
-test('a message that a synchronous callback later sends to its own entity does not create it', async () => {
+test('a message that background work later sends to its own entity does not create it', async () => {
   const { watch, storedIds } = await open({
-    onStart: (ctx) => ctx.after(10, () => ctx.work(Promise.resolve().then(() => ctx.self.tell.init()))),
+    onStart: (ctx) => ctx.afterCommit(() => Promise.resolve().then(() => ctx.self.tell.init())),
   });
   watch();
   expect(await storedIds()).toEqual([]);
@@ -232,7 +221,7 @@ test('the first message does not restart an entity that has not tried to write',
 
 test('onStart may write if a reader activates an entity that is stored', async () => {
   const { simulation, ref, watch, shows, storedIds } = await open({
-    onStart: (ctx) => ((ctx.state.name += '+'), save(ctx)),
+    onStart: (ctx) => (ctx.state.name += '+'),
   });
   await simulation.settle(ref.ask.rename('Ada'));
   await storedIds();

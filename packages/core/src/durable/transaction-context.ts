@@ -253,17 +253,21 @@ export class TransactionContext
     // The log throttles each of a handler's first deferred functions separately, so that the failures of one
     // don't hide those of another.
     const position = Math.min(++this.#deferredCount, 4);
-    const logFailure = (error: unknown): void =>
+    const logFailure = (error: unknown): void => {
+      if (this.#host.logIfReadOnly(error)) return;
       kernel.failureLog.report(
         `${this.#host.protocol.name}.${this.#method} ${position}`,
         { ...this.#host.logFields, method: this.#method, err: error },
         'a function that runs after the commit failed',
       );
+    };
     return () => {
       const before = kernel.currentCaller;
       kernel.currentCaller = caller;
       try {
-        const result = isAsync(body)
+        // A read-only entity must recognize the messages from its own promises, or they would create it again.
+        const hasContext = isAsync(body) || this.#host.tenure?.isReadOnly === true;
+        const result = hasContext
           ? kernel.runAs(caller, body, enter)
           : enter(() => kernel.runWithoutCaller(body));
         if (isThenable(result)) this.#context.work(Promise.resolve(result).catch(logFailure));
