@@ -95,11 +95,9 @@ export class ServingCluster extends World {
       appVersion,
     });
     const store = replicatedState({ storage: isOnDisk ? simulatedReplica({ dir: 'states' }) : undefined });
-    const serializePayloads = this.simulation.random(`payloads of ${name}`).chance(0.5);
     const wallets = node.entities(wallet, {
       store,
       shards: 12,
-      serializePayloads,
       ...(hasIndex === true && { index }),
     });
     await node.start();
