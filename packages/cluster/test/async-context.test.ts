@@ -1,10 +1,10 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { expect, test } from 'vitest';
-import { actor, ask, memoryStateStore, type Logger, protocol, type StateStore } from '@actor/core';
+import { ask, durable, type Logger, memoryStateStore, protocol, type StateStore } from '@actor/core';
 import { World } from './world.ts';
 
 const Cart = protocol('cart', { size: ask<void, number>() });
-const cart = actor(Cart, { state: () => 0, on: { size: (ctx) => ctx.state } });
+const cart = durable(Cart, { state: () => 0, on: { size: (ctx) => ctx.state } });
 
 test('a node started and first used inside a request does not leak that async context into its logger or store', async () => {
   const world = new World();

@@ -1,5 +1,5 @@
 // Tests the detection of entities that wait for each other through separate call chains.
-import { ask, entity, isActorError, protocol, reliable, tell } from '@actor/core';
+import { actor, ask, durable, isActorError, memoryStateStore, protocol, reliable, tell } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { World } from '../world.ts';
@@ -30,7 +30,8 @@ const sleep = (ms: number): Promise<void> =>
 /** Starts the nodes, and returns the ids of `count` accounts that are spread evenly over them. */
 async function startAccounts(names: string, count: number) {
   const [accounts] = (await world.of(names)).map((node) => {
-    const account = entity(Account, {
+    const account = actor(Account, {
+      detectDeadlocks: true,
       state: () => ({ credits: 0 }),
       on: {
         async pay(ctx, { to, how }): Promise<string> {
@@ -92,6 +93,30 @@ test.each([
     expect(await credits()).toBe(count - 1);
   },
 );
+
+test('a deadlock of durable() entities is detected early without any option', async () => {
+  const Payer = protocol('payer', { pay: ask<string, void>(), deposit: ask<void, void>() });
+  const payer = durable(Payer, {
+    on: {
+      async pay(ctx, to): Promise<void> {
+        await sleep(20);
+        await ctx.entities(Payer).get(to).ask.deposit();
+      },
+      deposit() {},
+    },
+  });
+  const node = await world.start('a', { joinAddresses: [] });
+  const payers = node.entities(payer, { store: memoryStateStore(), stateLoss: 'accepted' });
+  const startMs = world.simulation.nowMs;
+  const pay = (from: string, to: string) =>
+    payers
+      .get(from)
+      .ask.pay(to, patient)
+      .catch((error: Error) => error.cause);
+  const errors = await all([pay('x', 'y'), pay('y', 'x')]);
+  expect(errors.filter((error) => error !== undefined)).toMatchObject([{ code: 'ACTOR_CALL_CYCLE' }]);
+  expect(world.simulation.nowMs - startMs).toBeLessThan(1_600);
+});
 
 test('when six accounts pay each other, each payment is credited once or rejected, and none times out', async () => {
   const { pay, credits } = await startAccounts('abc', 6);

@@ -1,7 +1,7 @@
 import {
-  actor,
   ActorError,
   ask,
+  durable,
   memoryStateStore,
   protocol,
   reliable,
@@ -21,18 +21,17 @@ afterEach(() => world.stop());
 const { settle } = simulatedTime(() => world.simulation);
 
 const Order = protocol('order', { add: ask<void, number>(), count: ask<void, number>(), pay: tell() });
-const order = actor(Order, {
+const order = durable(Order, {
   state: () => ({ count: 0 }),
   on: {
-    async add(ctx) {
+    add(ctx) {
       ctx.state.count += 1;
-      await ctx.save();
       return ctx.state.count;
     },
     count: (ctx) => ctx.state.count,
-    async pay(ctx) {
+    pay(ctx) {
       paid += 1;
-      await ctx.save();
+      ctx.state.count += 1;
     },
   },
 });
@@ -59,9 +58,9 @@ describe('delete(id) of a damaged entity', () => {
     expect(await settle(call.add())).toBe(1);
   });
 
-  test('delete(id) succeeds while the entity waits for its next restart', async () => {
+  test('delete(id) succeeds after the entity has failed to start', async () => {
     const orders = await undecodable();
-    await expect(settle(orders.get('7').ask.count())).rejects.toThrow('did not restart');
+    await expect(settle(orders.get('7').ask.count())).rejects.toThrow('failed to start');
     await settle(orders.delete('7'));
     expect(await settle(orders.get('7').ask.add())).toBe(1);
   });

@@ -1,6 +1,6 @@
 // Tests which entities move during the `drainMs` of a stopping node.
 
-import { actor, ask, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
+import { actor, ask, durable, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { expect, onTestFinished, test } from 'vitest';
 import { World } from '../world.ts';
@@ -34,7 +34,7 @@ test('a draining node keeps declining shards when it finds its store readable', 
   onTestFinished(() => world.stop());
   const { simulation } = world;
   await world.of('ab', {}, { a: world.withRaft('a'), b: world.withRaft('b') });
-  const cart = actor(Cart, { state: () => ({}), on: { where: () => '' } });
+  const cart = durable(Cart, { state: () => ({}), on: { where: () => '' } });
   const host = (name: string, store: StateStoreFactory) =>
     world.node(name).entities(cart, { store, shards: 4, stateLoss: 'accepted' });
   let isBroken = true;

@@ -3,6 +3,7 @@ import {
   actor,
   type ActorRef,
   ask,
+  durable,
   memoryStateStore,
   protocol,
   type StandardSchema,
@@ -136,7 +137,7 @@ describe.each(Object.entries(modes))('entities %s', (_, configOf) => {
     const store: StateStoreFactory = () =>
       Object.assign(make(), { load: () => Promise.reject(groups as unknown as Error) });
     const Note = protocol('note', { read: ask<void, number>() });
-    const notes = world.node('a').entities(actor(Note, { state: () => ({}), on: { read: () => 1 } }), {
+    const notes = world.node('a').entities(durable(Note, { state: () => ({}), on: { read: () => 1 } }), {
       store,
       stateLoss: 'accepted',
     });

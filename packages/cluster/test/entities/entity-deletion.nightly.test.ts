@@ -1,7 +1,7 @@
 import {
-  actor,
   ActorError,
   ask,
+  durable,
   memoryStateStore,
   message,
   protocol,
@@ -28,43 +28,43 @@ const Order = protocol('order', {
   add: ask<string, number>(),
   replace: ask<string, void>(),
   put: tell<string>(),
-  empty: ask<void, void>(),
   finish: ask<void, void>(),
-  finishAndSave: ask<void, void>(),
+  finishAndAdd: ask<void, void>(),
   remindAndFinish: ask<void, void>(),
   close: tell<void>(),
   closeAndWait: tell<void>(),
 });
 let activations: string[] = [];
-const order = actor(Order, {
+const order = durable(Order, {
   state: () => ({ lines: [] as string[] }),
-  apply: (state, line: string) => void state.lines.push(line),
-  onStart: (ctx) => void activations.push(`${ctx.entityId}`),
+  apply(state, line: string | null) {
+    if (line === null) state.lines = [];
+    else state.lines.push(line);
+  },
+  onStart: (ctx) => void activations.push(ctx.entityId),
   on: {
-    async add(ctx, line) {
-      await ctx.record(line);
+    add(ctx, line) {
+      ctx.record(line);
       return ctx.state.lines.length;
     },
-    async replace(ctx, line) {
-      ctx.state.lines = [line];
-      await ctx.save();
+    replace(ctx, line) {
+      ctx.record(null);
+      ctx.record(line);
     },
     put: (ctx, line) => ctx.record(line),
-    async empty(ctx) {
-      ctx.state = undefined as never;
-      await ctx.save();
-      ctx.stop();
-    },
     finish: (ctx) => ctx.delete(),
     close: (ctx) => ctx.delete(),
-    closeAndWait: (ctx) => ctx.delete().then(() => new Promise<void>(() => {})),
-    async remindAndFinish(ctx) {
-      void ctx.remind('later', { afterMs: 60_000 }, message('close'));
-      await ctx.delete();
+    closeAndWait(ctx) {
+      ctx.afterCommit(async () => new Promise<void>(() => {}));
+      ctx.delete();
     },
-    async finishAndSave(ctx) {
-      await ctx.delete();
-      await ctx.save();
+    remindAndFinish(ctx) {
+      ctx.remind('later', { afterMs: 60_000 }, message('close'));
+      ctx.delete();
+    },
+    finishAndAdd(ctx) {
+      ctx.delete();
+      ctx.record('ink');
     },
   },
 });
@@ -100,13 +100,24 @@ describe('a deleted entity', () => {
     expect(await settle(Promise.all(answers))).toEqual([1, 2, undefined, 1]);
   });
 
-  test('an entity that saved `undefined` restarts with its initial state, and takes no space in the store', async () => {
-    const emptied = Array.from({ length: 200 }, (_, number) => `${number}`);
-    for (const id of emptied) {
-      await add(id, 'x'.repeat(100));
-      await settle(orders.get(id).ask.empty());
+  test('an entity whose state is set to `undefined` restarts with its initial state, and takes no space in the store', async () => {
+    const note = durable(protocol('note', { add: ask<string, number>(), empty: ask() }), {
+      state: (): string[] | undefined => [],
+      on: {
+        add: (ctx, line) => ctx.state?.push(line) ?? -1,
+        empty(ctx) {
+          ctx.state = undefined;
+          ctx.stop();
+        },
+      },
+    });
+    const store = memoryStateStore({ totalMaxBytes: 5_000 });
+    const notes = world.node('a').entities(note, { shards: 4, store, stateLoss: 'accepted' });
+    for (let id = 0; id < 200; id += 1) {
+      await settle(notes.get(`${id}`).ask.add('x'.repeat(100)));
+      await settle(notes.get(`${id}`).ask.empty());
     }
-    expect(await add('7')).toBe(1);
+    expect(await settle(notes.get('7').ask.add('ink'))).toBe(1);
   });
 
   test('deleting an entity that does not exist succeeds without activating it', async () => {
@@ -114,9 +125,8 @@ describe('a deleted entity', () => {
     expect(activations).toEqual([]);
   });
 
-  test('a save after ctx.delete() is rejected and stores nothing', async () => {
-    const saved = settle(orders.get('7').ask.finishAndSave());
-    await expect(saved).rejects.toMatchObject({ cause: { code: 'ACTOR_TERMINATED' } });
+  test('an event after ctx.delete() does not create the entity again', async () => {
+    await settle(orders.get('7').ask.finishAndAdd());
     expect(await add('7')).toBe(1);
   });
 

@@ -2,6 +2,7 @@
 import {
   actor,
   ask,
+  durable,
   memoryStateStore,
   message,
   protocol,
@@ -101,16 +102,16 @@ test('an entity with the stop strategy rejects its messages when it fails to sta
 
 test.each([
   ['stops', 10, (ctx: { stop: () => void }) => ctx.stop()],
-  ['deletes itself', 1, (ctx: { delete: () => Promise<void> }) => ctx.delete()],
+  ['deletes itself', 1, (ctx: { delete: () => void }) => ctx.delete()],
 ])('an entity that %s in onStart is activated once for each message', async (_, tries, onStart) => {
   const node = await world.start('a', { joinAddresses: [] });
   let startCount = 0;
-  const brief = actor(Clerk, {
+  const brief = durable(Clerk, {
     state: () => ({}),
     on: { hello: () => 'hello', note: () => {} },
-    onStart: (ctx) => {
+    onStart(ctx) {
       startCount += 1;
-      return onStart(ctx);
+      onStart(ctx);
     },
   });
   const clerks = node.entities(brief, { store: memoryStateStore(), stateLoss: 'accepted' });

@@ -1,16 +1,15 @@
-import { actor, ask, FeedSource, memoryStateStore, protocol } from '@actor/core';
+import { ask, durable, FeedSource, memoryStateStore, protocol } from '@actor/core';
 import { expect, onTestFinished, test } from 'vitest';
 import { World } from '../world.ts';
 
 const Counter = protocol('counter', { add: ask<void, [saved: number, local: number]>(), unload: ask() });
-const counter = actor(Counter, {
+const counter = durable(Counter, {
   state: () => ({ count: 0 }),
   local: () => ({ count: 0, changes: new FeedSource<void>() }),
   on: {
-    async add(ctx): Promise<[number, number]> {
+    add(ctx): [number, number] {
       ctx.state.count += 1;
       ctx.local.count += 1;
-      await ctx.save();
       return [ctx.state.count, ctx.local.count];
     },
     unload: (ctx) => ctx.stop(),

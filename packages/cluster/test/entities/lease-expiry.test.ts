@@ -119,12 +119,12 @@ test.each(['outbox', 'reminder'])(
   'a message from the %s is delivered again if its handler has found ctx.isOwner false',
   async (source) => {
     const { simulation, cluster, seen, expireLease } = await start();
-    const job = actor(Job, {
+    const job = durable(Job, {
       state: () => ({}),
       on: {
-        async run(ctx) {
+        run(ctx) {
           if (source === 'outbox') ctx.outbox(Job, 'b').tell.step();
-          else await ctx.remind('step', { afterMs: 100 }, { name: 'step', payload: undefined });
+          else ctx.remind('step', { afterMs: 100 }, { name: 'step', payload: undefined });
         },
         step(ctx) {
           if (seen.length === 0) expireLease();

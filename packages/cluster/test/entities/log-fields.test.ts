@@ -1,6 +1,6 @@
 // Tests that each log line about an entity has its type and id.
 
-import { ask, entity, type Logger, memoryStateStore, protocol, tell } from '@actor/core';
+import { ask, durable, type Logger, memoryStateStore, protocol, tell } from '@actor/core';
 import { expect, test } from 'vitest';
 import { World } from '../world.ts';
 
@@ -21,14 +21,17 @@ test('the lines of the actor, the inbox and the node name the type and id of an 
     const child = (more: object): Logger => loggerWith([...bound, ...Object.entries(more)]);
     return { trace: log, debug: log, info: log, warn: log, error: log, child };
   };
-  const bug = (): Promise<never> => Promise.reject(new Error('a bug'));
-  const wallet = entity(Wallet, {
+  const bug = (): never => {
+    throw new Error('a bug');
+  };
+  const wallet = durable(Wallet, {
     state: () => ({}),
+    handlerTimeoutMs: Infinity,
     on: {
       fail: bug,
-      work: (ctx) => ctx.work(bug()),
+      work: (ctx) => ctx.afterCommit(async () => bug()),
       log: (ctx) => ctx.log.info({}, 'a line of the application'),
-      hang: () => new Promise<void>(() => {}),
+      hang: async () => new Promise<void>(() => {}),
       send: (ctx) => ctx.outbox(Wallet, 'shop/ada').tell.credit(),
       credit: bug,
     },
@@ -44,7 +47,7 @@ test('the lines of the actor, the inbox and the node name the type and id of an 
   await simulation.advance(120_000);
   for (const message of [
     'actor failed',
-    'background work registered with ctx.work() failed',
+    'a function that runs after the commit failed',
     'a line of the application',
     'failed to handle an outbox message; it will be retried',
     'a handler has been running for a long time and is blocking the mailbox of its actor',

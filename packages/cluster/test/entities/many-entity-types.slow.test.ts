@@ -1,6 +1,6 @@
 // Tests that the cost of an entity type does not depend on the number of other types, by counting calls and
 // bytes.
-import { actor, ask, memoryStateStore, protocol, type StateStore } from '@actor/core';
+import { actor, type Actor, ask, durable, memoryStateStore, protocol, type StateStore } from '@actor/core';
 import { gossip } from '@actor/gossip';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { EntityHost } from '../../src/entity-engine/entities/entity-host.ts';
@@ -13,10 +13,14 @@ import { ShardTable } from '../../src/clustering/ownership/shard-table.ts';
 import { replicatedState } from '../../src/entity-engine/replicated-store/replicated-state.ts';
 import { World } from '../world.ts';
 
-const kind = (name: string) =>
-  actor(protocol(name, { hi: ask<void, string>() }), { state: () => 0, on: { hi: () => name } });
-const entityTypes = (count: number, prefix = 'k') =>
-  Array.from({ length: count }, (_, at) => kind(`${prefix}${at}`));
+const messages = { hi: ask<void, string>() };
+const kind = (name: string): Actor<typeof messages, undefined, void> =>
+  actor(protocol(name, messages), { on: { hi: () => name } });
+const storedKind = (name: string): Actor<typeof messages, undefined, void> =>
+  durable(protocol(name, messages), { on: { hi: () => name } });
+const entityTypes = (count: number, prefix = 'k', define = kind) =>
+  Array.from({ length: count }, (_, at) => define(`${prefix}${at}`));
+const storedTypes = (count: number, prefix?: string) => entityTypes(count, prefix, storedKind);
 type EntityTypes = ReturnType<typeof entityTypes>;
 const few = { shards: 4 };
 
@@ -104,10 +108,10 @@ test('the Raft leader does not scan the shard table while nothing changes', asyn
 
 test('adding an entity type makes a node join only that type’s replication group', async () => {
   const nodes = await nodesOf('a', modes.Raft);
-  declare(nodes, entityTypes(5), { ...few, store: replicatedState({ group: 'early' }) });
+  declare(nodes, storedTypes(5), { ...few, store: replicatedState({ group: 'early' }) });
   await greet(entityTypes(5));
   const keep = vi.spyOn(StateStores.prototype, 'joinGroup');
-  declare(nodes, entityTypes(1, 'late'), { ...few, store: replicatedState({ group: 'late' }) });
+  declare(nodes, storedTypes(1, 'late'), { ...few, store: replicatedState({ group: 'late' }) });
   await greet(entityTypes(1, 'late'));
   expect(new Set(keep.mock.calls.flat())).toEqual(new Set(['late']));
 });
@@ -153,9 +157,9 @@ test('an entity starts while the store is still loading the shard data of other 
   });
   const options = { shards: 16, store: () => slow, stateLoss: 'accepted', remember: true };
   const nodes = await nodesOf('a', modes.heartbeats);
-  declare(nodes, entityTypes(20), options);
+  declare(nodes, storedTypes(20), options);
   await world.simulation.advance(100);
-  declare(nodes, entityTypes(1, 'late'), options);
+  declare(nodes, storedTypes(1, 'late'), options);
   await greet(entityTypes(1, 'late'));
   expect(read).toBe(50);
   isSlow = false;

@@ -1,6 +1,16 @@
 // Tests singletons in whole clusters, with each combination of gossip and Raft.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { actor, ActorError, type ActorRef, ask, memoryStateStore, protocol, stop, tell } from '@actor/core';
+import {
+  actor,
+  ActorError,
+  type ActorRef,
+  ask,
+  durable,
+  memoryStateStore,
+  protocol,
+  stop,
+  tell,
+} from '@actor/core';
 import { gossip } from '@actor/gossip';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, type ClusterManager, replicatedState } from '../../src/index.ts';
@@ -31,6 +41,12 @@ const scheduler = actor(Scheduler, {
       new Promise((resolve) => void world.simulation.after(ms, () => resolve(state.node))),
     rest: (ctx) => ctx.stop(),
   },
+});
+
+const storedScheduler = durable(protocol('stored-scheduler', {}), {
+  state: (_: SchedulerArgs) => ({}),
+  onStart: (ctx) => void lifecycleLog.push(`${ctx.args.node} begins ${ctx.entityId}`),
+  on: {},
 });
 
 /** Returns the nodes on which the singleton is running. */
@@ -159,15 +175,9 @@ describe('a singleton', () => {
 
   test('a singleton with a store retains its state when it moves', async () => {
     const Tally = protocol('tally', { add: ask<number, number>() });
-    const tally = actor(Tally, {
+    const tally = durable(Tally, {
       state: () => ({ total: 0 }),
-      on: {
-        async add(ctx, n) {
-          ctx.state.total += n;
-          await ctx.save();
-          return ctx.state.total;
-        },
-      },
+      on: { add: (ctx, n) => (ctx.state.total += n) },
     });
     const nodes = await start('abc', (name) => world.withRaft(name));
     for (const node of nodes) node.singleton(tally, { name: 'votes', store: replicatedState() });
@@ -186,7 +196,7 @@ describe('a singleton', () => {
     const store = memoryStateStore()();
     const load = store.load.bind(store);
     store.load = () => Promise.reject(new ActorError('ACTOR_NO_QUORUM', 'No quorum replied.'));
-    node.singleton(scheduler, {
+    node.singleton(storedScheduler, {
       name: 'cron',
       args: { node: 'a' },
       store: () => store,
@@ -220,7 +230,7 @@ describe('a singleton', () => {
     for (const name of ['', 'a b', 'a/b', 'x'.repeat(65)])
       expect(() => startSingleton(node, name)).toThrow('name');
     expect(() =>
-      node.singleton(scheduler, { name: 'cron', args: { node: 'a' }, store: memoryStateStore() }),
+      node.singleton(storedScheduler, { name: 'cron', args: { node: 'a' }, store: memoryStateStore() }),
     ).toThrow('store');
     // @ts-expect-error There is no consensus.
     expect(() => node.singleton(scheduler, { name: 'cron', args: { node: 'a' }, exclusive: true })).toThrow(

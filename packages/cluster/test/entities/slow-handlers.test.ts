@@ -27,7 +27,7 @@ const messages = {
 };
 const notes = collection<string>('notes');
 
-async function start(kind: 'durable' | 'entity' | 'local', actorCount: number) {
+async function start(kind: 'durable' | 'hosted' | 'local', actorCount: number) {
   const slow = { total: 0, inThisTurn: 0, mostInOneTurn: 0 };
   const compute = (): void => {
     if (slow.inThisTurn === 0) setImmediate(() => (slow.inThisTurn = 0));
@@ -58,7 +58,7 @@ async function start(kind: 'durable' | 'entity' | 'local', actorCount: number) {
   const shared = { state: () => ({}), views: { page: () => (compute(), 0) } };
   const plain = actor(protocol('plain', messages), {
     ...shared,
-    on: { ...on, afterStore: async (ctx) => computeAfter(kind === 'entity' && ctx.save()) },
+    on: { ...on, afterStore: on.afterAwait },
   });
   const transactional = durable(protocol('transactional', messages), {
     ...shared,
@@ -66,7 +66,7 @@ async function start(kind: 'durable' | 'entity' | 'local', actorCount: number) {
   });
   const options = { store: memoryStateStore(), stateLoss: 'accepted', shards: 1 } as const;
   const entities =
-    kind === 'durable' ? cluster.entities(transactional, options) : cluster.entities(plain, options);
+    kind === 'durable' ? cluster.entities(transactional, options) : cluster.entities(plain, { shards: 1 });
   await cluster.start();
   const refs = Array.from({ length: actorCount }, (_, at) =>
     kind === 'local' ? cluster.system.spawn(plain) : entities.get(`e${at}`),
@@ -74,7 +74,7 @@ async function start(kind: 'durable' | 'entity' | 'local', actorCount: number) {
   return { slow, targets: Array.from({ length: 40 / actorCount }, () => refs).flat() };
 }
 
-describe.each(['durable', 'entity', 'local'] as const)('%s actors', (kind) => {
+describe.each(['durable', 'hosted', 'local'] as const)('%s actors', (kind) => {
   test.each([1, 40])(
     'timers and I/O run between the slow handlers and views of %d of them',
     async (actorCount) => {

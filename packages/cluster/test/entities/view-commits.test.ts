@@ -1,22 +1,32 @@
 // A view shows all that the store has acknowledged and nothing else, however the entity writes.
 
-import { ActorError, collection, live, memoryStateStore, type StateStore } from '@actor/core';
-import { describe, expect, test } from 'vitest';
+import { type Actor, ActorError, collection, live, memoryStateStore, type StateStore } from '@actor/core';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { StateFormat } from '../../src/entity-engine/persistence/state-format.ts';
 import { Log, type LogContext, LogWorld } from './viewed-log.ts';
 
 const History = collection<string>('history');
 type Fault = 'rejected' | 'unconfirmed';
+type Define = (world: LogWorld) => Actor<typeof Log.messages, unknown, void>;
+const withEvents: Define = (world) => world.define();
+const withSnapshots: Define = (world) => world.define({ apply: undefined });
+const withOwnWrites: Define = (world) => world.defineWithOwnWrites();
+
+/** The writes of an entity that is defined with `withOwnWrites`. */
+const own = (ctx: object) =>
+  ctx as { save(options: object): Promise<void>; record(line: string, options: object): Promise<void> };
 
 /** Starts a node whose store takes 200 ms for each write, and fails the writes while `faults.next` is set. */
-async function open(changes?: Parameters<LogWorld['define']>[0]) {
+async function open(define = withEvents) {
   const world = new LogWorld();
   const cluster = await world.start('a', { joinAddresses: [] });
   const store: StateStore = memoryStateStore()();
-  const faults: { next?: Fault | undefined } = {};
+  const faults = { next: undefined as Fault | undefined, count: 0 };
   for (const method of ['save', 'append'] as const) {
     const write = store[method].bind(store) as (...all: unknown[]) => Promise<void>;
     store[method] = async (key: string, ...rest: unknown[]) => {
       const fault = key.startsWith('log/') ? faults.next : undefined;
+      if (fault !== undefined) faults.count += 1;
       await world.sleep(200);
       if (fault === 'rejected') throw new ActorError('ACTOR_CONFIG_INVALID', 'rejected', { outcome: 'none' });
       await write(key, ...rest);
@@ -24,30 +34,46 @@ async function open(changes?: Parameters<LogWorld['define']>[0]) {
     };
   }
   Object.assign(store, { saveWithin: (_, ...write) => store.save(...write) } satisfies Partial<StateStore>);
-  const logs = cluster.entities(world.define(changes), { store: () => store, stateLoss: 'accepted' });
+  const logs = cluster.entities(define(world), { store: () => store, stateLoss: 'accepted' });
   const log = logs.get('one');
   const watch = world.watch(log);
   await watch.shows([]);
   return { world, logs, log, watch, faults, store };
 }
 
-const writes: Record<string, (ctx: LogContext, line: string) => unknown> = {
-  save: (ctx, line) => (ctx.state.lines.push(line), ctx.save()),
-  record: (ctx, line) => ctx.record(line),
-  'a save in a transaction': (ctx, line) => (
-    ctx.state.lines.push(line),
-    ctx.save({ within: (save) => save({}) })
-  ),
-  'an implicit save': (ctx, line) => (ctx.state.lines.push(line), ctx.collection(History).append(line)),
-  'an event with an outbox message': (ctx, line) => (
-    ctx.outbox(Log, 'two').tell.deliver(line),
-    ctx.record(line)
-  ),
-};
-
-describe.each(Object.entries(writes))('%s', (_, write) => {
+describe.each<[string, Define, (ctx: LogContext, line: string) => unknown]>([
+  ['a change of the state', withSnapshots, (ctx, line) => ctx.state.lines.push(line)],
+  ['an event', withEvents, (ctx, line) => ctx.record(line)],
+  [
+    'a change in a transaction of the store',
+    withSnapshots,
+    (ctx, line) => (
+      ctx.state.lines.push(line),
+      ctx.joinCommit(
+        (body) => body({}, {}),
+        () => {},
+      )
+    ),
+  ],
+  [
+    'a change with an item',
+    withSnapshots,
+    (ctx, line) => (ctx.state.lines.push(line), ctx.collection(History).append(line)),
+  ],
+  [
+    'an event with an outbox message',
+    withEvents,
+    (ctx, line) => (ctx.outbox(Log, 'two').tell.deliver(line), ctx.record(line)),
+  ],
+  [
+    'a snapshot that the entity writes itself',
+    withOwnWrites,
+    (ctx, line) => (ctx.state.lines.push(line), own(ctx).save({})),
+  ],
+  ['an event that the entity writes itself', withOwnWrites, (ctx, line) => own(ctx).record(line, {})],
+])('%s', (_, define, write) => {
   test('is shown once the store has acknowledged it, and not before', async () => {
-    const { world, log, watch } = await open();
+    const { world, log, watch } = await open(define);
     for (const [before, line] of [
       [[], 'first'],
       [['first'], 'second'],
@@ -63,7 +89,7 @@ describe.each(Object.entries(writes))('%s', (_, write) => {
   });
 
   test('is in a read that follows its reply', async () => {
-    const { world, log } = await open();
+    const { world, log } = await open(define);
     for (const line of ['first', 'second']) {
       await world.act(log, (ctx) => write(ctx, line));
       expect((await world.read(log)).at(-1)).toBe(line);
@@ -71,52 +97,56 @@ describe.each(Object.entries(writes))('%s', (_, write) => {
   });
 
   test('is never shown if the store rejects it', async () => {
-    const { world, log, watch, faults } = await open();
+    const { world, log, watch, faults } = await open(define);
     await world.act(log, (ctx) => write(ctx, 'kept'));
     faults.next = 'rejected';
     expect(await world.act(log, (ctx) => write(ctx, 'lost'))).toBeInstanceOf(Error);
+    expect(faults.count).toBeGreaterThan(0);
     await world.simulation.advance(5_000);
     await watch.shows(['kept']);
     expect(watch.everShown()).toEqual(new Set(['kept']));
   });
 
   test('is shown after a reload if the store took it without confirming', async () => {
-    const { world, log, watch, faults } = await open();
-    await world.act(log, (ctx) => ctx.save());
+    const { world, log, watch, faults } = await open(define);
+    await world.act(log, (ctx) => write(ctx, 'kept'));
     faults.next = 'unconfirmed';
     expect(await world.act(log, (ctx) => write(ctx, 'stored'))).toBeInstanceOf(Error);
-    await watch.shows(['stored']);
+    expect(faults.count).toBeGreaterThan(0);
+    await watch.shows(['kept', 'stored']);
   });
 });
 
-test('a change that is not saved, or is rolled back, is never shown', async () => {
+test('a change that is rolled back is never shown', async () => {
   const { world, log, watch } = await open();
   await world.act(log, async (ctx) => {
-    ctx.state.lines.push('rolled back');
+    ctx.record('rolled back');
     ctx.collection(History).append('item');
     await world.sleep(200);
     throw new Error('failed');
   });
-  await world.act(log, (ctx) => ctx.state.lines.push('unsaved'));
   await world.act(log, (ctx) => ctx.record('event'));
   await watch.shows(['event']);
   expect(watch.everShown()).toEqual(new Set(['event']));
 });
 
-test('an event that is retracted because apply throws is never shown', async () => {
-  let actorState: unknown;
-  const { world, log, watch } = await open({
-    apply(state, line: string) {
-      if (line === 'retracted' && state === actorState) throw new Error('only the real state fails');
-      state.lines.push(line);
-    },
-  });
-  const error = await world.act(log, async (ctx) => {
-    actorState = ctx.state;
-    await ctx.record('kept');
-    await ctx.record('retracted');
-  });
-  expect(error).toMatchObject({ message: expect.stringContaining('only the real state fails') });
+test('a change that an entity with its own writes has not saved is never shown', async () => {
+  const { world, log, watch } = await open(withOwnWrites);
+  await world.act(log, (ctx) => ctx.state.lines.push('unsaved'));
+  await world.act(log, (ctx) => own(ctx).record('event', {}));
+  await watch.shows(['event']);
+  expect(watch.everShown()).toEqual(new Set(['event']));
+});
+
+test('the events of a handler are never shown if apply throws for one of them', async () => {
+  const apply = (state: { lines: string[] }, line: string): void => {
+    state.lines.push(line);
+    if (line === 'bad') throw new Error('a bad event');
+  };
+  const { world, log, watch } = await open((of) => of.define({ apply }));
+  await world.act(log, (ctx) => ctx.record('kept'));
+  const error = await world.act(log, (ctx) => (ctx.record('rolled back'), ctx.record('bad')));
+  expect(error).toMatchObject({ message: expect.stringContaining('a bad event') });
   await world.simulation.advance(1_000);
   await watch.shows(['kept']);
   expect(watch.everShown()).toEqual(new Set(['kept']));
@@ -128,14 +158,18 @@ test('an outbox message is shown once its receiver has stored it', async () => {
   await watch.shows(['hello']);
 });
 
-test('events are shown once each, across the snapshots that replace them', async () => {
-  const { world, log, watch } = await open();
-  const lines = Array.from({ length: 40 }, (_, index) => `${index}`.padEnd(5_000, '.'));
+test.each([
+  ['durable()', withEvents],
+  ['an entity with its own writes', withOwnWrites],
+])('the events of %s are shown once each, across the snapshots that replace them', async (_name, define) => {
+  const { world, log, watch, store } = await open(define);
+  const lines = Array.from({ length: 40 }, (_, index) => `${index}`.padEnd(10_000, '.'));
   for (const [index, line] of lines.entries()) {
-    await world.act(log, (ctx) => ctx.record(line));
+    await world.act(log, (ctx) => (define === withEvents ? ctx.record(line) : own(ctx).record(line, {})));
     expect(await world.read(log)).toHaveLength(index + 1);
   }
   await watch.shows(lines);
+  expect((await store.read?.('log/one'))?.events.length).toBeLessThan(lines.length - 1);
 });
 
 test('a deleted entity shows its initial state, however it is deleted', async () => {
@@ -143,8 +177,7 @@ test('a deleted entity shows its initial state, however it is deleted', async ()
   const deletions = [
     () => world.act(log, (ctx) => ctx.delete()),
     () => world.simulation.settle(logs.delete('one')),
-    () =>
-      world.act(log, (ctx) => ctx.save({ deleteAfterMs: 100 })).then(() => world.simulation.advance(5_000)),
+    () => world.act(log, (ctx) => ctx.deleteAfter(100)).then(() => world.simulation.advance(5_000)),
   ];
   for (const remove of deletions) {
     await world.act(log, (ctx) => ctx.record('line'));
@@ -155,9 +188,9 @@ test('a deleted entity shows its initial state, however it is deleted', async ()
   }
 });
 
-test('a view does not share the objects of the initial state with the actor', async () => {
+test('a view does not share the objects of the initial state with an entity that has its own writes', async () => {
   const shared: string[] = [];
-  const { world, log, watch } = await open({ state: () => ({ lines: shared }) });
+  const { world, log, watch } = await open((of) => of.defineWithOwnWrites(() => ({ lines: shared })));
   watch.unsubscribe();
   const again = world.watch(log);
   await again.shows([]);
@@ -165,56 +198,46 @@ test('a view does not share the objects of the initial state with the actor', as
   expect(await world.simulation.settle(live(log).lines().get())).toEqual([]);
 });
 
-test('a view sees the state after migrations and the codec', async () => {
+test('a view sees the state after migrations', async () => {
   const world = new LogWorld();
   // The store outlives its node, as a database does.
   const store = Object.assign(memoryStateStore()(), { stop: async () => {} });
   const options = { store: () => store, stateLoss: 'accepted' } as const;
   const old = (await world.start('a', { joinAddresses: [] })).entities(world.define(), options);
-  await world.act(old.get('one'), (ctx) => (ctx.state.lines.push('saved'), ctx.save()));
+  await world.act(old.get('one'), (ctx) => ctx.record('saved'));
   await world.simulation.settle(world.node('a').stop());
   const definition = world.define({
-    migrate: { 1: { state: ({ lines }: { lines: string[] }) => lines.join('+').toUpperCase() } },
-    stored: {
-      encode: ({ lines }) => lines.join('+'),
-      decode: (text: string) => ({ lines: text.split('+') }),
+    migrate: {
+      1: { state: ({ lines }: { lines: string[] }) => ({ lines: lines.map((line) => line.toUpperCase()) }) },
     },
   });
   const log = (await world.start('b', { joinAddresses: [] })).entities(definition, options).get('one');
   const watch = world.watch(log);
   await watch.shows(['SAVED']);
-  await world.act(log, (ctx) => (ctx.state.lines.push('new'), ctx.save()));
+  await world.act(log, (ctx) => ctx.record('new'));
   await watch.shows(['SAVED', 'new']);
 });
 
-test('reads decode the stored state once for each write', async () => {
-  let decodes = 0;
-  const { world, log, watch } = await open({
-    stored: {
-      encode: ({ lines }) => lines,
-      decode: (lines: string[]) => ((decodes += 1), { lines }),
-    },
-  });
+test('reads of an entity with its own writes decode the stored state once for each write', async () => {
+  const { world, log, watch } = await open(withOwnWrites);
+  const decodes = vi.spyOn(StateFormat.prototype, 'replay');
+  onTestFinished(() => decodes.mockRestore());
   watch.unsubscribe();
   for (const line of ['first', 'second']) {
-    await world.act(log, (ctx) => (ctx.state.lines.push(line), ctx.save()));
-    decodes = 0;
+    await world.act(log, (ctx) => (ctx.state.lines.push(line), own(ctx).save({})));
+    decodes.mockClear();
     for (let reads = 0; reads < 5; reads += 1) expect((await world.read(log)).at(-1)).toBe(line);
-    expect(decodes).toBe(1);
+    expect(decodes).toHaveBeenCalledOnce();
   }
 });
 
 test('a first event that the store rejects leaves no state behind', async () => {
-  const { world, log, store } = await open();
-  const append = store.append.bind(store);
-  store.append = () =>
-    Promise.reject(new ActorError('ACTOR_CONFIG_INVALID', 'rejected', { outcome: 'none' }));
+  const { world, log, store, faults } = await open();
+  faults.next = 'rejected';
   expect(await world.act(log, (ctx) => ctx.record('lost'))).toBeInstanceOf(Error);
-  expect((await store.read?.('log/one'))?.value).toBeUndefined();
-  store.append = append;
+  expect(faults.count).toBeGreaterThan(0);
+  expect(await store.read?.('log/one')).toMatchObject({ value: undefined, events: [] });
+  faults.next = undefined;
   await world.act(log, (ctx) => ctx.record('kept'));
-  expect(await store.read?.('log/one')).toMatchObject({
-    value: expect.any(Uint8Array),
-    events: { length: 1 },
-  });
+  expect(await world.read(log)).toEqual(['kept']);
 });

@@ -1,6 +1,6 @@
 // Watches of entities while the entities are idle, move and lose their nodes.
 
-import { entity, live, memoryStateStore, protocol, stream } from '@actor/core';
+import { actor, live, memoryStateStore, protocol, stream } from '@actor/core';
 import { ViewReader } from '@actor/core/internal';
 import { expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';
@@ -89,8 +89,8 @@ test('a watch is stale after its owner has crashed, and never goes backwards', a
 
 test('a small change of a state near 1 MB is sent as a small patch', async () => {
   const { world, log } = await openPair();
-  const lines = Array.from({ length: 900 }, (_, index) => `${index}`.padEnd(1_000, '.'));
-  expect(await world.act(log, (ctx) => ((ctx.state.lines = [...lines]), ctx.save()))).toBeUndefined();
+  const lines = Array.from({ length: 899 }, (_, index) => `${index}`.padEnd(1_000, '.'));
+  expect(await world.act(log, (ctx) => lines.forEach((line) => ctx.record(line)))).toBeUndefined();
   const reader = new ViewReader(log, Log.methods.get('lines')!, undefined);
   const patches: unknown[] = [];
   void reader.watch(new AbortController().signal, {
@@ -101,7 +101,7 @@ test('a small change of a state near 1 MB is sent as a small patch', async () =>
   await world.act(log, (ctx) => ctx.record('last'));
   await world.simulation.runUntil(() => patches.length === 2);
   expect(patches[1]).toEqual([[[], 900, 0, ['last']]]);
-  expect(reader.source.value).toEqual([...lines, 'last']);
+  expect(reader.source.value).toEqual(['first', ...lines, 'last']);
 });
 
 test('while the owner lacks the view, get() fails and a watch waits for the deploy', async () => {
@@ -109,7 +109,7 @@ test('while the owner lacks the view, get() fails and a watch waits for the depl
   await world.of('ab');
   // The earlier version had a stream of the same name, whose values a watch must not mistake for patches.
   const OldLog = protocol('log', { lines: stream<void, string[]>() });
-  const oldLog = entity(OldLog, {
+  const oldLog = actor(OldLog, {
     on: {
       async *lines() {
         yield ['old'];
@@ -126,6 +126,6 @@ test('while the owner lacks the view, get() fails and a watch waits for the depl
   await world.simulation.advance(10_000);
   expect(watch.states.map(({ status }) => status)).toEqual(['pending']);
   await world.simulation.settle(world.node('a').leave());
-  (await world.start('c')).entities(world.define());
+  (await world.start('c')).entities(world.define(), { store: memoryStateStore(), stateLoss: 'accepted' });
   await watch.shows([]);
 });

@@ -1,17 +1,19 @@
 // An entity with a view, whose handler runs the code that a test passes to it.
 
 import {
-  ask,
-  entity,
-  type EntityContext,
-  type EntityDefinition,
-  live,
+  actor,
   type ActorRef,
+  ask,
+  durable,
+  type DurableContext,
+  type DurableDefinition,
+  live,
   protocol,
   tell,
   view,
   type ViewState,
 } from '@actor/core';
+import { withOwnWrites } from '@actor/core/internal';
 import { World } from '../world.ts';
 
 export const Log = protocol('log', {
@@ -23,28 +25,45 @@ export const Log = protocol('log', {
 interface State {
   lines: string[];
 }
-export type LogContext = EntityContext<typeof Log.messages, State, void>;
-type Changes = Partial<EntityDefinition<typeof Log.messages, State, void>>;
+export type LogContext = DurableContext<typeof Log.messages, State, void, unknown, string>;
+type LogChanges = Partial<DurableDefinition<typeof Log.messages, State, void, unknown, string>>;
+
+const common = {
+  state: (): State => ({ lines: [] }),
+  apply: (state: State, line: string): void => void state.lines.push(line),
+  views: { lines: ({ state }: { state: { readonly lines: readonly string[] } }) => state.lines },
+};
 
 export class LogWorld extends World {
   starts = 0;
   readonly #bodies: ((ctx: LogContext) => unknown)[] = [];
 
-  define(changes: Changes = {}) {
-    return entity(Log, {
-      state: (): State => ({ lines: [] }),
-      apply(state, line: string) {
-        state.lines.push(line);
-        if (line === 'bad event') throw new Error('bad event');
-      },
+  /** Defines the entity. Its handlers record events, unless `changes` removes `apply`. */
+  define(changes: LogChanges = {}) {
+    return durable(Log, {
+      ...common,
       onStart: () => void (this.starts += 1),
       on: {
         act: async (ctx, index) => void (await this.#bodies[index]?.(ctx)),
-        deliver: (ctx, line) => void ctx.state.lines.push(line),
+        deliver: (ctx, line) => ctx.record(line),
       },
       ...changes,
-      views: changes.views ?? { lines: ({ state }) => state.lines },
+      views: common.views,
     });
+  }
+
+  /** Defines the entity with the cell of a workflow run, whose handlers await `ctx.save` and `ctx.record`. */
+  defineWithOwnWrites(state = common.state) {
+    const definition = actor(Log, {
+      ...common,
+      state,
+      on: { act: async (ctx, index) => void (await this.#bodies[index]?.(ctx as never)), deliver() {} },
+    });
+    return withOwnWrites(
+      definition,
+      () => undefined,
+      () => {},
+    );
   }
 
   /** Runs `body` as a handler of the entity. Resolves with its error, if any. */

@@ -4,6 +4,7 @@ import {
   actor,
   ask,
   bounded,
+  durable,
   type Labels,
   memoryStateStore,
   message,
@@ -30,14 +31,12 @@ const warningsOf = (node: ClusterManager): readonly string[] => node.health().wa
 
 const Note = protocol('note', {
   write: ask<number, void>(),
-  later: ask<number, void>(),
   ring: tell<string>(),
 });
-const note = actor(Note, {
+const note = durable(Note, {
   state: () => ({ text: '' }),
   on: {
-    write: (ctx, length) => ((ctx.state.text = 'x'.repeat(length)), ctx.save()),
-    later: (ctx, count) => ctx.remind(`${count}`, { afterMs: 1e9 }, message('ring', 'x'.repeat(700))),
+    write: (ctx, length) => void (ctx.state.text = 'x'.repeat(length)),
     ring() {},
   },
 });
@@ -108,8 +107,9 @@ test.each([
   ['a shard, in a store without an index', minimalStore(memoryStateStore({ valueMaxBytes: 16_000 }))],
 ])('health() warns before the size limit is reached by the reminders of %s', async (_, store) => {
   const node = await startAlone();
-  const one = notesOf(node, store).get('1');
-  for (let count = 0; warningsOf(node).length === 0; count += 1) await settle(one.ask.later(count));
+  const notes = notesOf(node, store);
+  for (let count = 0; warningsOf(node).length === 0; count += 1)
+    await settle(notes.remind('1', `${count}`, { afterMs: 1e9 }, message('ring', 'x'.repeat(700))));
   expect(warningsOf(node)).toEqual([expect.stringContaining('reminders.bytes of "note"')]);
 });
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { actor, type Labels, memoryStateStore, message, type Metrics, protocol, tell } from '@actor/core';
+import { durable, type Labels, memoryStateStore, message, type Metrics, protocol, tell } from '@actor/core';
 import { World } from '../world.ts';
 
 const fail = (): never => {
@@ -28,7 +28,7 @@ test('a node updates its member, send queue and reminder gauges when its metrics
   await world.start('b');
   await world.agree('ab');
   const store = memoryStateStore();
-  const jobs = node.entities(actor(protocol('job', { run: tell() }), { on: { run: fail } }), {
+  const jobs = node.entities(durable(protocol('job', { run: tell() }), { on: { run: fail } }), {
     store,
     stateLoss: 'accepted',
   });

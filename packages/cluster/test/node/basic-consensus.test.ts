@@ -1,7 +1,7 @@
 // Tests a node whose consensus has only the eight basic methods: what it gets, what it rejects, and that it
 // survives a plugin that misbehaves.
 
-import { actor, ask, protocol } from '@actor/core';
+import { actor, ask, durable, protocol } from '@actor/core';
 import { basicConsensus } from '@actor/core/plugin';
 import { raft } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -94,7 +94,11 @@ describe('a node with a basic consensus', () => {
     ['a singleton', (node) => node.singleton(counter, { name: 'one' }), 'exclusive: false'],
     [
       'replicatedState()',
-      (node) => node.entities(counter, { exclusive: false, store: replicatedState() }),
+      (node) =>
+        node.entities(durable(protocol('stored', {}), { on: {} }), {
+          exclusive: false,
+          store: replicatedState(),
+        }),
       'total order',
     ],
     ['a lock', (node) => node.lock('nightly'), 'no ordered log, which is required to acquire a lock'],

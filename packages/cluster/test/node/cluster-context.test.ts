@@ -3,7 +3,7 @@ import {
   actor,
   ask,
   type ClusterContext,
-  entity,
+  durable,
   memoryStateStore,
   message,
   pool,
@@ -15,10 +15,15 @@ import { expect, test } from 'vitest';
 import { World } from '../world.ts';
 
 const Stock = protocol('stock', { take: ask<number, string>() });
-const stock = entity(Stock, {
+const stock = actor(Stock, {
   state: () => ({ left: 10 }),
   on: { take: (ctx, count) => `${(ctx.state.left -= count)} ${ctx.entityId}` },
 });
+const storedStock = durable(Stock, {
+  state: () => ({ left: 10 }),
+  on: { take: (ctx, count) => `${(ctx.state.left -= count)} ${ctx.entityId}` },
+});
+const inMemory = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
 const sales = topic<string>('sales');
 
 async function sell(ctx: ClusterContext): Promise<string> {
@@ -119,20 +124,20 @@ test('ctx.entities() throws if it is given an actor definition instead of a prot
   await expect(answer).rejects.toThrow('ctx.entities() takes a protocol');
 });
 
-test('an actor defined with entity() can run as a singleton, but cannot be passed to registerActor()', async () => {
+test('an actor defined with durable() can run as a singleton, but cannot be passed to registerActor()', async () => {
   const world = new World();
   const node = await world.start('a', { joinAddresses: [] });
-  const only = node.singleton(stock, { name: 'main' });
+  const only = node.singleton(storedStock, { name: 'main', ...inMemory });
   expect(await world.simulation.settle(only.ask.take(1))).toBe('9 main');
   // @ts-expect-error An entity can't be spawned.
-  expect(() => node.registerActor(stock)).toThrow('"stock" is defined with entity()');
+  expect(() => node.registerActor(storedStock)).toThrow(/"stock" .* needs an entity id/);
 });
 
 test('remind() accepts only messages of the entity’s protocol', async () => {
   const world = new World();
   const { simulation } = world;
   const node = await world.start('a', { joinAddresses: [] });
-  const stocks = node.entities(stock, { store: memoryStateStore(), stateLoss: 'accepted' });
+  const stocks = node.entities(storedStock, inMemory);
   const time = { afterMs: 60_000 };
   await simulation.settle(stocks.remind('pens', 'x', time, message('take', 1)));
   // @ts-expect-error The payload has the wrong type.

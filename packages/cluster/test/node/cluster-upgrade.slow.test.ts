@@ -1,6 +1,6 @@
 // Tests of `cluster.upgrade()`, the last step of a deploy. The tests with real nodes of earlier releases are
 // in tools/released.
-import { actor, ask, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
+import { ask, durable, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -16,7 +16,10 @@ afterEach(() => {
 
 const { settle } = simulatedTime(() => world.simulation);
 const Note = protocol('note', { keep: ask<void, void>(), read: ask<void, void>() });
-const note = actor(Note, { state: () => ({}), on: { keep: (ctx) => ctx.save(), read() {} } });
+const note = durable(Note, {
+  state: () => ({ count: 0 }),
+  on: { keep: (ctx) => void (ctx.state.count += 1), read() {} },
+});
 
 async function startCluster(
   storeOf: (name: string) => StateStoreFactory,

@@ -1,7 +1,7 @@
 // Tests that a failed node leaves nothing that keeps its process alive. A supervisor restarts a process that
 // exits, but not one that lingers.
 
-import { actor, protocol, tell } from '@actor/core';
+import { durable, protocol, tell } from '@actor/core';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { raft } from '@actor/raft';
@@ -9,7 +9,7 @@ import { replicatedState, type ClusterConfig, type ClusterManager } from '../../
 import { World } from '../world.ts';
 
 const Note = protocol('note', { keep: tell<string>() });
-const note = actor(Note, { state: () => ({ text: '' }), on: { keep: (_ctx, _text) => {} } });
+const note = durable(Note, { state: () => ({ text: '' }), on: { keep: (_ctx, _text) => {} } });
 
 /** Returns a live set of the runtime's pending timers, which would keep a Node.js process alive. */
 function trackTimers(runtime: SimulatedRuntime): ReadonlySet<object> {

@@ -1,5 +1,5 @@
 // Tests a cluster that starts paused: what it holds back, how the pause spreads, and how it ends.
-import { ask, entity, memoryStateStore, message, protocol, tell } from '@actor/core';
+import { ask, durable, memoryStateStore, message, protocol, tell } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -38,25 +38,23 @@ function shops() {
         return typeof member === 'function' ? (member.bind(target) as unknown) : member;
       },
     });
-  const shop = entity(Shop, {
+  const shop = durable(Shop, {
     state: () => ({ count: 0 }),
     on: {
       order(ctx) {
         ctx.outbox(Shop, 'warehouse').tell.mail('outbox');
-        return ctx.save({
-          remind: { name: 'r', time: { afterMs: 1 }, message: message('mail', 'reminder') },
-        });
+        ctx.remind('r', { afterMs: 1 }, message('mail', 'reminder'));
       },
       expire(ctx, deleteAfterMs) {
         ctx.state.count += 1;
-        return ctx.save({ deleteAfterMs });
+        ctx.deleteAfter(deleteAfterMs);
       },
       count: ({ state }) => state.count,
       mail: (_, why) => void effects.push(why),
     },
   });
   const starter = (name: string) =>
-    entity(protocol(name, { wake: ask<void, void>() }), {
+    durable(protocol(name, { wake: ask<void, void>() }), {
       state: () => ({}),
       onStart: () => void effects.push(name),
       on: { wake() {} },
@@ -64,7 +62,7 @@ function shops() {
   const start = async (name: string, config: Partial<ClusterConfig> = {}, hasStarters = false) => {
     const cluster = world.make(name, config);
     const handle = cluster.entities(shop, { store, shards: 4 });
-    if (hasStarters) cluster.singleton(starter('singleton'), { name: 'one' });
+    if (hasStarters) cluster.singleton(starter('singleton'), { name: 'one', store });
     const remembered = cluster.entities(starter('remembered'), { store, shards: 1, remember: true });
     await settle(cluster.start());
     return { cluster, shops: handle, remembered };

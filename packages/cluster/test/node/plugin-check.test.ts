@@ -1,6 +1,6 @@
 // Tests that a plugin with a missing method is reported at startup, with the name of the method.
 
-import { actor, ask, type ConsensusEvent, FeedSource, memoryStateStore, protocol } from '@actor/core';
+import { ask, type ConsensusEvent, durable, FeedSource, memoryStateStore, protocol } from '@actor/core';
 import { type ConsensusFactory, pluginHost } from '@actor/core/plugin';
 import { memoryStorage, raft } from '@actor/raft';
 import { memory } from '@actor/transport-memory';
@@ -32,15 +32,9 @@ const plugins = {
 } satisfies Record<string, (overrides: object) => Partial<ClusterConfig>>;
 
 const singleNode = { joinAddresses: [], bootstrapExpect: 1 };
-const counter = actor(protocol('counter', { add: ask<void, number>() }), {
+const counter = durable(protocol('counter', { add: ask<void, number>() }), {
   state: () => ({ count: 0 }),
-  on: {
-    async add(ctx) {
-      ctx.state.count += 1;
-      await ctx.save();
-      return ctx.state.count;
-    },
-  },
+  on: { add: (ctx) => (ctx.state.count += 1) },
 });
 
 test.each([

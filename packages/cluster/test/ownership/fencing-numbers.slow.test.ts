@@ -1,6 +1,6 @@
 // Tests that lock tokens and epochs keep increasing when the cluster's log is recreated, and that raising an
 // epoch interrupts no handler.
-import { actor, ask, memoryStateStore, protocol, type StateStore } from '@actor/core';
+import { actor, ask, durable, memoryStateStore, protocol, type StateStore } from '@actor/core';
 import { type ConsensusFactory } from '@actor/core/plugin';
 import { PeerFeatures } from '@actor/core/plugin';
 import { fileStorage, raft, RaftConsensus, recover } from '@actor/raft';
@@ -140,13 +140,12 @@ describe('when a store has seen a higher epoch', () => {
     await store.start();
     await store.load('account/rare', 900);
     const { runtime } = world.seat('a');
-    const account = actor(Account, {
+    const account = durable(Account, {
       state: () => ({ count: 0 }),
       on: {
         async add(ctx, workMs) {
           await new Promise<void>((resolve) => runtime.after(workMs, resolve));
           ctx.state.count += 1;
-          await ctx.save();
           return ctx.state.count;
         },
       },

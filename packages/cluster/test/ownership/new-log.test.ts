@@ -1,6 +1,6 @@
 // Tests of a cluster that starts with a new ownership log, while its stores still hold the epochs of the
 // previous log.
-import { actor, ask, memoryStateStore, type MemoryStateStore, message, protocol, tell } from '@actor/core';
+import { ask, durable, memoryStateStore, type MemoryStateStore, message, protocol, tell } from '@actor/core';
 import { raft } from '@actor/raft';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -34,12 +34,11 @@ async function restartWithNewLog(
 ): Promise<EntitiesOf<typeof Page>> {
   if (world.seats.has('a')) world.crash('a');
   const node = await world.start('a', { joinAddresses: [], ...changes });
-  const page = actor(Page, {
+  const page = durable(Page, {
     state: () => ({ visits: 0 }),
     on: {
-      async visit(ctx) {
+      visit(ctx) {
         ctx.state.visits += 1;
-        await ctx.save();
         return { visits: ctx.state.visits, epoch: ctx.epoch ?? 0 };
       },
       ring: onRing,

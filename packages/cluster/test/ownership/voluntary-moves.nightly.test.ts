@@ -1,5 +1,5 @@
 // Tests that moving a shard away from a node that stays in the cluster never interrupts a handler.
-import { actor, ask, protocol, stream, tell } from '@actor/core';
+import { actor, ask, durable, message, protocol, stream, tell } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
@@ -10,6 +10,7 @@ const Job = protocol('job', {
   background: ask<number, void>(),
   loop: ask<number, void>(),
   poll: ask<number, void>(),
+  wait: tell<number>(),
   fail: tell(),
   note: tell(),
   call: ask<string, string>(),
@@ -19,10 +20,13 @@ const Job = protocol('job', {
 let world: World;
 let stops: string[];
 let notes: string[];
+/** Whether the nodes host a `durable()` entity with a store, or an `actor()` in memory. */
+let form: 'durable' | 'actor';
 beforeEach(() => {
   world = new World();
   stops = [];
   notes = [];
+  form = 'durable';
 });
 afterEach(() => world.stop());
 
@@ -34,55 +38,72 @@ const jobs = (name = 'a') => world.node(name).entities(Job);
 const shardsOf = (name: string) => world.node(name).inspect().shards?.[0];
 const longTimeout = { timeoutMs: 120_000 };
 
-function hostJobs(node: ClusterManager, nodeId: string, shards: number, hasStore: boolean): void {
-  const job = actor(Job, {
+function hostJobs(node: ClusterManager, nodeId: string, shards: number): void {
+  const loop = async (stopping: AbortSignal, stepMs: number): Promise<void> => {
+    while (!stopping.aborted) await pause(stepMs);
+  };
+  const shared = {
     state: () => ({ runs: 0 }),
     stopTimeoutMs: 1_500,
-    ...(nodeId === 'newer' && { migrate: { 1: { state: (old: { runs: number }) => old } } }),
-    onStop: (ctx, { kind }) => void stops.push(`${ctx.entityId} ${kind}`),
+    onStop: (ctx: { entityId?: string | undefined }, { kind }: { kind: string }) =>
+      void stops.push(`${ctx.entityId} ${kind}`),
+  };
+  const on = {
+    async run(ctx: { state: { runs: number } }, ms: number) {
+      await pause(ms);
+      ctx.state.runs += 1;
+      return nodeId;
+    },
+    wait: async (_: unknown, ms: number) => pause(ms),
+    fail() {
+      throw new Error('restart');
+    },
+    note: () => void notes.push(nodeId),
+    async call(_: unknown, id: string) {
+      await pause(10);
+      return node.entities(Job).get(id).ask.run(0);
+    },
+    async *ticks(ctx: { every(ms: number): AsyncIterable<number> }) {
+      for await (const tick of ctx.every(100)) yield tick;
+    },
+  };
+  const inMemory = actor(Job, {
+    ...shared,
     on: {
-      async run(ctx, ms) {
-        await pause(ms);
-        ctx.state.runs += 1;
-        if (hasStore) await ctx.save();
-        return nodeId;
-      },
+      ...on,
       background: (ctx, ms) => ctx.work(pause(ms)),
-      loop(ctx, stepMs) {
-        const loop = async () => {
-          while (!ctx.stopping.aborted) await pause(stepMs);
-        };
-        ctx.work(loop());
-      },
+      loop: (ctx, stepMs) => ctx.work(loop(ctx.stopping, stepMs)),
       poll: (ctx, ms) => void ctx.every(ms, () => pause(ms)),
-      fail() {
-        throw new Error('restart');
-      },
-      note: () => void notes.push(nodeId),
-      async call(_, id) {
-        await pause(10);
-        return node.entities(Job).get(id).ask.run(0);
-      },
-      async *ticks(ctx) {
-        for await (const tick of ctx.every(100)) yield tick;
-      },
     },
   });
-  node.entities(job, { shards, ...(hasStore && { store: replicatedState() }) });
+  const stored = durable(Job, {
+    ...shared,
+    ...(nodeId === 'newer' && { migrate: { 1: { state: (old: { runs: number }) => old } } }),
+    on: {
+      ...on,
+      background: (ctx, ms) => ctx.afterCommit(async () => pause(ms)),
+      loop: (ctx, stepMs) => ctx.afterCommit(async () => loop(ctx.stopping, stepMs)),
+      poll: (ctx, ms) => void ctx.every(ms, message('wait', ms)),
+    },
+  });
+  if (form === 'actor') node.entities(inMemory, { shards });
+  else node.entities(stored, { shards, store: replicatedState() });
 }
 
 async function startNode(name: string, shards = 4, hasConsensus = true, seed = 'a'): Promise<void> {
   const config = { joinAddresses: [`${seed}.test:1`], ...(hasConsensus && world.withRaft(name)) };
   const node = world.make(name, config);
-  hostJobs(node, name, shards, hasConsensus);
+  hostJobs(node, name, shards);
   await settle(node.start());
   if (name === 'a') await world.simulation.runUntil(() => shardsOf('a')?.owned === shards);
 }
 
 const runAll = (ms: number) => Promise.all(ids.map((id) => jobs().get(id).ask.run(ms, longTimeout)));
 
-describe('shard moves after a node joins', () => {
-  test('long handlers finish and save, and their shards move afterwards', async () => {
+describe.each(['durable', 'actor'] as const)('shard moves of %s() after a node joins', (hosted) => {
+  beforeEach(() => void (form = hosted));
+
+  test('long handlers finish, and their shards move afterwards', async () => {
     await startNode('a');
     const running = runAll(7_000);
     await advance(500);
@@ -126,17 +147,6 @@ describe('shard moves after a node joins', () => {
     expect(new Set(await settle(runAll(0)))).toEqual(new Set(['a']));
     expect(stops).toEqual([]);
     await advance(2_500);
-    expect(shardsOf('b')?.owned).toBe(2);
-  });
-
-  test('a shard move also signals work that an entity starts after a restart', async () => {
-    await startNode('a');
-    await settle(Promise.all(ids.map((id) => jobs().get(id).ask.loop(12_000))));
-    await startNode('b');
-    await advance(5_000);
-    for (const id of ids) jobs().get(id).tell.fail();
-    await settle(Promise.all(ids.map((id) => jobs().get(id).ask.loop(100, longTimeout))));
-    await advance(30_000);
     expect(shardsOf('b')?.owned).toBe(2);
   });
 
@@ -185,27 +195,6 @@ describe('shard moves after a node joins', () => {
     await advance(3_500);
     expect(shardsOf('b')?.owned).toBe(2);
     await settle(Promise.all(flows));
-  });
-
-  test('messages for an entity whose state is too new for its node wait until the shard has moved', async () => {
-    await startNode('a', 1);
-    await startNode('newer', 1);
-    await settle(world.node('a').leave());
-    await settle(jobs('newer').get('saved').ask.run(0));
-    await startNode('b', 1, true, 'newer');
-    await advance(2_000);
-    await settle(world.node('newer').stop({ leave: true }));
-    await advance(1_000);
-    const running = jobs('b').get('slow').ask.run(16_000, longTimeout);
-    await startNode('newer', 1, true, 'b');
-    await advance(2_000);
-    for (let count = 0; count < 5; count += 1) {
-      jobs('b').get('saved').tell.note();
-      await advance(1_500);
-    }
-    expect(await settle(running)).toBe('b');
-    await advance(1_000);
-    expect(notes).toEqual(Array.from({ length: 5 }, () => 'newer'));
   });
 
   test('open streams don’t delay a shard move', async () => {
@@ -282,6 +271,42 @@ describe('shard moves after a node joins', () => {
     expect((await running).filter(({ status }) => status === 'fulfilled')).toEqual([]);
     await advance(3_000);
     expect(shardsOf('b')?.owned).toBe(4);
+  });
+});
+
+test('messages for an entity whose state is too new for its node wait until the shard has moved', async () => {
+  await startNode('a', 1);
+  await startNode('newer', 1);
+  await settle(world.node('a').leave());
+  await settle(jobs('newer').get('saved').ask.run(0));
+  await startNode('b', 1, true, 'newer');
+  await advance(2_000);
+  await settle(world.node('newer').stop({ leave: true }));
+  await advance(1_000);
+  const running = jobs('b').get('slow').ask.run(16_000, longTimeout);
+  await startNode('newer', 1, true, 'b');
+  await advance(2_000);
+  for (let count = 0; count < 5; count += 1) {
+    jobs('b').get('saved').tell.note();
+    await advance(1_500);
+  }
+  expect(await settle(running)).toBe('b');
+  await advance(1_000);
+  expect(notes).toEqual(Array.from({ length: 5 }, () => 'newer'));
+});
+
+describe('shard moves of actor()', () => {
+  beforeEach(() => void (form = 'actor'));
+
+  test('a shard move also signals work that an entity starts after a restart', async () => {
+    await startNode('a');
+    await settle(Promise.all(ids.map((id) => jobs().get(id).ask.loop(12_000))));
+    await startNode('b');
+    await advance(5_000);
+    for (const id of ids) jobs().get(id).tell.fail();
+    await settle(Promise.all(ids.map((id) => jobs().get(id).ask.loop(100, longTimeout))));
+    await advance(30_000);
+    expect(shardsOf('b')?.owned).toBe(2);
   });
 
   test('without a consensus, background work doesn’t keep an entity active on its previous owner', async () => {

@@ -109,41 +109,6 @@ test('without a consensus, the most recent node to load a state becomes its owne
   await expect(states.load('one', 7)).rejects.toMatchObject({ code: 'ACTOR_LEASE_LOST' });
 });
 
-test.each(['poison', 'refused by the actor alone'])(
-  'an event that can’t be applied is not part of the state that the next owner loads (%s)',
-  async (refused) => {
-    const next = owners(newStore());
-    const first = await next();
-    const calls = [first.record('a'), first.record(refused), first.save(), first.record('b')];
-    const results = await Promise.allSettled(calls);
-    expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled', 'fulfilled']);
-    expect((await next()).state).toEqual(['a', 'b']);
-  },
-);
-
-test.each([
-  new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'The store is unavailable.', { outcome: 'none' }),
-  new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'The store is unavailable.'),
-  new ActorError('ACTOR_STORAGE_IO', 'The store timed out.'),
-  new ActorError('ACTOR_STORAGE_FULL', 'Full.'),
-])(
-  'removing an invalid event from the store is retried throughout a long store outage ($message, outcome: $outcome)',
-  async (failure) => {
-    const store = newStore();
-    const next = owners(store);
-    const first = await next();
-    await first.record('a');
-    const save = store.save.bind(store);
-    store.save = () => Promise.reject(failure);
-    const refused = first.record('refused by the actor alone').catch((error: unknown) => error);
-    await simulation.advance(3_600_000);
-    store.save = save;
-    expect(await settle(refused)).toBeInstanceOf(TypeError);
-    expect(first.isLost).toBe(false);
-    expect((await next()).state).toEqual(['a']);
-  },
-);
-
 test('the next owner loads the deduplication keys of all events, even across a snapshot', async () => {
   const next = owners(newStore());
   const first = await next();

@@ -4,8 +4,8 @@ import {
   ActorError,
   type ActorRef,
   ask,
+  durable,
   memoryStateStore,
-  type MemoryStateStore,
   protocol,
   tell,
 } from '@actor/core';
@@ -25,19 +25,20 @@ const Account = protocol('account', {
   rename: ask<string, void>(),
   read: ask<void, { balance: number; name: string; epoch: number | undefined }>(),
 });
-/** An account whose name is saved in snapshots, and whose balance is computed from events. */
-const account = actor(Account, {
+type AccountEvent = { readonly deposited: number } | { readonly name: string };
+/** An account whose first event is stored as a snapshot, and whose later events are appended. */
+const account = durable(Account, {
   state: () => ({ balance: 0, name: '' }),
-  apply: (state, { deposited }: { readonly deposited: number }) => void (state.balance += deposited),
+  apply(state, event: AccountEvent) {
+    if ('name' in event) state.name = event.name;
+    else state.balance += event.deposited;
+  },
   on: {
-    async deposit(ctx, deposited) {
-      await ctx.record({ deposited });
+    deposit(ctx, deposited) {
+      ctx.record({ deposited });
       return ctx.state.balance;
     },
-    async rename(ctx, name) {
-      ctx.state.name = name;
-      await ctx.save();
-    },
+    rename: (ctx, name) => ctx.record({ name }),
     read: ({ state, epoch }) => ({ ...state, epoch }),
   },
 });
@@ -67,13 +68,14 @@ describe('the state of an entity', () => {
     expect(await settle(c.entities(Account).get('user-0').ask.deposit(1))).toBe(8);
   });
 
-  /** Returns a store whose first call of `write` is applied, but fails with an unknown outcome. */
-  function storeWithLostReply(write: 'save' | 'append'): MemoryStateStore {
-    const store = memoryStateStore()();
+  /** Returns a store whose first `write` of the key is applied, but fails with an unknown outcome. */
+  function storeWithLostReply(write: 'save' | 'append', key: string) {
+    const store = Object.assign(memoryStateStore()(), { lostReplies: 0 });
     const keep = store[write].bind(store);
-    store[write] = async (...written) => {
+    store[write] = async (...written: Parameters<typeof keep>) => {
       await keep(...written);
-      store[write] = keep;
+      if (written[0] !== key || store.lostReplies > 0) return;
+      store.lostReplies += 1;
       throw new ActorError('ACTOR_NO_QUORUM', 'No quorum replied.', { outcome: 'unknown' });
     };
     return store;
@@ -81,43 +83,32 @@ describe('the state of an entity', () => {
 
   test('a save with an unknown outcome is retried until it is confirmed', async () => {
     const node = await world.start('a', { joinAddresses: [] });
-    const store = storeWithLostReply('save');
+    const store = storeWithLostReply('save', 'account/user-1');
     const one = node.entities(account, { store: () => store, stateLoss: 'accepted' }).get('user-1');
     await settle(one.ask.rename('Ada'));
     expect((await settle(one.ask.read())).name).toBe('Ada');
     await settle(one.ask.rename('Ben'));
     expect((await settle(one.ask.read())).name).toBe('Ben');
+    expect(store.lostReplies).toBe(1);
   });
 
-  test('a state with a `stored` codec is restored with its methods and its refs', async () => {
-    class Club {
-      members: ActorRef<typeof Member>[] = [];
-      greet = async (): Promise<number> => {
-        for (const member of this.members) await member.ask.hello();
-        return this.size();
-      };
-      size(): number {
-        return this.members.length;
-      }
-    }
+  test('a state is restored with its refs', async () => {
     const Member = protocol('member', { hello: ask<void, string>() });
     const Clubs = protocol('club', {
       join: ask<ActorRef<typeof Member>, void>(),
       greet: ask<void, number>(),
     });
-    const club = actor(Clubs, {
-      state: () => new Club(),
-      stored: {
-        encode: ({ members }) => members,
-        decode: (members: ActorRef<typeof Member>[]) => Object.assign(new Club(), { members }),
-      },
+    const club = durable(Clubs, {
+      state: () => ({ members: [] as ActorRef<typeof Member>[] }),
       on: {
-        async join(ctx, member) {
+        join(ctx, member) {
           ctx.state.members.push(member);
-          await ctx.save();
           ctx.stop();
         },
-        greet: (ctx) => ctx.state.greet(),
+        async greet({ state: { members } }) {
+          for (const member of members) await member.ask.hello();
+          return members.length;
+        },
       },
     });
     const node = await world.start('a', { joinAddresses: [] });
@@ -132,7 +123,7 @@ describe('the state of an entity', () => {
 
   test('an entity starts even if the store’s reply is lost when the entity is added to the list of entities to reactivate', async () => {
     const node = await world.start('a', { joinAddresses: [] });
-    const store = storeWithLostReply('append');
+    const store = storeWithLostReply('append', 'account:0');
     const accounts = node.entities(account, {
       shards: 1,
       store: () => store,
@@ -140,14 +131,15 @@ describe('the state of an entity', () => {
       remember: true,
     });
     for (const id of ids) expect((await settle(accounts.get(id).ask.read())).balance).toBe(0);
+    expect(store.lostReplies).toBe(1);
   });
 
   test('a remembered entity is reactivated without a message after its node crashes', async () => {
     const activations: string[] = [];
     const Watchman = protocol('watchman', { hello: ask<void, void>(), rest: tell<void>() });
-    const watchman = actor(Watchman, {
+    const watchman = durable(Watchman, {
       on: { hello() {}, rest: (ctx) => ctx.stop() },
-      onStart: (ctx) => void activations.push(`${ctx.entityId}`),
+      onStart: (ctx) => void activations.push(ctx.entityId),
     });
     const nodes = await world.of(
       'abc',

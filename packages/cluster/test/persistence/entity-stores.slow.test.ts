@@ -1,7 +1,7 @@
 // Tests entities while the application's store is unavailable, slow or broken.
 import {
-  actor,
   ask,
+  durable,
   memoryStateStore,
   type MemoryStateStore,
   protocol,
@@ -25,16 +25,16 @@ const Account = protocol('account', {
   read: ask<void, number>(),
   note: tell<void>(),
 });
-const account = actor(Account, {
+const account = durable(Account, {
   state: () => ({ balance: 0 }),
   apply: (state, deposited: number) => void (state.balance += deposited),
   on: {
-    async deposit(ctx, sum) {
-      await ctx.record(sum);
+    deposit(ctx, sum) {
+      ctx.record(sum);
       return ctx.state.balance;
     },
     read: (ctx) => ctx.state.balance,
-    note: (ctx) => void ctx.save(),
+    note: (ctx) => ctx.record(100),
   },
 });
 
@@ -49,6 +49,7 @@ class Database {
   maxInFlight = 0;
   readMs = 0;
   fault: Fault | undefined;
+  failedCalls = 0;
 
   constructor(runtime: Runtime, calls: readonly Call[] = ['start', 'load', 'save', 'append']) {
     const { store } = this;
@@ -69,6 +70,7 @@ class Database {
   #injectFault(call: Call): void {
     const method = this.store[call].bind(this.store) as (...given: unknown[]) => Promise<never>;
     this.store[call] = (...given: unknown[]): Promise<never> => {
+      if (this.fault !== undefined) this.failedCalls += 1;
       if (this.fault === 'is silent') return new Promise(() => {});
       if (this.fault === 'throws') throw new Error('ECONNREFUSED');
       return this.fault === 'rejects' ? Promise.reject(new Error('ECONNREFUSED')) : method(...given);
@@ -113,16 +115,19 @@ test('a brief store outage does not fail an ask', async () => {
   await world.simulation.advance(2_000);
   database.fault = undefined;
   expect(await settle(deposited)).toBe(6);
+  expect(database.failedCalls).toBeGreaterThan(0);
 });
 
-test('a failed save that is not awaited reloads the entity without an unhandled rejection', async () => {
-  const { database, host } = await open(['save']);
+test('the failed write of a tell reloads the entity without an unhandled rejection', async () => {
+  const { database, host } = await open(['append']);
   const ada = host().get('ada');
   await settle(ada.ask.deposit(5));
   database.fault = 'rejects';
   // An unhandled rejection would crash the process, and fails this test.
   ada.tell.note();
   await world.simulation.advance(5_000);
+  expect(database.failedCalls).toBeGreaterThan(0);
+  database.fault = undefined;
   expect(await settle(ada.ask.deposit(1))).toBe(6);
 });
 
@@ -190,10 +195,10 @@ test('an entity is not loaded after all asks to it have timed out', async () => 
 test('a remembered entity is reactivated without a message after a store outage', async () => {
   const activations: string[] = [];
   const Watchman = protocol('watchman', { hello: ask<void, void>(), keep: ask<void, void>() });
-  const watchman = actor(Watchman, {
-    state: () => ({}),
-    on: { hello() {}, keep: (ctx) => ctx.save() },
-    onStart: (ctx) => void activations.push(`${ctx.entityId}`),
+  const watchman = durable(Watchman, {
+    state: () => ({ count: 0 }),
+    on: { hello() {}, keep: (ctx) => void (ctx.state.count += 1) },
+    onStart: (ctx) => void activations.push(ctx.entityId),
   });
   const { node, database } = await open();
   const options = { shards: 4, store: database.factory, stateLoss: 'accepted', remember: true } as const;

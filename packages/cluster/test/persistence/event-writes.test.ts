@@ -52,15 +52,6 @@ describe('an entity at its size limit', () => {
     for (let count = 0; count < length; count += 1) await record('pop');
     expect(list.state).toEqual([]);
   });
-
-  test('at the size limit, an event for which `apply` throws leaves the stored state unchanged', async () => {
-    const { store, list, record } = await full();
-    const refuse = (): void => {
-      throw new Error('unforeseen');
-    };
-    await expect(record('clear', refuse)).rejects.toThrow('unforeseen');
-    expect((await listIn(store, 2)).list.state).toEqual(list.state);
-  });
 });
 
 test('snapshots become rarer as the state grows, but still bound the number of events', async () => {

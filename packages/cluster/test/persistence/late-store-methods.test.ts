@@ -1,4 +1,11 @@
-import { actor, ask, memoryStateStore, protocol, type StateStore, type StateStoreFactory } from '@actor/core';
+import {
+  ask,
+  durable,
+  memoryStateStore,
+  protocol,
+  type StateStore,
+  type StateStoreFactory,
+} from '@actor/core';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { World } from '../world.ts';
 
@@ -28,7 +35,7 @@ test('a node uses an optional method that its store exposes only after start()',
       },
     };
   };
-  const greeter = actor(protocol('greeter', { hi: ask<void, number>() }), {
+  const greeter = durable(protocol('greeter', { hi: ask<void, number>() }), {
     state: () => 0,
     on: { hi: () => 1 },
   });

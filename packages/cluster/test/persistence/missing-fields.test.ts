@@ -1,10 +1,10 @@
 // Tests the hint for a field that was added to a state without a migration.
 
-import { actor, ask, type Logger, memoryStateStore, protocol, silentLogger } from '@actor/core';
+import { ask, durable, type Logger, memoryStateStore, protocol, silentLogger } from '@actor/core';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { World } from '../world.ts';
 
-const Cart = protocol('cart', { save: ask() });
+const Cart = protocol('cart', { add: ask() });
 
 /** Stores two carts, adds `added` to the initial state, and returns the warnings from loading them again. */
 async function warningsAfterAdding(added: object, nodeEnv: string | undefined): Promise<unknown[]> {
@@ -18,20 +18,23 @@ async function warningsAfterAdding(added: object, nodeEnv: string | undefined): 
       void (message?.includes('"migrate"') && warnings.push(fields)),
     child: () => logger,
   };
-  let initial: object = { items: [] };
-  const cart = actor(Cart, { state: () => ({ ...initial }), on: { save: (ctx) => ctx.save() } });
+  let initial = { items: [] as string[] };
+  const cart = durable(Cart, {
+    state: () => ({ ...initial }),
+    on: { add: (ctx) => ctx.state.items.push('pen') },
+  });
   const node = await world.start('a', { joinAddresses: [], logger });
   const carts = node.entities(cart, {
     store: memoryStateStore(),
     stateLoss: 'accepted',
     passivateAfterMs: 1_000,
   });
-  const saveAll = () =>
-    world.simulation.settle(Promise.all(['ada', 'bob'].map((id) => carts.get(id).ask.save())));
-  await saveAll();
+  const addToAll = () =>
+    world.simulation.settle(Promise.all(['ada', 'bob'].map((id) => carts.get(id).ask.add())));
+  await addToAll();
   await world.simulation.advance(10_000);
   initial = { ...initial, ...added };
-  await saveAll();
+  await addToAll();
   return warnings;
 }
 

@@ -1,6 +1,6 @@
-// Tests that the fields of an additive migration step survive the saves of an older application version.
+// Tests that the fields of an additive migration step survive the writes of an older application version.
 
-import { ask, durable, entity, memoryStateStore, protocol, type StateStore } from '@actor/core';
+import { ask, durable, memoryStateStore, protocol, type StateStore } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { World } from '../world.ts';
 
@@ -10,14 +10,15 @@ type Step = (state: State) => State;
 
 let world: World;
 let store: StateStore;
-beforeEach(() => {
+beforeEach(async () => {
   world = new World();
   store = memoryStateStore()();
   store.stop = () => Promise.resolve();
+  await store.start();
 });
 afterEach(() => world.stop());
 
-const Cart = protocol('cart', { change: ask<void, State>(), record: ask() });
+const Cart = protocol('cart', { change: ask<void, State>(), record: ask<number>() });
 const first = { state: (): State => ({ items: [], profile: { name: '' } }) };
 const addCredit: Step = (old) => ({
   ...old,
@@ -36,29 +37,22 @@ const third = {
 };
 
 let nodes = 0;
-/** Starts a node with an application version, saves the result of each step, and returns the last state. */
-async function run(version: object, ...steps: (Step | 'record')[]): Promise<State> {
+const versionOfCart = async (): Promise<number | undefined> =>
+  (await store.read?.('cart/ada'))?.fence.version;
+
+/** Starts a node with an application version, stores the result of each step, and returns the last state. */
+async function run(version: object, ...steps: Step[]): Promise<State> {
   let step: Step | undefined;
-  const cart = entity(Cart, {
+  const cart = durable(Cart, {
     ...(version as typeof first),
-    apply: (state, _: number): State => ({ items: state['items'], profile: state['profile'] }),
-    on: {
-      async change(ctx) {
-        if (step === undefined) return ctx.state;
-        ctx.state = step(ctx.state);
-        await ctx.save();
-        return ctx.state;
-      },
-      async record(ctx) {
-        for (let count = 0; count < 150; count += 1) await ctx.record(count);
-      },
-    },
+    on: { change: (ctx) => (step === undefined ? ctx.state : (ctx.state = step(ctx.state))), record() {} },
   });
   const node = await world.start(`node${(nodes += 1)}`, { joinAddresses: [] });
   const { ask: ada } = node.entities(cart, { store: () => store, stateLoss: 'accepted' }).get('ada');
-  for (const one of steps) {
-    step = one === 'record' ? undefined : one;
-    await world.simulation.settle<unknown>(one === 'record' ? ada.record() : ada.change());
+  for (step of steps) {
+    const before = await versionOfCart();
+    await world.simulation.settle(ada.change());
+    expect(await versionOfCart(), 'the step has caused a write').not.toBe(before);
   }
   step = undefined;
   const state = await world.simulation.settle(ada.change());
@@ -75,7 +69,7 @@ const grant: Step = (state) => ({
 });
 const granted = { items: [], credit: 100, gift: new Set([1n]), profile: { name: 'Ada', since } };
 const replace: Step = () => Object.freeze({ items: [], profile: Object.freeze({ name: 'Ada' }) });
-const keep: Step = (state) => state;
+const keep: Step = (state) => ({ ...state, items: [...state['items']] });
 
 test('fields that the old version drops are restored for the new version, and not for the old one', async () => {
   await run(second, grant);
@@ -138,28 +132,20 @@ test('dropped fields do not make a save of the old version exceed the size limit
   expect(Object.keys(state['pages'])).toEqual(['two']);
 });
 
-test('fields are preserved if the `stored` codec of the old version omits them', async () => {
-  await run(second, grant);
-  await run({ ...first, stored: { encode: replace, decode: replace } }, keep);
-  expect(await run(second)).toEqual(granted);
-});
-
 test("fields are preserved in the snapshot that replaces the old version's events", async () => {
-  await run(second, grant);
-  await run(first, 'record', keep);
-  expect(await run(second)).toEqual(granted);
-});
-
-test('fields are preserved if the old version is a durable() entity', async () => {
   await run(second, grant);
   const cart = durable(Cart, {
     ...first,
-    on: { change: (ctx) => (ctx.state = { items: [], profile: { name: 'Ada' } }), record() {} },
+    apply: (state, _: number): State => ({ items: state['items'], profile: state['profile'] }),
+    on: { change: (ctx) => ctx.state, record: (ctx, event) => ctx.record(event) },
   });
-  const node = await world.start('durable', { joinAddresses: [] });
-  const carts = node.entities(cart, { store: () => store, stateLoss: 'accepted' });
-  await world.simulation.settle(carts.get('ada').ask.change());
+  const node = await world.start('recording', { joinAddresses: [] });
+  const { ask: ada } = node.entities(cart, { store: () => store, stateLoss: 'accepted' }).get('ada');
+  const eventCount = async () => (await store.read?.('cart/ada'))?.events.length;
+  let recorded = 0;
+  do await world.simulation.settle(ada.record((recorded += 1)));
+  while (recorded === 1 || (await eventCount()) !== 0);
+  expect(recorded).toBeGreaterThan(100);
   await world.simulation.settle(node.stop());
-  expect(await run(first)).toEqual(replace({}));
   expect(await run(second)).toEqual(granted);
 });

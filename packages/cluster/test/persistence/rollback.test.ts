@@ -1,5 +1,5 @@
 // Tests an older application version against states that a newer one has stored.
-import { actor, ask, type Actor, memoryStateStore, protocol, type StateStore } from '@actor/core';
+import { type Actor, ask, durable, memoryStateStore, protocol, type StateStore } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
@@ -17,14 +17,13 @@ afterEach(() => world.stop());
 const { settle } = simulatedTime(() => world.simulation);
 const Cart = protocol('cart', { add: ask<void, string>() });
 const on = {
-  async add(ctx: { state: { n: number }; save(): Promise<void> }): Promise<string> {
+  add(ctx: { state: { n: number } }): string {
     ctx.state.n += 1;
-    await ctx.save();
     return JSON.stringify(ctx.state);
   },
 };
-const first = actor(Cart, { state: () => ({ n: 0 }), on });
-const second = actor(Cart, {
+const first = durable(Cart, { state: () => ({ n: 0 }), on });
+const second = durable(Cart, {
   state: () => ({ n: 0, tags: ['new'] }),
   migrate: { 1: { state: (old: { n: number }) => ({ ...old, tags: [] as string[] }) } },
   on,
@@ -66,27 +65,25 @@ test('unreadable states are reported in health, inspection and the log, and the 
 
 test('an older application version reads and preserves fields that an additive migration has added', async () => {
   type Line = { readonly sku: string; readonly note?: string };
-  const Order = protocol('order', { put: ask<string, string>(), read: ask<void, string>() });
+  const Order = protocol('order', { put: ask<string[], void>(), read: ask<void, string>() });
   const common = {
     apply(state: { lines: Line[] }, line: Line): void {
       state.lines.push(line);
     },
   };
-  const early = actor(Order, {
+  const early = durable(Order, {
     ...common,
     state: () => ({ lines: [] as Line[] }),
     on: {
-      async put(ctx, sku) {
-        await ctx.record({ sku });
-        await ctx.save();
-        return JSON.stringify(ctx.state);
+      put(ctx, skus) {
+        for (const sku of skus) ctx.record({ sku });
       },
       read: (ctx) => JSON.stringify(ctx.state),
     },
   });
-  const late = actor(Order, {
+  const late = durable(Order, {
     ...common,
-    state: () => ({ lines: [] as Line[], total: 0 }),
+    state: () => ({ lines: [] as Line[], total: 1 }),
     migrate: {
       1: {
         additive: true,
@@ -98,26 +95,29 @@ test('an older application version reads and preserves fields that an additive m
       },
     },
     on: {
-      async put(ctx, sku) {
-        ctx.state.total += 1;
-        if (ctx.state.total === 1) await ctx.save();
-        await ctx.record({ sku, note: `a ${sku}` });
-        return JSON.stringify(ctx.state);
+      put(ctx, skus) {
+        for (const sku of skus) ctx.record({ sku, note: `a ${sku}` });
       },
       read: (ctx) => JSON.stringify(ctx.state),
     },
   });
-  const application = async (of: typeof early | typeof late, skus: readonly string[]): Promise<unknown> => {
+  const application = async (of: typeof early | typeof late, ...calls: string[][]): Promise<unknown> => {
     const node = await world.start(`node${(number += 1)}`, { joinAddresses: [] });
     const orders = node.entities(of as typeof early, { store: () => store, stateLoss: 'accepted' });
-    for (const sku of skus) await settle(orders.get('7').ask.put(sku));
+    for (const skus of calls) await settle(orders.get('7').ask.put(skus));
     const state: unknown = JSON.parse(await settle(orders.get('7').ask.read()));
     await settle(node.stop());
     return state;
   };
-  await application(late, ['pen', 'ink']);
-  const [pen, ink, cap] = [{ sku: 'pen', note: 'a pen' }, { sku: 'ink', note: 'a ink' }, { sku: 'cap' }];
-  expect(await application(early, ['cap'])).toEqual({ lines: [pen, ink, cap], total: 1 });
-  const since = { lines: [pen, ink, { ...cap, note: 'none' }], total: 1 };
-  expect(await application(late, [])).toEqual(since);
+  await application(late, ['pen'], ['ink']);
+  const known = [
+    { sku: 'pen', note: 'a pen' },
+    { sku: 'ink', note: 'a ink' },
+  ];
+  const added = [{ sku: 'cap' }, { sku: 'nib' }];
+  expect(await application(early, ['cap', 'nib'])).toEqual({ lines: [...known, ...added], total: 1 });
+  // A handler that records two events writes a snapshot, so the older version has replaced all stored data.
+  expect((await store.read?.('order/7'))?.events).toEqual([]);
+  const migrated = added.map((line) => ({ ...line, note: 'none' }));
+  expect(await application(late)).toEqual({ lines: [...known, ...migrated], total: 1 });
 });

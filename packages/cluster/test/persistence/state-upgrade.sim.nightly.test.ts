@@ -1,6 +1,6 @@
 // Tests two application versions with different state versions, in one cluster and across a rollback.
 
-import { actor, type ActorError, ask, memoryStateStore, protocol } from '@actor/core';
+import { type ActorError, ask, durable, memoryStateStore, protocol } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -19,17 +19,17 @@ afterEach(() => world.stop());
 const { settle } = simulatedTime(() => world.simulation);
 
 const Auction = protocol('auction', { bid: ask<number, string>() });
-const bid = async (ctx: { record(event: unknown): Promise<void>; state: unknown }): Promise<string> => {
-  await ctx.record(1);
+const bid = (ctx: { record(event: number): void; state: unknown }): string => {
+  ctx.record(1);
   return JSON.stringify(ctx.state);
 };
-const first = actor(Auction, {
+const first = durable(Auction, {
   state: () => ({ bids: 0 }),
   apply: (state, _: number) => void (state.bids += 1),
   on: { bid },
 });
 /** Version 2, whose state also has a history and whose events are objects. */
-const second = actor(Auction, {
+const second = durable(Auction, {
   state: () => ({ bids: 0, history: [] as number[] }),
   apply: (state, { amount }: { readonly amount: number }) => {
     state.bids += 1;
@@ -42,20 +42,19 @@ const second = actor(Auction, {
     },
   },
   on: {
-    async bid(ctx, amount) {
-      await ctx.record({ amount });
+    bid(ctx, amount) {
+      ctx.record({ amount });
       return JSON.stringify(ctx.state);
     },
   },
 });
 
 /** A version without `apply`, which can read only snapshots. */
-const withoutApply = actor(Auction, {
+const withoutApply = durable(Auction, {
   state: () => ({ bids: 0 }),
   on: {
-    async bid(ctx) {
+    bid(ctx) {
       ctx.state.bids += 1;
-      await ctx.save();
       return JSON.stringify(ctx.state);
     },
   },
@@ -158,8 +157,10 @@ test('a rollback loses no data: the newer version finds its states again', async
   expect(new Set(await bidAll('a'))).toEqual(new Set(['second']));
 });
 
-test('an actor without `apply` refuses to start on recorded events instead of losing them', async () => {
+test('an entity without `apply` refuses to start on recorded events instead of losing them', async () => {
   await startCluster({ a: first, b: first, c: first });
+  // The first event is stored as a snapshot, and the second is appended.
+  await bidAll('a');
   await bidAll('a');
   for (const name of 'abc') await redeploy(name, withoutApply);
   expect(new Set(await bidAll('a'))).toEqual(new Set(['ACTOR_REMOTE, retryable: false']));

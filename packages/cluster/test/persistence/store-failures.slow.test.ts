@@ -5,6 +5,7 @@ import {
   actor,
   ActorError,
   ask,
+  durable,
   memoryStateStore,
   protocol,
   type StateStore,
@@ -24,10 +25,15 @@ const { settle } = simulatedTime(() => world.simulation);
 const errorOf = (promise: Promise<unknown>): Promise<unknown> =>
   settle(promise.catch((error: unknown) => error));
 
-const Cart = protocol('cart', { save: ask<void, void>(), fail: ask<void, void>() });
-const cart = actor(Cart, {
+const Cart = protocol('cart', { add: ask<void, void>(), fail: ask<void, void>() });
+const cart = durable(Cart, {
   state: () => ({ items: 1 }),
-  on: { save: (ctx) => ctx.save(), fail: () => Promise.reject(new Error('a bug')) },
+  on: {
+    add: (ctx) => void (ctx.state.items += 1),
+    fail() {
+      throw new Error('a bug');
+    },
+  },
 });
 
 /** A memory store with some members replaced. */
@@ -67,10 +73,10 @@ describe.each([
     );
     const Front = protocol('front', { order: ask<void, void>() });
     const front = other.system.spawn(
-      actor(Front, { on: { order: () => other.entities(Cart).get('3').ask.save() } }),
+      actor(Front, { on: { order: () => other.entities(Cart).get('3').ask.add() } }),
     );
-    expect(storeFailureOf(await errorOf(owner.entities(Cart).get('1').ask.save()))).toBe(failure);
-    expect(storeFailureOf(await errorOf(other.entities(Cart).get('2').ask.save()))).toBe(failure);
+    expect(storeFailureOf(await errorOf(owner.entities(Cart).get('1').ask.add()))).toBe(failure);
+    expect(storeFailureOf(await errorOf(other.entities(Cart).get('2').ask.add()))).toBe(failure);
     expect(storeFailureOf(await errorOf(owner.ref(Front, front.address).ask.order()))).toBe(failure);
     expect(owner.health().warnings).toEqual([expect.stringContaining(`The store of "cart" is ${failure}`)]);
     await world.simulation.advance(60_000);
@@ -82,7 +88,7 @@ describe.each([
       load: (key, epoch) => (key === 'cart/1' ? refuse() : inner.load(key, epoch)),
     }));
     const [, other] = await hostWith(store);
-    expect(storeFailureOf(await errorOf(other.entities(Cart).get('1').ask.save()))).toBe(failure);
+    expect(storeFailureOf(await errorOf(other.entities(Cart).get('1').ask.add()))).toBe(failure);
   });
 });
 
@@ -109,7 +115,7 @@ describe('a store wrapper', () => {
 
   async function warningsAfterSave(replace: (store: StateStore) => Partial<StateStore>): Promise<unknown> {
     const [owner] = await hostWith(wrapped(replace));
-    await settle(owner.entities(Cart).get('1').ask.save());
+    await settle(owner.entities(Cart).get('1').ask.add());
     await world.simulation.advance(10);
     return owner.health().warnings;
   }
@@ -142,7 +148,7 @@ test('health warns when loads fail, and when many messages wait for one load', a
       load: (key, ...rest) => (key.startsWith('cart/') ? Promise.reject(down) : inner.load(key, ...rest)),
     })),
   );
-  const asks = Array.from({ length: 8_000 }, () => owner.entities(Cart).get('1').ask.save());
+  const asks = Array.from({ length: 8_000 }, () => owner.entities(Cart).get('1').ask.add());
   const settled = Promise.allSettled(asks);
   await world.simulation.advance(100);
   expect(owner.health().warnings).toEqual([

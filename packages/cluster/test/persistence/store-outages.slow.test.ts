@@ -22,6 +22,8 @@ let world: World;
 let outage: (() => Promise<never>) | undefined;
 let plainRuns: number;
 let checkRuns: number;
+/** The error of the outage that the handler of `check` meets. */
+let checkError: Error;
 
 /** Returns the object with methods that fail during the outage. */
 const failing = <T extends object>(object: T): T =>
@@ -56,7 +58,7 @@ const cart = durable(Cart, {
     ring() {},
     async check(ctx) {
       checkRuns += 1;
-      outage = () => Promise.reject(new Error('ECONNREFUSED'));
+      outage = () => Promise.reject(checkError);
       await ctx
         .collection(Items)
         .get('pen')
@@ -64,15 +66,17 @@ const cart = durable(Cart, {
     },
   },
 });
-const Note = protocol('note', { save: ask<void, void>(), store: tell<void>() });
-const note = actor(Note, {
-  state: () => ({}),
+const Clerk = protocol('clerk', { count: tell<void>() });
+const clerk = actor(Clerk, {
   on: {
-    save: (ctx) => ctx.save(),
-    async store(ctx) {
+    async count() {
       plainRuns += 1;
       outage = () => Promise.reject(new ActorError('ACTOR_PROPOSAL_DROPPED', 'dropped'));
-      await ctx.save().finally(() => (outage = undefined));
+      await world
+        .node('a')
+        .entities(Cart)
+        .count({})
+        .finally(() => (outage = undefined));
     },
   },
 });
@@ -80,9 +84,10 @@ const note = actor(Note, {
 beforeEach(async () => {
   world = new World();
   plainRuns = checkRuns = 0;
+  checkError = new Error('ECONNREFUSED');
   await world.of('ab');
   world.node('a').entities(cart, { store, stateLoss: 'accepted', shards: 1 });
-  world.node('a').entities(note, { store, stateLoss: 'accepted', shards: 1 });
+  world.node('a').entities(clerk, { shards: 1 });
   await world.simulation.advance(1_000);
 });
 afterEach(() => {
@@ -103,7 +108,6 @@ function callsFrom(node: string): (readonly [string, () => Promise<unknown>])[] 
     save: (id) => carts.get(id).ask.add(undefined, options),
     'key lookup': (id) => reliable(carts.get(id)).ask.add(undefined, options),
     'collection read': (id) => carts.get(id).ask.has(undefined, options),
-    'ctx.save()': (id) => world.node(node).entities(Note).get(id).ask.save(undefined, options),
     query: () => carts.count({}, options),
     delete: (id) => carts.delete(id, options),
     'delete unloaded': (id) => carts.delete(`new ${id}`, options),
@@ -118,7 +122,6 @@ function callsFrom(node: string): (readonly [string, () => Promise<unknown>])[] 
 
 async function activate(id: string): Promise<void> {
   await reliable(world.node('a').entities(Cart).get(id)).ask.add();
-  await world.node('a').entities(Note).get(id).ask.save();
 }
 
 test.each<[string, () => Promise<never>]>([
@@ -157,7 +160,7 @@ test('an error that the store calls permanent is not retryable', async () => {
 
 test('a reliable call doesn’t repeat a plain actor’s handler that met an outage, because nothing rolled it back', async () => {
   await world.simulation.settle(activate('1'));
-  const call = reliable(world.node('b').entities(Note).get('1')).tell.store();
+  const call = reliable(world.node('b').entities(Clerk).get('1')).tell.count();
   await expect(world.simulation.settle(call)).rejects.toMatchObject({ code: 'ACTOR_REMOTE' });
   expect(plainRuns).toBe(1);
 });
@@ -179,11 +182,13 @@ test('a reminder whose handler meets an outage is retried with backoff', async (
 
 test('a reminder whose handler meets an outage is retried without a limit, whatever the error of the store', async () => {
   await world.simulation.settle(world.node('b').stop());
-  const notes = world.node('a').entities(Note);
-  await world.simulation.settle(notes.remind('1', 'store', { afterMs: 1 }, message('store')));
+  checkError = new ActorError('ACTOR_PROPOSAL_DROPPED', 'dropped');
+  await world.simulation.settle(activate('1'));
+  const carts = world.node('a').entities(Cart);
+  await world.simulation.settle(carts.remind('1', 'check', { afterMs: 1 }, message('check')));
   for (let hour = 0; hour < 12; hour += 1) {
     world.seat('a').runtime.jump(3_600_000);
     await world.simulation.advance(30_000);
   }
-  expect(plainRuns).toBeGreaterThan(10);
+  expect(checkRuns).toBeGreaterThan(10);
 });

@@ -1,39 +1,27 @@
-import { actor, ask, durable, memoryStateStore, protocol } from '@actor/core';
+import { ask, durable, memoryStateStore, protocol } from '@actor/core';
 import { expect, test } from 'vitest';
 import { LogRecorder, World } from '../world.ts';
 
 const Note = protocol('note', { write: ask<string>() });
-const state = () => ({ text: '' });
-const notes = {
-  'durable()': durable(Note, { state, on: { write: (ctx, text) => void (ctx.state.text = text) } }),
-  'ctx.save()': actor(Note, {
-    state,
-    on: {
-      async write(ctx, text) {
-        ctx.state.text = text;
-        await ctx.save();
-      },
-    },
-  }),
-};
+const note = durable(Note, {
+  state: () => ({ text: '' }),
+  on: { write: (ctx, text) => void (ctx.state.text = text) },
+});
 
-test.each(Object.entries(notes))(
-  'the writes of %s that a full store rejects are logged once, and then counted',
-  async (_, note) => {
-    const [world, log] = [new World(), new LogRecorder()];
-    const { simulation } = world;
-    const node = await world.start('a', { joinAddresses: [], logger: log.logger });
-    const store = memoryStateStore({ totalMaxBytes: 10_000, valueMaxBytes: 10_000 });
-    const entities = node.entities(note as (typeof notes)['durable()'], { store, stateLoss: 'accepted' });
-    const write = (id: string) => entities.get(id).ask.write('x'.repeat(6_000));
-    await simulation.settle(write('first'));
+test('the writes that a full store rejects are logged once, and then counted', async () => {
+  const [world, log] = [new World(), new LogRecorder()];
+  const { simulation } = world;
+  const node = await world.start('a', { joinAddresses: [], logger: log.logger });
+  const store = memoryStateStore({ totalMaxBytes: 10_000, valueMaxBytes: 10_000 });
+  const entities = node.entities(note, { store, stateLoss: 'accepted' });
+  const write = (id: string) => entities.get(id).ask.write('x'.repeat(6_000));
+  await simulation.settle(write('first'));
 
-    const results = await simulation.settle(Promise.allSettled([...'abcde'].map(write)));
-    await simulation.advance(1_000);
+  const results = await simulation.settle(Promise.allSettled([...'abcde'].map(write)));
+  await simulation.advance(1_000);
 
-    expect(results.map(({ status }) => status)).toEqual(Array(5).fill('rejected'));
-    expect(
-      log.lines.filter(({ level, message }) => level === 'warn' && message.includes('failed to persist')),
-    ).toMatchObject([{ fields: { err: { code: 'ACTOR_STORAGE_FULL' } } }, { fields: { suppressed: 4 } }]);
-  },
-);
+  expect(results.map(({ status }) => status)).toEqual(Array(5).fill('rejected'));
+  expect(
+    log.lines.filter(({ level, message }) => level === 'warn' && message.includes('failed to persist')),
+  ).toMatchObject([{ fields: { err: { code: 'ACTOR_STORAGE_FULL' } } }, { fields: { suppressed: 4 } }]);
+});

@@ -3,11 +3,11 @@ import {
   actor,
   type ActorRef,
   ask,
+  durable,
   isRefusal,
   memoryStateStore,
   protocol,
   refuse,
-  reliable,
   tell,
 } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -28,39 +28,34 @@ const rejectionOf = (promise: Promise<unknown>): Promise<unknown> =>
   );
 
 const Auction = protocol('auction', {
-  bid: ask<number, number, { tooLow: { atLeast: number }; late: void }>(),
+  bid: ask<number, number, { tooLow: { atLeast: number } }>(),
   best: ask<void, number>(),
-  raise: tell<number>(),
+  fail: tell(),
 });
-const auction = actor(Auction, {
+const definition = {
   state: () => ({ best: 0 }),
-  apply: (state, amount: number) => void (state.best = amount),
   on: {
-    async bid(ctx, amount) {
+    bid({ state }: { state: { best: number } }, amount: number): number {
       if (amount < 0) throw new RangeError('no amount');
-      if (amount <= ctx.state.best) throw refuse(Auction, 'tooLow', { atLeast: ctx.state.best + 1 });
-      await ctx.record(amount);
-      if (amount === 99) throw refuse(Auction, 'late');
-      return amount;
+      if (amount <= state.best) throw refuse(Auction, 'tooLow', { atLeast: state.best + 1 });
+      return (state.best = amount);
     },
-    best: (ctx) => ctx.state.best,
-    async raise(ctx, by) {
-      if (by < 0) throw new RangeError('no amount');
-      if (by === 0) throw refuse(Auction, 'late');
-      await ctx.record(ctx.state.best + by);
-      if (by === 5) throw refuse(Auction, 'late');
+    best: ({ state }: { state: { best: number } }) => state.best,
+    fail(): void {
+      throw new Error('a bug');
     },
   },
-});
+};
+const auction = durable(Auction, definition);
+const plainAuction = actor(Auction, definition);
+const options = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
 
 test('entities, singletons and services deliver a declared error (a refusal) to callers on any node, like a local actor', async () => {
   const [a, b] = await world.of('ab');
   if (a === undefined || b === undefined) throw new Error('unreachable');
-  const store = memoryStateStore();
-  const options = { store, stateLoss: 'accepted' } as const;
   for (const node of [a, b]) node.entities(auction, options);
   for (const node of [a, b]) node.singleton(auction, { name: 'only', ...options });
-  a.receptionist.register('auctions', a.registerActor(auction, { name: 'plain' }));
+  a.receptionist.register('auctions', a.registerActor(plainAuction, { name: 'plain' }));
   await world.simulation.advance(3_000);
   const refs = [a, b].flatMap((node): ActorRef<typeof Auction>[] => [
     ...['x', 'y', 'z'].map((id) => node.entities(Auction).get(id)),
@@ -74,29 +69,15 @@ test('entities, singletons and services deliver a declared error (a refusal) to 
   }
 });
 
-test('a declared error (a refusal) does not undo what the entity persisted before it, including the deduplication key', async () => {
+test('an entity whose ask or tell handler throws keeps its state, and answers the next call at once', async () => {
   const node = await world.start('a', { joinAddresses: [] });
-  const ref = node.entities(auction, { store: memoryStateStore(), stateLoss: 'accepted' }).get('x');
-  expect(await rejectionOf(ref.ask.bid(99))).toMatchObject({ code: 'ACTOR_REFUSED' });
-  expect(await settle(ref.ask.best())).toBe(99);
-  const raise = (by: number): Promise<unknown> =>
-    rejectionOf(reliable(ref).tell.raise(by, { key: 'order-7' }));
-  expect(await raise(0)).toMatchObject({ code: 'ACTOR_REFUSED' });
-  expect(await raise(5)).toMatchObject({ code: 'ACTOR_REFUSED' });
-  // The key was persisted with the event, so the retry is deduplicated.
-  expect(await raise(5)).toBe(undefined);
-  expect(await settle(ref.ask.best())).toBe(104);
-});
-
-test('an entity whose ask or tell handler throws restarts immediately from its persisted state', async () => {
-  const node = await world.start('a', { joinAddresses: [] });
-  const ref = node.entities(auction, { store: memoryStateStore(), stateLoss: 'accepted' }).get('x');
+  const ref = node.entities(auction, options).get('x');
   await settle(ref.ask.bid(5));
   const startMs = world.simulation.nowMs;
   for (let times = 0; times < 15; times += 1)
     expect(await rejectionOf(ref.ask.bid(-1))).toMatchObject({ code: 'ACTOR_REMOTE' });
   for (let times = 0; times < 5; times += 1) {
-    ref.tell.raise(-1);
+    ref.tell.fail();
     expect(await settle(ref.ask.best())).toBe(5);
   }
   expect(world.simulation.nowMs - startMs).toBeLessThan(20);

@@ -1,4 +1,4 @@
-import { actor, ask, memoryStateStore, protocol, reliable, tell } from '@actor/core';
+import { actor, ask, durable, memoryStateStore, protocol, reliable, tell } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -64,7 +64,7 @@ const Account = protocol('account', {
   deposit: tell<number>(),
   read: ask<void, { balance: number; node: string }>(),
 });
-const account = actor(Account, {
+const account = durable(Account, {
   state: (_: string) => ({ balance: 0 }),
   apply: (state, sum: number) => void (state.balance += sum),
   on: {
@@ -92,18 +92,29 @@ async function startAccount() {
   return { store, ada, ...(await settle(ada.ask.read())) };
 }
 
-test('a reliable message is handled once, even if the owner crashes between the write and the acknowledgement', async () => {
-  const { store, ada, node } = await startAccount();
-  const append = store.append.bind(store);
-  store.append = async (...write) => {
-    await append(...write);
-    world.crash(node);
-  };
-  await settle(reliable(ada).tell.deposit(5, { key: 'order-7' }));
-  const { balance, node: next } = await settle(ada.ask.read());
-  expect(balance).toBe(5);
-  expect(next).not.toBe(node);
-});
+test.each([
+  ['snapshot', 'save', 0],
+  ['event', 'append', 1],
+] as const)(
+  'a reliable message is handled once, even if the owner crashes between the write of its %s and the acknowledgement',
+  async (_, method, earlierDeposits) => {
+    const { store, ada, node } = await startAccount();
+    // The first event of an entity is stored as a snapshot.
+    if (earlierDeposits > 0) await settle(reliable(ada).tell.deposit(5));
+    const write = store[method].bind(store);
+    let crashes = 0;
+    store[method] = async (...written) => {
+      await write(...written);
+      if (written[0] !== 'account/ada') return;
+      crashes += 1;
+      world.crash(node);
+    };
+    await settle(reliable(ada).tell.deposit(5, { key: 'order-7' }));
+    const { balance, node: next } = await settle(ada.ask.read());
+    expect([balance, crashes]).toEqual([5 * (earlierDeposits + 1), 1]);
+    expect(next).not.toBe(node);
+  },
+);
 
 test('a deduplication key is still recognized after the entity moves to another owner', async () => {
   const { ada, node } = await startAccount();

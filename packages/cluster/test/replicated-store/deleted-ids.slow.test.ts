@@ -1,5 +1,5 @@
 // Where `replicatedState()` keeps the id of an entity that was deleted or only read, before and after `cluster.upgrade()`.
-import { actor, ask, protocol, type StateStoreFactory } from '@actor/core';
+import { ask, durable, protocol, type StateStoreFactory } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -18,7 +18,10 @@ afterEach(() => {
 
 const { settle } = simulatedTime(() => world.simulation);
 const Note = protocol('note', { keep: ask<void, void>(), read: ask<void, void>() });
-const note = actor(Note, { state: () => ({}), on: { keep: (ctx) => ctx.save(), read() {} } });
+const note = durable(Note, {
+  state: () => ({ count: 0 }),
+  on: { keep: (ctx) => void (ctx.state.count += 1), read() {} },
+});
 const ids = ['kept-id', 'deleted-id', 'read-id'];
 
 const idsIn = (bytes: Buffer): readonly string[] =>

@@ -1,5 +1,5 @@
 // `replicatedState({ storage })` in whole clusters: restarts, capacity, and nodes that disagree about the option.
-import { actor, ask, protocol, type StateStoreFactory } from '@actor/core';
+import { ask, durable, protocol, type StateStoreFactory } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -15,12 +15,11 @@ afterEach(() => {
 });
 
 const Note = protocol('note', { write: ask<string, void>(), read: ask<void, string>() });
-const note = actor(Note, {
+const note = durable(Note, {
   state: () => ({ text: '' }),
   on: {
     write(ctx, text) {
       ctx.state.text = text;
-      return ctx.save();
     },
     read: (ctx) => ctx.state.text,
   },

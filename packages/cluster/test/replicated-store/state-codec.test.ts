@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { actor, protocol, silentLogger } from '@actor/core';
+import { silentLogger } from '@actor/core';
 import { type KeptState } from '@actor/core/internal';
-import type { StateFormat, StateRules } from '../../src/entity-engine/persistence/state-format.ts';
+import type { StateFormat } from '../../src/entity-engine/persistence/state-format.ts';
 import { formatOf } from '../persistence/state-helpers.ts';
 
 const withoutReceipts = (state: unknown): KeptState => ({ state, receipts: [] });
@@ -26,11 +26,11 @@ class Point {
   }
 }
 
-test('encoding a state that would lose its methods throws, and the error suggests the stored option', () => {
+test('encoding a state that would lose its methods throws, and the error names them', () => {
   const format = formatOf({});
   for (let times = 0; times < 2; times += 1)
     expect(() => format.encode(withoutReceipts(new Basket()))).toThrow(
-      /is an instance of Basket.* without add.*"stored"/,
+      /is an instance of Basket.* without add/,
     );
 });
 
@@ -44,20 +44,6 @@ test.each([
   [undefined, undefined],
 ])('a state without methods of its own survives a round trip: %s', (state, expected) => {
   expect(roundTrip(formatOf({}), state)).toEqual(expected);
-});
-
-test('a codec restores a state to its class, even if the state was saved before the codec existed', () => {
-  const stored = {
-    encode: (basket: unknown) => ({ ...(basket as Basket) }),
-    decode: (data: object) => Object.assign(new Basket(), data),
-  };
-  const format = formatOf({ stored });
-  const basket = new Basket();
-  basket.add('pen');
-  expect((roundTrip(format, basket) as Basket).add('ink')).toBe(2);
-  const earlier = formatOf({}).encode(withoutReceipts({ items: ['pen'] }));
-  const { state } = format.replay(earlier, [], () => undefined);
-  expect((state as Basket).add('ink')).toBe(2);
 });
 
 test('a nested instance is stored without its methods, and a warning names it once', () => {
@@ -80,21 +66,4 @@ test('an event is applied as it would be decoded on replay, without its class me
   const [event, plain] = [{ event: new Basket() }, { event: { what: 'a' } }];
   expect(format.eventAsRestored(event, format.encodeEvent(event))).not.toHaveProperty('add');
   expect(format.eventAsRestored(plain, format.encodeEvent(plain))).toBe(plain.event);
-});
-
-test('migrations from earlier versions run before the codec decodes the state', () => {
-  const Cart = protocol('cart', {});
-  const { definition } = actor(Cart, {
-    state: () => new Basket(),
-    stored: {
-      encode: ({ items }) => ({ items }),
-      decode: (data: { readonly items: string[] }) => Object.assign(new Basket(), data),
-    },
-    migrate: { 1: { state: (items: string) => ({ items: items.split(' ') }) } },
-    on: {},
-  });
-  const format = formatOf(definition as unknown as StateRules);
-  const earlier = formatOf({}).encode(withoutReceipts('pen ink'));
-  expect((format.replay(earlier, [], () => undefined).state as Basket).add('book')).toBe(3);
-  expect((roundTrip(format, new Basket()) as Basket).add('book')).toBe(1);
 });

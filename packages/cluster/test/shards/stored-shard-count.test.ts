@@ -1,5 +1,5 @@
 // Tests applications that restart with a different shard count.
-import { actor, memoryStateStore, message, protocol, type StateStore, tell } from '@actor/core';
+import { durable, memoryStateStore, message, protocol, type StateStore, tell } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { LogRecorder, World } from '../world.ts';
@@ -11,7 +11,7 @@ afterEach(() => world.stop());
 const { settle } = simulatedTime(() => world.simulation);
 const Order = protocol('order', { due: tell() });
 const due = new Set<string>();
-const order = actor(Order, { on: { due: (ctx) => void due.add(`${ctx.entityId}`) } });
+const order = durable(Order, { on: { due: (ctx) => void due.add(ctx.entityId) } });
 const ids = Array.from({ length: 50 }, (_, id) => `${id}`);
 
 /** Returns a store that outlives its nodes, like a database. */

@@ -4,7 +4,7 @@ import { type Cell, cellClaim, checkCell } from './matrix.ts';
 
 const sizes = [5, 10, 40].flatMap((seconds) => [3, 10].map((factor) => ({ factor, seconds })));
 const cells: Cell[] = [];
-for (const handler of ['writes', 'reads a collection', 'saves explicitly'] as const)
+for (const handler of ['writes', 'reads a collection', 'writes alone'] as const)
   for (const entities of [1, 600])
     for (const size of tonightsShare(sizes)) cells.push({ handler, entities, ...size });
 

@@ -1,13 +1,13 @@
 // One cell of the overload matrix: a node that can answer 20 asks a second gets a multiple of that.
 
-import { ask, collection, durable, entity, protocol } from '@actor/core';
+import { ask, collection, durable, protocol } from '@actor/core';
 import { expect } from 'vitest';
 import { advanceClockDuringWork, rejected, runPhases, tally } from '../../../testkit/test/overload-phases.ts';
 import { World } from '../world.ts';
 import { slowStore } from './slow-store.ts';
 
 export interface Cell {
-  readonly handler: 'writes' | 'reads a collection' | 'saves explicitly';
+  readonly handler: 'writes' | 'reads a collection' | 'writes alone';
   readonly entities: number;
   readonly factor: number;
   readonly seconds: number;
@@ -62,22 +62,19 @@ export async function checkCell({
         },
       },
     }),
-  };
-  const saving = entity(User, {
-    state,
-    on: {
-      open() {},
-      async use(ctx, id) {
-        handled.add(id);
-        ctx.state.visits += 1;
-        await ctx.save();
+    // Each call of an async handler has its own write.
+    'writes alone': durable(User, {
+      state,
+      on: {
+        open() {},
+        async use(ctx, id) {
+          handled.add(id);
+          ctx.state.visits += 1;
+        },
       },
-    },
-  });
-  const users =
-    handler === 'saves explicitly'
-      ? cluster.entities(saving, options)
-      : cluster.entities(definitions[handler], options);
+    }),
+  };
+  const users = cluster.entities(definitions[handler], options);
   await simulation.settle(cluster.start());
   const open = (_: unknown, at: number) => users.get(`${at}`).ask.open();
   await simulation.settle(Promise.all(Array.from({ length: isLoaded ? entities : 1 }, open)));

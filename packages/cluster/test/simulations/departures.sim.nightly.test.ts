@@ -1,6 +1,6 @@
 // Tests of stored state and Raft voters when nodes leave permanently, and when they stop in order to restart.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { actor, ask, protocol } from '@actor/core';
+import { ask, durable, protocol } from '@actor/core';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
@@ -10,12 +10,12 @@ beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
 const Account = protocol('account', { deposit: ask<number, number>() });
-const account = actor(Account, {
+const account = durable(Account, {
   state: () => ({ balance: 0 }),
   apply: (state, sum: number) => void (state.balance += sum),
   on: {
-    async deposit(ctx, sum) {
-      await ctx.record(sum);
+    deposit(ctx, sum) {
+      ctx.record(sum);
       return ctx.state.balance;
     },
   },

@@ -1,7 +1,7 @@
 // Tests of rolling deploys under client load. A simulated load balancer follows the health of the nodes with
 // a short delay.
 
-import { actor, ask, protocol } from '@actor/core';
+import { ask, durable, protocol } from '@actor/core';
 import { raft } from '@actor/raft';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type ClusterConfig, type ClusterManager, replicatedState } from '../../src/index.ts';
@@ -13,12 +13,12 @@ const healthCheckDelayMs = 2_000;
 const drainMs = 5_000;
 
 const Cart = protocol('cart', { add: ask<number, number>() });
-const cart = actor(Cart, {
+const cart = durable(Cart, {
   state: () => ({ things: [] as number[] }),
   apply: (state, item: number) => void state.things.push(item),
   on: {
-    async add(ctx, item) {
-      await ctx.record(item);
+    add(ctx, item) {
+      ctx.record(item);
       return ctx.state.things.length;
     },
   },

@@ -1,7 +1,7 @@
 // Runs `cluster.upgrade()` while nodes crash and entities are written. No reminder from a per-shard list may
 // be lost or reappear, and queries must match the stored states.
 
-import { actor, ask, isActorError, message, protocol, tell } from '@actor/core';
+import { ask, durable, isActorError, message, protocol, tell } from '@actor/core';
 import { RandomStream } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { type FindableEntities, replicatedState, type ReplicatedStateContext } from '../../src/index.ts';
@@ -13,12 +13,12 @@ interface State {
   pitch: number;
   readonly rung: string[];
 }
-const bell = actor(Bell, {
+const bell = durable(Bell, {
   state: (): State => ({ pitch: 0, rung: [] }),
   on: {
-    set: (ctx, pitch) => ((ctx.state.pitch = pitch), ctx.save()),
+    set: (ctx, pitch) => void (ctx.state.pitch = pitch),
     get: (ctx) => ctx.state,
-    ring: (ctx, name) => (ctx.state.rung.push(name), ctx.save()),
+    ring: (ctx, name) => void ctx.state.rung.push(name),
   },
 });
 const index = { fields: ({ pitch }: State) => ({ pitch }), lists: [['pitch']] } as const;
