@@ -1,6 +1,6 @@
 // Checks that writes acknowledged by a Raft cluster survive crashes and node replacements.
 import { replicatedState } from '@actor/cluster';
-import { actor, ask, protocol } from '@actor/core';
+import { ask, durable, protocol } from '@actor/core';
 import { fileStorage, raft } from '@actor/raft';
 import { expect, test } from 'vitest';
 import { type Fault, simulate, type SimulateOptions } from '../src/index.ts';
@@ -16,12 +16,12 @@ test('the history records the eviction of a node that is partitioned for a long 
 });
 
 const Account = protocol('account', { deposit: ask<number, number>() });
-const account = actor(Account, {
+const account = durable(Account, {
   state: () => ({ balance: 0 }),
   apply: (state, sum: number) => void (state.balance += sum),
   on: {
-    async deposit(ctx, sum) {
-      await ctx.record(sum);
+    deposit(ctx, sum) {
+      ctx.record(sum);
       return ctx.state.balance;
     },
   },

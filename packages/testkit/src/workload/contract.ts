@@ -93,11 +93,6 @@ interface PutPayload extends BasePayload {
   readonly value: number;
   /** How long the handler takes. */
   readonly forMs: number;
-  /**
-   * Whether the handler also saves a snapshot of the state, concurrently with recording the new value as an
-   * event.
-   */
-  readonly savesBeside: boolean;
 }
 
 interface RemindPayload extends BasePayload {

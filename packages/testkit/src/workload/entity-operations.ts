@@ -95,8 +95,7 @@ export class EntityOperations {
     const { ref, name } = this.#resolveTarget(entity);
     const id = this.#log.recordSent('ask', name);
     this.#process.record({ kind: 'called', id, f: 'put', entity, value: id });
-    const savesBeside = random.chance(0.3);
-    return this.#recordReply(id, settings, ref.ask.put({ id, value: id, forMs, savesBeside }, settings));
+    return this.#recordReply(id, settings, ref.ask.put({ id, value: id, forMs }, settings));
   }
 
   async #recordReply(id: number, settings: AskSettings, asked: Promise<RegisterValue>): Promise<void> {
