@@ -7,6 +7,7 @@ import { reliable, withHeaders } from '@actor/core';
 import { gateway } from '@actor/gateway';
 import type { App } from 'example-tickets/dist/app.js';
 import { PurchaseRun, Show, showIds } from 'example-tickets/dist/protocol.js';
+import { app as hostShop } from 'example-tickets/dist/app.js';
 import { freePorts } from '../../../testing/free-port.mjs';
 import { pollUntil } from '../poll.ts';
 import { Database } from '../postgres/database.ts';
@@ -14,7 +15,6 @@ import { loadPlugins, type PluginOptions } from '../request/plugins.ts';
 import { showIdOf, showsMax } from '../tickets/halls.ts';
 import type { DatabaseServer } from '../workflow/costs.ts';
 import { buyers, type Order, type Shop, walletCents } from './shop.ts';
-import { hostShop } from '../tickets/shop.ts';
 
 for (let number = 0; number < showsMax; number += 1) showIds.add(showIdOf(number));
 

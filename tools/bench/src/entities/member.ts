@@ -52,7 +52,7 @@ const cluster = new ClusterManager({
   logLevel: 'warn',
   metrics,
 });
-const counters = defineApp({ edition: 2027 }, (node) => node.entities(counter))(cluster, state);
+const counters = defineApp((node) => node.entities(counter))(cluster, state);
 await cluster.start();
 await counters.get('first').ask.add(1, { timeoutMs: 60_000 });
 

@@ -19,19 +19,9 @@ export interface Row {
   readonly measure: (count: number) => Promise<Cost>;
 }
 
-const One = protocol('one', {
-  hit: ask<void, number>(),
-  set: ask<string, void>(),
-});
-const one = actor(One, {
+const inMemory = actor(protocol('one', { hit: ask<void, number>() }), {
   state: () => ({ text: '' }),
-  on: {
-    hit: () => 1,
-    async set(ctx, text) {
-      ctx.state.text = text;
-      await ctx.save();
-    },
-  },
+  on: { hit: () => 1 },
 });
 
 const longTimeout = { timeoutMs: 60_000 };
@@ -85,30 +75,17 @@ async function membership(count: number, config?: () => Partial<ClusterConfig>):
 }
 
 const Text = protocol('text', { set: ask<string, void>() });
-const saving = actor(Text, {
-  state: () => ({ text: '' }),
-  on: {
-    async set(ctx, text) {
-      ctx.state.text = text;
-      await ctx.save();
-    },
-  },
-});
-const transactional = durable(Text, {
+const stored = durable(Text, {
   state: () => ({ text: '' }),
   on: { set: (ctx, text) => void (ctx.state.text = text) },
 });
 
 /** Measures entities that stay loaded after a save. LMDB holds the stored states outside the heap. */
-async function loadedEntities(
-  count: number,
-  definition: typeof saving | typeof transactional,
-  key?: string,
-): Promise<Cost> {
+async function loadedEntities(count: number, key?: string): Promise<Cost> {
   const dir = await mkdtemp(`${tmpdir()}/growth-`);
   try {
     const [node] = await startNodes(1);
-    const entities = node.entities(definition as typeof saving, {
+    const entities = node.entities(stored, {
       store: lmdbStateStore({ dir }),
       stateLoss: 'accepted',
     });
@@ -129,27 +106,22 @@ export const rows: Readonly<Record<string, Row>> = {
     usual: 10_000,
     async measure(count) {
       const [node] = await startNodes(1);
-      const entities = node.entities(one);
+      const entities = node.entities(inMemory);
       await entities.get('first').ask.hit();
       return measureWithMemory(count, () =>
         runConcurrently(count, (at) => entities.get(`e${at}`).ask.hit(undefined, longTimeout)),
       );
     },
   },
-  stored: {
-    title: 'loaded entities, each saved once to LMDB',
-    usual: 3_000,
-    measure: (count) => loadedEntities(count, saving),
-  },
   durable: {
     title: 'loaded durable() entities, each saved once to LMDB',
     usual: 3_000,
-    measure: (count) => loadedEntities(count, transactional),
+    measure: (count) => loadedEntities(count),
   },
   keyed: {
     title: 'loaded durable() entities, each saved to LMDB by one call with a key',
     usual: 3_000,
-    measure: (count) => loadedEntities(count, transactional, crypto.randomUUID()),
+    measure: (count) => loadedEntities(count, crypto.randomUUID()),
   },
   kinds: {
     title: 'entity types, registered and asked sequentially, with Raft',
@@ -172,7 +144,7 @@ export const rows: Readonly<Record<string, Row>> = {
     async measure(count) {
       const snapshotAfterBytes = (count * stateBytes) / 2;
       const [node] = await startNodes(1, () => ({ consensus: raft({ snapshotAfterBytes, keepEntries: 0 }) }));
-      const entities = node.entities(one, { store: replicatedState(), passivateAfterMs: 1_000 });
+      const entities = node.entities(stored, { store: replicatedState(), passivateAfterMs: 1_000 });
       const text = 'x'.repeat(stateBytes);
       await entities.get('first').ask.set(text, longTimeout);
       return measureWithMemory(count, async () => {

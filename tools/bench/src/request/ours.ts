@@ -1,10 +1,9 @@
 // This project's contender: a node with a gateway, whose carts are `durable()` entities.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { ClusterManager } from '@actor/cluster';
+import { ClusterManager, defineApp } from '@actor/cluster';
 import { ask, durable, protocol, type StandardSchema, type StateStore } from '@actor/core';
 import { gateway } from '@actor/gateway';
-import { hostApp } from '../app.ts';
 import { inParallel } from '../workload.ts';
 import { addItem, type CartState, cartCount, cartId, type Item, newCart } from './cart.ts';
 import type { CartServer, ServerOptions } from './contender.ts';
@@ -70,19 +69,17 @@ export async function startNode(options: ServerOptions): Promise<CartServer> {
     ...config,
   });
   let store: StateStore | undefined;
-  const carts = hostApp(
-    cluster,
-    (context) => (store = createStore(context)),
-    (defaults) =>
-      cluster.entities(cartType(options.isLarge), {
-        ...defaults,
-        shards,
-        // Other programs on the machine must not make shards move during a round.
-        balanceBy: 'count',
-        ...(options.kind === 'lmdb' && { stateLoss: 'accepted' }),
-        ...(isCold && { passivateAfterMs: coldAfterMs }),
-      }),
+  // The release 4187d223, whose packages `--against` may borrow, needs the edition.
+  const app = defineApp({ edition: 2027 }, () =>
+    cluster.entities(cartType(options.isLarge), {
+      shards,
+      // Other programs on the machine must not make shards move during a round.
+      balanceBy: 'count',
+      ...(options.kind === 'lmdb' && { stateLoss: 'accepted' }),
+      ...(isCold && { passivateAfterMs: coldAfterMs }),
+    }),
   );
+  const carts = app(cluster, (context) => (store = createStore(context)));
   const server = createServer();
   const web = gateway({
     authenticate: ({ token }) => token !== undefined && { subject: token },

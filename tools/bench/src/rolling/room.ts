@@ -1,5 +1,5 @@
 // The entity used in the rolling restart. It persists each line before replying, and streams its lines.
-import { actor, ask, FeedSource, protocol, stream, type StandardSchema, tell } from '@actor/core';
+import { ask, durable, FeedSource, protocol, stream, type StandardSchema, tell } from '@actor/core';
 
 export interface Line {
   /** A unique message id. */
@@ -23,7 +23,7 @@ export const Room = protocol('room', {
 });
 
 export const defineRoom = (streamsMax: number | undefined) =>
-  actor(Room, {
+  durable(Room, {
     streamsMax,
     state: () => ({ lines: [] as Line[] }),
     local: () => ({ changes: new FeedSource<void>() }),
@@ -31,20 +31,21 @@ export const defineRoom = (streamsMax: number | undefined) =>
       state.lines.push(line);
     },
     on: {
-      async say(ctx, line) {
-        await ctx.record(line);
-        ctx.local.changes.publish();
+      say(ctx, line) {
+        ctx.record(line);
+        ctx.afterCommit(() => ctx.local.changes.publish());
         return ctx.state.lines.length;
       },
-      async post(ctx, line) {
-        await ctx.record(line);
-        ctx.local.changes.publish();
+      post(ctx, line) {
+        ctx.record(line);
+        ctx.afterCommit(() => ctx.local.changes.publish());
       },
       history: (ctx) => ctx.state.lines,
-      async *lines({ state, local, signal }, after) {
+      async *lines(ctx, after) {
+        const { local, signal } = ctx;
         const changes = local.changes.open({ signal, bufferMax: 1 });
         for (let number = after; !signal.aborted;) {
-          const line = state.lines[number];
+          const line = ctx.state.lines[number];
           if (line === undefined) await changes.next();
           else yield { ...line, number: (number += 1) };
         }

@@ -21,13 +21,9 @@ const counter = durable(protocol('counter', { add: ask<number, number>() }), {
   on: { add: (ctx, amount) => (ctx.state.total += amount) },
 });
 
-const job = workflow(
-  protocol('job', { run: ask<string>() }),
-  async (run, id) => {
-    for (const name of ['reserve', 'charge', 'ship']) await run.step(name, () => id);
-  },
-  { strict: true },
-);
+const job = workflow(protocol('job', { run: ask<string>() }), async (run, id) => {
+  for (const name of ['reserve', 'charge', 'ship']) await run.step(name, () => id);
+});
 
 /** Returns the bytes per call of each kind, on one node. */
 async function measure(

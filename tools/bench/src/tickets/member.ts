@@ -9,10 +9,10 @@ import { fileStorage, raft } from '@actor/raft';
 import { lmdbReplica } from '@actor/storage-lmdb';
 import { tcp } from '@actor/transport-tcp';
 import { createGateway } from 'example-tickets/dist/gateway.js';
+import { app as hostShop } from 'example-tickets/dist/app.js';
 import { showIds } from 'example-tickets/dist/protocol.js';
 import { serve } from '../child.ts';
 import { showIdOf, showsMax } from './halls.ts';
-import { hostShop } from './shop.ts';
 
 interface MemberOptions {
   readonly port: number;
