@@ -45,9 +45,7 @@ const cluster = new ClusterManager({
   askTimeoutMs: 60_000,
   logLevel: 'silent',
 });
-const app = defineApp({ edition: 2027 }, (node) =>
-  node.entities(counter, { shards: 1, stateLoss: 'accepted' }),
-);
+const app = defineApp((node) => node.entities(counter, { shards: 1, stateLoss: 'accepted' }));
 const counters = app(cluster, memoryStateStore());
 await cluster.start();
 for (let id = 0; id < entityCount; id += 1) await reliable(counters.get(`counter-${id}`)).ask.add(1);

@@ -62,8 +62,6 @@ export interface Size {
   readonly fastFailover?: boolean;
   /** True to connect the nodes through PgBouncer. Requires PostgreSQL. */
   readonly pgbouncer?: boolean;
-  /** True if every seed of the ledger simulation has strict workflows. */
-  readonly strict?: boolean;
   /** The release from which the ledger simulation deploys today's code, and to which it rolls back. */
   readonly release?: string;
   /** The features that the ledger simulation leaves out. */
@@ -122,7 +120,6 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const duplicates = size?.duplicates === true ? ' --duplicates' : '';
   const fastFailover = size?.fastFailover === true ? ' --fast-failover' : '';
   const pgbouncer = size?.pgbouncer === true ? ' --pgbouncer' : '';
-  const strict = size?.strict === true ? ' --strict' : '';
   const release = size?.release === undefined ? '' : ` --release ${size.release}`;
   const without = size?.without === undefined ? '' : ` --without ${size.without.join(',')}`;
   const lasting = (['backend', 'fault', 'victim'] as const)
@@ -132,5 +129,5 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const copies = size?.copies === true ? ' --copies' : '';
   const seconds =
     simulation === 'lasting' && size?.faultsMs !== undefined ? ` --seconds ${size.faultsMs / 1_000}` : '';
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${calls}${large}${disk}${duplicates}${fastFailover}${pgbouncer}${strict}${release}${without}${lasting}${deploy}${copies}${seconds}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${calls}${large}${disk}${duplicates}${fastFailover}${pgbouncer}${release}${without}${lasting}${deploy}${copies}${seconds}`;
 }

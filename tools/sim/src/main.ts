@@ -1,11 +1,12 @@
 // The command `pnpm sim`: runs simulations in worker threads. Exits 0 only if all of them pass.
 import { randomInt } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { RandomStream } from '@actor/core/testkit';
 import { type Job, type Outcome, simulations, type Size } from './job.ts';
 import { showFigures, showGrid } from './gossip/show.ts';
 import { backends, drawPlan, faultNames, roles } from './lasting/plan.ts';
+import { deployableReleases } from './ledger/engine.ts';
 import { features, parseFeatures } from './ledger/features.ts';
 import { runAll } from './pool.ts';
 import { report } from './report.ts';
@@ -34,8 +35,7 @@ const usage = `Usage:
   pnpm sim lasting --deploy              a load, with a rolling deploy (default: a third of the loads)
   pnpm sim lasting --copies              instead, a store fails over, restarts, is copied and is restored, between deploys and crashes
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
-  pnpm sim ledger --strict               only strict workflows (default: half of the seeds)
-  pnpm sim ledger --release df220638     the workers start on that release, are upgraded, and are rolled back
+  pnpm sim ledger --release 4187d223     the workers start on that release, are upgraded, and are rolled back
   pnpm sim ledger --without a,b          disables features: ${features.join(', ')}
   pnpm sim postgres [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   processes on a real PostgreSQL, in real time
   pnpm sim postgres --duplicates         a node is started twice, or restarts with a clock that is behind
@@ -71,7 +71,6 @@ const options = {
   duplicates: { type: 'boolean' },
   'fast-failover': { type: 'boolean' },
   pgbouncer: { type: 'boolean' },
-  strict: { type: 'boolean' },
   release: { type: 'string' },
   without: { type: 'string' },
   backend: { type: 'string' },
@@ -89,9 +88,6 @@ const options = {
 
 /** The range of seeds for `--fresh`. Small seeds have already been tested. */
 const freshSeeds = [1_000_000, 1_000_000_000_000] as const;
-
-const bundleOf = (release: string): URL =>
-  new URL(`../../released/releases/${release}/packages.mjs.br`, import.meta.url);
 
 async function main(): Promise<boolean> {
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
@@ -118,11 +114,12 @@ async function main(): Promise<boolean> {
     throw new TypeError("--fresh and --first-seed can't be used together.");
   if (values.without !== undefined && simulation !== 'ledger')
     throw new TypeError('--without applies only to "pnpm sim ledger".');
-  if (values.strict === true && simulation !== 'ledger')
-    throw new TypeError('--strict applies only to "pnpm sim ledger".');
-  if (values.release !== undefined && (simulation !== 'ledger' || !existsSync(bundleOf(values.release))))
+  if (
+    values.release !== undefined &&
+    (simulation !== 'ledger' || !deployableReleases().includes(values.release))
+  )
     throw new TypeError(
-      '--release applies only to "pnpm sim ledger", and needs a release in tools/released/releases.',
+      `--release applies only to "pnpm sim ledger", and must be one of ${deployableReleases().join(', ')}.`,
     );
   if (values.transport !== undefined && simulation !== 'cluster')
     throw new TypeError('--transport applies only to "pnpm sim cluster".');
@@ -182,7 +179,6 @@ const sizeOf = (
     large,
     disk,
     duplicates,
-    strict,
     release,
     without,
     backend,
@@ -207,7 +203,6 @@ const sizeOf = (
   ...(large === undefined ? {} : { large }),
   ...(disk === undefined ? {} : { disk }),
   ...(duplicates === undefined ? {} : { duplicates }),
-  ...(strict === undefined ? {} : { strict }),
   ...(release === undefined ? {} : { release }),
   ...(without === undefined ? {} : { without: parseFeatures(without) }),
   ...(backend === undefined ? {} : { backend }),

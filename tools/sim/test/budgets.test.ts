@@ -78,7 +78,7 @@ class CountingLog extends MemoryStorage {
 }
 
 const Job = protocol('job', { run: ask<number, number>() });
-const job = workflow(Job, (run, input) => run.step('work', () => input), { strict: true, batched: true });
+const job = workflow(Job, (run, input) => run.step('work', () => input), { batched: true });
 
 const simulation = new Simulation();
 const fabric = memoryFabric();

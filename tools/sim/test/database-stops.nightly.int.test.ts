@@ -44,11 +44,8 @@ test
         await stopped;
         await sleep(20 * number);
       };
-      const mail = workflow(
-        Mail,
-        (run, numbers) =>
-          Promise.all(numbers.map((number) => run.step(`send-${number}`, () => send(number)))),
-        { strict: true },
+      const mail = workflow(Mail, (run, numbers) =>
+        Promise.all(numbers.map((number) => run.step(`send-${number}`, () => send(number)))),
       );
       return { cluster, mails: workflows(cluster, mail, { store }) };
     });

@@ -1,6 +1,7 @@
 // Tests the ledger simulation's command, and checks that its rules reject ledgers that are known to be wrong.
 import { describe, expect, test } from 'vitest';
 import { runsTonight } from '../../released/programs.mjs';
+import { deployableReleases } from '../src/ledger/engine.ts';
 import { checkHistory } from '../src/ledger/history-check.ts';
 import { type Execution, Ledger, type RunRecord } from '../src/ledger/ledger.ts';
 import { completionsOf } from '../src/ledger/model.ts';
@@ -11,7 +12,22 @@ import { newerLedgerFeatures, sim, timeoutMs } from './command.int.ts';
 const ledgerSim = (...args: readonly string[]): ReturnType<typeof sim> =>
   sim('ledger', '--workers', '1', ...args);
 
-const release: Release = { version: 1, isStrict: false, hasRenames: false, hasReorders: false };
+const release: Release = { version: 1, hasReorders: false };
+
+const step = (line: number): Step => ({
+  kind: 'step',
+  line,
+  name: `step ${line}`,
+  isNamedByTurn: false,
+  ms: 0,
+  failure: undefined,
+  retryMs: undefined,
+  undo: undefined,
+  isLimited: false,
+  change: undefined,
+  changedIn: 2,
+  usesCachedVersion: false,
+});
 
 describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
   test('the ledger simulation passes and prints a count for each kind of event', () => {
@@ -23,8 +39,7 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
       'retries',
       'runs done',
       'runs cancelled',
-      'strict runs done',
-      'strict runs cancelled by a final failure',
+      'runs cancelled by a final failure',
       'histories compared',
       'rollbacks',
       'messages consumed',
@@ -36,11 +51,10 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
     expect(status).toBe(0);
   });
 
-  test('the ledger simulation passes a deploy from 0b41224a and its rollback', () => {
+  test('the ledger simulation passes a deploy from 4187d223 and its rollback', () => {
     const { status, stdout } = ledgerSim(
-      '--strict',
       '--release',
-      '0b41224a',
+      '4187d223',
       '--first-seed',
       '8',
       '--seeds',
@@ -62,7 +76,7 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
 
   test.each<[string, string[]]>([
     ["today's code", []],
-    ...['a5a7a689', 'df220638']
+    ...deployableReleases()
       .filter(runsTonight)
       .map((name): [string, string[]] => [`a deploy from ${name} and its rollback`, ['--release', name]]),
   ])('with %s, the ledger simulation passes outages, rejected messages and queued jobs', (_, args) => {
@@ -99,13 +113,12 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
 describe('the ledger checker, given a run with one charge', () => {
   function brokenRules(change: (run: RunRecord, execution: Execution) => unknown): readonly string[] {
     const ledger = new Ledger(() => 0);
-    const run = ledger.open('order', 'order', []);
+    const run = ledger.open('order', 'order', [step(1)]);
     const execution: Execution = {
       release,
       asked: new Set(['L1']),
       results: ['L1'],
       messages: [],
-      lateMessages: [],
       emptyWaits: [],
       result: 'order L1',
     };
@@ -117,10 +130,11 @@ describe('the ledger checker, given a run with one charge', () => {
       askedMs: 0,
       key: 'k',
       hasSucceeded: true,
+      lastCall: { atMs: 0, outcome: 'result' },
     });
     run.end = 'done';
     change(run, execution);
-    checkRun(ledger, run, true);
+    checkRun(ledger, run);
     return ledger.violations.map(({ rule }) => rule);
   }
 
@@ -133,22 +147,16 @@ describe('the ledger checker, given a run with one charge', () => {
   });
 
   test('the checker rejects a cancelled run without a refund', () => {
-    expect(brokenRules((run) => Object.assign(run, { end: 'cancelled' }).cancels.add(true))).toEqual([
-      'undo',
-    ]);
+    expect(
+      brokenRules((run) =>
+        Object.assign(run, { end: 'cancelled', isCancelledByOperator: true }).cancels.add(true),
+      ),
+    ).toEqual(['undo']);
   });
 
   test('the checker rejects a run that lost an acknowledged message', () => {
     const message = { id: 'note-1', name: 'note', acknowledgedMs: 0 } as const;
     expect(brokenRules(({ messages }) => messages.push(message))).toEqual(['message']);
-  });
-
-  test('the checker rejects an unreported message that went to the losing branch of a race', () => {
-    const rules = brokenRules(({ messages }, { lateMessages }) => {
-      messages.push({ id: 'note-1', name: 'note', acknowledgedMs: 0 });
-      lateMessages.push('note-1');
-    });
-    expect(rules).toEqual(['message']);
   });
 
   test('the checker rejects a run that is stuck with WORKFLOW_CHANGED although its code is unchanged', () => {
@@ -161,27 +169,11 @@ describe('the ledger checker, given a run with one charge', () => {
   });
 });
 
-describe('the checks of a strict run', () => {
-  const step = (line: number): Step => ({
-    kind: 'step',
-    line,
-    name: `step ${line}`,
-    isNamedByTurn: false,
-    ms: 0,
-    failure: undefined,
-    retryMs: undefined,
-    undo: undefined,
-    isLimited: false,
-    usesHelper: false,
-    change: undefined,
-    changedIn: 2,
-    usesCachedVersion: false,
-  });
-
-  /** Opens a strict run whose steps have been called, each with an outcome or with a provider that is down. */
+describe('the model and the check of histories', () => {
+  /** Opens a run whose steps have been called, each with an outcome or with a provider that is down. */
   function open(program: Block, calls: Record<string, 'result' | 'final' | 'down'> = {}) {
     const ledger = new Ledger(() => 0);
-    ledger.recordRelease('worker', { ...release, isStrict: true });
+    ledger.recordRelease('worker', release);
     const run = ledger.open('order', 'order', program);
     for (const [id, outcome] of Object.entries(calls)) {
       const lastCall = { atMs: 0, ...(outcome !== 'down' && { outcome }) };
@@ -216,16 +208,15 @@ describe('the checks of a strict run', () => {
 
   test('the checker accepts no reason to remain stuck', () => {
     const { ledger, run, brokenRules } = open([step(1)], { L1: 'final' });
-    run.wasDeclined = true;
     run.status = { state: 'stuck', sinceMs: 0, error: { name: 'Error', message: '[injected] declined' } };
-    checkRun(ledger, run, true);
+    checkRun(ledger, run);
     expect(brokenRules()).toEqual(['progress']);
   });
 
   test('the checker accepts a history that grows, and rejects one whose version changes', () => {
     const { ledger, run, brokenRules } = open([]);
     const entry = { kind: 'step', name: 'pay', is: 'done', atMs: 0 } as const;
-    const history = { id: 'order', round: 1, beganMs: 0, strict: true };
+    const history = { id: 'order', round: 1, beganMs: 0 };
     checkHistory(ledger, run, { ...history, entries: [] });
     checkHistory(ledger, run, { ...history, entries: [{ ...entry, version: 2 }] });
     expect(brokenRules()).toEqual([]);

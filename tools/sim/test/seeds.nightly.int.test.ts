@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { isFullSizeOn } from '../../../packages/testkit/test/rotation.mjs';
 import type { Outcome } from '../src/job.ts';
-import { expectSeedsToPass, newerLedgerFeatures, sim, timeoutMs } from './command.int.ts';
+import { expectSeedsToPass, sim, timeoutMs } from './command.int.ts';
 
 const outcomes = (stdout: string): readonly Outcome[] =>
   stdout
@@ -60,22 +60,6 @@ test(
 describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
   const ledgerSim = (...args: readonly string[]): ReturnType<typeof sim> =>
     sim('ledger', '--workers', '1', ...args);
-
-  test.each(['65587390264', '65587390672'])(
-    'after retry(), no step runs again under the name that another run.version gives it, with seed %s',
-    (seed) => {
-      expect(
-        ledgerSim(
-          '--seeds',
-          '1',
-          '--first-seed',
-          seed,
-          '--without',
-          `strict,deadlines,outbox-cancels,end-notices,${newerLedgerFeatures}`,
-        ).stdout,
-      ).toMatch(/^1 seeds, 0 failed\./m);
-    },
-  );
 
   test('a ledger seed has the same trace whether it runs alone or after another seed', () => {
     const lastTrace = (...args: readonly string[]): string => {

@@ -47,18 +47,14 @@ export function hostShop({ cluster, random }: SimulatedProcess, observer: ShopOb
     },
     views: { entries: ({ state }) => state.entries },
   });
-  const order = workflow(
-    Order,
-    async (run, call) => {
-      await run.step('charge', ({ key }) => observer.recordStep(call, key));
-      const message = await run.until(['tip', 'note'], { timeoutMs: 1_000 });
-      if (message === undefined) return call;
-      await run.step('handle', ({ key }) => observer.recordStep(message.payload, key));
-      if (message.name === 'tip') message.reply(message.payload);
-      return call;
-    },
-    { strict: true },
-  );
+  const order = workflow(Order, async (run, call) => {
+    await run.step('charge', ({ key }) => observer.recordStep(call, key));
+    const message = await run.until(['tip', 'note'], { timeoutMs: 1_000 });
+    if (message === undefined) return call;
+    await run.step('handle', ({ key }) => observer.recordStep(message.payload, key));
+    if (message.name === 'tip') message.reply(message.payload);
+    return call;
+  });
   const storage = { store: replicatedState(), shards: 8 };
   const ledgers = cluster.entities(ledger, storage);
   const orders = workflows(cluster, order, { ...storage, keepMs: 0 });

@@ -35,31 +35,27 @@ export const feed = durable(Feed, {
 });
 
 export const createJob = (isFixed: boolean) =>
-  workflow(
-    Job,
-    async (run, kind) => {
-      switch (kind) {
-        case 'healthy':
-          await run.step('work', () => {});
-          await run.entities(Counter).get(run.id).ask.add();
-          return;
-        case 'waiting-undo':
-          await run.step('work', () => {}, {
-            undo: (_, { entities }) => entities(Archive).get(run.id).ask.take(),
-          });
-          throw run.cancel('declined');
-        case 'stuck':
-          return run.step('work', () => Promise.reject(new Error('The service is down.')));
-        case 'renamed':
-          await run.step(isFixed ? 'think' : 'work', () => {});
+  workflow(Job, async (run, kind) => {
+    switch (kind) {
+      case 'healthy':
+        await run.step('work', () => {});
+        await run.entities(Counter).get(run.id).ask.add();
+        return;
+      case 'waiting-undo':
+        await run.step('work', () => {}, {
+          undo: (_, { entities }) => entities(Archive).get(run.id).ask.take(),
+        });
+        throw run.cancel('declined');
+      case 'stuck':
+        return run.step('work', () => Promise.reject(new Error('The service is down.')));
+      case 'renamed':
+        await run.step(isFixed ? 'think' : 'work', () => {});
+        await run.until('note');
+        return;
+      case 'acknowledging':
+        for (;;) {
           await run.until('note');
-          return;
-        case 'acknowledging':
-          for (;;) {
-            await run.until('note');
-            await run.entities(Feed).get(run.id).ask.acknowledge();
-          }
-      }
-    },
-    { strict: true },
-  );
+          await run.entities(Feed).get(run.id).ask.acknowledge();
+        }
+    }
+  });

@@ -4,7 +4,7 @@ import type { ClusterManager } from '@actor/cluster';
 import { ask, protocol, type Runtime, type StateStoreFactory } from '@actor/core';
 import { messageOf, pause } from '@actor/core/plugin';
 import type { Workflows } from '@actor/workflow';
-import type { Engine } from './engine.ts';
+import { type Engine, strict } from './engine.ts';
 import type { Ledger } from './ledger.ts';
 import { recoveryMs } from './provider.ts';
 
@@ -14,7 +14,7 @@ const timeoutMs = 2_000;
 const intervalMs = 1_000;
 
 export function hostErrands(cluster: ClusterManager, { workflow }: Engine, store: StateStoreFactory): void {
-  const code = workflow.workflow(Errand, (run) => run.step('greet', () => 'hello'), { strict: true });
+  const code = workflow.workflow(Errand, (run) => run.step('greet', () => 'hello'), strict);
   workflow.workflows(cluster, code, { store, shards: 2 });
 }
 

@@ -16,7 +16,6 @@ import type { StuckRun, Workflows } from '@actor/workflow';
 import { SimulatedDatabase } from '../../dist/simulated-postgres/test/simulated-database.js';
 import { ReplicaCheck } from '../replica-check.ts';
 import { Errand, hostErrands, runErrands } from './bystander.ts';
-import { CallSites } from './call-sites.ts';
 import { Database } from './database.ts';
 import { currentEngine, type Engine } from './engine.ts';
 import { endsOnRelease } from './features.ts';
@@ -73,7 +72,6 @@ export class Deployment {
   readonly #onStuck: (run: StuckRun) => void;
   readonly #provider: Provider;
   readonly #workers: readonly string[];
-  readonly #sites = new CallSites();
   readonly #replicas = new ReplicaCheck();
   readonly #fabric = memoryFabric();
   readonly #transport: TransportFactory;
@@ -115,7 +113,6 @@ export class Deployment {
     const network = new FaultNetwork({ seed: simulation.seed, conditions });
     this.#transport = network.wrap(memory({ fabric: this.#fabric }));
     this.#workers = settings.hasRaft ? ['worker-1', 'worker-2'] : ['worker-1'];
-    if (settings.engine.isOldRelease) ledger.releasedUntilMs = Infinity;
     // The gateway is never restarted, so it represents either the first or the last node of a deploy.
     const engine = simulation.random('gateway').pick([settings.engine, currentEngine]);
     const { cluster, runtime } = this.#spawn('gateway', engine);
@@ -128,7 +125,7 @@ export class Deployment {
     this.gateway = { runs: engine.workflow.workflows(cluster, Payment), runtime, outbox, feeds };
     const queues = settings.hasJobs ? openJobQueues(cluster, engine) : undefined;
     const [random, hasShortKeep] = [simulation.random('jobs'), settings.keepMs < longKeepMs];
-    this.jobs = queues && new JobProducer({ queues, engine, ledger, runtime, random, hasShortKeep });
+    this.jobs = queues && new JobProducer({ queues, ledger, runtime, random, hasShortKeep });
     if (settings.hasInterceptors)
       this.screening = new Screening({ ...this.gateway, simulation, ledger, repeats: this.#repeats });
     if (settings.hasBystander) {
@@ -221,7 +218,6 @@ export class Deployment {
     this.#ledger.note(undefined, `deploy of ${JSON.stringify(release)}`);
     this.#ledger.count('deploys');
     if (release.version < this.#release.version) this.#ledger.count('rollbacks');
-    if (release.isStrict && !this.#release.isStrict) this.#ledger.count('deploys that add strict');
     this.#release = release;
     if (release.version >= this.#newest.version) this.#newest = release;
     this.#ledger.newestVersion = this.#newest.version;
@@ -236,9 +232,7 @@ export class Deployment {
     );
     ledger.count(engine.isReleased ? 'rollbacks to the release' : 'deploys from the release');
     this.#engine = engine;
-    if (engine.isOldRelease) ledger.releasedUntilMs = Infinity;
     for (const node of this.#workers) await this.#restart(node, downMs);
-    if (!engine.isOldRelease) ledger.releasedUntilMs = Math.min(ledger.releasedUntilMs, ledger.nowMs);
   }
 
   async #restart(node: string, downMs: number): Promise<void> {
@@ -248,8 +242,7 @@ export class Deployment {
     const hasBoundStores =
       this.#processes.get(node)?.cluster.health().ready === true && this.#settings.hasRaft;
     await this.#stop(node);
-    // The releases that this simulation starts from may have recorded too little to tell the stores apart.
-    if (hasBoundStores && !this.#firstEngine.isReleased && this.#addressRandom.chance(0.25)) {
+    if (hasBoundStores && this.#addressRandom.chance(0.25)) {
       this.#ledger.count('starts with a wrong database');
       await this.#startWorker(node, 0, this.#wrongDatabase);
       await new Promise<void>((resolve) => this.#simulation.after(wrongAddressMs, resolve));
@@ -294,7 +287,6 @@ export class Deployment {
       hasReads: this.#settings.hasReads,
       ledger: this.#ledger,
       provider: this.#provider,
-      sites: this.#sites,
       runtime,
       worker,
       repeats: this.#repeats,
@@ -353,7 +345,7 @@ export class Deployment {
       transport: this.#transport,
       joinAddresses: ['gateway', ...this.#workers].map((host) => ({ host, port: 1 })),
       logger: this.#logger({}),
-      ...(!engine.isReleased && { entitiesMaxBytes: this.#settings.entitiesMaxBytes }),
+      entitiesMaxBytes: this.#settings.entitiesMaxBytes,
       ...(this.screening && { interceptors: [this.screening.createInterceptor(worker)] }),
       ...(this.#settings.hasDatabaseConsensus && { consensus: this.#consensusTables.consensus }),
       ...(this.#settings.hasRaft && {

@@ -1,5 +1,5 @@
 // The packages that a node runs: today's, or those of a release from tools/released.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as cluster from '@actor/cluster';
@@ -10,8 +10,6 @@ import * as workflow from '@actor/workflow';
 /** A release has the types of today's code here, although it may lack newer exports. */
 export interface Engine {
   readonly isReleased: boolean;
-  /** True for a release up to a5a7a689, whose bugs the README lists. */
-  readonly isOldRelease: boolean;
   readonly cluster: typeof cluster;
   readonly core: typeof core;
   readonly raft: typeof raft;
@@ -19,21 +17,27 @@ export interface Engine {
 }
 
 interface ReleasedPrograms {
-  readonly releasedPackages: (
-    release: string,
-    directory: string,
-  ) => Promise<Omit<Engine, 'isReleased' | 'isOldRelease'>>;
-  readonly releases: () => readonly string[];
+  readonly releasedPackages: (release: string, directory: string) => Promise<Omit<Engine, 'isReleased'>>;
 }
 
 export const currentEngine: Engine = {
   isReleased: false,
-  isOldRelease: false,
   cluster,
   core,
   raft,
   workflow,
 };
+
+/** The release 4187d223 needs this option of a workflow. In today's code, it selects nothing. */
+export const strict = { strict: true } as const;
+
+/** Returns the releases on which the simulation runs. */
+export function deployableReleases(): readonly string[] {
+  const all = readFileSync(new URL('../../../released/releases.txt', import.meta.url), 'utf8')
+    .trim()
+    .split(/\s+/);
+  return all.slice(all.indexOf('4187d223'));
+}
 
 const enginesByRelease = new Map<string, Engine>();
 
@@ -45,11 +49,10 @@ export async function loadReleasedEngine(release: string): Promise<Engine> {
 
 async function importEngine(release: string): Promise<Engine> {
   const programs = new URL('../../../released/programs.mjs', import.meta.url).href;
-  const { releasedPackages, releases } = (await import(programs)) as ReleasedPrograms;
-  const isOldRelease = releases().indexOf(release) <= releases().indexOf('a5a7a689');
+  const { releasedPackages } = (await import(programs)) as ReleasedPrograms;
   const directory = mkdtempSync(join(tmpdir(), 'ledger-'));
   try {
-    return { ...(await releasedPackages(release, directory)), isReleased: true, isOldRelease };
+    return { ...(await releasedPackages(release, directory)), isReleased: true };
   } finally {
     rmSync(directory, { recursive: true });
   }

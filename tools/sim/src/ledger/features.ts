@@ -6,12 +6,10 @@ import type { Size } from '../job.ts';
 
 export const features = [
   // Features of the generated workflow functions.
-  'strict',
   'failures',
   'catch',
   'loops',
   'shared-names',
-  'helpers',
   'parallel',
   'races',
   'branches',
@@ -35,6 +33,7 @@ export const features = [
   'job-queues',
   'retries',
   'cancels',
+  'histories',
   'short-keep',
   'deletes',
   'replaces',
@@ -45,9 +44,8 @@ export const features = [
   'registers',
   // Faults and deploys of the nodes.
   'versions',
-  'renames',
+  'reorders',
   'rollbacks',
-  'adds-strict',
   'restarts',
   'crashes',
   'lost-writes',
@@ -63,12 +61,11 @@ export type Features = ReadonlySet<Feature>;
 
 /** The features that have a fixed probability. Most of them stop runs early or make a seed slower. */
 const shares: Partial<Record<Feature, number>> = {
-  strict: 0.5,
-  'adds-strict': 0.25,
   failures: 0.85,
   retries: 0.85,
   cancels: 0.6,
-  renames: 0.3,
+  histories: 0.85,
+  reorders: 0.3,
   branches: 0.4,
   unstorable: 0.2,
   'foreign-cancels': 0.2,
@@ -105,22 +102,16 @@ export const endsOnRelease = (seed: number): boolean =>
   new RandomStream(seed).fork('last engine').chance(0.5);
 
 /** Returns the features of a seed. Leaving one out changes only those that depend on it. */
-export function drawFeatures(seed: number, { without = [], strict = false, release }: Size): Features {
+export function drawFeatures(seed: number, { without = [] }: Size): Features {
   const random = new RandomStream(seed).fork('features');
   // Some bugs need six or more features together, which a probability of one half per feature would rarely
   // produce.
   const share = random.pick([0.4, 0.7, 0.9]);
-  const isDrawn = (feature: Feature): boolean =>
-    (strict && feature === 'strict') || random.fork(feature).chance(shares[feature] ?? share);
+  const isDrawn = (feature: Feature): boolean => random.fork(feature).chance(shares[feature] ?? share);
   const drawn = new Set(features.filter((feature) => isDrawn(feature) && !without.includes(feature)));
   // The rejection of an outbox message is the hardest case for a run.
   if (drawn.has('interceptors') && !without.includes('outbox')) drawn.add('outbox');
-  if (!drawn.has('strict')) drawn.delete('adds-strict');
-  // Only a strict run can call entities.
-  if (!drawn.has('strict') || drawn.has('adds-strict')) drawn.delete('calls');
   if (!drawn.has('calls'))
     for (const feature of ['unawaited', 'refusals', 'reads'] as const) drawn.delete(feature);
-  // A release up to 0b41224a never ends a flooded run, so only today's code may finish such a seed.
-  if (release !== undefined && endsOnRelease(seed)) drawn.delete('feeds');
   return drawn;
 }

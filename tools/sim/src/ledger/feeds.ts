@@ -5,7 +5,7 @@ import type { ClusterManager, EntityHandle } from '@actor/cluster';
 import { ask, type Entity, protocol, type RunEnded, type Runtime, type StateStore, tell } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { RandomStream } from '@actor/core/testkit';
-import type { Engine } from './engine.ts';
+import { type Engine, strict } from './engine.ts';
 import type { Ledger } from './ledger.ts';
 import { untilAnswered } from './outbox-sender.ts';
 import type { Release } from './program.ts';
@@ -57,14 +57,12 @@ export function hostFeeds(
   stores: { readonly runs: () => StateStore; readonly feeds: () => StateStore },
 ): void {
   const { workflow, workflows } = engine.workflow;
-  // A run that has met a release up to 0b41224a needs matching code, or an operator, to end.
-  const isRenamed = ledger.releasedUntilMs === -Infinity;
-  const stepName = isRenamed ? `open-${release.version}-${release.hasReorders}` : 'open';
+  const stepName = `open-${release.version}-${release.hasReorders}`;
   const code = workflow(
     FedRun,
     async (run) => {
       if (run.id === 'sleeper') {
-        await run.step(stepName, () => void (isRenamed && ledger.count('steps that each release renames')));
+        await run.step(stepName, () => ledger.count('steps that each release renames'));
         return run.sleep('nap', 86_400_000);
       }
       await run.step('open', () => {}, {
@@ -76,7 +74,7 @@ export function hostFeeds(
           .get(run.id)
           .ask.hear((await run.until('note')).payload.trim());
     },
-    { strict: true },
+    strict,
   );
   workflows(cluster, code, { store: stores.runs, shards: 2, stepsMax: 1 });
   cluster.entities(createFeed(engine), { store: stores.feeds, shards: 2 });

@@ -48,13 +48,11 @@ class Generator {
    * reorder concurrent code, so they only appear in sequential code with no branch running in the background.
    */
   readonly #hasAwaits: boolean;
-  readonly #isStrict: boolean;
   #lines = 0;
 
   constructor(random: RandomStream, features: Features) {
     this.#random = random;
     this.#features = features;
-    this.#isStrict = features.has('strict');
     this.#hasAwaits = random.chance(0.5) && features.has('awaits');
   }
 
@@ -69,15 +67,13 @@ class Generator {
       [6, undefined, () => undefined],
       [1, 'versions', () => 'added'],
       [2, 'versions', () => 'replaced'],
-      [this.#isStrict ? 3 : 0, 'versions', () => 'rerouted'],
-      // No single release could finish the runs from both before and after a rename, and all strict runs must end.
-      [this.#isStrict ? 0 : 1, 'renames', () => 'renamed'],
+      [3, 'versions', () => 'rerouted'],
     ]);
     const failure = this.#choose<Failure | undefined>([
       [12, undefined, () => undefined],
       [2, 'failures', () => 'flaky'],
       [4, 'failures', () => 'outage'],
-      [this.#isStrict ? 2 : 0.5, 'failures', () => 'declined'],
+      [2, 'failures', () => 'declined'],
       [1, 'foreign-cancels', () => 'foreign-cancel'],
       [1, 'timeouts', () => 'slow'],
       [1, 'unstorable', () => 'unstorable'],
@@ -109,7 +105,7 @@ class Generator {
       isNamedByTurn: random.chance(0.2) || (change !== undefined && isConcurrent),
       ms: random.pick([0, 5, 50, 300, 1_000, 2_500]),
       failure,
-      finality: this.#isStrict ? this.#finality(failure) : undefined,
+      finality: this.#finality(failure),
       retryMs: failure === 'flaky' || random.chance(0.3) ? random.pick([10, 500, 3_000]) : undefined,
       undo: random.chance(0.7) ? undo : undefined,
       prefersCall: this.#features.has('calls') && random.chance(0.7),
@@ -119,10 +115,9 @@ class Generator {
       unawaited: this.#features.has('unawaited') ? unawaited : undefined,
       refusals: this.#features.has('refusals') ? refusals : undefined,
       isLimited: random.chance(0.4) && this.#features.has('limits'),
-      usesHelper: this.#features.has('helpers'),
       change,
-      changedIn: this.#isStrict ? random.pick([2, 2, 3]) : 2,
-      usesCachedVersion: this.#isStrict && random.chance(0.3),
+      changedIn: random.pick([2, 2, 3]),
+      usesCachedVersion: random.chance(0.3),
     };
   }
 
@@ -167,11 +162,7 @@ class Generator {
         () => ({ kind: 'loop', turns: 3, form: 'parallel', body: [this.#child(inner)] }),
       ],
       [4 * compound, 'catch', () => this.#try(inner)],
-      [
-        this.#isStrict && this.#features.has('failures') ? 2 * compound : 0,
-        'catch',
-        () => this.#fallback(inner),
-      ],
+      [this.#features.has('failures') ? 2 * compound : 0, 'catch', () => this.#fallback(inner)],
       [
         3 * compound,
         'loops',
@@ -186,11 +177,7 @@ class Generator {
       [2 * compound, 'parallel', () => ({ kind: 'all', branches: branches(), isSettled: this.#hasAwaits })],
       [2 * compound, 'races', () => ({ kind: 'race', rivals: [rival(), rival()] })],
       [3 * overlapping, 'branches', branch],
-      [
-        this.#isStrict && !this.#features.has('adds-strict') ? 4 * compound : 0,
-        'versions',
-        () => this.#move(inner),
-      ],
+      [4 * compound, 'versions', () => this.#move(inner)],
     ]);
   }
 
@@ -205,7 +192,7 @@ class Generator {
   }
 
   #collectingForm(): Loop['form'] {
-    return this.#isStrict ? this.#random.pick(['collect', 'rethrow', 'final']) : 'collect';
+    return this.#random.pick(['collect', 'rethrow', 'final']);
   }
 
   /** Generates a step that may fail finally, and a `catch` that continues with other steps. */
@@ -260,7 +247,7 @@ class Generator {
         [1, undefined, () => 'timeout'],
         [1, undefined, () => 'drain'],
         [1.5, 'races', () => 'race'],
-        [this.#isStrict ? 1 : 0, 'races', () => 'race-finally'],
+        [1, 'races', () => 'race-finally'],
         [1, 'races', () => 'race-call'],
         [1, 'races', () => 'race-all'],
       ]),

@@ -15,16 +15,8 @@ import type {
   UndoContext,
   Workflow,
 } from '@actor/workflow';
-import type { CallSites } from './call-sites.ts';
-import type { Engine } from './engine.ts';
-import {
-  type Bank,
-  type Execution,
-  type Ledger,
-  mayBeStrict,
-  type Operation,
-  type RunRecord,
-} from './ledger.ts';
+import { type Engine, strict } from './engine.ts';
+import { type Bank, type Execution, type Ledger, type Operation, type RunRecord } from './ledger.ts';
 import {
   type Block,
   type Child,
@@ -45,7 +37,7 @@ import type { RepeatCheck, Worker } from './repeat-check.ts';
 import { Teller } from './teller.ts';
 
 /** The state that one round passes to the next. */
-interface Carried extends Pick<Execution, 'results' | 'messages' | 'lateMessages' | 'tips'> {
+interface Carried extends Pick<Execution, 'results' | 'messages' | 'tips'> {
   readonly asked: readonly string[];
 }
 
@@ -76,7 +68,6 @@ export interface Environment {
   readonly engine: Engine;
   readonly ledger: Ledger;
   readonly provider: Provider;
-  readonly sites: CallSites;
   readonly runtime: SimulatedRuntime;
   readonly worker: Worker;
   readonly repeats: RepeatCheck;
@@ -96,7 +87,7 @@ export const paymentWorkflow = (
     (run, input) => new Interpreter(environment, run, input).execute(),
     {
       version: environment.release.version,
-      strict: environment.release.isStrict as true,
+      ...strict,
       deadlineMs,
     },
   );
@@ -121,9 +112,9 @@ class Interpreter {
   readonly #record: RunRecord;
   readonly #execution: Execution;
   readonly #isSecondRound: boolean;
-  /** The errors that cancel the run unless the function catches them. */
+  /** The cancellations, which end the run unless the function catches them. */
   readonly #cancellations = new Set<unknown>();
-  /** The errors that cancel a strict run unless the function catches them. */
+  /** The final failures, which also cancel the run unless the function catches them. */
   readonly #finalFailures = new Set<unknown>();
   #versionAtStart = 1;
   #rate: number | undefined;
@@ -147,7 +138,6 @@ class Interpreter {
       release,
       results: [],
       messages: [],
-      lateMessages: [],
       emptyWaits: [],
       ...carried,
       asked: new Set(carried?.asked),
@@ -176,12 +166,9 @@ class Interpreter {
     return execution.result;
   }
 
-  /** A release without reads asks instead, so its deploy and its rollback must exchange the two. */
   #readerOf(teller: string): Reads<(typeof Teller)['messages']> {
-    const { ask, read } = this.#run.entities(Teller).get(teller);
-    if (this.#environment.engine.isOldRelease) return { rate: ask.askRate, isCharged: ask.askIsCharged };
     this.#ledger.count('reads of views');
-    return read;
+    return this.#run.entities(Teller).get(teller).read;
   }
 
   async #checkLastCharge(): Promise<void> {
@@ -196,8 +183,7 @@ class Interpreter {
     try {
       await this.#block(block, turn);
     } catch (error) {
-      const isFinal = this.#finalFailures.has(error) && mayBeStrict(this.#record);
-      if (isFinal || this.#cancellations.has(error)) this.#record.cancels.add(true);
+      if (this.#finalFailures.has(error) || this.#cancellations.has(error)) this.#record.cancels.add(true);
       this.#ledger.note(this.#record, `the function or a branch throws: ${errorHead(error).message}`);
       throw error;
     }
@@ -208,7 +194,6 @@ class Interpreter {
   }
 
   async #statement(statement: Statement, turn: string): Promise<unknown> {
-    if (this.#execution.hasFailure === true) this.#record.continuedAfterFailure = true;
     switch (statement.kind) {
       case 'step':
         return this.#step(statement, turn);
@@ -239,8 +224,8 @@ class Interpreter {
         return branch;
       }
       case 'again': {
-        const { asked, results, messages, lateMessages, tips } = this.#execution;
-        const carried: Carried = { asked: [...asked], results, messages, lateMessages, tips };
+        const { asked, results, messages, tips } = this.#execution;
+        const carried: Carried = { asked: [...asked], results, messages, tips };
         this.#ledger.count('rounds ended');
         return this.#run.again(`${this.#record.path}\n${JSON.stringify(carried)}`);
       }
@@ -293,7 +278,7 @@ class Interpreter {
 
   /** Returns true if this release has a change of the step that depends on `run.version`. */
   #hasChangeOf({ change, changedIn }: Step): boolean {
-    return change !== undefined && change !== 'renamed' && this.#environment.release.version >= changedIn;
+    return change !== undefined && this.#environment.release.version >= changedIn;
   }
 
   #bankOf(step: Step): Bank {
@@ -304,13 +289,8 @@ class Interpreter {
 
   /** Returns the step's name, or undefined if this release or this run doesn't have the step. */
   #nameOf({ name, isNamedByTurn, change, changedIn }: Step, turn: string, bank: Bank): string | undefined {
-    const { hasRenames } = this.#environment.release;
     const base = isNamedByTurn ? `${name} ${turn}` : name;
     if (change === undefined || change === 'rerouted') return base;
-    if (change === 'renamed') {
-      this.#record.renames.add(hasRenames);
-      return hasRenames ? `${base} renamed` : base;
-    }
     if (bank === 'new') return `${base} v${changedIn}`;
     return change === 'added' ? undefined : base;
   }
@@ -320,7 +300,7 @@ class Interpreter {
     const bank = this.#bankOf(step);
     const name = this.#nameOf(step, turn, bank);
     if (name === undefined) return;
-    const { engine, ledger, provider, runtime, sites, release } = this.#environment;
+    const { engine, ledger, provider, runtime, release } = this.#environment;
     const [run, { results }] = [this.#record, this.#execution];
     const failure = isFirstTurn(turn) ? step.failure : undefined;
     const operation = this.#ask(`L${step.line}${turn}`, step.undo !== undefined, failure);
@@ -349,12 +329,7 @@ class Interpreter {
           return work;
         }),
     };
-    const site = sites.of(step.line);
-    const request = (): Promise<unknown> =>
-      step.usesHelper
-        ? site.call(() => this.#run.step(name, body, options))
-        : site.call(this.#run.step.bind(this.#run)<unknown>, name, site.wrap(body), options);
-    const result = isCall(step) ? this.#callTeller(step, name, call) : request();
+    const result = isCall(step) ? this.#callTeller(step, name, call) : this.#run.step(name, body, options);
     const { id } = operation;
     let value: unknown;
     try {
@@ -366,12 +341,10 @@ class Interpreter {
         (failure === 'slow' && code === 'WORKFLOW_STEP_TIMEOUT');
       this.#ledger.note(run, `${id} throws`);
       if (!isOwn) this.#ledger.violate('result', run, `${id} threw the error of another step: ${message}`);
-      if (failure === 'declined') run.wasDeclined = true;
       if (step.finality === 'error' && !(error instanceof engine.workflow.FinalError))
         this.#ledger.violate('result', run, `The error of ${id} is not a FinalError.`);
       if (operation.lastCall?.outcome === 'final') this.#finalFailures.add(error);
       else operation.hasThrownEarly = true;
-      this.#execution.hasFailure = true;
       throw error;
     }
     if (value === receiptOf(run, id)) results.push(id);
@@ -452,7 +425,7 @@ class Interpreter {
   }
 
   async #child({ line, name, body }: Child, turn: string): Promise<void> {
-    const { engine, provider, runtime, sites, release } = this.#environment;
+    const { engine, provider, runtime, release } = this.#environment;
     const [ledger, run] = [this.#ledger, this.#record];
     const operation = this.#ask(`L${line}${turn}`, false, undefined);
     const child = ledger.open(receiptOf(run, operation.id), run.root, body, run);
@@ -466,9 +439,8 @@ class Interpreter {
       accept(result);
       operation.undo = 'finished';
     };
-    const start = this.#run.child.bind(this.#run)<Messages>;
     try {
-      accept(await sites.of(line).call(start, name, Payment, child.path, { undo }));
+      accept(await this.#run.child(name, Payment, child.path, { undo }));
     } catch (error) {
       const { code, message } = errorHead(error);
       if (code !== 'WORKFLOW_CANCELLED') ledger.violate('result', run, `${operation.id} threw: ${message}`);
@@ -482,7 +454,6 @@ class Interpreter {
     const { waits } = this.#record;
     for (let count = 1; ; count += 1) {
       const id = `L${line}${turn}#${count}`;
-      if (execution.hasFailure === true) this.#record.continuedAfterFailure = true;
       if (!waits.has(id)) waits.set(id, this.#ledger.nowMs);
       let [taken, isOver] = [0, false];
       const take = (message: Received | undefined): void => {
@@ -510,15 +481,16 @@ class Interpreter {
 
   /**
    * Records a received message.
-   * @param isLate - True if the wait has lost its race, so that the function doesn't use the message.
+   * @param isLate - True if the wait has lost its race. It consumes the message like any other.
    */
   #take(wait: string, message: Received, isLate: boolean): void {
-    const { messages, lateMessages } = this.#execution;
+    const { messages } = this.#execution;
     const { id } = message.payload;
     this.#ledger.note(this.#record, `${wait} receives ${id}${isLate ? ' after it has lost its race' : ''}`);
-    if (messages.includes(id) || lateMessages.includes(id))
+    if (isLate) this.#ledger.count('messages that a losing branch took');
+    if (messages.includes(id))
       this.#ledger.violate('message', this.#record, `The function received ${id} twice.`);
-    (isLate ? lateMessages : messages).push(id);
+    messages.push(id);
     if (message.name === 'price') message.reply(replyTo(id, message.payload.replyBytes));
   }
 

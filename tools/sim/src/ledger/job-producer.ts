@@ -1,9 +1,8 @@
 // Enqueues waves of concurrent jobs around the faults, as an application should, and checks that each job takes effect as
 // its caller was told. Some calls have so short a timeout that they end with the outcome `none` or `unknown`.
 import { isActorError, type Runtime } from '@actor/core';
-import { errorHead, messageOf, pause } from '@actor/core/plugin';
+import { messageOf, pause } from '@actor/core/plugin';
 import type { RandomStream } from '@actor/core/testkit';
-import type { Engine } from './engine.ts';
 import type { JobQueues } from './job-workflows.ts';
 import type { JobForm, Ledger, QueuedJob } from './ledger.ts';
 import { recoveryMs } from './provider.ts';
@@ -11,8 +10,6 @@ import { untilStored } from './store-outages.ts';
 
 export interface JobProducerOptions {
   readonly queues: JobQueues;
-  /** The engine of the node that enqueues. */
-  readonly engine: Engine;
   readonly ledger: Ledger;
   readonly runtime: Runtime;
   readonly random: RandomStream;
@@ -35,7 +32,6 @@ export class JobProducer {
   readonly #answers = new Map<QueuedJob, Promise<Answer>>();
   /** The jobs whose ids may have been free again when their callers started them. */
   readonly #reused = new Set<QueuedJob>();
-  #isFinishing = false;
 
   constructor(options: JobProducerOptions) {
     this.#options = options;
@@ -56,7 +52,6 @@ export class JobProducer {
   async finish(): Promise<void> {
     const { ledger, runtime } = this.#options;
     while (ledger.wasDisruptedSince(ledger.nowMs - recoveryMs)) await pause(runtime, pollMs);
-    this.#isFinishing = true;
     const enqueue = async (job: QueuedJob): Promise<void> => {
       const startMs = ledger.nowMs;
       const answer = await this.#enqueue(job, 2_000);
@@ -110,43 +105,30 @@ export class JobProducer {
 
   /** Finishes a call whose outcome is unknown. */
   async #startAgain(job: QueuedJob, id: string, enqueuedMs: number): Promise<Answer> {
-    const { engine, ledger, hasShortKeep } = this.#options;
-    const hasMetRelease = (): boolean => engine.isOldRelease || enqueuedMs <= ledger.releasedUntilMs;
+    const { ledger, hasShortKeep } = this.#options;
     try {
       const started = await untilStored(this.#options, () => this.#start(job, id));
-      if (started === undefined) {
-        ledger.count('jobs that the release could not finish');
-        return 'unknown';
-      }
       ledger.note(undefined, `${job.name}: start() says started: ${started}`);
       ledger.count(
         `${job.form} jobs that start() ${started ? 'started' : 'found'} after the outcome unknown`,
       );
-      // A release up to a5a7a689 doesn't recognize a deleted job at all.
-      if (hasShortKeep && (hasMetRelease() || ledger.nowMs - enqueuedMs > tombstoneMs)) this.#reused.add(job);
+      if (hasShortKeep && ledger.nowMs - enqueuedMs > tombstoneMs) this.#reused.add(job);
       return { id };
     } catch (error) {
-      // A release up to a5a7a689 can't start the id of a job of a batch, and neither can today's code if the release chose it.
-      if (hasMetRelease() && id.includes('/batch-') && errorHead(error).code === 'WORKFLOW_ID_TAKEN')
-        ledger.count('jobs that the release could not finish');
-      else this.#violate(job, `could not be finished with start(): ${messageOf(error)}`);
+      this.#violate(job, `could not be finished with start(): ${messageOf(error)}`);
       return 'unknown';
     }
   }
 
-  /**
-   * Starts the job unless it is stored, and returns true if it did. For the id of a batched job, the call waits until the
-   * workers have today's code. It returns undefined if they stay on a release.
-   */
-  async #start(job: QueuedJob, id: string): Promise<boolean | undefined> {
-    const { queues, ledger } = this.#options;
+  /** Starts the job unless it is stored, and returns true if it did. */
+  async #start(job: QueuedJob, id: string): Promise<boolean> {
+    const { queues } = this.#options;
     for (;;) {
       try {
-        return (await queues[job.form].get(id).start(job.name, { timeoutMs: startTimeoutMs })).started;
+        const { started } = await queues[job.form].get(id).start(job.name, { timeoutMs: startTimeoutMs });
+        return started === true;
       } catch (error) {
         if (!isActorError(error, 'ACTOR_ASK_TIMEOUT')) throw error;
-        if (job.form === 'batched' && this.#isFinishing && ledger.releasedUntilMs === Infinity)
-          return undefined;
       }
     }
   }
@@ -173,8 +155,6 @@ export class JobProducer {
   }
 
   #checkOrder(earlier: readonly QueuedJob[], last: QueuedJob): void {
-    // A release up to a5a7a689 puts concurrent jobs into a batch, where they have no position in the limit's queue.
-    if (this.#options.engine.isOldRelease) return;
     this.#options.ledger.count('queues whose order was checked');
     const overtaken = earlier.filter(({ startedMs = 0 }) => startedMs > (last.startedMs ?? Infinity));
     if (overtaken.length > 0) this.#violate(last, `overtook ${overtaken.length} acknowledged jobs`);

@@ -3,8 +3,8 @@
 import type { ClusterManager } from '@actor/cluster';
 import { ask, protocol, type StateStoreFactory } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import type { Run, StepContext, WorkflowOptions, Workflows } from '@actor/workflow';
-import type { Engine } from './engine.ts';
+import type { Run, StepContext, Workflows } from '@actor/workflow';
+import { type Engine, strict } from './engine.ts';
 import type { JobForm, Ledger } from './ledger.ts';
 import { injected } from './provider.ts';
 import type { RepeatCheck, Worker } from './repeat-check.ts';
@@ -16,16 +16,11 @@ export type JobQueues = Readonly<Record<JobForm, Workflows<typeof messages>>>;
 
 const limit = { name: 'printer', atOnce: 1 };
 
-/** A release up to a5a7a689 doesn't know the option, and decides by timing whether jobs share a batch. */
-const optionsOf = ({ isOldRelease }: Engine, form: JobForm): Pick<WorkflowOptions, 'batched'> =>
-  isOldRelease ? {} : { batched: form === 'batched' };
-
-/** Returns the queues for a node that only enqueues, or undefined if its release has no `enqueue`. */
-export function openJobQueues(cluster: ClusterManager, engine: Engine): JobQueues | undefined {
+/** Returns the queues for a node that only enqueues. */
+export function openJobQueues(cluster: ClusterManager, engine: Engine): JobQueues {
   const open = (form: JobForm): JobQueues[JobForm] =>
-    engine.workflow.workflows(cluster, protocols[form], optionsOf(engine, form));
-  const queues = { batched: open('batched'), unbatched: open('unbatched') };
-  return Object.hasOwn(queues.batched, 'enqueue') ? queues : undefined;
+    engine.workflow.workflows(cluster, protocols[form], { batched: form === 'batched' });
+  return { batched: open('batched'), unbatched: open('unbatched') };
 }
 
 interface JobEnvironment {
@@ -42,7 +37,7 @@ export function hostJobs(
   const { engine } = environment.worker;
   const { workflow, workflows } = engine.workflow;
   for (const form of ['batched', 'unbatched'] as const) {
-    const settings = { strict: true as const, ...optionsOf(engine, form) };
+    const settings = { ...strict, batched: form === 'batched' };
     const code = workflow(protocols[form], (run, name) => execute(environment, run, name), settings);
     workflows(cluster, code, { ...options, shards: 2, deployGapMs: 0 });
   }

@@ -85,9 +85,8 @@ export interface Operation {
   hasShares?: boolean;
   /** True once the undo has acted on the refusal of its bonus. */
   hasFallenBack?: boolean;
-  /** True once the undo has failed after that. `hasFailedOnRelease` says the same of a released engine. */
+  /** True once the undo has failed after that. */
   hasUndoFailed?: boolean;
-  hasFailedOnRelease?: boolean;
 }
 
 /** One call of the workflow function: the first one, or a replay. The engine may run several replays at once. */
@@ -99,14 +98,10 @@ export interface Execution {
   readonly results: string[];
   /** The ids of the messages that the function has received. */
   readonly messages: string[];
-  /** The ids of the messages that went to a branch after it had lost its race. */
-  readonly lateMessages: string[];
   /** The operations whose tips the function has requested before it ended. */
   tips?: readonly string[] | undefined;
   /** The waits that ended without a message. */
   readonly emptyWaits: { readonly id: string; readonly names: readonly MessageName[] }[];
-  /** True once the function has received the error of a step. */
-  hasFailure?: boolean;
   /** The function's return value. */
   result?: string;
 }
@@ -132,16 +127,11 @@ export interface RunRecord {
   /** The time at which the function first requested each wait. */
   readonly waits: Map<string, number>;
   /**
-   * The names that the function has used for steps that a release renames: true for the new name, false for
-   * the old one.
-   */
-  readonly renames: Set<boolean>;
-  /**
    * The cancellations requested for this run itself rather than for an ancestor: true with undo, false
    * without.
    */
   readonly cancels: Set<boolean>;
-  /** The releases that may have stored the run's start, and so decided whether it is strict. */
+  /** The releases that may have stored the run's start. */
   readonly startReleases: Set<Release>;
   /** True once the run's start is certainly stored. */
   isStartStored?: boolean;
@@ -168,27 +158,20 @@ export interface RunRecord {
   result?: unknown;
   /** The latest status that the operator polled in the final phase. */
   status?: RunStatus;
-  wasRetried?: boolean;
   /** The operator's calls of `retry()`. */
   readonly retries: { returnedMs?: number }[];
   /** True if the run's input is so large that its history is stored as events. */
   isPadded?: boolean;
   /** True until `start(replace)` returns. Until then, a call may still reach the replaced run. */
   isReplacing?: boolean;
-  /** All jobs of the run's batch. It is only set if the seed can crash the batch. */
-  batch?: readonly RunRecord[];
   /** True once the operator has called `delete()`. */
   mayBeErased?: boolean;
   hasLargeReplies?: boolean;
-  /** True if the function started another statement after receiving an error. */
-  continuedAfterFailure?: boolean;
-  /** True if the function received an error that no retry can fix. */
-  wasDeclined?: boolean;
   /** True if the function ran on an older version than the newest one deployed so far. */
   hasMetOldCode?: boolean;
   /** True once the provider's outages have ended for this run. */
   isRepaired?: boolean;
-  /** True once the engine has logged unread or late messages of this run. */
+  /** True once the engine has logged unread messages of this run. */
   hasLoggedMessages?: boolean;
   /**
    * True if the id may have been free when the caller reused it. A second run is then legitimate, so nothing
@@ -232,8 +215,6 @@ export class Ledger {
   /** The event log. Lines without a root describe the nodes. */
   readonly story: { readonly root: string | undefined; readonly line: string }[] = [];
   newestVersion = 1;
-  /** The last time at which a worker ran a release up to a5a7a689. It is Infinity while one does. */
-  releasedUntilMs = -Infinity;
   readonly #clock: () => number;
   /** The release of each worker. */
   readonly #releases = new Map<string, Release>();
@@ -261,7 +242,6 @@ export class Ledger {
       messages: [],
       retries: [],
       waits: new Map(),
-      renames: new Set(),
       cancels: new Set(),
       startReleases: new Set(this.#releases.values()),
     };
@@ -322,14 +302,6 @@ export class Ledger {
 /** Returns the run followed by its ancestors. */
 export const withAncestors = (run: RunRecord): readonly RunRecord[] =>
   run.parent === undefined ? [run] : [run, ...withAncestors(run.parent)];
-
-/** Returns false if the run is certainly not strict. */
-export const mayBeStrict = ({ history, startReleases }: RunRecord): boolean =>
-  history === undefined ? [...startReleases].some((release) => release.isStrict) : history.strict === true;
-
-/** Returns true if the run is certainly strict. A run that starts during the deploy of the option may be either. */
-export const isStrict = (run: RunRecord): boolean =>
-  mayBeStrict(run) && (run.history !== undefined || [...run.startReleases].every((one) => one.isStrict));
 
 export const hasReturned = ({ executions }: RunRecord): boolean =>
   executions.some(({ result }) => result !== undefined);

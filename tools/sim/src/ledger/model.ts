@@ -1,4 +1,4 @@
-// The model of a strict run. It reads a program and the provider's ledger, and returns the ways in which a
+// The model of a run. It reads a program and the provider's ledger, and returns the ways in which a
 // function could have ended that caused exactly those effects and saw only their outcomes. It uses neither
 // the engine nor the interpreter. It has no clock, so it allows every order of concurrent statements.
 import { hasReturned, mayCancel, type RunRecord } from './ledger.ts';

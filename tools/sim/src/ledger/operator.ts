@@ -1,6 +1,6 @@
 // Simulates the callers and the operator. They use the public API from a node that never fails, and record
 // the replies in the ledger.
-import { isActorError, type Runtime } from '@actor/core';
+import type { Runtime } from '@actor/core';
 import { errorHead, pause } from '@actor/core/plugin';
 import type { RandomStream } from '@actor/core/testkit';
 import type { RunError, RunHandle, RunStatus, StuckRun, Workflows } from '@actor/workflow';
@@ -10,7 +10,6 @@ import { type Messages, replyTo } from './interpreter.ts';
 import {
   deadlineReason,
   hasReturned,
-  isStrict,
   type Ledger,
   mayCancel,
   mayHaveEnded,
@@ -21,8 +20,8 @@ import type { OutboxSender } from './outbox-sender.ts';
 import type { Block } from './program.ts';
 import type { RunAction } from './scenario.ts';
 import { isFullStore, untilStored } from './store-outages.ts';
-import { findRemedy } from './strict-verdict.ts';
-import { classifyStuckError, isBlocked, isUnfinished } from './verdict.ts';
+import { findRemedy } from './model-verdict.ts';
+import { isUnfinished } from './verdict.ts';
 
 export interface OperatorOptions {
   readonly ledger: Ledger;
@@ -46,10 +45,6 @@ const retriesMax = 20;
 const paddedInputBytes = 3_000;
 const noTimeout = { timeoutMs: Infinity };
 
-/** Returns true if the final phase retries stuck runs. */
-export const hasFinalRetries = (features: Features): boolean =>
-  features.has('retries') || features.has('strict');
-
 export class Operator {
   readonly #options: OperatorOptions;
   readonly #ledger: Ledger;
@@ -58,7 +53,7 @@ export class Operator {
   /** The runs with a call of `history()` in flight. The replies of overlapping calls would have no order. */
   readonly #historyReads = new Set<RunRecord>();
   /** The retries and cancellations of each run in the final phase. */
-  readonly #finalCalls = new Map<RunRecord, { retries: number; cancels: number }>();
+  readonly #finalCalls = new Map<RunRecord, { retries: number; isCancelled: boolean }>();
   #isFinishing = false;
 
   constructor(options: OperatorOptions) {
@@ -92,8 +87,8 @@ export class Operator {
     const run = ledger.runWithId(id);
     if (run === undefined) return ledger.violate('progress', run, `${id} is stuck: ${error.message}`);
     ledger.note(run, `is stuck: ${error.message}`);
-    const reason = isStrict(run) ? findRemedy(run, step, error) : classifyStuckError(run, error);
-    ledger.count(isStrict(run) ? `times a strict run waited for a ${reason}` : 'times stuck');
+    const reason = findRemedy(run, step, error);
+    ledger.count(`times a run waited for a ${reason}`);
     void this.#readHistory(run);
     if (reason === undefined)
       ledger.violate(
@@ -116,7 +111,7 @@ export class Operator {
    * until no run can make progress.
    */
   async finish(): Promise<void> {
-    const { ledger, runtime, features } = this.#options;
+    const { ledger, runtime } = this.#options;
     this.#isFinishing = true;
     const isOver = (run: RunRecord): boolean => run.status !== undefined && !isUnfinished(run);
     let asked = 0;
@@ -131,10 +126,8 @@ export class Operator {
       const open = runs.filter((run) => run.id !== undefined && !(isOver(run) && run.end !== undefined));
       await Promise.all(open.map((run) => this.#poll(run)));
       for (const run of open.filter(({ status }) => status?.state === 'stuck')) this.#resolveStuck(run);
-      const isSettled = (run: RunRecord): boolean =>
-        isOver(run) || (!isStrict(run) && isBlocked(run, hasFinalRetries(features)));
       const isAwaited = [...this.#pending].some(({ run }) => this.#mustReply(run));
-      if (open.every(isSettled) && !isAwaited && ledger.story.length === before) return;
+      if (open.every(isOver) && !isAwaited && ledger.story.length === before) return;
     }
     for (const { run, call } of this.#pending)
       if (this.#mustReply(run)) ledger.violate('progress', run, `${call} never returned.`);
@@ -175,31 +168,19 @@ export class Operator {
     }
   }
 
-  /** Retries or cancels a stuck run in the final phase. A strict run gets only the call that must help it. */
+  /** Retries or cancels a stuck run in the final phase. It gets only the call that must help it. */
   #resolveStuck(run: RunRecord): void {
-    const { features } = this.#options;
-    const calls = this.#finalCalls.get(run) ?? { retries: 0, cancels: 0 };
+    const calls = this.#finalCalls.get(run) ?? { retries: 0, isCancelled: false };
     this.#finalCalls.set(run, calls);
     const { step, error } = run.status ?? {};
-    const remedy = isStrict(run)
-      ? error && findRemedy(run, step, error)
-      : this.#nonStrictRemedy(run, calls.retries);
+    const remedy = error && findRemedy(run, step, error);
     if (remedy === 'retry' && calls.retries < retriesMax) {
       calls.retries += 1;
       this.#retry(run);
-    } else if (remedy === 'cancel') {
-      calls.cancels += 1;
-      if (calls.cancels === 1) this.#cancel(run, true);
-      // A non-strict run that can't undo its steps would block its strict parent or children forever.
-      else if (calls.cancels === 2 && features.has('strict') && !isStrict(run)) this.#cancel(run, false);
+    } else if (remedy === 'cancel' && !calls.isCancelled) {
+      calls.isCancelled = true;
+      this.#cancel(run, true);
     }
-  }
-
-  #nonStrictRemedy(run: RunRecord, retries: number): 'retry' | 'cancel' | undefined {
-    const { features } = this.#options;
-    if (retries >= retriesMax) return undefined;
-    if (hasFinalRetries(features) && (retries === 0 || !isBlocked(run, true))) return 'retry';
-    return features.has('cancels') || features.has('strict') ? 'cancel' : undefined;
   }
 
   async #poll(run: RunRecord): Promise<void> {
@@ -212,7 +193,7 @@ export class Operator {
   }
 
   async #readHistory(run: RunRecord): Promise<void> {
-    if (!this.#options.features.has('strict') || this.#historyReads.has(run)) return;
+    if (this.#historyReads.has(run)) return;
     this.#historyReads.add(run);
     try {
       checkHistory(
@@ -318,15 +299,11 @@ export class Operator {
     const jobs = Array.from({ length: count }, (_, at) =>
       ledger.open(`${root}.${at}`, root, programOf(root)),
     );
-    // A batch records the starts of a group of jobs in one write. After a crash, a renamed step can make them
-    // all stuck, because each may have started.
     const { features } = this.#options;
-    if (features.has('crashes') || features.has('lost-writes') || features.has('outages'))
-      for (const job of jobs) job.batch = jobs;
     const [first] = jobs;
     if (first === undefined || (isRepeat && jobs.some((job) => this.#mayBeDeleted(job)))) return;
-    // The callers may run a release that lacks `enqueue`. job-producer.ts covers the calls that an outage fails.
-    const mayEnqueue = features.has('enqueues') && !features.has('outages') && Object.hasOwn(runs, 'enqueue');
+    // job-producer.ts covers the calls that an outage fails.
+    const mayEnqueue = features.has('enqueues') && !features.has('outages');
     if (mayEnqueue && root === 'jobs-2') return isRepeat ? undefined : this.#enqueue(jobs);
     ledger.count(isRepeat ? 'repeated batches' : 'batches');
     this.#call(first, 'startAll()', async (_, isRetry) => {
@@ -342,7 +319,7 @@ export class Operator {
     });
   }
 
-  /** Enqueues the jobs concurrently. Only a release up to a5a7a689 lets them share a batch. */
+  /** Enqueues the jobs concurrently. */
   #enqueue(jobs: readonly RunRecord[]): void {
     const { ledger, runs } = this.#options;
     for (const job of jobs)
@@ -380,7 +357,6 @@ export class Operator {
   }
 
   #retry(run: RunRecord): void {
-    run.wasRetried = true;
     this.#ledger.count('retries');
     const retry: RunRecord['retries'][number] = {};
     run.retries.push(retry);
@@ -460,13 +436,7 @@ export class Operator {
     void untilStored(this.#options, (isRepeat) => send(this.#handle(run), isRepeat))
       .then(
         () => ledger.note(run, `${call} returns`),
-        (error: unknown) => {
-          // On a release up to a5a7a689, an entity that is loaded while its node stops fails its calls for good.
-          const isUnstarted = isActorError(error, 'ACTOR_REMOTE') && error.outcome === 'none';
-          if (isUnstarted && ledger.releasedUntilMs === Infinity && ledger.wasDisruptedSince(ledger.nowMs))
-            ledger.count('calls that a stopping node of the release failed');
-          else ledger.violate('progress', run, `${call} failed: ${errorHead(error).message}`);
-        },
+        (error: unknown) => ledger.violate('progress', run, `${call} failed: ${errorHead(error).message}`),
       )
       .finally(() => this.#pending.delete(pending));
   }

@@ -92,9 +92,8 @@ function stepText(step: Step): string {
     added: `${condition}, and otherwise no step`,
     replaced: `${condition}, another bank, and the name ends in ' v${step.changedIn}'`,
     rerouted: `${condition}, another bank`,
-    renamed: " // in a release with renames, the name ends in ' renamed'",
   };
-  return `L${step.line}: await ${step.usesHelper ? 'helper' : 'step'}(${name}, ${facts.join(', ')})${change === undefined ? '' : changes[change]}`;
+  return `L${step.line}: await step(${name}, ${facts.join(', ')})${change === undefined ? '' : changes[change]}`;
 }
 
 function receiveText({ names, ms, form }: Receive): string {

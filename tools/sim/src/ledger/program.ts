@@ -58,14 +58,11 @@ export interface Step {
   readonly retryMs: number | undefined;
   readonly undo: { readonly ms: number; readonly hasOutage: boolean } | undefined;
   readonly isLimited: boolean;
-  /** True if the statement calls `run.step` through a helper function that other statements also use. */
-  readonly usesHelper: boolean;
   /**
    * How a later release changes the step. The version `changedIn` adds it, replaces it under another name,
-   * or reroutes it to another bank under the same name. A release with `hasRenames` renames it without
-   * raising the version.
+   * or reroutes it to another bank under the same name.
    */
-  readonly change: 'added' | 'replaced' | 'rerouted' | 'renamed' | undefined;
+  readonly change: 'added' | 'replaced' | 'rerouted' | undefined;
   readonly changedIn: number;
   /** True if the step depends on the `run.version` that the function has read at its start. */
   readonly usesCachedVersion: boolean;
@@ -143,9 +140,6 @@ export interface Try {
 /** The code that a node runs. */
 export interface Release {
   readonly version: number;
-  readonly isStrict: boolean;
-  /** True if the release renames some steps without raising the version. */
-  readonly hasRenames: boolean;
   /** True if the release reverses the lists of names that it passes to `run.until`. */
   readonly hasReorders: boolean;
 }

@@ -8,7 +8,6 @@ import type { Engine } from './engine.ts';
 import {
   type Bank,
   hasReturned,
-  isStrict,
   type Ledger,
   withAncestors,
   mayCancel,
@@ -147,15 +146,11 @@ export class Provider {
       ledger.violate('cancel', run, `${id} was undone, but the run was not cancelled with undo.`);
   }
 
-  /** Records a call of a step. A strict run may repeat a step that has an outcome only if a fault has lost it. */
+  /** Records a call of a step. A run may repeat a step that has an outcome only if a fault has lost it. */
   #recordCall({ run, operation, bank }: Call): NonNullable<Operation['lastCall']> {
     const ledger = this.#ledger;
     const { id, lastCall } = operation;
-    if (
-      isStrict(run) &&
-      lastCall?.outcome !== undefined &&
-      !ledger.wasDisruptedSince(lastCall.atMs - recoveryMs)
-    )
+    if (lastCall?.outcome !== undefined && !ledger.wasDisruptedSince(lastCall.atMs - recoveryMs))
       ledger.violate('final', run, `${id} ran again although it had an outcome.`);
     run.isStartStored = true;
     if (bank !== undefined) (operation.banks ??= new Set()).add(bank);
@@ -175,9 +170,8 @@ export class Provider {
     return first ?? key;
   }
 
-  /** Checks that code neither continues nor undoes a strict round that has run a step of a newer version. */
+  /** Checks that code neither continues nor undoes a round that has run a step of a newer version. */
   #checkVersion({ run, version }: Call): void {
-    if (!isStrict(run)) return;
     for (const { id, neededVersion = 1, isFinal } of run.operations.values())
       if (neededVersion > version && isFinal !== true)
         this.#ledger.violate(

@@ -1,6 +1,4 @@
-// The `durable()` entity for the calls that generated code doesn't await, and for the refusals that its undos get. A
-// release up to 0b41224a drops or repeats some of these calls. Each place that allows for that reads `isOldRelease` or
-// `releasedUntilMs`.
+// The `durable()` entity for the calls that generated code doesn't await, and for the refusals that its undos get.
 import { ask, type Entity, isActorError, protocol } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { Run, RunStepContext, RunUndoContext } from '@actor/workflow';
@@ -22,9 +20,8 @@ export const Purse = protocol('purse', {
   pay: ask<Payment, void, Record<string, void>>(),
 });
 
-/** An operation, and the engine that executes its code. */
+/** An operation of a run. */
 export interface Payer {
-  readonly engine: Engine;
   readonly ledger: Ledger;
   readonly run: RunRecord;
   readonly operation: Operation;
@@ -66,7 +63,7 @@ export function createPurse(
         const isFrozen = shares.slice(0, 2).includes(item) && run.isRepaired !== true;
         if (isFrozen || (item === 'bonus' && operation.hasFallenBack !== true))
           throw core.refuse(Purse, `undo of <${receipt}>`);
-        if (item === 'bonus' && operation.hasFailedOnRelease !== true)
+        if (item === 'bonus')
           ledger.violate(
             'undo',
             run,
@@ -95,11 +92,9 @@ export async function creditAfter(
   const failure = await work.then(() => undefined, messageOf);
   const purse = entities(Purse).get(purseOf(payer.operation)).ask;
   payer.operation.hasCredits = true;
-  const calls = credits.map((item) =>
-    purse.credit({ ...paymentOf(payer, item), error: item === credits.at(-1) ? failure : undefined }),
-  );
-  if (payer.engine.isOldRelease) await Promise.all(calls);
-  else payer.ledger.count('steps that do not await their calls');
+  for (const item of credits)
+    void purse.credit({ ...paymentOf(payer, item), error: item === credits.at(-1) ? failure : undefined });
+  payer.ledger.count('steps that do not await their calls');
   return receiptOf(payer.run, payer.operation.id);
 }
 
@@ -122,7 +117,7 @@ export async function meetRefusals(
   payer: Payer,
   { entities }: RunUndoContext,
 ): Promise<void> {
-  const { engine, ledger, run, operation } = payer;
+  const { ledger, run, operation } = payer;
   const pay = (item: string): Promise<void> =>
     entities(Purse).get(purseOf(operation)).ask.pay(paymentOf(payer, item));
   operation.undo ??= 'started';
@@ -134,13 +129,11 @@ export async function meetRefusals(
     });
     if (run.isRepaired === true && operation.hasUndoFailed === true) return;
     operation.hasUndoFailed = true;
-    // The release forgets the refusal at this failure.
-    operation.hasFailedOnRelease ||= engine.isOldRelease;
     throw new Error(`${injected} outage of the undo of <${receiptOf(run, operation.id)}>`);
   }
   operation.hasShares = true;
   const calls = shares.map(pay);
-  if (form === 'thrown' || engine.isOldRelease) await Promise.all(calls);
+  if (form === 'thrown') await Promise.all(calls);
   else if (form === 'collected') {
     const errors = (await Promise.allSettled(calls)).flatMap((one) =>
       one.status === 'rejected' ? [one.reason] : [],
@@ -150,14 +143,14 @@ export async function meetRefusals(
 }
 
 /** Checks the calls that a run must have made by the end of the simulation. */
-export function* purseFindings(ledger: Ledger, run: RunRecord, end: End): Generator<Finding> {
+export function* purseFindings(run: RunRecord, end: End): Generator<Finding> {
   const last = run.executions.findLast(({ result }) => result !== undefined);
-  for (const { id, paid, askedMs, hasShares } of run.operations.values()) {
+  for (const { id, paid, hasShares } of run.operations.values()) {
     const isUndone = hasShares === true && !mayCancel(run, false);
     for (const item of isUndone ? shares.filter((one) => paid?.has(one) !== true) : [])
       yield ['calls', `The undo of ${id} has ended without its ${item}.`];
-    // The release retries no call of a function that has ended, and neither does a run that is deleted.
-    const isOwed = askedMs > ledger.releasedUntilMs && run.mayBeErased !== true;
+    // A run that is deleted retries no call.
+    const isOwed = run.mayBeErased !== true;
     if (end === 'done' && isOwed && last?.tips?.includes(id) === true && paid?.has('tip') !== true)
       yield ['calls', `The run is done, but the tip of ${id} was dropped.`];
   }

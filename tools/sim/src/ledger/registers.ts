@@ -42,8 +42,6 @@ export class Registers {
   readonly #ledger: Ledger;
   readonly #random: RandomStream;
   readonly #models = new Map<string, RegisterModel>();
-  /** The keys of the writes that a release has sent without a timely confirmation. Up to df220638, no load settles them. */
-  readonly #releasedWrites = new Set<{ readonly key: string }>();
   readonly #callers: Promise<void>[] = [];
   /** The registers whose writes are no longer delayed. */
   readonly #finished = new Set<string>();
@@ -91,11 +89,10 @@ export class Registers {
   }
 
   /** Makes some writes of the registers arrive after their timeout, and never answers them. */
-  inject(store: StateStore, { runtime, engine }: Worker): StateStore {
+  inject(store: StateStore, { runtime }: Worker): StateStore {
     return interceptWrites(store, (key, write) => {
       const name = /^(register-\w+)[./]/.exec(key)?.[1];
       if (name === undefined || !key.includes('/')) return write();
-      if (engine.isReleased) return this.#trackReleasedWrite(key, write);
       if (this.#finished.has(name) || !this.#random.chance(lateShare)) return write();
       runtime.after(storeTimeoutMs + this.#random.below(this.#random.pick([20, 3_000])), () => {
         write().then(
@@ -105,13 +102,6 @@ export class Registers {
       });
       return new Promise(() => {});
     });
-  }
-
-  async #trackReleasedWrite(key: string, write: () => Promise<void>): Promise<void> {
-    const [sent, sentMs] = [{ key }, this.#ledger.nowMs];
-    this.#releasedWrites.add(sent);
-    await write();
-    if (this.#ledger.nowMs - sentMs < storeTimeoutMs) this.#releasedWrites.delete(sent);
   }
 
   start(cluster: ClusterManager, engine: Engine, runtime: Runtime): void {
@@ -144,14 +134,11 @@ export class Registers {
       const possible = model.possibleValues.join(' or ');
       ledger.count(found === value ? 'calls of registers that changed nothing' : `${kind} of registers`);
       if (kind === 'views' ? model.acceptView(found) : model.acceptAsk(found, value ?? found)) return;
-      if ([...this.#releasedWrites].some(({ key }) => key.startsWith(name)))
-        ledger.count('stale registers after a failed write of the release');
-      else
-        ledger.violate(
-          'order',
-          undefined,
-          `One of the ${kind} of ${name} found ${found} instead of ${possible}.`,
-        );
+      ledger.violate(
+        'order',
+        undefined,
+        `One of the ${kind} of ${name} found ${found} instead of ${possible}.`,
+      );
     };
     for (let number = 1; number <= callsMin || !this.#isHealed; number += 1) {
       const kind = random.pick(['views', 'reads', 'writes', 'writes', 'writes'] as const);

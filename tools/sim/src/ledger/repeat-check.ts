@@ -134,11 +134,7 @@ export class RepeatCheck {
       this.#ledger.wasDisruptedSince(last.atMs, 'consensus') ||
       epochs.some(([key, epoch]) => this.#owners.get(key)?.epoch !== epoch);
     if (hasLostLease && last.hasFinished !== true) return 'the lease had ended while they were running';
-    if (hasLostLease && worker.engine.isReleased) return 'the release had lost its lease';
-    // A release up to a5a7a689 reloads a run after some failed writes.
-    return worker.engine.isOldRelease && hasMetFailedWrite(last)
-      ? 'a write of the release had failed'
-      : undefined;
+    return undefined;
   }
 }
 

@@ -108,12 +108,7 @@ export function drawSettings(seed: number, features: Features): Settings {
       : undefined,
     stepsMax: random.pick([2, 100, 100]),
     stopTimeoutMs: random.pick([1, 200, 10_000]),
-    firstRelease: {
-      version: 1,
-      isStrict: features.has('strict') && !features.has('adds-strict'),
-      hasRenames: false,
-      hasReorders: false,
-    },
+    firstRelease: { version: 1, hasReorders: false },
   };
 }
 
@@ -142,12 +137,11 @@ export function drawActions(seed: number, features: Features, hasRelease: boolea
   return actions.toSorted((a, b) => a.atMs - b.atMs);
 }
 
-/** Many strict runs start shortly before a deploy, so that a rollback finds runs that the newer code has advanced. */
-function drawStartMs(random: RandomStream, features: Features, deploys: readonly Action[]): number {
-  if (features.has('strict') && deploys.length > 0 && random.chance(0.6))
+/** Many runs start shortly before a deploy, so that a rollback finds runs that the newer code has advanced. */
+function drawStartMs(random: RandomStream, deploys: readonly Action[]): number {
+  if (deploys.length > 0 && random.chance(0.6))
     return Math.max(0, random.pick(deploys).atMs - random.below(1_500));
-  // Runs must start on both sides of the deploy that adds the option.
-  return random.below(features.has('adds-strict') ? faultsMs : startsMs);
+  return random.below(startsMs);
 }
 
 function runActions(
@@ -157,7 +151,7 @@ function runActions(
   deploys: readonly Action[],
 ): readonly Action[] {
   const random = new RandomStream(seed).fork(`actions/${root}`);
-  const startMs = drawStartMs(random, features, deploys);
+  const startMs = drawStartMs(random, deploys);
   const first: RunAction = root.startsWith('jobs')
     ? { kind: 'start-all', root, count: 2 + random.below(4) }
     : { kind: random.pick(['start', 'run'] as const), root };
@@ -188,10 +182,10 @@ function runActions(
     kind: 'cancel',
     root,
     pick,
-    undo: own.chance(0.85) || features.has('strict'),
+    undo: own.chance(0.85),
   }));
   add('retries', 1, (_, pick) => ({ kind: 'retry', root, pick }));
-  add('strict', 6, (_, pick) => ({ kind: 'read-history', root, pick }));
+  add('histories', 6, (_, pick) => ({ kind: 'read-history', root, pick }));
   add('deletes', 4, (_, pick) => ({ kind: 'delete', root, pick }));
   if (first.kind === 'start-all') add('batches', 2, () => first);
   return actions;
@@ -199,16 +193,12 @@ function runActions(
 
 /** Returns the releases that are deployed after the first one, in that order. */
 function drawReleases(random: RandomStream, features: Features, first: Release): readonly Release[] {
-  const isStrict = features.has('strict');
   const second: Release = {
     version: features.has('versions') ? 2 : 1,
-    isStrict,
-    hasRenames: features.has('renames') && !isStrict,
-    hasReorders: features.has('renames'),
+    hasReorders: features.has('reorders'),
   };
-  const third = isStrict && features.has('versions') ? { ...second, version: 3 } : second;
+  const third = features.has('versions') ? { ...second, version: 3 } : second;
   if (!features.has('rollbacks')) return third === second ? [second] : [second, third];
-  if (!isStrict) return [second, first, second].slice(0, 2 + random.below(2));
   return random.pick([
     [second, first, second],
     [second, first, third],
@@ -218,11 +208,11 @@ function drawReleases(random: RandomStream, features: Features, first: Release):
 }
 
 function drawDeploys(seed: number, features: Features): readonly Action[] {
-  if (!features.has('versions') && !features.has('renames') && !features.has('adds-strict')) return [];
+  if (!features.has('versions') && !features.has('reorders')) return [];
   const random = new RandomStream(seed).fork('nodes');
   let atMs = 0;
   return drawReleases(random, features, drawSettings(seed, features).firstRelease).map((release, at) => {
-    atMs += 500 + random.below(faultsMs / 2) + (features.has('strict') && at > 0 ? deployMs : 0);
+    atMs += 500 + random.below(faultsMs / 2) + (at > 0 ? deployMs : 0);
     return { atMs, forMs: 10, kind: 'deploy', release };
   });
 }
@@ -271,7 +261,7 @@ function drawWaves(seed: number, features: Features, faults: readonly Action[]):
 function nodeActions(seed: number, features: Features): readonly Action[] {
   const random = new RandomStream(seed).fork('nodes');
   const deploys = drawDeploys(seed, features);
-  const untilMs = features.has('strict') ? Math.max(faultsMs, deploys.at(-1)?.atMs ?? 0) : faultsMs;
+  const untilMs = Math.max(faultsMs, deploys.at(-1)?.atMs ?? 0);
   const some = (feature: Feature, make: (own: RandomStream) => NodeAction): readonly Action[] => {
     const own = random.fork(feature);
     return Array.from({ length: features.has(feature) ? 1 + own.below(3) : 0 }, () => ({

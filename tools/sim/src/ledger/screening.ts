@@ -67,8 +67,6 @@ export class Screening {
         const text = JSON.stringify([message.recipient, message.name, message.payload]);
         const isUnwanted = text.includes(unwantedMark);
         const isQueued = outboxMessages.has(message.name);
-        // A release up to a5a7a689 loses a run's work if an outbox message is rejected, so there it is dropped instead.
-        if (isQueued && worker.engine.isOldRelease) return isUnwanted ? undefined : next();
         const isFirst = isQueued && !this.#delivered.has(text);
         if (isFirst) this.#delivered.add(text);
         const random = this.#random;
@@ -118,10 +116,10 @@ export class Screening {
 
   async #send(run: RunRecord, id: string): Promise<void> {
     const { ledger, runs, outbox } = this.#options;
-    const [runId, sentMs] = [run.id ?? run.path, ledger.nowMs];
+    const runId = run.id ?? run.path;
     if (outbox !== undefined && this.#random.chance(0.6)) {
       const failure = await outbox.send(runId, { note: id });
-      if (failure === undefined && sentMs > ledger.releasedUntilMs)
+      if (failure === undefined)
         ledger.violate('message', run, `${id} was rejected, but its sender was not told.`);
       return;
     }

@@ -8,7 +8,7 @@ import { currentEngine, loadReleasedEngine } from './engine.ts';
 import { drawFeatures, type Feature } from './features.ts';
 import { driveFeeds } from './feeds.ts';
 import { Ledger, violationMark } from './ledger.ts';
-import { finishMaxMs, hasFinalRetries, Operator } from './operator.ts';
+import { finishMaxMs, Operator } from './operator.ts';
 import { programText } from './program-text.ts';
 import { type Action, drawActions, drawProgram, drawSettings } from './scenario.ts';
 import { checkRun } from './verdict.ts';
@@ -85,7 +85,7 @@ export async function simulateLedger(job: Job): Promise<Outcome> {
     await expectToEnd(simulation, ledger, deployment.screening?.idle(), 'A rejected message never failed');
     await expectToEnd(simulation, ledger, registersChecked, 'A call of a register never returned');
     if (features.has('unawaited')) await simulation.advance(lastCallsMs);
-    for (const run of ledger.runs.values()) checkRun(ledger, run, hasFinalRetries(features));
+    for (const run of ledger.runs.values()) checkRun(ledger, run);
     await simulation.settle(deployment.compareReplicas(), { withinMs: finishMaxMs });
   } catch (error) {
     onUncaught(error);

@@ -31,7 +31,6 @@ const hangMs = 11_000;
 const backoffMaxMs = 5_000;
 /** A longer outage outlasts the attempts that the cluster gives to every write. */
 const shortOutageMs = 3_000;
-const releasedOutageMaxMs = 12_000;
 
 export class StoreOutages {
   readonly #simulation: Simulation;
@@ -73,10 +72,10 @@ export class StoreOutages {
 
   /** Subjects a worker's store to the outages. */
   inject(store: StateStore, worker: Worker): StateStore {
-    return interceptWrites(store, (key, write) => {
+    return interceptWrites(store, (_, write) => {
       const outage = [...this.#current].find(({ share }) => this.#random.chance(share));
-      if (outage === undefined || isReleasedProbe(worker, key)) return write();
-      const fault = faultOn(worker, outage);
+      if (outage === undefined) return write();
+      const { fault } = outage;
       this.#ledger.count(`writes that are ${fault}`);
       if (store.replication !== undefined) this.#ledger.count('failed writes to replicatedState()');
       worker.failedWriteMs = this.#ledger.nowMs;
@@ -114,19 +113,6 @@ export function interceptWrites(
     delete: wrap(store.delete.bind(store)),
   });
 }
-
-/** On a release up to a5a7a689, a run becomes stuck if the start of its step is stored ten times without a confirmation. */
-const faultOn = ({ engine }: Worker, { fault, forMs }: Outage): Outage['fault'] =>
-  engine.isOldRelease && forMs > releasedOutageMaxMs && ['unconfirmed', 'late', 'hanging'].includes(fault)
-    ? 'lost'
-    : fault;
-
-/**
- * A release up to a5a7a689 doesn't retry the writes that test a store before its first outbox message. It reloads the run
- * at once each time, so that the run becomes stuck within seconds.
- */
-const isReleasedProbe = ({ engine }: Worker, key: string): boolean =>
-  engine.isOldRelease && key.startsWith('$probe:');
 
 /** Returns true if the error reports a full store, and the store has been full. Calls wait for the end of any other outage. */
 export const isFullStore = (ledger: Ledger, error: unknown): boolean =>

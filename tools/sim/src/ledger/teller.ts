@@ -16,9 +16,6 @@ export const Teller = protocol('teller', {
   /** The number of the teller's records, which changes all the time. */
   rate: view<void, number>(),
   isCharged: view<string, boolean>(),
-  /** The same as asks, for a release that can't read views. */
-  askRate: ask<void, number>(),
-  askIsCharged: ask<string, boolean>(),
   charge: ask<Order & { readonly rate?: number | undefined }, string, Record<string, void>>(),
   release: ask<Order & { readonly seat: number; readonly hasOutage: boolean }>(),
   refund: ask<
@@ -40,8 +37,6 @@ export function createTeller(
     state: (): Charges => ({}),
     views: { rate, isCharged },
     on: {
-      askRate: rate,
-      askIsCharged: isCharged,
       charge({ state }, order) {
         const [run, operation] = ledger.findOperation(order);
         const { id, failure, lastCall } = operation;

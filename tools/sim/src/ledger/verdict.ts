@@ -1,92 +1,28 @@
-// Checks each run at the end of the simulation. Its ledger must match its final state, and it may only be
-// stuck for a valid reason.
-import type { RunError } from '@actor/workflow';
-import { hasReturned, isStrict, type Ledger, mayBeStrict, mayCancel, mayHaveEnded } from './ledger.ts';
+// Checks each run at the end of the simulation. It must have ended, and its ledger must match its final state.
+import { hasReturned, type Ledger, mayCancel, mayHaveEnded } from './ledger.ts';
 import type { End, Finding, RunRecord } from './ledger.ts';
-import { injected } from './provider.ts';
 import { purseFindings } from './purse.ts';
-import { strictFindings } from './strict-verdict.ts';
-
-/**
- * Returns whether a non-strict run with this error is legitimately stuck:
- * `curable` if a retry after a repair must fix it, `permanent` if not, and undefined if it must not be stuck
- * at all.
- */
-export function classifyStuckError(
-  run: RunRecord,
-  { code, message }: RunError,
-): 'curable' | 'permanent' | undefined {
-  const { executions, batch = [run] } = run;
-  const operations = [...run.operations.values()];
-  const isSlow = code === 'WORKFLOW_STEP_TIMEOUT' && operations.some(({ failure }) => failure === 'slow');
-  if (code === 'WORKFLOW_STUCK' && run.children.size > 0 && mayCancel(run, true))
-    return unfinishedBelow(run).length > 0 ? 'permanent' : 'curable';
-  if (message.includes(injected) || isSlow) return run.wasDeclined === true ? 'permanent' : 'curable';
-  if (operations.some(({ failure, hasSucceeded }) => failure === 'unstorable' && hasSucceeded === true))
-    return 'permanent';
-  if (code !== 'WORKFLOW_CHANGED') return undefined;
-  if (run.wasRetried === true && run.continuedAfterFailure === true) return 'permanent';
-  if (executions.some(({ release }) => batch.some(({ renames }) => renames.has(!release.hasRenames))))
-    return 'permanent';
-  // Old code may reject a run that newer code has advanced, until the newer code is deployed again.
-  return run.hasMetOldCode === true ? 'curable' : undefined;
-}
+import { modelFindings } from './model-verdict.ts';
 
 export const isUnfinished = ({ status }: RunRecord): boolean =>
   status !== undefined && !['new', 'done', 'cancelled'].includes(status.state);
 
-/** Returns the runs that a cancellation waits for: the unfinished children, and those below finished children. */
-const unfinishedBelow = ({ children }: RunRecord): readonly RunRecord[] =>
-  [...children.values()].flatMap((child) => (isUnfinished(child) ? [child] : unfinishedBelow(child)));
-
-/** Returns the nearest unfinished ancestor, which passes a cancellation on to the run. */
-const unfinishedAbove = ({ parent }: RunRecord): RunRecord | undefined =>
-  parent === undefined || isUnfinished(parent) ? parent : unfinishedAbove(parent);
-
-/**
- * Returns true if the run is permanently blocked. A cancelled child waits for its parent before it undoes, so
- * a blocked ancestor blocks it too.
- */
-export function isBlocked(run: RunRecord, hasRetries: boolean): boolean {
-  const { status } = run;
-  const parent = unfinishedAbove(run);
-  const waitsForParent =
-    parent !== undefined && status?.state === 'waiting' && status.cancelled !== undefined;
-  return isPermanentlyStuck(run, hasRetries) || (waitsForParent && isBlocked(parent, hasRetries));
-}
-
-/**
- * Returns true if the run is stuck for a reason that the operator can't fix, or waits for a child that is.
- */
-function isPermanentlyStuck(run: RunRecord, hasRetries: boolean): boolean {
-  const { state, error, cancelled } = run.status ?? {};
-  const stuckReason = error && classifyStuckError(run, error);
-  if (state === 'stuck') return hasRetries ? stuckReason === 'permanent' : stuckReason !== undefined;
-  const awaited = cancelled === undefined ? [...run.children.values()] : unfinishedBelow(run);
-  const waitsForChildren = state === 'waiting' || cancelled !== undefined;
-  return waitsForChildren && awaited.some((child) => isPermanentlyStuck(child, hasRetries));
-}
-
-export function checkRun(ledger: Ledger, run: RunRecord, hasRetries: boolean): void {
+export function checkRun(ledger: Ledger, run: RunRecord): void {
   // The function may have asked for a child that never started.
   if (run.parent !== undefined && run.executions.length === 0) return;
-  if (isUnfinished(run)) {
-    if (!isStrict(run) && isBlocked(run, hasRetries)) return ledger.count('non-strict runs left stuck');
+  if (isUnfinished(run))
     return ledger.violate('progress', run, `The run never ended: ${JSON.stringify(run.status)}`);
-  }
   if (!mayHaveEnded(run) && run.end === undefined)
     return ledger.violate('progress', run, 'The run disappeared although its function never returned.');
   const [end = 'done'] = [...validEnds(ledger, run), ...possibleEnds(run)];
-  ledger.count(`${isStrict(run) ? 'strict ' : ''}runs ${end}`);
-  if (isStrict(run) && run.cancelledBy?.has(undefined) === false)
-    ledger.count('strict runs cancelled by a final failure');
+  ledger.count(`runs ${end}`);
+  if (run.cancelledBy?.has(undefined) === false) ledger.count('runs cancelled by a final failure');
   for (const [rule, text] of findings(ledger, run, end)) ledger.violate(rule, run, text);
   const seen = new Set(run.executions.flatMap(({ messages }) => messages));
-  const late = new Set(run.executions.flatMap(({ lateMessages }) => lateMessages));
   for (const { id, acknowledgedMs } of run.messages) {
     if (acknowledgedMs === undefined) continue;
     if (seen.has(id)) ledger.count('messages consumed');
-    else ledger.count(late.has(id) ? 'late messages' : 'messages left over');
+    else ledger.count('messages left over');
   }
 }
 
@@ -105,9 +41,9 @@ const validEnds = (ledger: Ledger, run: RunRecord): readonly End[] =>
 
 const findings = (ledger: Ledger, run: RunRecord, end: End): readonly Finding[] => [
   ...(end === 'done' ? doneFindings(run) : cancelledFindings(run)),
-  ...(isStrict(run) ? strictFindings(run, end) : []),
+  ...modelFindings(run, end),
   ...messageFindings(ledger, run, end),
-  ...purseFindings(ledger, run, end),
+  ...purseFindings(run, end),
 ];
 
 const lastReturned = ({ executions }: RunRecord): RunRecord['executions'][number] | undefined =>
@@ -162,18 +98,13 @@ function wasRolledBack(child: RunRecord): boolean {
 function* messageFindings(ledger: Ledger, run: RunRecord, end: End): Generator<Finding> {
   const last = lastReturned(run);
   const executions = end === 'done' && last !== undefined ? [last] : run.executions;
-  // In a strict run, an async function that has lost a race consumes messages like any other.
-  const seen = new Set(
-    executions.flatMap(({ messages, lateMessages }) =>
-      mayBeStrict(run) ? [...messages, ...lateMessages] : messages,
-    ),
-  );
+  const seen = new Set(executions.flatMap(({ messages }) => messages));
   const left = run.messages.filter(({ id, acknowledgedMs }) => acknowledgedMs !== undefined && !seen.has(id));
   for (const { id, name, acknowledgedMs = Infinity, sentMs } of left) {
     const missed = last?.emptyWaits.find(
       (wait) => wait.names.includes(name) && acknowledgedMs < (run.waits.get(wait.id) ?? 0),
     );
-    if (missed !== undefined && end === 'done' && last?.lateMessages.includes(id) !== true)
+    if (missed !== undefined && end === 'done')
       yield ['message', `${missed.id} received nothing, although ${id} was waiting.`];
     // A crash can lose the log line, and a short `keepMs` can delete the status.
     const isDeleted = run.status?.state === 'new';

@@ -91,10 +91,7 @@ export class Deployment {
     const entities = cluster.entities.bind(cluster) as (type: object, options?: object) => never;
     cluster.entities = (type: object, options?: { readonly shards?: number | undefined }) =>
       entities(type, 'definition' in type ? { ...options, shards: options?.shards ?? shards } : options);
-    const app = defineApp(
-      { edition: 2027 },
-      () => new Map(this.#applications.map((one) => [one, one[code](cluster)])),
-    );
+    const app = defineApp(() => new Map(this.#applications.map((one) => [one, one[code](cluster)])));
     const process: Process = {
       cluster,
       services: app(cluster, this.database.factory),

@@ -74,7 +74,7 @@ export interface World {
 }
 
 export interface Application {
-  /** Hosts the row on a starting node, inside an application of the latest edition. */
+  /** Hosts the row on a starting node, inside an application. */
   host(cluster: ClusterManager): Service;
   /** Hosts the code of a rollback, which lacks the feature. Without `call`, the users wait for the redeploy. */
   hostEarlier(cluster: ClusterManager): Partial<Pick<Service, 'call'>>;

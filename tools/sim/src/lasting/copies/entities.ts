@@ -49,12 +49,8 @@ export const bystander = durable(Bystander, {
   on: { add: (ctx) => (ctx.state.count += 1) },
 });
 
-export const job = workflow(
-  Job,
-  async (run, call) => {
-    await run.step('first', () => {});
-    await run.sleep('pause', 2_000);
-    return run.step('second', () => call);
-  },
-  { strict: true },
-);
+export const job = workflow(Job, async (run, call) => {
+  await run.step('first', () => {});
+  await run.sleep('pause', 2_000);
+  return run.step('second', () => call);
+});

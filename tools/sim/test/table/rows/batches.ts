@@ -13,7 +13,6 @@ const newsletter = workflow(
     await run.step('send', ({ key }) => send(key, text));
     return text;
   },
-  { strict: true },
 );
 
 export const batches: Row = {

@@ -6,15 +6,11 @@ import type { Row } from '../row.ts';
 import { assertRunsEnded, eraseRuns, removeRun } from '../runs.ts';
 
 const Parcel = protocol('parcel', { run: ask<string, string>() });
-const parcel = workflow(
-  Parcel,
-  async (run, text, carrier: Provider) => {
-    await run.sleep('packing', 4_000);
-    await run.step('ship', ({ key }) => carrier.request(key, text));
-    return text;
-  },
-  { strict: true },
-);
+const parcel = workflow(Parcel, async (run, text, carrier: Provider) => {
+  await run.sleep('packing', 4_000);
+  await run.step('ship', ({ key }) => carrier.request(key, text));
+  return text;
+});
 
 const shipment = workflow(
   protocol('shipment', { run: ask<string>() }),
@@ -22,7 +18,6 @@ const shipment = workflow(
     const result = await run.child('parcel', Parcel, text, { id: run.id });
     await run.step('notify', ({ key }) => mailer.request(key, result));
   },
-  { strict: true },
 );
 
 export const children: Row = {

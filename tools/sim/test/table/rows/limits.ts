@@ -9,13 +9,10 @@ import { assertRunsEnded, eraseRuns, removeRun } from '../runs.ts';
 
 const Print = protocol('print', { run: ask<{ text: string; printer: string }>() });
 const definePrint = (hasLimit: boolean) =>
-  workflow(
-    Print,
-    (run, { text, printer }, print: (key: string, text: string) => Promise<void>) =>
-      run.step('print', ({ key }) => print(key, text), {
-        limit: hasLimit ? { name: printer, atOnce: 1 } : undefined,
-      }),
-    { strict: true },
+  workflow(Print, (run, { text, printer }, print: (key: string, text: string) => Promise<void>) =>
+    run.step('print', ({ key }) => print(key, text), {
+      limit: hasLimit ? { name: printer, atOnce: 1 } : undefined,
+    }),
   );
 
 const printerOf = ({ number }: Call): string => (number % 4 === 1 ? 'paused' : 'busy');

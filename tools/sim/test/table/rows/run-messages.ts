@@ -6,16 +6,12 @@ import type { Row } from '../row.ts';
 import { assertRunsEnded, eraseRuns, removeRun } from '../runs.ts';
 
 const Order = protocol('order', { run: ask(), part: tell<string>() });
-const order = workflow(
-  Order,
-  async (run, _, provider: Provider) => {
-    const first = await run.until('part');
-    await run.sleep('pause', 4_000);
-    const second = await run.until('part');
-    await run.step('send', ({ key }) => provider.request(key, first.payload + second.payload));
-  },
-  { strict: true },
-);
+const order = workflow(Order, async (run, _, provider: Provider) => {
+  const first = await run.until('part');
+  await run.sleep('pause', 4_000);
+  const second = await run.until('part');
+  await run.step('send', ({ key }) => provider.request(key, first.payload + second.payload));
+});
 
 export const runMessages: Row = {
   feature: 'run-messages',

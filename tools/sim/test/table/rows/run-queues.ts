@@ -26,14 +26,10 @@ function queueRow(
     restoreRefusal: /the next run would not wait|could run after a newer one/,
     create({ scale }) {
       const done = new Map<string, Pick<Call, 'user' | 'text'>>();
-      const job = workflow(
-        Job,
-        async (run, input) => {
-          await run.step('work', ({ key }) => void done.set(key, input));
-          await run.sleep('rest', 4_000 / scale);
-        },
-        { strict: true },
-      );
+      const job = workflow(Job, async (run, input) => {
+        await run.step('work', ({ key }) => void done.set(key, input));
+        await run.sleep('rest', 4_000 / scale);
+      });
       return {
         entityOf: ({ user }) => ({ type, id: user }),
         hostEarlier(cluster) {

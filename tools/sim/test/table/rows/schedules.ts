@@ -20,7 +20,6 @@ const digest = workflow(
       'send',
       ({ key }) => void mailsByKey.set(key, { user: run.startedBy, text, scheduledMs: run.scheduledMs! }),
     ),
-  { strict: true },
 );
 
 export const schedules: Row = {

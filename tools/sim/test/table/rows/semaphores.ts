@@ -23,15 +23,12 @@ function semaphoreRow(
       const [provider, ends] = [new Provider(world), new Provider(world)];
       const holdMs = 2_500 / world.scale;
       const isRestore = world.operation === 'restore';
-      const job = workflow(
-        Job,
-        (run, { user, text }) =>
-          Slots.hold(run, 'slot', user, async () => {
-            await run.step('work', ({ key }) => provider.request(key, text));
-            await run.sleep('hold', holdMs);
-            await run.step('end', ({ key }) => ends.request(key, text));
-          }),
-        { strict: true },
+      const job = workflow(Job, (run, { user, text }) =>
+        Slots.hold(run, 'slot', user, async () => {
+          await run.step('work', ({ key }) => provider.request(key, text));
+          await run.sleep('hold', holdMs);
+          await run.step('end', ({ key }) => ends.request(key, text));
+        }),
       );
       return {
         entityOf: (call) => (isRestore ? { type, id: idOf(call) } : { type: Job.name, id: call.id }),

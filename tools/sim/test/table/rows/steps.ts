@@ -11,7 +11,6 @@ const upload = workflow(
   protocol('upload', { run: ask<string>() }),
   (run, text, send: (text: string, step: StepContext) => Promise<void>) =>
     run.step('send', (step) => send(text, step)),
-  { strict: true },
 );
 
 export const steps: Row = {

@@ -22,7 +22,6 @@ const payout = workflow(
       },
       { retry: { max: 1 } },
     ),
-  { strict: true },
 );
 
 /** A stuck run is never deleted, so a late start finds it. */

@@ -54,7 +54,6 @@ const trip = workflow(
     await run.sleep('confirmation', 1_000);
     if (fails) throw run.cancel('no flight');
   },
-  { strict: true },
 );
 
 const fails = ({ number }: Call): boolean => number % 2 === 1;

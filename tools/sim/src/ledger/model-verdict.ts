@@ -1,4 +1,4 @@
-// The checks that only a strict run must pass, in addition to those of `verdict.ts`.
+// Checks a run against the paths that `model.ts` allows, and says for which errors it may be stuck.
 import type { RunError } from '@actor/workflow';
 import { deadlineReason, type End, type Finding, mayCancel, type RunRecord } from './ledger.ts';
 import { type Completion, completionsOf, mayPredate } from './model.ts';
@@ -6,7 +6,7 @@ import { statementsOf } from './program.ts';
 import { loopErrors, receiptOf } from './provider.ts';
 
 /**
- * Returns what must get a strict run past this error, or undefined if the run must not be stuck with it.
+ * Returns what must get a run past this error, or undefined if the run must not be stuck with it.
  * - `retry`: a plain `retry()`, once the provider is repaired.
  * - `cancel`: a plain `cancel()`, because the function has a bug that no generated release fixes.
  * - `deploy`: no call at all, because the run resumes when the newest version is back.
@@ -39,7 +39,7 @@ export function findRemedy(
 const isFinalFailure = ({ operations }: RunRecord, id: string): boolean =>
   operations.get(id)?.lastCall?.outcome === 'final';
 
-export function* strictFindings(run: RunRecord, end: End): Generator<Finding> {
+export function* modelFindings(run: RunRecord, end: End): Generator<Finding> {
   for (const { id, hasThrownEarly } of run.operations.values())
     if (hasThrownEarly === true)
       yield ['final', `The function received an error of ${id} that was not final.`];
