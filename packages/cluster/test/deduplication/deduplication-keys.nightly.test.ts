@@ -1,38 +1,33 @@
-import { ActorError, ask, entity, memoryStateStore, protocol, reliable, tell } from '@actor/core';
+import { actor, ActorError, ask, durable, memoryStateStore, protocol, reliable, tell } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
 
-const Till = protocol('till', { save: tell(), record: tell(), clap: tell(), total: ask<void, number>() });
-type Writing = 'save' | 'record';
+const Till = protocol('till', { add: tell(), clap: tell(), total: ask<void, number>() });
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 
-const defineTill = (receiptsMax?: number) =>
-  entity(Till, {
-    receiptsMax,
+const tillsByStorage = {
+  snapshots: durable(Till, {
+    state: () => ({ total: 0 }),
+    on: { add: (ctx) => void (ctx.state.total += 1), clap: () => {}, total: (ctx) => ctx.state.total },
+  }),
+  events: durable(Till, {
     state: () => ({ total: 0 }),
     apply: (state, sum: number) => void (state.total += sum),
-    on: {
-      save: (ctx) => {
-        ctx.state.total += 1;
-        return ctx.save();
-      },
-      record: (ctx) => ctx.record(1),
-      clap: () => {},
-      total: (ctx) => ctx.state.total,
-    },
-  });
+    on: { add: (ctx) => ctx.record(1), clap: () => {}, total: (ctx) => ctx.state.total },
+  }),
+};
 
 interface Setup {
   readonly deduplicateForMs?: number;
-  readonly receiptsMax?: number;
+  readonly storage?: keyof typeof tillsByStorage;
   readonly totalMaxBytes?: number;
   readonly dropsChanges?: boolean;
 }
 
-async function open({ deduplicateForMs, receiptsMax, totalMaxBytes, dropsChanges }: Setup = {}) {
+async function open({ deduplicateForMs, storage = 'snapshots', totalMaxBytes, dropsChanges }: Setup = {}) {
   const world = new World();
   const { simulation } = world;
   const log = new LogRecorder();
@@ -59,7 +54,7 @@ async function open({ deduplicateForMs, receiptsMax, totalMaxBytes, dropsChanges
     return faults.failingLookups-- > 0 ? Promise.reject(new Error('the disk is busy')) : get(names);
   };
   const cluster = await world.start('a', { joinAddresses: [], logger: log.logger });
-  const tills = cluster.entities(defineTill(receiptsMax), {
+  const tills = cluster.entities(tillsByStorage[storage], {
     store: () => store,
     stateLoss: 'accepted',
     shards: 2,
@@ -67,7 +62,7 @@ async function open({ deduplicateForMs, receiptsMax, totalMaxBytes, dropsChanges
     deduplicateForMs,
   });
   const till = tills.get('main');
-  const send = (name: Writing | 'clap', key: number): Promise<void> =>
+  const send = (name: 'add' | 'clap', key: number): Promise<void> =>
     reliable(till).tell[name](undefined, { key: `key-${key}` });
   const range = { from: Uint8Array.of(0), to: new Uint8Array(401).fill(0xff) };
   /** A key that is retained by age is an empty item. The other items are batches of the newest keys. */
@@ -83,7 +78,7 @@ async function open({ deduplicateForMs, receiptsMax, totalMaxBytes, dropsChanges
     faults,
     send,
     /** Sends the keys from `from` to `to`, exclusive, up to 50 at once. */
-    sendAll: async (name: Writing | 'clap', from: number, to: number): Promise<void> => {
+    sendAll: async (name: 'add' | 'clap', from: number, to: number): Promise<void> => {
       for (let first = from; first < to; first += 50) {
         const keys = Array.from({ length: Math.min(50, to - first) }, (_, offset) => first + offset);
         await simulation.settle(Promise.all(keys.map((key) => send(name, key))));
@@ -96,35 +91,35 @@ async function open({ deduplicateForMs, receiptsMax, totalMaxBytes, dropsChanges
   };
 }
 
-describe.each(['save', 'record'] as const)('with ctx.%s()', (name) => {
+describe.each(['snapshots', 'events'] as const)('an entity that stores %s', (storage) => {
   test('an entity still recognizes duplicates of more than 1,000 messages after it is reloaded', async () => {
-    const { sendAll, passivate, total, seen } = await open();
-    await sendAll(name, 0, 1_200);
+    const { sendAll, passivate, total, seen } = await open({ storage });
+    await sendAll('add', 0, 1_200);
     await passivate();
     seen.lookups = 0;
-    await sendAll(name, 0, 1_200);
+    await sendAll('add', 0, 1_200);
     expect(await total()).toBe(1_200);
     expect(seen.largestWrite).toBeLessThan(1_500);
     expect(seen.lookups).toBeLessThan(60);
   });
 
   test('frequent reloads of an entity do not archive the same deduplication key twice', async () => {
-    const { sendAll, passivate, total, seen, itemCount } = await open();
+    const { sendAll, passivate, total, seen, itemCount } = await open({ storage });
     for (let first = 0; first < 240; first += 12) {
-      await sendAll(name, first, first + 12);
+      await sendAll('add', first, first + 12);
       await passivate();
     }
     expect(seen.moves).toBeLessThanOrEqual(240 / 16);
     expect(await itemCount()).toBeLessThan(240 + seen.moves);
-    await sendAll(name, 0, 240);
+    await sendAll('add', 0, 240);
     expect(await total()).toBe(240);
   });
 
   test('a duplicate is recognized even if its deduplication key is archived while the duplicate waits in the mailbox', async () => {
-    const { simulation, sendAll, send, total } = await open();
-    await sendAll(name, 0, 100);
+    const { simulation, sendAll, send, total } = await open({ storage });
+    await sendAll('add', 0, 100);
     const keys = Array.from({ length: 90 }, (_, position) => 100 + (position % 45));
-    await simulation.settle(Promise.all(keys.map((key) => send(name, key))));
+    await simulation.settle(Promise.all(keys.map((key) => send('add', key))));
     expect(await total()).toBe(145);
   });
 
@@ -132,6 +127,7 @@ describe.each(['save', 'record'] as const)('with ctx.%s()', (name) => {
     'no deduplication key is lost if the entity fails just %s the store archives old keys',
     async (moment) => {
       const { simulation, send, sendAll, passivate, total, faults, seen, itemSizes } = await open({
+        storage,
         deduplicateForMs: 10 * minuteMs,
       });
       faults.onMove = async (write) => {
@@ -140,48 +136,51 @@ describe.each(['save', 'record'] as const)('with ctx.%s()', (name) => {
         throw new ActorError('ACTOR_LEASE_LOST', 'The node has failed.');
       };
       for (let key = 0; key < 100; key += 1)
-        await simulation.settle(send(name, key).catch(() => send(name, key)));
+        await simulation.settle(send('add', key).catch(() => send('add', key)));
       expect(seen.moves).toBeGreaterThan(3);
       await passivate();
-      await sendAll(name, 0, 100);
+      await sendAll('add', 0, 100);
       expect(await total()).toBe(100);
       await simulation.advance(16 * minuteMs);
       expect(await itemSizes()).not.toContain(0);
-      await sendAll(name, 0, 100);
+      await sendAll('add', 0, 100);
       expect(await total()).toBe(100);
     },
   );
 
   test('the newest 1,000 keys outlast deduplicateForMs, in a bounded amount of storage', async () => {
-    const { simulation, sendAll, total, seen, itemSizes } = await open({ deduplicateForMs: minuteMs });
+    const { simulation, sendAll, total, seen, itemSizes } = await open({
+      storage,
+      deduplicateForMs: minuteMs,
+    });
     for (let first = 0; first < 1_500; first += 500) {
-      await sendAll(name, first, first + 500);
+      await sendAll('add', first, first + 500);
       await simulation.advance(2 * minuteMs);
     }
-    await sendAll(name, 500, 1_500);
+    await sendAll('add', 500, 1_500);
     expect(await total()).toBe(1_500);
     expect(seen.largestWrite).toBeLessThan(1_500);
     expect((await itemSizes()).reduce((sum, size) => sum + size, 0)).toBeLessThan(25_000);
   });
 
   test('a deleted entity still recognizes duplicate messages for ten minutes, even after it is recreated', async () => {
-    const { simulation, tills, sendAll, passivate, total, itemCount } = await open();
-    await sendAll(name, 0, 200);
+    const { simulation, tills, sendAll, passivate, total, itemCount } = await open({ storage });
+    await sendAll('add', 0, 200);
     await passivate();
     await simulation.settle(tills.delete('main'));
-    await sendAll(name, 0, 201);
-    await sendAll(name, 0, 201);
+    await sendAll('add', 0, 201);
+    await sendAll('add', 0, 201);
     expect(await total()).toBe(1);
     await simulation.advance(11 * minuteMs);
     expect(await itemCount()).toBe(0);
-    await sendAll(name, 0, 1);
+    await sendAll('add', 0, 1);
     expect(await total()).toBe(2);
   });
 });
 
 test('an entity with few deduplication keys needs no extra store reads or writes for them', async () => {
   const { sendAll, seen } = await open();
-  await sendAll('save', 0, 31);
+  await sendAll('add', 0, 31);
   expect(seen).toMatchObject({ lookups: 0, moves: 0 });
 });
 
@@ -189,78 +188,64 @@ test('keys before the newest 1,000 last for deduplicateForMs, and are then erase
   const { simulation, store, sendAll, total, itemSizes, seen } = await open({
     deduplicateForMs: 2 * minuteMs,
   });
-  await sendAll('save', 0, 1_200);
+  await sendAll('add', 0, 1_200);
   await simulation.advance(2 * minuteMs - 2_000);
-  await sendAll('save', 0, 100);
+  await sendAll('add', 0, 100);
   expect(await total()).toBe(1_200);
   await simulation.advance(minuteMs + 10_000);
   expect(await itemSizes()).not.toContain(0);
   expect(await store.queue.heads('', 10)).toEqual([]);
   seen.lookups = 0;
-  await sendAll('save', 0, 1);
-  await sendAll('save', 1_199, 1_200);
+  await sendAll('add', 0, 1);
+  await sendAll('add', 1_199, 1_200);
   expect([await total(), seen.lookups]).toEqual([1_201, 0]);
 });
 
 test('if the store fails to look up a deduplication key, the message is retried and handled only once', async () => {
   const { sendAll, total, faults } = await open();
-  await sendAll('save', 0, 100);
+  await sendAll('add', 0, 100);
   faults.failingLookups = 3;
-  await sendAll('save', 0, 110);
+  await sendAll('add', 0, 110);
   expect(faults.failingLookups).toBeLessThan(0);
   expect(await total()).toBe(110);
 });
 
 test('a stored deduplication key is not evicted by many messages that save nothing', async () => {
   const { sendAll, passivate, total } = await open();
-  await sendAll('save', 0, 1);
+  await sendAll('add', 0, 1);
   await sendAll('clap', 0, 1_100);
-  await sendAll('save', 1, 4);
+  await sendAll('add', 1, 4);
   await passivate();
-  await sendAll('save', 0, 4);
+  await sendAll('add', 0, 4);
   expect(await total()).toBe(4);
 });
 
 test('a half-full memory store stops archiving deduplication keys, and one warning is logged', async () => {
   const { sendAll, passivate, total, store, log } = await open({ totalMaxBytes: 60_000 });
-  await sendAll('save', 0, 800);
+  await sendAll('add', 0, 800);
   await passivate();
-  await sendAll('save', 0, 800);
+  await sendAll('add', 0, 800);
   expect(await total()).toBe(800);
   expect(store.capacity?.()[0]?.used).toBeLessThan(45_000);
   expect(log.at('warn').filter((line) => line.includes('half full'))).toHaveLength(1);
-});
-
-test.each<[string, Setup]>([
-  ['a wrapper drops the changes of a write', { dropsChanges: true }],
-  ['the actor sets receiptsMax', { receiptsMax: 100 }],
-])('deduplication keys stay in the entity’s state instead of being archived if %s', async (_, setup) => {
-  const { sendAll, passivate, total, itemCount } = await open(setup);
-  await sendAll('save', 0, 100);
-  await passivate();
-  await sendAll('save', 0, 100);
-  expect([await total(), await itemCount()]).toEqual([100, 0]);
 });
 
 test('deduplication keys are archived outside the entity’s state only after the store is upgraded', async () => {
   const { simulation, store, sendAll, seen } = await open();
   let isEnabled = false;
   store.queue.isEnabled = async () => isEnabled;
-  await sendAll('save', 0, 100);
+  await sendAll('add', 0, 100);
   expect(seen.moves).toBe(0);
   isEnabled = true;
   await simulation.advance(11_000);
-  await sendAll('save', 100, 150);
+  await sendAll('add', 100, 150);
   expect(seen.moves).toBeGreaterThan(0);
 });
 
-test('deduplicateForMs is rejected without a store, and together with receiptsMax', async () => {
+test('deduplicateForMs is rejected without a store', async () => {
   const cluster = await new World().start('a', { joinAddresses: [] });
-  const deduplicateForMs = hourMs;
-  expect(() => cluster.entities(defineTill(), { deduplicateForMs })).toThrow(/needs a store/);
-  expect(() =>
-    cluster.entities(defineTill(5), { store: memoryStateStore(), stateLoss: 'accepted', deduplicateForMs }),
-  ).toThrow(/receiptsMax/);
+  const inMemory = actor(protocol('bell', { ring: tell() }), { on: { ring() {} } });
+  expect(() => cluster.entities(inMemory, { deduplicateForMs: hourMs })).toThrow(/needs a store/);
 });
 
 test('with a replicated store, duplicate messages are still recognized after a node crashes', async () => {
@@ -272,7 +257,7 @@ test('with a replicated store, duplicate messages are still recognized after a n
       names.map(async (name) => {
         const cluster = world.make(name, { ...world.withRaft(name), bootstrapExpect: 3 });
         await cluster.start();
-        return cluster.entities(defineTill(), { store: replicatedState(), shards: 3 });
+        return cluster.entities(tillsByStorage.snapshots, { store: replicatedState(), shards: 3 });
       }),
     ),
   );
@@ -282,7 +267,7 @@ test('with a replicated store, duplicate messages are still recognized after a n
     simulation.settle(
       Promise.all(
         tills.flatMap((till) =>
-          Array.from({ length: 60 }, (_, key) => reliable(till).tell.save(undefined, { key: `key-${key}` })),
+          Array.from({ length: 60 }, (_, key) => reliable(till).tell.add(undefined, { key: `key-${key}` })),
         ),
       ),
     );

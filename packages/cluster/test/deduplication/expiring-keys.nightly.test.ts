@@ -3,7 +3,6 @@ import {
   type ActorRef,
   ask,
   durable,
-  entity,
   memoryStateStore,
   message,
   protocol,
@@ -20,45 +19,31 @@ const hourMs = 60 * minuteMs;
 const Till = protocol('till', {
   add: ask(),
   save: tell(),
-  record: tell(),
   later: ask(),
   total: ask<void, number>(),
 });
 const state = () => ({ total: 0 });
 const apply = (till: { total: number }, sum: number): void => void (till.total += sum);
 
-const durableTill = durable(Till, {
+const savingTill = durable(Till, {
   state,
   on: {
     add: (ctx) => apply(ctx.state, 1),
     save: (ctx) => apply(ctx.state, 1),
-    record: () => {},
     later: (ctx) => ctx.remind('later', { afterMs: 10 }, message('save')),
     total: (ctx) => ctx.state.total,
   },
 });
-const entityTill = entity(Till, {
+const recordingTill = durable(Till, {
   state,
   apply,
-  on: {
-    add: () => {},
-    save: (ctx) => {
-      apply(ctx.state, 1);
-      return ctx.save();
-    },
-    record: (ctx) => ctx.record(1),
-    later: () => {},
-    total: (ctx) => ctx.state.total,
-  },
+  on: { add: () => {}, save: (ctx) => ctx.record(1), later: () => {}, total: (ctx) => ctx.state.total },
 });
 
-type Way = 'durable ask' | 'durable tell' | 'save' | 'record';
+type Way = 'ask' | 'tell' | 'tell with events';
 
 /** Node a hosts the till, node b calls it, and node c only has a clock. */
-async function open(
-  way: Way,
-  { deduplicateBy, totalMaxBytes }: { deduplicateBy?: 'time'; totalMaxBytes?: number } = {},
-) {
+async function open(way: Way, { totalMaxBytes }: { totalMaxBytes?: number } = {}) {
   const world = new World();
   const { simulation } = world;
   const runtimes = { a: simulation.runtime('a'), b: simulation.runtime('b'), c: simulation.runtime('c') };
@@ -77,17 +62,12 @@ async function open(
     stateLoss: 'accepted',
     shards: 1,
     passivateAfterMs: 2_000,
-    deduplicateBy,
   } as const;
-  const tills = way.startsWith('durable')
-    ? host.entities(durableTill, options)
-    : host.entities(entityTill, options);
+  const tills = host.entities(way === 'tell with events' ? recordingTill : savingTill, options);
   const till = caller.entities(Till).get('main');
   await simulation.advance(3_000);
   const send = (given?: ReliableOptions, to: ActorRef<typeof Till> = till): Promise<unknown> =>
-    way === 'durable ask'
-      ? reliable(to).ask.add(undefined, given)
-      : reliable(to).tell[way === 'record' ? way : 'save'](undefined, given);
+    way === 'ask' ? reliable(to).ask.add(undefined, given) : reliable(to).tell.save(undefined, given);
   return {
     simulation,
     tills,
@@ -140,7 +120,7 @@ test.each(['a', 'b'] as const)(
   'a retry is judged by its age, also if the clock of node %s is wrong',
   async (name) => {
     for (const offsetMs of [-10 * minuteMs, 10 * minuteMs]) {
-      const { sendInDoubt, skip, runtimes, total } = await open('durable ask');
+      const { sendInDoubt, skip, runtimes, total } = await open('ask');
       await skip(offsetMs, [runtimes[name]]);
       await skip(0);
       const [lost, late] = [await sendInDoubt(undefined, false, true), await sendInDoubt()];
@@ -151,7 +131,7 @@ test.each(['a', 'b'] as const)(
   },
 );
 
-describe.each<Way>(['durable ask', 'durable tell', 'save', 'record'])('%s', (way) => {
+describe.each<Way>(['ask', 'tell', 'tell with events'])('%s', (way) => {
   test('generated keys leave nothing behind, whether the calls are rare or frequent', async () => {
     const { sendAll, skip, itemCount, snapshots, total } = await open(way);
     for (const count of [70, 15, 15, 15, 1]) {
@@ -159,30 +139,22 @@ describe.each<Way>(['durable ask', 'durable tell', 'save', 'record'])('%s', (way
       await skip(8 * minuteMs);
       expect(await itemCount()).toBe(0);
     }
-    if (way !== 'record') expect(snapshots.at(-1)?.length).toBeLessThan(200);
+    if (way !== 'tell with events') expect(snapshots.at(-1)?.length).toBeLessThan(200);
     expect(await total()).toBe(116);
   });
 
   test('a retry within a long timeout succeeds, and one after its key has expired does not run', async () => {
-    const { sendInDoubt, sendAll, skip, total } = await open(way, { deduplicateBy: 'time' });
-    const [short, long, endless] = [
-      await sendInDoubt(),
-      await sendInDoubt({ timeoutMs: 30 * minuteMs }),
-      await sendInDoubt({ timeoutMs: Number.MAX_VALUE }),
-    ];
+    const { sendInDoubt, sendAll, skip, total } = await open(way);
+    const [short, long] = [await sendInDoubt(), await sendInDoubt({ timeoutMs: 30 * minuteMs })];
     await sendAll(40);
     await skip(29 * minuteMs);
     await sendAll(1);
     expect(await long()).toBe('ok');
     await skip(2 * hourMs);
-    expect([await short(), await endless(), await total()]).toEqual([
-      'ACTOR_KEY_EXPIRED',
-      'ACTOR_KEY_EXPIRED',
-      44,
-    ]);
+    expect([await short(), await total()]).toEqual(['ACTOR_KEY_EXPIRED', 43]);
   });
 
-  test('by default, the key of a call that outlasts deduplicateForMs is also retained by count', async () => {
+  test('the key of a call that outlasts deduplicateForMs is also retained by count', async () => {
     const { sendInDoubt, sendAll, skip, total } = await open(way);
     const options = { timeoutMs: 3 * hourMs };
     const [retry, bare, short] = [
@@ -192,7 +164,7 @@ describe.each<Way>(['durable ask', 'durable tell', 'save', 'record'])('%s', (way
     ];
     await skip(2 * hourMs);
     await sendAll(1);
-    const known = way === 'durable ask' ? 'ACTOR_REPLY_EXPIRED' : 'ok';
+    const known = way === 'ask' ? 'ACTOR_REPLY_EXPIRED' : 'ok';
     expect([await retry(), await bare(), await short(), await total()]).toEqual([
       known,
       known,
@@ -219,18 +191,18 @@ describe.each<Way>(['durable ask', 'durable tell', 'save', 'record'])('%s', (way
     expect([await retry(), await total()]).toEqual(['ok', 0]);
   });
 
-  test("with deduplicateBy: 'time', a caller's keys last for deduplicateForMs and no longer", async () => {
-    const { sendAll, skip, itemCount, total } = await open(way, { deduplicateBy: 'time' });
+  test("a caller's keys outlast deduplicateForMs while they are among the last 1,000", async () => {
+    const { sendAll, skip, total } = await open(way);
     await sendAll(40, 'key');
     await skip(59 * minuteMs);
     await sendAll(40, 'key');
-    await skip(32 * minuteMs);
-    expect([await total(), await itemCount()]).toEqual([40, 0]);
-    await sendAll(40, 'key');
-    expect(await total()).toBe(80);
+    await skip(48 * hourMs);
+    const repeats = sendAll(40, 'key');
+    await (way === 'ask' ? expect(repeats).rejects.toMatchObject({ code: 'ACTOR_REPLY_EXPIRED' }) : repeats);
+    expect(await total()).toBe(40);
   });
 
-  test("by default, a caller's key outlasts the generated keys around it", async () => {
+  test("a caller's key outlasts the generated keys around it", async () => {
     const { sendAll, skip, total } = await open(way);
     await sendAll(1);
     await sendAll(1, 'key');
@@ -246,7 +218,7 @@ describe.each<Way>(['durable ask', 'durable tell', 'save', 'record'])('%s', (way
 });
 
 test('the key of a reminder is dropped once the reminder is done', async () => {
-  const { simulation, till, snapshots, total } = await open('durable tell');
+  const { simulation, till, snapshots, total } = await open('tell');
   for (let round = 0; round < 5; round += 1) {
     await simulation.settle(till.ask.later());
     await simulation.advance(1_000);
@@ -255,7 +227,7 @@ test('the key of a reminder is dropped once the reminder is done', async () => {
 });
 
 test('in a half-full store, writes stay small, and a loaded entity recognizes more than its last 1,000 keys', async () => {
-  const { sendAll, snapshots, total } = await open('save', { totalMaxBytes: 80_000 });
+  const { sendAll, snapshots, total } = await open('tell', { totalMaxBytes: 80_000 });
   await sendAll(1_500, 'key');
   await sendAll(500, 'key');
   expect(await total()).toBe(1_500);

@@ -12,7 +12,7 @@ const numbers = (first: number, last: number): number[] =>
 
 afterEach(() => void vi.restoreAllMocks());
 
-async function open(keys: 'given' | 'expiring' | 'generated' | 'tells' = 'given') {
+async function open(keys: 'given' | 'generated' | 'tells' = 'given') {
   const world = new World();
   const { simulation } = world;
   const createStore = vi.fn(memoryStateStore());
@@ -22,7 +22,6 @@ async function open(keys: 'given' | 'expiring' | 'generated' | 'tells' = 'given'
     stateLoss: 'accepted',
     passivateAfterMs: 2_000,
     deduplicateForMs: 60_000,
-    deduplicateBy: keys === 'expiring' ? 'time' : undefined,
   });
   await simulation.advance(100);
   const store = createStore.mock.results[0]?.value as ReturnType<typeof createStore>;
@@ -64,7 +63,6 @@ async function open(keys: 'given' | 'expiring' | 'generated' | 'tells' = 'given'
 
 test.each([
   ['given', 330],
-  ['expiring', 160],
   ['generated', 160],
 ] as const)(
   'an ask with a new %s key reads nothing, and writes less than %d bytes',
@@ -78,7 +76,7 @@ test.each([
 );
 
 test('an activation reads a short history once, and releases its filters when it ends', async () => {
-  const { inTurn, simulation } = await open('expiring');
+  const { inTurn, simulation } = await open('generated');
   const release = vi.spyOn(KeyWindows.prototype, 'release');
   await inTurn(1, 10);
   await simulation.advance(6_000);
@@ -87,7 +85,7 @@ test('an activation reads a short history once, and releases its filters when it
   expect((await inTurn(11, 20)).reads).toBe(1);
 });
 
-test.each(['expiring', 'tells'] as const)(
+test.each(['given', 'tells'] as const)(
   'an activation stops reading once it has scanned a long history, and misses no key in it (%s)',
   async (keys) => {
     const { inTurn, together, simulation, range, total } = await open(keys);
@@ -95,7 +93,8 @@ test.each(['expiring', 'tells'] as const)(
     await simulation.advance(31_000);
     replies.push(...(await together(201, 400)));
     await simulation.advance(6_000);
-    expect((await inTurn(401, 401)).reads).toBeLessThanOrEqual(4);
+    // An ask looks for its reply as well as its key.
+    expect((await inTurn(401, 401)).reads).toBeLessThanOrEqual(keys === 'given' ? 5 : 4);
     range.mockRejectedValueOnce(new Error('the disk is busy'));
     await inTurn(390, 440);
     expect((await inTurn(441, 450)).reads).toBe(0);

@@ -1,9 +1,9 @@
 // Tests that an entity is deleted at its deadline only under the expiry rule, and that setting a reminder
 // respects the entity's lifecycle.
 import {
-  actor,
   ask,
-  type HandlerContext,
+  durable,
+  type DurableContext,
   message,
   type Messages,
   protocol,
@@ -15,47 +15,45 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager, FindableEntities } from '../../src/index.ts';
-import { reminderStore, layouts } from './reminder-stores.ts';
+import { reminderStore } from './reminder-stores.ts';
 import { LogRecorder, World } from '../world.ts';
 
 const [second, minute, day] = [1_000, 60_000, 86_400_000];
-type Ctx = HandlerContext<Messages, { count: number }, void>;
-type Hook = (ctx: Ctx) => Promise<unknown> | undefined;
+type Ctx = DurableContext<Messages, { count: number }, void>;
+type Hook = (ctx: Ctx) => unknown;
+const bodies: Hook[] = [];
 
 const Cart = protocol('cart', {
-  run: ask<Hook, unknown>(),
+  run: ask<number, unknown>(),
   open: ask<number, void>(),
   sleep: tell<number>(),
   buy: ask<void, readonly [count: number, headers: unknown]>(),
   count: ask<void, number>(),
   ring: tell<string>(),
-  later: tell(),
-  release: tell(),
 });
 let world: World;
 let carts: FindableEntities<typeof Cart>;
 let store: StateStore;
 let log: LogRecorder;
 let fired: string[];
-let hooks: { start?: Hook; stop?: Hook; ring?: Hook };
+let hooks: { start?: Hook; ring?: Hook };
 
 const { settle, advance } = simulatedTime(() => world.simulation);
 const sleep = (ms: number): Promise<void> =>
   new Promise((resolve) => void world.simulation.after(ms, resolve));
 
-const cart = actor(Cart, {
+const cart = durable(Cart, {
   state: () => ({ count: 0 }),
   onStart: async (ctx) => void (await hooks.start?.(ctx as never)),
-  onStop: async (ctx) => void (await hooks.stop?.(ctx as never)),
   on: {
-    run: async (ctx, body) => body(ctx as never),
-    async open(ctx, deleteAfterMs) {
+    run: async (ctx, at) => bodies[at]?.(ctx as never),
+    open(ctx, deleteAfterMs) {
       ctx.state.count = 1;
-      await ctx.save({ deleteAfterMs });
+      ctx.deleteAfter(deleteAfterMs);
     },
-    sleep: (_, ms) => sleep(ms),
-    async buy(ctx) {
-      await ctx.save({ deleteAt: null });
+    sleep: async (_, ms) => sleep(ms),
+    buy(ctx) {
+      ctx.deleteAt(null);
       return [ctx.state.count, ctx.headers] as const;
     },
     count: (ctx) => ctx.state.count,
@@ -63,8 +61,6 @@ const cart = actor(Cart, {
       fired.push(what);
       await hooks.ring?.(ctx as never);
     },
-    later: (ctx) => ctx.stash(),
-    release: (ctx) => ctx.unstashAll(),
   },
 });
 
@@ -88,7 +84,7 @@ beforeEach(() => {
 });
 afterEach(() => world.stop());
 
-const run = (body: Hook): Promise<unknown> => settle(carts.get('7').ask.run(body));
+const run = (body: Hook): Promise<unknown> => settle(carts.get('7').ask.run(bodies.push(body) - 1));
 const open = (afterMs: number): Promise<void> => settle(carts.get('7').ask.open(afterMs));
 const count = (): Promise<number> => settle(carts.get('7').ask.count());
 const now = (): number => world.seat('a').runtime.wallMs();
@@ -127,31 +123,29 @@ describe('on one node', () => {
   });
 
   test.each([
-    [{ deleteAt: 7 * 365 * day }, 'use deleteAfterMs'],
-    [{ deleteAt: 50 * 365 * day }, 'use deleteAfterMs'],
-    [{ deleteAt: new Date(365 * day) }, 'use deleteAfterMs'],
-    [{ deleteAt: new Date(0) }, 'valid Date'],
-    [{ deleteAfterMs: 0 }, 'positive'],
-    [{ deleteAfterMs: Infinity }, 'finite'],
-    [{ deleteAfterMs: '5' }, 'number'],
-    [{ deleteAfterMs: 5, deleteAt: null }, 'not both'],
-  ])('a save with %j is rejected', async (options, why) => {
-    await expect(run((ctx) => ctx.save(options as never))).rejects.toThrow(why);
+    ['deleteAt', 7 * 365 * day, 'use deleteAfter'],
+    ['deleteAt', 50 * 365 * day, 'use deleteAfter'],
+    ['deleteAt', new Date(365 * day), 'use deleteAfter'],
+    ['deleteAt', new Date(0), 'valid Date'],
+    ['deleteAfter', 0, 'positive'],
+    ['deleteAfter', Infinity, 'finite'],
+    ['deleteAfter', '5', 'number'],
+  ] as const)('ctx.%s(%o) is rejected', async (method, value, why) => {
+    await expect(run((ctx) => ctx[method](value as never))).rejects.toThrow(why);
   });
 
-  test('the deadline of deleteAfterMs can be read from the entity and from its handle, and can be removed', async () => {
-    const remindToo = { name: 'a', time: { afterMs: day }, message: message('ring', 'a') };
-    const deadlineMs = await run(async (ctx) => {
-      const expected = Math.ceil(ctx.now() + minute);
-      await ctx.save({ deleteAfterMs: minute, remind: remindToo });
-      return expected;
+  test('the deadline of deleteAfter() can be read from the entity and from its handle, and can be removed', async () => {
+    const deadlineMs = await run((ctx) => {
+      ctx.deleteAfter(minute);
+      ctx.remind('a', { afterMs: day }, message('ring', 'a'));
+      return Math.ceil(ctx.now() + minute);
     });
     const read = async (): Promise<unknown[]> => [
       await run((ctx) => ctx.expiresAt()),
       await settle(carts.expiresAt('7')),
     ];
     expect(await read()).toEqual([deadlineMs, deadlineMs]);
-    await run((ctx) => ctx.save({ deleteAfterMs: null }));
+    await run((ctx) => ctx.deleteAfter(null));
     expect(await read()).toEqual([undefined, undefined]);
   });
 
@@ -167,7 +161,7 @@ describe('on one node', () => {
   ])(
     'a message to an expired entity is handled only after an overdue reminder that %s',
     async (_, deleteAfterMs, expected) => {
-      hooks.ring = (ctx) => ctx.save({ deleteAfterMs });
+      hooks.ring = (ctx) => deleteAfterMs && ctx.deleteAfter(deleteAfterMs);
       await open(2 * minute);
       await remind(minute);
       await start(day);
@@ -181,7 +175,7 @@ describe('on one node', () => {
     hooks.ring = () => Promise.reject(new Error('unavailable'));
     await advance(minute);
     await expect(count()).rejects.toThrow('an earlier reminder, which may renew it, keeps failing');
-    hooks.ring = (ctx) => ctx.save({ deleteAfterMs: day });
+    hooks.ring = (ctx) => ctx.deleteAfter(day);
     await advance(2 * minute);
     expect(await count()).toBe(1);
   });
@@ -192,7 +186,7 @@ describe('on one node', () => {
       const renewsMs = now() + 15 * second;
       hooks.ring = (ctx) => {
         if (fired.includes('late')) return undefined;
-        return now() < renewsMs ? Promise.reject(new Error('not yet')) : ctx.save({ deleteAt: null });
+        return now() < renewsMs ? Promise.reject(new Error('not yet')) : ctx.deleteAt(null);
       };
       await remind(second);
       await open(second);
@@ -203,32 +197,6 @@ describe('on one node', () => {
       expect([fired.at(-1), await count()]).toEqual(['late', 1]);
     },
   );
-
-  test('an expired entity keeps receiving messages while it has a stashed reminder', async () => {
-    hooks.ring = async (ctx) => (fired.length === 1 ? ctx.stash() : undefined);
-    await remind(second);
-    await open(2 * second);
-    await advance(3 * second);
-    expect(await count()).toBe(1);
-    carts.get('7').tell.release();
-    await advance(10 * second);
-    expect([fired, await isStored()]).toEqual([['a', 'a'], false]);
-  });
-
-  test.each([
-    ['runs once if it is set again', ['a', 'a'], 'set'],
-    ['does not run if it is forgotten', ['a'], 'forget'],
-  ])('a stashed reminder %s', async (_, expected, change) => {
-    const at = now() + second;
-    const set: Hook = (ctx) => ctx.remind('a', { at }, message('ring', 'a'));
-    hooks.ring = async (ctx) => (fired.length === 1 ? ctx.stash() : undefined);
-    await run(set);
-    await advance(2 * second);
-    await run(change === 'set' ? set : (ctx) => ctx.forget('a'));
-    carts.get('7').tell.release();
-    await advance(20 * second);
-    expect(fired).toEqual(expected);
-  });
 
   test('a message that arrives after deleteAt does not wait for the overdue reminders of other entities', async () => {
     hooks.ring = () => sleep(3 * second);
@@ -243,40 +211,22 @@ describe('on one node', () => {
     expect(fired).toContain('199');
   });
 
-  test('a reminder fires again if its handler uses ctx.save() to set it for the same time', async () => {
-    const again = { name: 'a', time: { at: now() + second }, message: message('ring', 'a') };
-    hooks.ring = (ctx) => (fired.length < 3 ? ctx.save({ remind: again }) : undefined);
-    await run((ctx) => ctx.save({ remind: again }));
-    await advance(minute);
-    expect(fired).toEqual(['a', 'a', 'a']);
-  });
-
-  test('a stashed message postpones the deletion of an expired entity, but not forever', async () => {
-    await open(second);
-    await run(async (ctx) => void ctx.after(10 * minute, () => {}));
-    carts.get('7').tell.later();
-    await advance(30 * second);
-    expect(await isStored()).toBe(true);
-    await advance(minute);
-    expect(await isStored()).toBe(false);
-  });
-
-  test('a reminder’s handler can save even if the state and the reminder update are too large for one write', async () => {
+  test('a reminder’s handler can change the state even if the state and the reminder update are too large for one write', async () => {
     const save = store.save.bind(store);
+    let rejected = 0;
     store.save = (...all) =>
-      all[3]?.times === undefined ? save(...all) : Promise.reject(storageFull('too large'));
-    hooks.ring = (ctx) => ((ctx.state.count += 1), ctx.save());
+      all[3]?.times === undefined
+        ? save(...all)
+        : ((rejected += 1), Promise.reject(storageFull('too large')));
+    hooks.ring = (ctx) => (ctx.state.count += 1);
     await remind(second);
     await advance(minute);
-    expect([fired, await count(), await settle(carts.reminders('7'))]).toEqual([['a'], 1, []]);
+    expect([fired, await count(), await settle(carts.reminders('7')), rejected]).toEqual([['a'], 1, [], 1]);
   });
 });
 
-describe.each(layouts)('with reminders %s', (way) => {
-  beforeEach(async () => {
-    ({ store } = reminderStore(way));
-    await start();
-  });
+describe('setting a reminder', () => {
+  beforeEach(() => start());
 
   test.each([
     ['the same payload', 'a', ['a', 'behind']],
@@ -285,11 +235,11 @@ describe.each(layouts)('with reminders %s', (way) => {
     'a due reminder keeps its position in the mailbox when it is set again for the same time with %s',
     async (_, payload, expected) => {
       const at = now() + second;
+      await run((ctx) => ctx.remind('a', { at }, message('ring', 'a')));
+      world.simulation.after(1.5 * second, () => carts.get('7').tell.ring('behind'));
       await run(async (ctx) => {
-        await ctx.remind('a', { at }, message('ring', 'a'));
         await sleep(2 * second);
-        carts.get('7').tell.ring('behind');
-        await ctx.remind('a', { at }, message('ring', payload));
+        ctx.remind('a', { at }, message('ring', payload));
       });
       await advance(minute);
       expect(fired).toEqual(expected);
@@ -312,16 +262,13 @@ describe.each(layouts)('with reminders %s', (way) => {
     expect(fired).toEqual(['a', 'a', 'a']);
   });
 
-  test('a deleted entity cannot set a reminder, in its handler or in onStop', async () => {
-    const errors: unknown[] = [];
-    const missYou: Hook = (ctx) =>
-      ctx
-        .remind('a', { afterMs: second }, message('ring', 'a'))
-        .catch((error: unknown) => errors.push(error));
-    hooks.stop = missYou;
-    await run((ctx) => ctx.delete().then(() => missYou(ctx)));
+  test('a handler that deletes its entity leaves no reminder', async () => {
+    await run((ctx) => {
+      ctx.delete();
+      ctx.remind('a', { afterMs: second }, message('ring', 'a'));
+    });
     await advance(minute);
-    expect([errors, fired]).toMatchObject([[{ code: 'ACTOR_TERMINATED' }, { code: 'ACTOR_TERMINATED' }], []]);
+    expect([fired, await settle(carts.reminders('7'))]).toEqual([[], []]);
   });
 });
 

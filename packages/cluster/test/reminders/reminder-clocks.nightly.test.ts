@@ -1,5 +1,5 @@
 // Tests reminders on a node whose clock is set back.
-import { actor, ActorError, message, protocol, type StateStore, tell } from '@actor/core';
+import { ActorError, durable, message, protocol, type StateStore, tell } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -17,14 +17,13 @@ const [second, minute, hour] = [1_000, 60_000, 3_600_000];
 const Bell = protocol('bell', { ring: tell() });
 let isUnavailable = false;
 let [rings, ringMs] = [0, 0];
-const bell = actor(Bell, {
+const bell = durable(Bell, {
   state: () => ({ rings: 0 }),
   on: {
     async ring(ctx) {
       rings += 1;
       await pause(world.seat('a').runtime, ringMs);
       ctx.state.rings = rings;
-      await ctx.save();
     },
   },
 });

@@ -1,13 +1,12 @@
 // Tests reminders and `deleteAt` when shards move or the store fails.
 import {
-  actor,
   ask,
-  type HandlerContext,
+  durable,
+  type DurableContext,
   memoryStateStore,
   message,
   type Messages,
   protocol,
-  type SavedReminder,
   type StateStore,
   tell,
 } from '@actor/core';
@@ -23,10 +22,12 @@ const { settle, advance } = simulatedTime(() => world.simulation);
 const sleep = (ms: number): Promise<void> =>
   new Promise((resolve) => void world.simulation.after(ms, resolve));
 
-type Ctx = HandlerContext<Messages, { count: number }, void>;
+type Body = (ctx: DurableContext<Messages, { count: number }, void, unknown, number>) => unknown;
+const bodies: Body[] = [];
 const Bell = protocol('bell', {
-  run: ask<(ctx: Ctx) => Promise<unknown>, unknown>(),
+  run: ask<number, unknown>(),
   ring: tell(),
+  arm: tell(),
   work: tell(),
   keep: tell(),
   count: ask<void, number>(),
@@ -37,23 +38,22 @@ let store: StateStore & { readonly index: StateIndex };
 let fired: string[];
 let log: LogRecorder;
 
-const after = (afterMs: number, name = 'a'): SavedReminder => ({
-  name,
-  time: { afterMs },
-  message: message('ring'),
-});
-const bell = actor(Bell, {
+const bell = durable(Bell, {
   state: () => ({ count: 0 }),
-  apply: (state) => void (state.count += 1),
+  apply: (state, amount: number) => void (state.count += amount),
   on: {
-    run: (ctx, body) => body(ctx as never),
-    ring: (ctx) => void fired.push(`${ctx.entityId}`),
-    async work(ctx) {
-      await ctx.record(1, { deleteAt: ctx.now() + 200, remind: after(100) });
-      await sleep(2 * second);
+    run: async (ctx, at) => bodies[at]?.(ctx as never),
+    ring: (ctx) => void fired.push(ctx.entityId),
+    arm(ctx) {
+      ctx.record(1);
+      ctx.deleteAt(ctx.now() + 200);
+      ctx.remind('a', { afterMs: 100 }, message('ring'));
     },
-    async keep(ctx) {
-      await ctx.record(1, { deleteAt: null, remind: { name: 'a', time: null } });
+    work: async () => sleep(2 * second),
+    keep(ctx) {
+      ctx.record(1);
+      ctx.deleteAt(null);
+      ctx.forget('a');
       // The next owner may have fired the reminder before this message arrived.
       fired = fired.filter((id) => id !== ctx.entityId);
     },
@@ -64,12 +64,7 @@ const bell = actor(Bell, {
 function hostBells(node: ClusterManager, shards = 1): EntitiesOf<typeof Bell> {
   // The store outlives each node.
   Object.assign(store, { scope: 'cluster', stop: () => Promise.resolve() });
-  return node.entities(bell, {
-    shards,
-    passivateAfterMs: second,
-    store: () => store,
-    serializePayloads: false,
-  });
+  return node.entities(bell, { shards, passivateAfterMs: second, store: () => store });
 }
 
 async function start(): Promise<void> {
@@ -82,8 +77,7 @@ beforeEach(() => {
 });
 afterEach(() => world.stop());
 
-const run = (body: (ctx: Ctx) => Promise<unknown>, id = '7'): Promise<unknown> =>
-  settle(bells.get(id).ask.run(body));
+const run = (body: Body, id = '7'): Promise<unknown> => settle(bells.get(id).ask.run(bodies.push(body) - 1));
 const remind = (id: string, afterMs: number): Promise<void> =>
   bells.remind(id, 'a', { afterMs }, message('ring'));
 const idsOf = (length: number): string[] => Array.from({ length }, (_, number) => `${number}`);
@@ -96,6 +90,7 @@ test.each(['with', 'without'])(
     const handles = nodes.map((node) => hostBells(node, 16));
     await advance(3 * second);
     const ids = idsOf(20);
+    for (const id of ids) handles[1]?.get(id).tell.arm();
     for (const id of ids) handles[1]?.get(id).tell.work();
     for (const id of ids) handles[1]?.get(id).tell.keep();
     await advance(second);
@@ -110,19 +105,17 @@ test.each(['with', 'without'])(
   },
 );
 
-test('the body of a transaction that saves a reminder can call `remind`', async () => {
+test('the statements of a transaction that sets a reminder can set another one through the handle', async () => {
   const saveWithin: StateStore['saveWithin'] = (_, ...rest) => store.save(...rest);
   Object.assign(store, { saveWithin });
   await start();
-  await run((ctx) =>
-    ctx.save({
-      remind: after(second, 'a'),
-      async within(save) {
-        await ctx.remind('b', { afterMs: second }, message('ring'));
-        await save(undefined);
-      },
-    }),
-  );
+  await run((ctx) => {
+    ctx.remind('b', { afterMs: second }, message('ring'));
+    ctx.joinCommit(
+      (body) => body(undefined, undefined),
+      () => remind('7', second),
+    );
+  });
   await advance(minute);
   expect(fired).toEqual(['7', '7']);
 });
@@ -136,7 +129,8 @@ test('a store wrapper that drops the last argument of a write loses no reminder 
     await run((ctx) => ctx.remind('a', { afterMs: minute }, message('ring')), id);
     await settle(bells.delete(id));
   }
-  await run((ctx) => ctx.record(1, { remind: after(minute) }), '9');
+  await run((ctx) => ctx.record(1), '9');
+  await run((ctx) => (ctx.record(1), ctx.remind('a', { afterMs: minute }, message('ring'))), '9');
   await advance(2 * minute);
   expect(fired).toEqual(['9']);
   expect(log.at('warn')).toEqual(Array.from({ length: 2 }, () => expect.stringContaining('last argument')));
@@ -162,7 +156,7 @@ test('a retried change of reminders needs a write of its own, although the unack
   store.index.putTimes = (...all) => putTimes(...all).then(() => Promise.reject(new Error('ECONNRESET')));
   const cancel = () => settle(bells.forget('7', 'a'));
   // A busy entity keeps its record of the reminders between the calls.
-  await run(async (ctx) => ctx.work(sleep(minute)));
+  await run((ctx) => ctx.afterCommit(() => sleep(minute)));
   await expect(cancel()).rejects.toThrow('ECONNRESET');
   await expect(cancel()).rejects.toThrow('ECONNRESET');
   store.index.putTimes = putTimes;

@@ -1,11 +1,11 @@
 // Tests that the owner of a shard loads its reminder list only if the store may have one.
-import { actor, ActorError, message, protocol, type StateStore, tell } from '@actor/core';
+import { ActorError, durable, message, protocol, type StateStore, tell } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
 const Bell = protocol('bell', { ring: tell() });
-const bell = actor(Bell, { state: () => 0, on: { ring: (ctx) => void fired.push(`${ctx.entityId}`) } });
+const bell = durable(Bell, { state: () => 0, on: { ring: (ctx) => void fired.push(`${ctx.entityId}`) } });
 let world: World;
 let fired: string[];
 let loadedLists: string[];
@@ -40,11 +40,6 @@ async function remindAndRestart(bells: Awaited<ReturnType<typeof start>>): Promi
 test('a new cluster loads no reminder list, also after a restart', async () => {
   await remindAndRestart(await start());
   expect({ fired, loadedLists }).toEqual({ fired: ['7'], loadedLists: [] });
-});
-
-test('a list that was written to a new store without its index is still migrated', async () => {
-  await remindAndRestart(await start((store) => Object.assign(store, { index: undefined })));
-  expect(fired).toEqual(['7']);
 });
 
 test('the lists of a wrapped store are loaded, because the wrapper might rename their keys', async () => {

@@ -1,5 +1,5 @@
 // Tests reminders when their entities move and when their nodes crash.
-import { actor, ask, message, protocol, tell } from '@actor/core';
+import { ask, durable, memoryStateStore, message, protocol, tell } from '@actor/core';
 import { Envelope, Method, type ReplySink } from '@actor/core/internal';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -29,18 +29,17 @@ beforeEach(() => {
   onHandled = () => {};
 });
 
-/** Hosts bells whose handler either takes `ms` without saving, or saves immediately if `ms` is 0. */
+/** Hosts bells whose handler takes `ms`. */
 function hostBells(node: ClusterManager): EntitiesOf<typeof Bell> {
   const name = node.self().nodeId;
-  const bell = actor(Bell, {
+  const bell = durable(Bell, {
     state: () => ({ count: 0 }),
     on: {
       async ring(ctx, ms) {
         fired.push({ id: `${ctx.entityId}`, node: name });
         ctx.state.count += 1;
         if (ms > 0) await new Promise<void>((resolve) => void world.simulation.after(ms, resolve));
-        else await ctx.save();
-        onHandled(name);
+        ctx.afterCommit(() => onHandled(name));
       },
       count: (ctx) => ctx.state.count,
     },
@@ -75,7 +74,7 @@ test('replicated reminders fire on time after every node has crashed and restart
   expect(sorted()).toEqual(ids);
 });
 
-test('an entity that saves handles each reminder once, even if its node crashes before the outcome is stored', async () => {
+test('an entity handles each reminder once, even if its node crashes just after the handler’s write', async () => {
   await start('abc');
   await remindAll(10_000);
   let lost: string | undefined;
@@ -104,7 +103,7 @@ test('a remind request that arrives while the shard changes owner is routed agai
     send: () => {},
     copy: (value) => ({ copy: value, bytes: 1 }),
     open: () => new Promise(() => {}),
-    store: undefined,
+    store: { index: memoryStateStore()().index } as never,
   });
   const reply = { kind: 'ask', closed: false, reject: expect.unreachable } as unknown as ReplySink;
   const request = { name: 'x', time: { afterMs: 1 }, message: message('ring', 0) };
@@ -140,7 +139,7 @@ test('a reminder whose handler was removed by one deployment fires after a later
   };
   hostBells(await world.start('a', { ...world.withRaft('a'), joinAddresses: [] }));
   await settle(handle('a').remind('7', 'x', { afterMs: 20_000 }, message('ring', 0)));
-  const other = actor(protocol('bell', { count: ask<void, number>() }), { on: { count: () => 0 } });
+  const other = durable(protocol('bell', { count: ask<void, number>() }), { on: { count: () => 0 } });
   await redeploy((node) => node.entities(other, { shards: 16, store: replicatedState() }));
   await advance(60_000);
   expect(await settle(handle('a').reminders('7'))).toMatchObject([
@@ -154,7 +153,7 @@ test('a reminder whose handler was removed by one deployment fires after a later
 test('a singleton that was down when its nightly reminder was due runs the reminder once after it restarts', async () => {
   const Job = protocol('job', { run: tell() });
   let runs = 0;
-  const job = actor(Job, {
+  const job = durable(Job, {
     onStart: (ctx) => ctx.remind('nightly', { cron: '0 3 * * *' }, message('run')),
     on: { run: () => void (runs += 1) },
   });

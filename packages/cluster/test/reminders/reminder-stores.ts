@@ -18,6 +18,7 @@ export function reminderStore(layout: (typeof layouts)[number], options?: StateS
   store.append = (key, ...rest) =>
     key.endsWith(':reminders') ? made.onWrite(() => append(key, ...rest)) : append(key, ...rest);
   store.index.putTimes = (...all) => made.onWrite(() => putTimes(...all));
-  if (layout === 'in lists') Object.assign(store, { index: undefined });
+  // A store has lists until it is upgraded. Only a handle can set their reminders.
+  if (layout === 'in lists') store.index.isUpgraded = () => Promise.resolve(false);
   return made;
 }

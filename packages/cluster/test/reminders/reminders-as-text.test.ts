@@ -1,9 +1,9 @@
-import { actor, message, protocol, tell } from '@actor/core';
+import { durable, message, protocol, tell } from '@actor/core';
 import { expect, onTestFinished, test } from 'vitest';
 import { reminderStore, layouts } from './reminder-stores.ts';
 import { World } from '../world.ts';
 
-const bell = actor(protocol('bell', { ring: tell<unknown>() }), { on: { ring: () => {} } });
+const bell = durable(protocol('bell', { ring: tell<unknown>() }), { on: { ring: () => {} } });
 
 test.each(layouts)('a JSON store holds reminders %s as readable text, and restores them', async (way) => {
   const world = new World();

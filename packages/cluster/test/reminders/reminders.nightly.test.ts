@@ -1,4 +1,14 @@
-import { actor, ActorError, message, refuse, type ReminderTime, type StateStore } from '@actor/core';
+import {
+  actor,
+  ActorError,
+  durable,
+  message,
+  protocol,
+  tell,
+  refuse,
+  type ReminderTime,
+  type StateStore,
+} from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -19,24 +29,20 @@ let fired: { readonly what: string; readonly atMs: number }[] = [];
 beforeEach(() => (fired = []));
 const firedPayloads = (): string[] => fired.map(({ what }) => what);
 
-const bell = actor(Bell, {
+const bell = durable(Bell, {
   state: () => ({ count: 0 }),
   on: {
     set: (ctx, { name, time, what = name }) => ctx.remind(name, time, message('ring', what)),
     forget: (ctx, name) => ctx.forget(name),
-    wait: (_, ms) => new Promise((resolve) => void world.simulation.after(ms, resolve)),
-    async ring(ctx, what) {
+    wait: async (_, ms) => new Promise<void>((resolve) => void world.simulation.after(ms, resolve)),
+    ring(ctx, what) {
       fired.push({ what, atMs: ctx.now() });
       if (what.startsWith('fail')) throw new Error('out of paper');
       if (what === 'refuse') throw refuse(Bell, 'busy');
-      if (what === 'enough') {
-        await ctx.forget('enough');
-        ctx.signal.throwIfAborted();
-      }
+      if (what === 'enough') ctx.forget('enough');
       if (what === 'again' && ctx.state.count < 3)
-        await ctx.remind('again', { afterMs: 0 }, message('ring', 'again'));
+        ctx.remind('again', { afterMs: 0 }, message('ring', 'again'));
       ctx.state.count += 1;
-      await ctx.save();
     },
     count: (ctx) => ctx.state.count,
     tune: () => {},
@@ -59,7 +65,14 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     bells = node.entities(bell, { shards: 4, passivateAfterMs: second, ...kept });
   });
   const set = (name: string, time: ReminderTime, what?: string): Promise<void> =>
-    settle(bells.get('7').ask.set({ name, time, what }));
+    settle(
+      way === 'in lists'
+        ? bells.remind('7', name, time, message('ring', what ?? name))
+        : bells.get('7').ask.set({ name, time, what }),
+    );
+  const forget = (name: string): Promise<void> =>
+    settle(way === 'in lists' ? bells.forget('7', name) : bells.get('7').ask.forget(name));
+
   const now = (): number => world.seat('a').runtime.wallMs();
 
   test('a reminder activates a passivated entity once, and not before it is due', async () => {
@@ -75,18 +88,19 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     expect((fired[1]?.atMs ?? 0) - dueMs).toBeLessThan(second);
   });
 
-  test('a reminder in the past fires immediately, and its handler can set it again', async () => {
-    await set('again', { at: 0 });
-    await advance(second);
-    expect(firedPayloads()).toEqual(['again', 'again', 'again', 'again']);
-  });
+  if (way === 'next to the states')
+    test('a reminder in the past fires immediately, and its handler can set it again', async () => {
+      await set('again', { at: 0 });
+      await advance(second);
+      expect(firedPayloads()).toEqual(['again', 'again', 'again', 'again']);
+    });
 
   test('a reminder replaces one with the same name, and does not fire after forget()', async () => {
     await set('a', { afterMs: minute }, 'first');
     await set('a', { afterMs: 2 * minute }, 'second');
     await set('b', { afterMs: minute });
-    await settle(bells.get('7').ask.forget('b'));
-    await settle(bells.get('7').ask.forget('never set'));
+    await forget('b');
+    await forget('never set');
     await advance(hour);
     expect(firedPayloads()).toEqual(['second']);
   });
@@ -101,12 +115,13 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     expect(fired).toEqual([]);
   });
 
-  test('a recurring reminder ends when its handler forgets it, and that handler is not aborted', async () => {
-    await set('enough', { cron: '*/10 * * * *' });
-    await advance(hour);
-    expect(firedPayloads()).toEqual(['enough']);
-    expect(await settle(bells.get('7').ask.count())).toBe(1);
-  });
+  if (way === 'next to the states')
+    test('a recurring reminder ends when its handler forgets it, and that handler’s change is stored', async () => {
+      await set('enough', { cron: '*/10 * * * *' });
+      await advance(hour);
+      expect(firedPayloads()).toEqual(['enough']);
+      expect(await settle(bells.get('7').ask.count())).toBe(1);
+    });
 
   test('a cron reminder follows its timezone, and fires once when daylight saving starts or ends', async () => {
     const { runtime } = world.seat('a');
@@ -361,7 +376,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     });
     await expect(remind('a', message('ring', { x: [() => {}] }))).rejects.toMatchObject({
       code: 'ACTOR_NOT_SERIALIZABLE',
-      details: { path: 'payload.x[0]' },
+      details: { path: 'payload.message.payload.x[0]' },
     });
     await expect(remind('', message('ring'))).rejects.toMatchObject({ details: { path: 'name' } });
     await expect(settle(bells.forget('7', undefined as never))).rejects.toMatchObject({
@@ -395,10 +410,8 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
 
 test('entities without a store reject reminders with an error that names the store option', async () => {
   const node = await world.start('a', { joinAddresses: [] });
-  const bells = node.entities(bell, { shards: 4 });
+  const bells = node.entities(actor(protocol('bell', { ring: tell<string>() }), { on: { ring() {} } }));
   const why = { code: 'ACTOR_CONFIG_INVALID', message: expect.stringContaining('store') };
   const set = bells.remind('7', 'a', { afterMs: 1 }, message('ring', 'a'));
   await expect(settle(set)).rejects.toMatchObject(why);
-  const asked = bells.get('7').ask.set({ name: 'a', time: { afterMs: 1 } });
-  await expect(settle(asked)).rejects.toMatchObject({ cause: why });
 });

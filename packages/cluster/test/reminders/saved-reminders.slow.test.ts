@@ -1,21 +1,18 @@
-// Tests the options `remind` and `deleteAt` of a save, and the migration of reminders from per-shard lists to
+// Tests the reminders and the expiry that a handler sets, and the migration of reminders from per-shard lists to
 // their entities.
 import {
-  actor,
   ActorError,
   ask,
-  type HandlerContext,
+  durable,
+  type DurableContext,
   memoryStateStore,
   message,
   type Messages,
   protocol,
-  type SavedReminder,
   type StateStore,
   tell,
-  type WakeOptions,
   withHeaders,
 } from '@actor/core';
-import { notUpgraded } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -25,9 +22,10 @@ import { LogRecorder, World } from '../world.ts';
 const [second, minute, hour, day] = [1_000, 60_000, 3_600_000, 86_400_000];
 const { settle, advance } = simulatedTime(() => world.simulation);
 
-type Ctx = HandlerContext<Messages, { count: number }, void>;
+type Ctx = DurableContext<Messages, { count: number }, void, unknown, number>;
+type Body = (ctx: Ctx) => unknown;
 const Bell = protocol('bell', {
-  run: ask<(ctx: Ctx) => Promise<unknown>, unknown>(),
+  run: ask<number, unknown>(),
   ring: tell<string>(),
   count: ask<void, number>(),
 });
@@ -39,24 +37,19 @@ let fired: string[];
 let activations: string[];
 /** The names of the store calls that have written an entity. */
 let writes: string[];
-let onRing: (ctx: Ctx) => Promise<void>;
-let applies: number;
+let onRing: Body;
+const bodies: Body[] = [];
 const log = new LogRecorder();
 
-const bell = actor(Bell, {
+const bell = durable(Bell, {
   state: () => ({ count: 0 }),
-  apply(state, event: number | 'once') {
-    applies += 1;
-    // The first call is the trial on a copy of the state, which must pass.
-    if (event === 'once' && applies > 1) throw new Error('not twice');
-    state.count += 1;
-  },
+  apply: (state, amount: number) => void (state.count += amount),
   onStart: (ctx) => void activations.push(`${ctx.entityId}`),
   on: {
-    run: (ctx, body) => body(ctx as never),
-    async ring(ctx, what) {
+    run: async (ctx, at) => bodies[at]?.(ctx as never),
+    ring(ctx, what) {
       fired.push(what);
-      await onRing(ctx as never);
+      onRing(ctx as never);
     },
     count: (ctx) => ctx.state.count,
   },
@@ -79,7 +72,6 @@ function spied(): StateStore {
 async function start(): Promise<void> {
   node = await world.start('a', { joinAddresses: [], heartbeatIntervalMs: minute, logger: log.logger });
   bells = node.entities(bell, {
-    serializePayloads: false,
     shards: 4,
     passivateAfterMs: second,
     store: () => store,
@@ -94,137 +86,134 @@ async function restart(): Promise<void> {
 
 beforeEach(() => {
   world = new World();
-  [fired, activations, writes, applies, log.lines.length] = [[], [], [], 0, 0];
+  [fired, activations, writes, log.lines.length] = [[], [], [], 0];
   onRing = (ctx) => ctx.record(1);
   store = spied();
 });
 afterEach(() => world.stop());
 
-const run = (body: (ctx: Ctx) => Promise<unknown>, id = '7'): Promise<unknown> =>
-  settle(bells.get(id).ask.run(body));
-const save = (options: WakeOptions, id = '7'): Promise<unknown> =>
-  run((ctx) => ((ctx.state.count += 1), ctx.save(options)), id);
-const after = (afterMs: number, name = 'a'): SavedReminder => ({
-  name,
-  time: { afterMs },
-  message: message('ring', name),
-});
+const send = (body: Body, ref = bells.get('7')): Promise<unknown> => ref.ask.run(bodies.push(body) - 1);
+const run = (body: Body): Promise<unknown> => settle(send(body));
+/** Changes the state, in one transaction with `more`. */
+const save = (more: Body = () => {}): Promise<unknown> => run((ctx) => (ctx.record(1), more(ctx)));
+const remind = (ctx: Ctx, afterMs: number, name = 'a'): void =>
+  ctx.remind(name, { afterMs }, message('ring', name));
+const sleep = (ms: number): Promise<void> =>
+  new Promise((resolve) => void world.simulation.after(ms, resolve));
 const now = (): number => world.seat('a').runtime.wallMs();
 const count = (): Promise<number> => settle(bells.get('7').ask.count());
 const names = async (id = '7'): Promise<string[]> =>
   (await settle(bells.reminders(id))).map(({ name }) => name);
 
-describe('a save with a reminder', () => {
+describe('a transaction with a reminder', () => {
   beforeEach(start);
 
   test.each([
-    ['save', (ctx: Ctx) => ctx.save({ remind: after(minute) })],
-    ['append', (ctx: Ctx) => ctx.record(1, { remind: after(minute) })],
-  ])(
-    'saving a state with a reminder takes one write, and handling the reminder takes one more (%s)',
-    async (write, body) => {
-      await run(body);
-      await restart();
-      await advance(minute - second);
-      expect(fired).toEqual([]);
-      await advance(10 * minute);
-      // A snapshot of the initial state precedes the first event.
-      const base = write === 'append' ? ['save'] : [];
-      expect([fired, writes, await names()]).toEqual([['a'], [...base, write, 'append'], []]);
-    },
-  );
+    ['a new entity', 'save'],
+    ['a stored entity', 'append'],
+  ])('takes one write, and handling the reminder takes one more (%s)', async (_, write) => {
+    if (write === 'append') await save();
+    writes = [];
+    await save((ctx) => remind(ctx, minute));
+    await restart();
+    await advance(minute - second);
+    expect(fired).toEqual([]);
+    await advance(10 * minute);
+    expect([fired, writes, await names()]).toEqual([['a'], [write, 'append'], []]);
+  });
 
   test('a reminder that recurs or that its handler sets again costs one write each time', async () => {
-    onRing = (ctx) => ctx.save(fired.at(-1) === 'a' ? { remind: after(minute) } : undefined);
-    await save({
-      remind: [after(minute), { name: 'b', time: { cron: '* * * * *' }, message: message('ring', 'b') }],
+    onRing = (ctx) => {
+      ctx.record(1);
+      if (fired.at(-1) === 'a') remind(ctx, minute);
+    };
+    await save((ctx) => {
+      remind(ctx, minute);
+      ctx.remind('b', { cron: '* * * * *' }, message('ring', 'b'));
     });
     await advance(5 * minute + second);
     expect(fired.toSorted().join('')).toBe('aaaaabbbbb');
-    expect(writes).toEqual(Array.from({ length: 11 }, () => 'save'));
+    expect(writes).toHaveLength(11);
+    expect(writes).not.toContain('putTimes');
   });
 
-  test('a save leaves other reminders unchanged, and removes one with `time: null`', async () => {
-    await save({ remind: [after(minute, 'a'), after(2 * minute, 'b'), after(3 * minute, 'c')] });
-    await save({ remind: { name: 'b', time: null } });
-    await save({});
+  test('leaves other reminders unchanged, and removes one with forget()', async () => {
+    await save((ctx) => ['a', 'b', 'c'].map((name, at) => remind(ctx, (at + 1) * minute, name)));
+    await save((ctx) => ctx.forget('b'));
+    await save();
     expect(node.inspect().entities).toMatchObject([{ reminders: 2 }]);
     await advance(5 * minute);
     expect(fired).toEqual(['a', 'c']);
   });
 
-  test('a saved reminder gets the headers of the message that set it', async () => {
+  test('a reminder gets the headers of the message that set it', async () => {
     let headers: unknown;
-    onRing = async (ctx) => void (headers = ctx.headers);
-    const ref = withHeaders(bells.get('7'), { tenant: 'x' });
-    await settle(ref.ask.run((ctx) => ctx.save({ remind: after(1) })));
+    onRing = (ctx) => (headers = ctx.headers);
+    await settle(send((ctx) => remind(ctx, 1), withHeaders(bells.get('7'), { tenant: 'x' })));
     await advance(second);
     expect(headers).toEqual({ tenant: 'x' });
   });
 
-  test.each([
-    [{ remind: { ...after(1), time: { afterMs: -1 } } }, 'afterMs: '],
-    [{ remind: { ...after(1), name: '' } }, 'name'],
-    [{ remind: { name: 'a', time: { afterMs: 1 } } }, 'message: '],
-    [{ remind: { name: 'a', message: message('ring', 'a') } }, 'time'],
-    [{ remind: { ...after(1), mesage: 1 } }, 'mesage'],
-    [{ remind: 'tomorrow' }, 'remind'],
-    [{ remnid: after(1) }, 'remind'],
-    [{ deleteAt: 1_800_000_000 }, 'not seconds'],
-    [{ deleteAt: new Date('soon') }, 'deleteAt: '],
-    [{ deleteAt: '' }, 'deleteAt: '],
-    [{ deleteAt: false }, 'deleteAt: '],
-    [{ deleteAt: 0 }, 'deleteAt: '],
-  ])('a save with the invalid options %j writes nothing', async (options, why) => {
+  test.each<[string, Body, string]>([
+    ['a negative delay', (ctx) => remind(ctx, -1), 'afterMs: '],
+    ['an empty name', (ctx) => remind(ctx, 1, ''), 'name'],
+    ['no message', (ctx) => ctx.remind('a', { afterMs: 1 }, undefined as never), 'message'],
+    ['no time', (ctx) => ctx.remind('a', undefined as never, message('ring', 'a')), 'time'],
+    ['an expiry in seconds', (ctx) => ctx.deleteAt(1_800_000_000), 'not seconds'],
+    ['an invalid date', (ctx) => ctx.deleteAt(new Date('soon')), 'deleteAt: '],
+    ['an empty expiry', (ctx) => ctx.deleteAt('' as never), 'deleteAt: '],
+    ['an expiry of false', (ctx) => ctx.deleteAt(false as never), 'deleteAt: '],
+    ['an expiry of 0', (ctx) => ctx.deleteAt(0), 'deleteAt: '],
+  ])('writes nothing if it has %s', async (_, body, why) => {
     world.seat('a').runtime.jump(2 * 365 * day);
-    for (const body of [
-      (ctx: Ctx) => ctx.save(options as never),
-      (ctx: Ctx) => ctx.record(1, options as never),
-    ])
-      await expect(run(body)).rejects.toMatchObject({
-        cause: { code: 'ACTOR_CONFIG_INVALID', message: expect.stringContaining(why) },
-      });
+    await expect(save(body)).rejects.toMatchObject({
+      cause: { code: 'ACTOR_CONFIG_INVALID', message: expect.stringContaining(why) },
+    });
     expect(writes).toEqual([]);
   });
 
-  test('a save that the store rejects changes no reminder', async () => {
-    await save({ remind: after(minute) });
-    const write = store.save.bind(store);
-    store.save = () => Promise.reject(new ActorError('ACTOR_STORAGE_FULL', 'Full.', { outcome: 'none' }));
-    await expect(save({ remind: [after(second, 'b'), { name: 'a', time: null }] })).rejects.toThrow('Full.');
-    store.save = write;
+  test('changes no reminder if the store rejects it', async () => {
+    await save((ctx) => remind(ctx, minute));
+    const before = { save: store.save.bind(store), append: store.append.bind(store) };
+    store.save = store.append = () =>
+      Promise.reject(new ActorError('ACTOR_STORAGE_FULL', 'Full.', { outcome: 'none' }));
+    await expect(save((ctx) => (remind(ctx, second, 'b'), ctx.forget('a')))).rejects.toThrow('Full.');
+    Object.assign(store, before);
     await advance(2 * minute);
     expect(fired).toEqual(['a']);
   });
 
-  test('a saved reminder fires even if the store never acknowledged the write', async () => {
+  test('its reminder fires even if the store never acknowledged the write', async () => {
     const write = store.save.bind(store);
     store.save = (...all) => write(...all).then(() => Promise.reject(new Error('ECONNRESET')));
-    await expect(save({ remind: after(minute) })).rejects.toThrow('ECONNRESET');
+    await expect(save((ctx) => remind(ctx, minute))).rejects.toThrow('ECONNRESET');
     await advance(3 * minute);
     expect(fired).toEqual(['a']);
   });
 
-  test('reminder changes are undone together with an event for which `apply` throws after the write', async () => {
-    await save({ remind: after(minute) });
-    const options = { remind: [after(second, 'b'), { name: 'a', time: null }], deleteAt: now() + second };
-    await expect(run((ctx) => ctx.record('once', options))).rejects.toThrow('not twice');
+  test('changes neither reminders nor the expiry if its handler throws', async () => {
+    await save((ctx) => remind(ctx, minute));
+    const failing: Body = (ctx) => {
+      remind(ctx, second, 'b');
+      ctx.forget('a');
+      ctx.deleteAt(now() + second);
+      throw new Error('out of paper');
+    };
+    await expect(save(failing)).rejects.toThrow('out of paper');
     await advance(2 * minute);
     expect([fired, await count()]).toEqual([['a'], 2]);
   });
 
-  test('a saved reminder and concurrent reminders from the handle are all stored', async () => {
+  test('its reminder and concurrent reminders from the handle are all stored', async () => {
     const outside = ['b', 'c', 'd'].map((name) =>
       bells.remind('7', name, { afterMs: hour }, message('ring', name)),
     );
-    await settle(
-      Promise.all([bells.get('7').ask.run((ctx) => ctx.save({ remind: after(hour) })), ...outside]),
-    );
+    await settle(Promise.all([send((ctx) => remind(ctx, hour)), ...outside]));
     expect((await names()).toSorted()).toEqual(['a', 'b', 'c', 'd']);
   });
 
   test('a reminder fires even if the previous owner stored it after the shard had moved', async () => {
-    await save({ remind: after(day) });
+    await save((ctx) => remind(ctx, day));
     const { times } = (await store.read?.('bell/7')) ?? {};
     store = spied();
     await restart();
@@ -237,7 +226,7 @@ describe('a save with a reminder', () => {
   });
 
   test('a reminder does not fire if the previous owner deleted it after the shard had moved', async () => {
-    await save({ remind: after(20 * second) });
+    await save((ctx) => remind(ctx, 20 * second));
     await restart();
     await advance(second);
     const epoch = Math.floor(now());
@@ -253,7 +242,11 @@ describe('`deleteAt`', () => {
   beforeEach(start);
 
   test('deleteAt deletes a passivated entity in one write, without activating it', async () => {
-    await save({ deleteAt: new Date(now() + hour), remind: [after(minute), after(day, 'b')] });
+    await save((ctx) => {
+      ctx.deleteAt(new Date(now() + hour));
+      remind(ctx, minute);
+      remind(ctx, day, 'b');
+    });
     expect(await names()).toEqual(['a', 'b']);
     await advance(2 * minute);
     await restart();
@@ -263,22 +256,21 @@ describe('`deleteAt`', () => {
   });
 
   test('deleteAt deletes an active entity after its running handler has finished', async () => {
-    const slowly = async (ctx: Ctx): Promise<void> => {
-      await ctx.record(1, { deleteAt: now() + 10 });
-      await new Promise<void>((resolve) => void world.simulation.after(second, resolve));
-      await ctx.record(1);
-    };
-    await run(slowly);
+    await save((ctx) => ctx.deleteAt(now() + 10));
+    await run(async (ctx) => {
+      await sleep(second);
+      ctx.record(1);
+    });
     expect(await count()).toBe(0);
   });
 
   test.each([null, day])(
     'a due deleteAt has no effect after a running handler has changed it to %s',
     async (ms) => {
+      await save((ctx) => ctx.deleteAt(now() + 10));
       await run(async (ctx) => {
-        await ctx.record(1, { deleteAt: now() + 10 });
-        await new Promise<void>((resolve) => void world.simulation.after(second, resolve));
-        await ctx.save({ deleteAt: ms && now() + ms });
+        await sleep(second);
+        ctx.deleteAt(ms && now() + ms);
       });
       await advance(minute);
       expect(await count()).toBe(1);
@@ -286,31 +278,35 @@ describe('`deleteAt`', () => {
   );
 
   test('deleteAt is retried through a long store failure', async () => {
-    await save({ deleteAt: now() + minute });
+    await save((ctx) => ctx.deleteAt(now() + minute));
     const write = store.delete.bind(store);
-    store.delete = () => Promise.reject(new ActorError('ACTOR_STORAGE_CORRUPT', 'No.', { outcome: 'none' }));
+    let failures = 0;
+    store.delete = () => (
+      (failures += 1),
+      Promise.reject(new ActorError('ACTOR_STORAGE_CORRUPT', 'No.', { outcome: 'none' }))
+    );
     await advance(hour);
+    expect(failures).toBeGreaterThan(1);
     store.delete = write;
     await advance(minute);
     expect(await count()).toBe(0);
   });
 
   test('deleteAt is removed with its entity, and does not affect a new entity with the same id', async () => {
-    await save({ deleteAt: now() + minute });
+    await save((ctx) => ctx.deleteAt(now() + minute));
     await settle(bells.delete('7'));
-    await save({});
+    await save();
     await advance(2 * minute);
     expect(await count()).toBe(1);
   });
 });
 
-test('a store without an index rejects a save with remind or deleteAt, and suggests ctx.remind()', async () => {
+test('a store without an index rejects reminders and an expiry', async () => {
   Object.assign(store, { index: undefined });
   await start();
-  for (const options of [{ remind: after(1) }, { deleteAt: now() }])
-    await expect(save(options)).rejects.toMatchObject({
-      cause: { message: expect.stringContaining('ctx.remind()') },
-    });
+  const cause = { code: 'ACTOR_CONFIG_INVALID', message: expect.stringContaining('index') };
+  for (const body of [(ctx) => remind(ctx, 1), (ctx) => ctx.deleteAt(now())] satisfies Body[])
+    await expect(save(body)).rejects.toMatchObject({ cause });
   expect(writes).toEqual([]);
 });
 
@@ -332,17 +328,18 @@ describe('a store that an earlier release has written to', () => {
     );
   });
 
-  test('a store that is not upgraded keeps reminders in one list per shard, and rejects a save that sets a reminder', async () => {
-    await expect(save({ remind: after(1) })).rejects.toMatchObject({
-      cause: { message: notUpgraded('keep "remind" and "deleteAt" with a save').message },
-    });
+  test('a store that is not upgraded keeps reminders in one list per shard, and rejects a handler that sets one', async () => {
+    await expect(save((ctx) => remind(ctx, 1))).rejects.toThrow('run the CLI command "upgrade"');
     await advance(5 * minute);
     expect([writes, await isListed()]).toEqual([[], true]);
   });
 
   test.each([
     ['in the background', () => advance(minute + second)],
-    ['on the first save with deleteAt', () => save({ deleteAt: now() + day }).then(() => advance(second))],
+    [
+      'on the first write with an expiry',
+      () => save((ctx) => ctx.deleteAt(now() + day)).then(() => advance(second)),
+    ],
     ['at the next start', () => restart().then(() => advance(second))],
   ])(
     'reminders move from per-shard lists to their entities after the store is upgraded, %s',
@@ -357,6 +354,19 @@ describe('a store that an earlier release has written to', () => {
       expect(log.at('warn')).toEqual([]);
     },
   );
+
+  test('a list that was compacted into a snapshot is migrated too', async () => {
+    await settle(bells.delete('0'));
+    await advance(2 * minute);
+    const lists = await Promise.all(
+      [0, 1, 2, 3].map(async (shard) => store.read?.(`bell:${shard}:reminders`)),
+    );
+    expect(lists.filter((list) => list?.value !== undefined)).not.toEqual([]);
+    isUpgraded = true;
+    await restart();
+    await advance(10 * minute);
+    expect([await isListed(), fired.toSorted()]).toEqual([false, ids.slice(1).toSorted()]);
+  });
 
   test('no reminder is lost or repeated when the node crashes during the migration', async () => {
     const index = store.index as NonNullable<StateStore['index']>;
@@ -377,7 +387,7 @@ describe('a store that an earlier release has written to', () => {
   test('reminders that are set or forgotten during the migration take effect', async () => {
     isUpgraded = true;
     const changes = ids.map(async (id, number) => {
-      if (number === 50) await bells.get('x').ask.run((ctx) => ctx.save({ deleteAt: now() + day }));
+      if (number === 50) await send((ctx) => ctx.deleteAt(now() + day), bells.get('x'));
       await (number % 2 === 0
         ? bells.forget(id, 'a')
         : bells.remind(id, 'a', { afterMs: minute }, message('ring', `new ${id}`)));
