@@ -12,7 +12,6 @@ describe.each([false, true])('batched: %s', (batched) => {
     const [world, ran] = [new World(), [] as string[]];
     const work = (input: string) => (ran.push(input), world.sleep(stepMs).then(() => 'exported'));
     const job = workflow(Export, (run, input) => run.step('export', () => work(input)), {
-      strict: true,
       batched,
     });
     return { world, ran, jobs: await world.node('a', job) };
@@ -60,7 +59,7 @@ test('a batch that has only recorded the version that its runs have read is not 
       const { version } = run;
       return run.step('export', () => `${ran.push(version)}`);
     },
-    { strict: true, batched: true },
+    { batched: true },
   );
   const jobs = await world.node('a', job);
   await world.settle(jobs.get('warm-up').status());

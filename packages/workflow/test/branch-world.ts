@@ -2,14 +2,14 @@
 
 import { silentLogger } from '@actor/core';
 import type { RunStatus } from '../src/index.ts';
-import { strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { jobOf, Wallet, WalletWorld } from './wallet-world.ts';
 
 /** The cents that each call of each branch pays. Each call has its own wallet, which refuses more than 100. */
 type Branches = readonly (readonly number[])[];
 
 /** Returns a workflow that ends at the first refusal. With the input `again`, it then starts a second round. */
 export const branching = (branches: Branches) =>
-  strict(async (run, input) => {
+  jobOf(async (run, input) => {
     if (input === 'second round') return;
     const chains = branches.map(async (payments, branch) => {
       for (const [at, cents] of payments.entries())

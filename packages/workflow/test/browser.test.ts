@@ -22,7 +22,7 @@ const page = `
   import { ask, protocol, tell } from '@actor/core';
   import { FinalError, runProtocol, workflow } from '@actor/workflow';
   const Expense = protocol('expense', { run: ask(), approve: tell() });
-  const expense = workflow(Expense, () => Promise.reject(new FinalError('declined')), { strict: true });
+  const expense = workflow(Expense, () => Promise.reject(new FinalError('declined')));
   results.push(expense.protocol.name, ...runProtocol(Expense).methods.keys());
 `;
 

@@ -1,9 +1,9 @@
 // A call doesn't rewrite the index row of its run, but the row names a call that takes long.
 
 import { expect, test, vi } from 'vitest';
-import { pay, strict, WalletWorld } from './wallet-world.ts';
+import { jobOf, pay, WalletWorld } from './wallet-world.ts';
 
-const threeCalls = strict(async (run) => {
+const threeCalls = jobOf(async (run) => {
   for (const id of ['ann', 'bob', 'cy']) await pay(run, 1, id);
 });
 
@@ -51,7 +51,7 @@ test('find keeps naming a long call while another branch of the run continues', 
   const world = new WalletWorld();
   const runs = await world.node(
     'a',
-    strict(async (run) => {
+    jobOf(async (run) => {
       const paid = pay(run, 1).then(() => true);
       while ((await Promise.race([paid, run.sleep('tick', 700)])) !== true) await run.step('poll', () => {});
     }),
@@ -68,7 +68,7 @@ test('find names a wait for a message at once, also beside a call', async () => 
   const world = new WalletWorld();
   const runs = await world.node(
     'a',
-    strict((run) => Promise.all([run.until('note'), pay(run, 1)])),
+    jobOf((run) => Promise.all([run.until('note'), pay(run, 1)])),
   );
   await world.settle(runs.get('1').start(''));
   expect((await world.settle(runs.find())).items).toMatchObject([{ state: 'waiting', step: 'note' }]);

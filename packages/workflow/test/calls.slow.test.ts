@@ -4,12 +4,12 @@ import { ask, durable, entity, isRefusal, protocol, refuse } from '@actor/core';
 import { describe, expect, test, vi } from 'vitest';
 import { fits, workflow } from '../src/index.ts';
 import { testWorkflow } from '../src/testkit/index.ts';
-import { createWallet, type JobRun, pay, strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { createWallet, jobOf, type JobRun, pay, Wallet, WalletWorld } from './wallet-world.ts';
 import { day, ids, Job, World } from './world.ts';
 
-const payOnce = strict((run) => pay(run, 10));
+const payOnce = jobOf((run) => pay(run, 10));
 /** Pays twice, and is then refused. */
-const overdraw = strict(async (run) => [await pay(run, 10), await pay(run, 20), await pay(run, 500)]);
+const overdraw = jobOf(async (run) => [await pay(run, 10), await pay(run, 20), await pay(run, 500)]);
 
 describe.each([1, 2])('with %i stores', (stores) => {
   test('each call and each undo takes effect once, whichever write a crash precedes or follows', async () => {
@@ -40,7 +40,7 @@ describe.each([1, 2])('with %i stores', (stores) => {
   test('a cancellation at any moment undoes exactly the calls that have succeeded', async () => {
     const world = new WalletWorld(stores);
     const runs = await world.boot(
-      strict(async (run) => {
+      jobOf(async (run) => {
         await pay(run, 10, run.id);
         await Promise.all([pay(run, 20, run.id), pay(run, 500, run.id).catch(() => {})]);
         await run.until('note');
@@ -60,7 +60,7 @@ describe.each([1, 2])('with %i stores', (stores) => {
   test('a write that the store rejects loses no call', async () => {
     for (let failAt = 1; failAt <= 12; failAt += 1) {
       const world = new WalletWorld(stores);
-      const code = strict(async (run) => {
+      const code = jobOf(async (run) => {
         void run.step('slow', () => world.sleep(5_000));
         await run.step('first', () => {});
         return [await pay(run, 10), await pay(run, 20)];
@@ -79,7 +79,7 @@ describe.each([1, 2])('with %i stores', (stores) => {
   test('a reply that is too large fails the call, and its handler stores nothing', async () => {
     const world = new WalletWorld(stores);
     const runs = await world.boot(
-      strict(async (run, length) => {
+      jobOf(async (run, length) => {
         const reply = await run
           .entities(Wallet)
           .get('ann')
@@ -94,7 +94,7 @@ describe.each([1, 2])('with %i stores', (stores) => {
 
   test('calls take effect once while runs and entities move between nodes', async () => {
     const world = new WalletWorld(stores, true);
-    const code = strict(async (run) => {
+    const code = jobOf(async (run) => {
       for (const _ of ids(8)) {
         await pay(run, 1, run.id);
         await run.sleep('pause', 700);
@@ -114,7 +114,7 @@ describe.each([1, 2])('with %i stores', (stores) => {
 test('a call costs the run one write and the entity one', async () => {
   const world = new WalletWorld();
   const runs = await world.boot(
-    strict(async (run) => {
+    jobOf(async (run) => {
       for (const _ of ids(10)) await pay(run, 1);
     }),
   );
@@ -171,7 +171,7 @@ test.each<[string, (run: JobRun, input: string) => unknown]>([
   'a call in flight still takes effect once if the run %s, and its reply leaves the queue',
   async (how, body) => {
     const world = new WalletWorld();
-    const runs = await world.node('a', strict(body));
+    const runs = await world.node('a', jobOf(body));
     await world.settle(runs.get('1').start(''));
     await world.pass(1_000);
     if (how.includes('undo')) await world.settle(runs.get('1').cancel('test', { undo: false }));
@@ -187,7 +187,7 @@ test.each<[string, (run: JobRun, input: string) => unknown]>([
 test('a handler that keeps throwing makes the run stuck, and retry() sends the call again', async () => {
   const world = new WalletWorld();
   world.faults.isBroken = true;
-  const runs = await world.boot(strict((run) => pay(run, 10).catch(() => 'caught')));
+  const runs = await world.boot(jobOf((run) => pay(run, 10).catch(() => 'caught')));
   await world.settle(runs.get('1').start(''));
   await world.pass(1_500);
   expect(await world.settle(runs.get('1').status())).toMatchObject({ state: 'sleeping' });
@@ -221,7 +221,7 @@ test('a stuck run keeps a reply, and retry() does not send that call again', asy
   };
   const runs = await world.node(
     'a',
-    strict((run) => Promise.all([pay(run, 10), run.step('other', fail, { retry: { max: 0 } })])),
+    jobOf((run) => Promise.all([pay(run, 10), run.step('other', fail, { retry: { max: 0 } })])),
   );
   await expect(world.settle(runs.get('1').run(''))).rejects.toMatchObject({ code: 'WORKFLOW_STUCK' });
   world.hostWallet();
@@ -236,7 +236,7 @@ test.each(['isBroken', 'isClosed'] as const)(
   async (fault) => {
     const world = new WalletWorld();
     const runs = await world.boot(
-      strict(async (run) => {
+      jobOf(async (run) => {
         await run.step('ordinary', () => {}, {
           async undo(_, { entities }) {
             const { ask: wallet } = entities(Wallet).get('ann');
@@ -262,7 +262,7 @@ test('a receiver that is not durable() gets no message, and the run is told why'
   const Plain = protocol('plain', { pay: ask<number, number>() });
   const runs = await world.node(
     'a',
-    strict((run) =>
+    jobOf((run) =>
       run
         .entities(Plain)
         .get('ann')
@@ -301,7 +301,7 @@ test('a run that is not strict is stuck with the reason', async () => {
 test('jobs of startAll call entities once, before or after a step', async () => {
   const world = new WalletWorld();
   const runs = await world.boot(
-    strict(async (run, input) => {
+    jobOf(async (run, input) => {
       if (Number(input) % 2 === 0) await run.step('first', () => {});
       return pay(run, 1);
     }),
@@ -313,13 +313,13 @@ test('jobs of startAll call entities once, before or after a step', async () => 
 test('many parallel calls all take effect, also with long ids', async () => {
   const world = new WalletWorld();
   const wallets = ids(30, 'w'.repeat(300));
-  const runs = await world.boot(strict((run) => Promise.all(wallets.map((id) => pay(run, 1, id)))));
+  const runs = await world.boot(jobOf((run) => Promise.all(wallets.map((id) => pay(run, 1, id)))));
   expect(await world.settle(runs.get('1').run(''))).toEqual(wallets.map(() => 99));
 });
 
 test('large replies move to history pages, and survive a restart', async () => {
   const world = new WalletWorld();
-  const code = strict(async (run) => {
+  const code = jobOf(async (run) => {
     const replies = await Promise.all(ids(30).map((id) => run.entities(Wallet).get(id).ask.echo(60_000)));
     await run.until('note');
     return replies.join('').length;
@@ -338,7 +338,7 @@ test.each([
 ])('an undo with 20 parallel calls whose replies have %i bytes ends with %s', async (bytes, code, calls) => {
   const world = new WalletWorld();
   const runs = await world.boot(
-    strict(async (run) => {
+    jobOf(async (run) => {
       await run.step('ordinary', () => {}, {
         undo: (_, { entities }) =>
           Promise.all(ids(20).map(() => entities(Wallet).get('ann').ask.echo(bytes))),
@@ -355,7 +355,7 @@ test('fits() notices that a call in flight has been removed or goes to another e
   const runs = await world.node('a', payOnce);
   await world.settle(runs.get('1').start(''));
   const history = await world.settle(runs.get('1').history());
-  const codes = [payOnce, strict(() => {}), strict((run) => pay(run, 10, 'bob'))];
+  const codes = [payOnce, jobOf(() => {}), jobOf((run) => pay(run, 10, 'bob'))];
   const results = await Promise.all(codes.map((code) => fits(code, history, { lateMs: 1 })));
   expect(results.map(({ ok }) => ok)).toEqual([true, false, false]);
 });
@@ -364,7 +364,7 @@ test.each(['return', 'again'])(
   'all requested calls are sent before %s takes effect, also after a crash',
   async (how) => {
     const world = new WalletWorld();
-    const code = strict(async (run, input) => {
+    const code = jobOf(async (run, input) => {
       if (input === '') return undefined;
       const calls = ids(20).map((id) => pay(run, id === '0' ? 500 : 1).then(() => pay(run, 2)));
       await Promise.race([Promise.all(calls), run.sleep('deadline', 100)]);
@@ -387,7 +387,7 @@ test.each(['call', 'step'])('the refusal of a %s reaches the run with all its de
   const hold = (): void => {
     throw refuse(Show, 'taken', details);
   };
-  const code = strict((run) =>
+  const code = jobOf((run) =>
     (kind === 'call' ? run.entities(Show).get('gala').ask.hold() : run.step('hold', hold)).catch(
       (error: unknown) => isRefusal(error, Show, 'taken') && error.details,
     ),
@@ -398,7 +398,7 @@ test.each(['call', 'step'])('the refusal of a %s reaches the run with all its de
 });
 
 test('testWorkflow hosts entities, and the function can narrow a refusal', async () => {
-  const code = strict(async (run) => {
+  const code = jobOf(async (run) => {
     await pay(run, 30);
     try {
       return await pay(run, 80);

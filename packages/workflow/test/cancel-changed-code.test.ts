@@ -4,12 +4,12 @@ import { expect, test } from 'vitest';
 import { type StepOptions, workflow } from '../src/index.ts';
 import { pageProtocol } from '../src/worker/page-actor.ts';
 import { OwnerWorld } from './owner-world.ts';
-import { type JobRun, strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { jobOf, type JobRun, Wallet, WalletWorld } from './wallet-world.ts';
 import { Job, never, World } from './world.ts';
 
 const deadlineMs = 60_000;
 const withStep = (name: string, options?: StepOptions<number>) =>
-  strict((run) => run.step(name, () => 1, options).then(() => run.until('note')));
+  jobOf((run) => run.step(name, () => 1, options).then(() => run.until('note')));
 const changed = { state: 'stuck', error: { code: 'WORKFLOW_CHANGED' } };
 
 test.each(['handle', 'outbox', 'deadline'])('the %s ends a run whose step is renamed', async (way) => {
@@ -28,7 +28,7 @@ test.each(['handle', 'outbox', 'deadline'])('the %s ends a run whose step is ren
   expect(await world.heard()).toMatchObject([{ state: 'cancelled', ...end }]);
 });
 
-async function cancelAfterDeploy(before: ReturnType<typeof strict>, after: typeof before, waitMs = 6_000) {
+async function cancelAfterDeploy(before: ReturnType<typeof jobOf>, after: typeof before, waitMs = 6_000) {
   const world = new World();
   await world.settle((await world.node('a', before)).get('1').start(''));
   await world.pass(1_000);
@@ -38,16 +38,16 @@ async function cancelAfterDeploy(before: ReturnType<typeof strict>, after: typeo
   return { world, status: await world.settle(one.status()) };
 }
 
-const versionTwo = workflow(Job, (run) => run.step(`v${run.version}`, never), { strict: true, version: 2 });
-const failing = strict((run) =>
+const versionTwo = workflow(Job, (run) => run.step(`v${run.version}`, never), { version: 2 });
+const failing = jobOf((run) =>
   run.step('old', () => Promise.reject(new Error('down')), { retry: { max: 0 } }),
 );
 
 test.each([
-  ['throws', withStep('old'), strict(() => Promise.reject(new TypeError('bug'))), 100],
-  ['hangs', withStep('old'), strict(never), 301_000],
+  ['throws', withStep('old'), jobOf(() => Promise.reject(new TypeError('bug'))), 100],
+  ['hangs', withStep('old'), jobOf(never), 301_000],
   ['is older than the run', versionTwo, withStep('old'), 100],
-  ['lacks the step that was running', strict((run) => run.step('old', never)), withStep('new'), 6_000],
+  ['lacks the step that was running', jobOf((run) => run.step('old', never)), withStep('new'), 6_000],
   ['lacks the step that is stuck', failing, withStep('new'), 6_000],
 ])('a run ends if its new code %s', async (_, before, after, waitMs) => {
   expect((await cancelAfterDeploy(before, after, waitMs)).status).toMatchObject({ state: 'cancelled' });
@@ -70,7 +70,7 @@ test.each([
 ])('an undo that a deploy has added is not skipped (next step: %s)', async (name, state, count) => {
   let undos = 0;
   const code = (next: string, options?: StepOptions<number>) =>
-    strict(async (run) => {
+    jobOf(async (run) => {
       await run.step('one', () => 1, options);
       await run.step(next, never);
     });
@@ -84,7 +84,7 @@ test.each([
 ])('a changed parent %s', async (_, hasOption, state, order) => {
   const undone: string[] = [];
   const code = (prefix: string) =>
-    strict(async (run, input) => {
+    jobOf(async (run, input) => {
       if (input === 'done') return;
       if (input === 'changed') return run.step(prefix, never);
       if (input !== '') return run.step('pay', never, { undo: () => undone.push(input) });
@@ -98,7 +98,7 @@ test.each([
 test('a changed run ends once its call in flight has a reply', async () => {
   const world = new WalletWorld();
   const pay = (run: JobRun) => run.entities(Wallet).get('ann').ask.pay(1);
-  await world.settle((await world.node('a', strict(pay))).get('1').start(''));
+  await world.settle((await world.node('a', jobOf(pay))).get('1').start(''));
   await world.pass(1_000);
   const one = (await world.deploy(withStep('new'))).get('1');
   await world.settle(one.cancel('stop'));
@@ -112,7 +112,7 @@ test('a changed run ends once its call in flight has a reply', async () => {
 test('of the interrupted jobs of a batch, only those without an undo end', async () => {
   const world = new World();
   const code = (name: string) =>
-    strict((run, input) => run.step(`${name}-${input}`, never, input === 'undo' ? { undo() {} } : {}));
+    jobOf((run, input) => run.step(`${name}-${input}`, never, input === 'undo' ? { undo() {} } : {}));
   const ids = await world.settle((await world.node('a', code('old'))).startAll(['plain', 'undo']));
   await world.pass(1_000);
   const runs = await world.deploy(code('new'));
@@ -126,7 +126,7 @@ test('of the interrupted jobs of a batch, only those without an undo end', async
 
 test('a run ends although the store has lost a page of its results', async () => {
   const world = new World();
-  const code = strict(async (run) => {
+  const code = jobOf(async (run) => {
     for (let at = 0; at < 8; at += 1) await run.step('large', () => 'x'.repeat(90_000));
     await run.until('note');
   });

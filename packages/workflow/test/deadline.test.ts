@@ -10,7 +10,7 @@ import { day, Job, World } from './world.ts';
 const deadlineMs = 60_000;
 const overdue = { state: 'cancelled', error: { code: 'WORKFLOW_DEADLINE' } };
 const timed = (body: (run: JobRun, input: string) => unknown, ms = deadlineMs) =>
-  workflow(Job, async (run, input) => body(run, input), { strict: true, deadlineMs: ms });
+  workflow(Job, async (run, input) => body(run, input), { deadlineMs: ms });
 const waiter = timed((run) => run.until('note'));
 const untilAborted = ({ signal }: { signal: AbortSignal }): Promise<void> =>
   new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason as Error)));

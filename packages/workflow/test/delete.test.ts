@@ -67,7 +67,7 @@ test('delete() removes the pages of a large history', async () => {
 function holds(undo: () => unknown) {
   const hold = ({ signal }: StepContext) =>
     new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
-  return workflow(Job, (run) => run.step('hold', hold, { undo, retry: { max: 0 } }), { strict: true });
+  return workflow(Job, (run) => run.step('hold', hold, { undo, retry: { max: 0 } }));
 }
 
 test.each([0, day])(

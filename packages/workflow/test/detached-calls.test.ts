@@ -3,14 +3,14 @@
 import { silentLogger } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import type { RetryOptions } from '../src/index.ts';
-import { type JobRun, strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { jobOf, type JobRun, Wallet, WalletWorld } from './wallet-world.ts';
 import { day, ids } from './world.ts';
 
 const pay = (run: JobRun, cents: number, retry?: RetryOptions): Promise<number> =>
   run.entities(Wallet).get('ann').ask.pay(cents, { retry });
 
 const racing = (cents: number, retry?: RetryOptions) =>
-  strict(async (run, input) => {
+  jobOf(async (run, input) => {
     if (input === 'second round') return 'timed out';
     await Promise.race([pay(run, cents, retry), run.sleep('timeout', 100)]);
     return input === 'again' ? run.again('second round') : 'timed out';
@@ -58,7 +58,7 @@ test.each<[string, number, RetryOptions, string]>([
 
 test('a call that fails while the run sends its last calls is listed too', async () => {
   const { world } = createWorld();
-  const code = strict((run) => ids(10).forEach((id) => void pay(run, id === '0' ? 500 : 1)));
+  const code = jobOf((run) => ids(10).forEach((id) => void pay(run, id === '0' ? 500 : 1)));
   const one = (await world.boot(code)).get('1');
   await world.settle(one.run(''));
   await world.pass(1_000);
@@ -69,7 +69,7 @@ test('a call that fails while the run sends its last calls is listed too', async
 
 test('a call that fails before the return is listed if the function never awaits it', async () => {
   const { world, warnings } = createWorld();
-  const code = strict(async (run) => {
+  const code = jobOf(async (run) => {
     const [, awaitedLater] = [pay(run, 500), pay(run, 501)];
     await pay(run, 502).catch(() => {});
     await run.until('note');
@@ -100,7 +100,7 @@ test('the call takes effect once, whichever write a crash precedes or follows, a
     await world.pass(3_000);
     hasCrashed = changes >= crashAt;
     world.onChange = undefined;
-    if (hasCrashed) await world.boot(strict(() => {}));
+    if (hasCrashed) await world.boot(jobOf(() => {}));
     else expect(crashAt).toBeGreaterThan(5);
     await world.pass(10_000);
     expect([crashAt, await world.log(), await world.queuedInAll()]).toEqual([crashAt, [-10], 0]);
@@ -147,7 +147,7 @@ test.each([
 test('calls whose payloads exceed the limit are reported instead of retried', async () => {
   const { world } = createWorld();
   world.faults.isBroken = true;
-  const code = strict((run) => {
+  const code = jobOf((run) => {
     const calls = ids(3).map(() => pay(run, '1'.padEnd(40_000) as unknown as number));
     return Promise.race([...calls, run.sleep('timeout', 300)]);
   });

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { BranchWorld, branching } from './branch-world.ts';
-import { type JobRun, strict, Wallet } from './wallet-world.ts';
+import { jobOf, type JobRun, Wallet } from './wallet-world.ts';
 import { ids } from './world.ts';
 
 const pay = (run: JobRun, id: string, cents = 1): Promise<number> =>
@@ -10,7 +10,7 @@ const pay = (run: JobRun, id: string, cents = 1): Promise<number> =>
 
 /** Returns a workflow that stops waiting for the branch after 100 ms. */
 const racing = (branch: (run: JobRun) => Promise<unknown>) =>
-  strict(async (run, input) => {
+  jobOf(async (run, input) => {
     if (input === 'second round') return;
     await Promise.race([branch(run), run.sleep('timeout', 100)]);
     if (input === 'again') await run.again('second round');

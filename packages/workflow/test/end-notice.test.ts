@@ -5,10 +5,10 @@ import { describe, expect, test } from 'vitest';
 import { batchPositionOf } from '../src/handle/batch-ids.ts';
 import { FinalError } from '../src/index.ts';
 import { OwnerWorld } from './owner-world.ts';
-import { strict } from './wallet-world.ts';
+import { jobOf } from './wallet-world.ts';
 import { Job } from './world.ts';
 
-const job = strict(async (run, input) => {
+const job = jobOf(async (run, input) => {
   if (input === 'again') return run.again('ink');
   if (input === 'final') throw new FinalError('no ink');
   if (input === 'stuck') throw new Error('broken');
@@ -62,7 +62,7 @@ test('a stuck run has not ended until the entity cancels it', async () => {
 test('the entity hears of a cancellation only after the undo', async () => {
   const world = new OwnerWorld();
   await world.boot(
-    strict(async (run) => {
+    jobOf(async (run) => {
       await run.step('pay', () => 1, { undo: () => world.sleep(5_000) });
       await run.until('note');
     }),
@@ -105,7 +105,7 @@ test('a cancellation affects neither a later start nor an ended run', async () =
 
 test.each(['run', 'batch'])('an entity cancels a %s of startAll', async (target) => {
   const world = new OwnerWorld();
-  const runs = await world.boot(strict((run) => run.step('work', () => world.sleep(3_000))));
+  const runs = await world.boot(jobOf((run) => run.step('work', () => world.sleep(3_000))));
   const [id = ''] = await world.settle(runs.startAll(['ink']));
   const to = target === 'run' ? id : batchPositionOf(id)!.batch;
   await world.send(['cancel', to, 'stopped']);
@@ -119,7 +119,7 @@ test.each(['run', 'batch'])('an entity cancels a %s of startAll', async (target)
 
 test('a store outage at the end of the run neither loses nor repeats the message', async () => {
   const world = new OwnerWorld();
-  await world.boot(strict((run) => run.step('work', () => world.sleep(2_000).then(() => 'ink'))));
+  await world.boot(jobOf((run) => run.step('work', () => world.sleep(2_000).then(() => 'ink'))));
   await world.send(['start', '1', 'ink']);
   world.isStoreDown = true;
   await world.pass(3_000);
@@ -133,7 +133,7 @@ test("a run whose message can't be queued is retained, and keeps trying", async 
   const warnings = recordWarnings(world);
   const tooDeep: unknown = JSON.parse('['.repeat(61) + ']'.repeat(61));
   const runs = await world.boot(
-    strict(() => tooDeep),
+    jobOf(() => tooDeep),
     { keepMs: 0 },
   );
   await world.send(['start', '1', 'ink']);

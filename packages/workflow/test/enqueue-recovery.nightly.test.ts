@@ -13,7 +13,7 @@ function createJob(ran: string[], batched: boolean) {
   return workflow(
     protocol('job', { run: ask<string, string>(schema) }),
     (run, input) => run.step('work', () => (ran.push(input.split(' ')[0]!), 'sent')),
-    { strict: true, batched },
+    { batched },
   );
 }
 

@@ -18,7 +18,7 @@ function createJob(ran: string[] = [], batched = true) {
         ran.push(input);
         return `${input.slice(0, 9)} of ${run.startedBy}`;
       }),
-    { strict: true, batched },
+    { batched },
   );
 }
 
@@ -69,10 +69,8 @@ test('a job that is enqueued after others were acknowledged starts after them in
   world.storeMs = 9;
   const order: string[] = [];
   const limit = { name: 'crm', atOnce: 1 };
-  const job = workflow(
-    Job,
-    (run, name) => run.step('sync', () => (order.push(name), world.sleep(100)), { limit }),
-    { strict: true },
+  const job = workflow(Job, (run, name) =>
+    run.step('sync', () => (order.push(name), world.sleep(100)), { limit }),
   );
   const jobs = await world.node('a', job);
   await world.settle(jobs.get('warm-up').run('warm-up'));
@@ -118,7 +116,6 @@ test.each([{ limit: { name: 'crm', atOnce: 1 } }, { priority: 1 }])(
     const ran: string[] = [];
     const create = (batched: boolean) =>
       workflow(Job, (run, input) => run.step('work', () => ran.push(input), options), {
-        strict: true,
         batched,
       });
     const jobs = await world.node('a', create(true));
@@ -139,7 +136,7 @@ test('stored batches finish after a deploy that removes the option', async () =>
   const ran: string[] = [];
   const jobs = await world.node(
     'a',
-    workflow(Job, (run) => run.step('work', never), { strict: true, batched: true }),
+    workflow(Job, (run) => run.step('work', never), { batched: true }),
   );
   await world.settle(Promise.all(ids(3).map((input) => jobs.enqueue(input))));
   await world.deploy(createJob(ran, false));
@@ -150,7 +147,6 @@ test('stored batches finish after a deploy that removes the option', async () =>
 test('cancelling a job does not affect the others in its batch', async () => {
   const world = new World();
   const job = workflow(Job, (run, input) => run.step('work', () => world.sleep(100).then(() => input)), {
-    strict: true,
     batched: true,
   });
   const jobs = await world.node('a', job);

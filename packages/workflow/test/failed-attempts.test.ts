@@ -3,7 +3,7 @@
 import { silentLogger } from '@actor/core';
 import { expect, test } from 'vitest';
 import { FinalError, type StepContext } from '../src/index.ts';
-import { strict } from './wallet-world.ts';
+import { jobOf } from './wallet-world.ts';
 import { World } from './world.ts';
 
 const error = new Error('down');
@@ -23,7 +23,7 @@ test.each([
   };
   const runs = await world.node(
     'a',
-    strict((run) => run.step('send', body, { retry: { max: 1 } })),
+    jobOf((run) => run.step('send', body, { retry: { max: 1 } })),
   );
   const [id = ''] = await world.settle(runs.startAll(['']));
   await world.pass(3_000);

@@ -3,7 +3,7 @@ import { ask, durable, protocol, type RunTags } from '@actor/core';
 import { fakePostgres } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import type { RunFields } from '../src/contract/status.ts';
-import { strict } from './wallet-world.ts';
+import { jobOf } from './wallet-world.ts';
 import { day, ids, Job, World } from './world.ts';
 
 const Desk = protocol('desk', { open: ask<RunTags>() });
@@ -11,7 +11,7 @@ const desk = durable(Desk, {
   state: () => ({}),
   on: { open: (ctx, tags) => ctx.outbox(Job, 'queued').start('', tags) },
 });
-const job = strict((run, input) => {
+const job = jobOf((run, input) => {
   if (input === 'again') return run.again('parent');
   return input === 'parent' ? run.child('part', Job, '', { id: 'child' }) : run.startedBy;
 });
@@ -96,7 +96,7 @@ test.each([
   [{ label: 'acme' }, { label: 'acme' }],
 ])('with %o, a schedule, its runs and their children are found and erased', async (tags, where) => {
   const world = new World();
-  const family = strict(
+  const family = jobOf(
     (run, input) => input === 'leaf' || run.child('part', Job, input === '' ? 'inner' : 'leaf'),
   );
   const runs = await world.node('a', family);

@@ -3,7 +3,7 @@
 import { ask, protocol } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { fits, type RunHistory, workflow, type WorkflowsOptions } from '../src/index.ts';
-import { type JobRun, strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { jobOf, type JobRun, Wallet, WalletWorld } from './wallet-world.ts';
 import { World } from './world.ts';
 
 type Body = (run: JobRun) => unknown;
@@ -13,7 +13,7 @@ const Ship = protocol('ship', { run: ask<object, void>() });
 const Mail = protocol('mail', { run: ask<object, void>() });
 
 const thenWait = (body: Body) =>
-  strict(async (run) => {
+  jobOf(async (run) => {
     await body(run);
     await run.until('note');
   });

@@ -38,14 +38,10 @@ const tenant = durable(Tenant, {
 });
 
 export const charges: { tenant: string; wh: number }[] = [];
-const bill = workflow(
-  protocol('bill', { run: ask<string, void>() }),
-  async (run, id) => {
-    const { wh } = await run.entities(Tenant).get(id).ask.totals();
-    await run.step('charge', () => void charges.push({ tenant: id, wh }));
-  },
-  { strict: true },
-);
+const bill = workflow(protocol('bill', { run: ask<string, void>() }), async (run, id) => {
+  const { wh } = await run.entities(Tenant).get(id).ask.totals();
+  await run.step('charge', () => void charges.push({ tenant: id, wh }));
+});
 
 export const host = (cluster: ClusterManager, store: StateStoreFactory) => ({
   devices: cluster.entities(device, { store, deduplicateBy: 'time' }),

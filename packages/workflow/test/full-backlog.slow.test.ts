@@ -2,7 +2,7 @@
 
 import { ask, durable, protocol, type RunEnded, tell } from '@actor/core';
 import { expect, test } from 'vitest';
-import { strict } from './wallet-world.ts';
+import { jobOf } from './wallet-world.ts';
 import { Job, World } from './world.ts';
 
 const Shop = protocol('shop', {
@@ -33,7 +33,7 @@ test("a run's call and its onEnd pass the limit of a backlog", async () => {
       },
     },
   });
-  const job = strict((run) =>
+  const job = jobOf((run) =>
     run
       .entities(Shop)
       .get('main')

@@ -3,10 +3,10 @@
 import { expect, test } from 'vitest';
 import { WorkflowNode } from '../src/worker/workflow-node.ts';
 import { FeedWorld } from './feed-world.ts';
-import { strict } from './wallet-world.ts';
+import { jobOf } from './wallet-world.ts';
 import { day, Job, World } from './world.ts';
 
-const sleeper = strict((run) => run.sleep('nap', day));
+const sleeper = jobOf((run) => run.sleep('nap', day));
 
 test('a cancellation is accepted and ends its run although the backlog is full', async () => {
   const world = new FeedWorld();
@@ -21,7 +21,7 @@ test('a cancellation is accepted and ends its run although the backlog is full',
 test('the messages that have waited for a full run follow soon after it makes room', async () => {
   const world = new FeedWorld();
   await world.boot(
-    strict(async (run) => {
+    jobOf(async (run) => {
       await run.sleep('nap', 60_000);
       for (let left = 200; left > 0; left -= 1) await run.until('note').then(() => run.sleep('work', 50));
     }),

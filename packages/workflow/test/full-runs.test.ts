@@ -2,11 +2,11 @@
 
 import { describe, expect, test } from 'vitest';
 import { Feed, FeedWorld } from './feed-world.ts';
-import { strict } from './wallet-world.ts';
+import { jobOf } from './wallet-world.ts';
 import { day } from './world.ts';
 
-const sleeper = strict((run) => run.sleep('nap', day));
-const acknowledger = strict(async (run) => {
+const sleeper = jobOf((run) => run.sleep('nap', day));
+const acknowledger = jobOf(async (run) => {
   for (;;) {
     const { payload } = await run.until('note');
     await run.entities(Feed).get(run.id).ask.ack(Number(payload));
@@ -116,7 +116,7 @@ test('a cancellation whose notification is lost in a crash reaches a full run', 
 test('the undo of a full run gets its replies, and the run rejects further messages meanwhile', async () => {
   const world = new FeedWorld();
   await world.boot(
-    strict(async (run) => {
+    jobOf(async (run) => {
       await run.step('pay', () => {}, {
         undo: (_, { entities }) => world.sleep(2_000).then(() => entities(Feed).get('1').ask.ack(-1)),
       });

@@ -6,8 +6,7 @@ import { type InputOf, type ResultOf, type Run, workflow, type WorkflowMessages 
 
 type Body<M extends WorkflowMessages> = (run: Run<M>, input: InputOf<M>) => Promise<ResultOf<M>>;
 
-const strict = <M extends WorkflowMessages>(of: Protocol<M>, body: Body<M>) =>
-  workflow(of, body, { strict: true });
+const strict = <M extends WorkflowMessages>(of: Protocol<M>, body: Body<M>) => workflow(of, body);
 
 const delayed = <M extends WorkflowMessages>(of: Protocol<M>, body: Body<M>) =>
   workflow(of, async (run, input) => {

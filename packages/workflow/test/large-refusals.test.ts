@@ -1,6 +1,6 @@
 import { ask, durable, isRefusal, protocol, refuse } from '@actor/core';
 import { expect, test } from 'vitest';
-import { strict, WalletWorld } from './wallet-world.ts';
+import { jobOf, WalletWorld } from './wallet-world.ts';
 import { ids } from './world.ts';
 
 test.each(['all', 'allSettled', 'steps'])(
@@ -10,7 +10,7 @@ test.each(['all', 'allSettled', 'steps'])(
     const hold = (): void => {
       throw refuse(Show, 'taken', { free: 'x'.repeat(60_000) });
     };
-    const code = strict(async (run) => {
+    const code = jobOf(async (run) => {
       const holds = ids(25).map((id) =>
         how === 'steps' ? run.step(id, hold) : run.entities(Show).get('gala').ask.hold(),
       );

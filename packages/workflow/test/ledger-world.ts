@@ -5,7 +5,7 @@ import { pause } from '@actor/core/plugin';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import { slowStore } from '../../cluster/test/shedding/slow-store.ts';
 import { type Load, resultOf, runPhases, tally } from '../../testkit/test/overload-phases.ts';
-import { strict } from './wallet-world.ts';
+import { jobOf } from './wallet-world.ts';
 import { ids, World } from './world.ts';
 
 const messages = { add: ask(), get: ask(), wait: ask<number>(), book: ask<string>() };
@@ -30,7 +30,7 @@ export async function startLedgers(profileStoreMs = 1) {
           book: async (ctx, id) => ctx.entities(Ledger).get(id).ask.add(undefined, { timeoutMs: 60_000 }),
         },
       });
-    const job = strict((run, input) => {
+    const job = jobOf((run, input) => {
       const [action, argument = ''] = input.split(' ');
       const profile = run.entities(Profile).get(run.id);
       if (action === 'wait') return profile.ask.wait(Number(argument));

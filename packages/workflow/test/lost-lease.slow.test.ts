@@ -6,7 +6,7 @@ import { expect, test, vi } from 'vitest';
 import { type Change, emptyHistory } from '../src/history/history.ts';
 import { workflow } from '../src/index.ts';
 import { UnstoredOutcomes } from '../src/worker/unstored-outcomes.ts';
-import { strict } from './wallet-world.ts';
+import { jobOf } from './wallet-world.ts';
 import { day, ids, never, World } from './world.ts';
 
 function createWorld() {
@@ -35,7 +35,7 @@ test.each([
   'steps that finish one after another run once (%s, results of %i bytes)',
   async (fault, bytes) => {
     const { world, ran, work, outage } = createWorld();
-    const code = strict(async (run) => {
+    const code = jobOf(async (run) => {
       const steps = ids(15).map((id, at) =>
         run.step(id, () => work(id, 1_000 + 100 * at, 'x'.repeat(bytes))),
       );
@@ -50,10 +50,8 @@ test.each([
 
 test.each([1, 90_000])('the jobs of a batch run once, with results of %i bytes', async (bytes) => {
   const { world, ran, work, outage } = createWorld();
-  const code = workflow(
-    protocol('job', { run: ask<string, unknown>() }),
-    (run, id) => run.step('send', () => work(id, 1_000 + 500 * Number(id), id.repeat(bytes))),
-    { strict: true },
+  const code = workflow(protocol('job', { run: ask<string, unknown>() }), (run, id) =>
+    run.step('send', () => work(id, 1_000 + 500 * Number(id), id.repeat(bytes))),
   );
   const jobs = await world.node('a', code);
   const started = await world.settle(jobs.startAll(ids(5)));
@@ -68,7 +66,7 @@ test('a failed attempt still counts', async () => {
   const run = (
     await world.node(
       'a',
-      strict((one) => one.step('charge', fail, { retry: { max: 1 } })),
+      jobOf((one) => one.step('charge', fail, { retry: { max: 1 } })),
     )
   ).get('1');
   await world.settle(run.start(''));
@@ -80,7 +78,7 @@ test('a failed attempt still counts', async () => {
 test('a step that is still running when the lease ends is aborted, and runs again with the same key', async () => {
   const { world, outage } = createWorld();
   const attempts: { key: string; signal: AbortSignal }[] = [];
-  const code = strict((run) =>
+  const code = jobOf((run) =>
     run.step('render', ({ key, signal }) => (attempts.push({ key, signal }), world.sleep(25_000))),
   );
   const run = (await world.node('a', code)).get('1');
@@ -96,7 +94,7 @@ test('a queued step gets its slot again if the lease ends during the write of it
   const limit = { name: 'bank', atOnce: 1 };
   const runs = await world.node(
     'a',
-    strict((run, id) => run.step('pay', () => work(id, 2_000), { limit })),
+    jobOf((run, id) => run.step('pay', () => work(id, 2_000), { limit })),
   );
   for (const id of ids(2)) await world.settle(runs.get(id).start(id));
   await world.pass(1_000);

@@ -9,7 +9,7 @@ import {
   resultOf,
   runPhases,
 } from '../../testkit/test/overload-phases.ts';
-import { strict } from './wallet-world.ts';
+import { jobOf } from './wallet-world.ts';
 import { day, ids, World } from './world.ts';
 
 const Show = protocol('show', { hold: ask(), sell: ask(), sold: ask<void, number>() });
@@ -35,7 +35,7 @@ function startShop(world: World, name: string) {
       sold: ({ state }) => state.sold,
     },
   });
-  const purchase = strict(async (run, buyer) => {
+  const purchase = jobOf(async (run, buyer) => {
     if (buyer === 'sleeper') await run.sleep('nap', day);
     await run.entities(Hall).get('gala').ask.price();
     await run.entities(Hall).get('gala').ask.sell(buyer);
@@ -84,7 +84,7 @@ test('an entity that is behind with the calls of runs sheds the asks that lead t
       sold: ({ state }) => state.sold,
     },
   });
-  const purchase = strict((run) => run.entities(Show).get('gala').ask.sell());
+  const purchase = jobOf((run) => run.entities(Show).get('gala').ask.sell());
   const runs = await world.start('a', () => {
     world.cluster('a').entities(show, { store: world.store('a'), shards: 1 });
     return world.host('a', purchase);
@@ -174,7 +174,7 @@ test('one slow call of a run sheds no ask of its entity, even after the caller o
     world.cluster('a').entities(show, { store: world.store('a'), shards: 1 });
     return world.host(
       'a',
-      strict((run) => run.entities(Show).get('gala').ask.sell()),
+      jobOf((run) => run.entities(Show).get('gala').ask.sell()),
     );
   });
   const sold = () => world.cluster('a').entities(Show).get('gala').ask.sold();
@@ -189,7 +189,7 @@ test('one slow call of a run sheds no ask of its entity, even after the caller o
 async function startJobs({ computeMs = 0, waitMs = 0 }) {
   const world = new World();
   const sleep = (ms: number): Promise<void> => pause(runtime, ms);
-  const job = strict(async (run, input) => {
+  const job = jobOf(async (run, input) => {
     for (const name of ['one', 'two']) await run.step(name, () => runtime.work(computeMs / 2));
     await run.step('wait', () => sleep(input === 'trouble' ? waitMs : 0));
   });

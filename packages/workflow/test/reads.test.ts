@@ -3,7 +3,7 @@
 import { ActorError, ask, durable, isRefusal, protocol, refuse, type StateStore, view } from '@actor/core';
 import { expect, test } from 'vitest';
 import { fits, type Workflow } from '../src/index.ts';
-import { createWallet, type JobRun, pay, strict, WalletWorld } from './wallet-world.ts';
+import { createWallet, jobOf, type JobRun, pay, WalletWorld } from './wallet-world.ts';
 import { type Job, never } from './world.ts';
 
 const Shop = protocol('shop', {
@@ -33,7 +33,7 @@ async function payPrice(run: JobRun): Promise<number> {
   return cents;
 }
 
-const buy = strict(payPrice);
+const buy = jobOf(payPrice);
 
 class ShopWorld extends WalletWorld {
   open(code: Workflow<(typeof Job)['messages']>) {
@@ -71,7 +71,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])(
   'a run pays the price that it returns, if the price changes during a crash at point %i',
   async (point) => {
     const world = new ShopWorld();
-    const code = strict(async (run) => {
+    const code = jobOf(async (run) => {
       await run.until('note');
       return payPrice(run);
     });
@@ -95,7 +95,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])(
 test('no step or reply that depends on a read leaves before the read is stored', async () => {
   const world = new ShopWorld();
   const seen: unknown[] = [];
-  const code = strict(async (run) => {
+  const code = jobOf(async (run) => {
     const { reply } = await run.until('price');
     const cents = await shopOf(run).read.price();
     reply(cents);
@@ -117,7 +117,7 @@ test.each(['acknowledged', 'lost'])(
   "a read sees the run's own call, whose write is stored long before its reply from the store is %s",
   async (fate) => {
     const world = new ShopWorld();
-    const code = strict(async (run) => {
+    const code = jobOf(async (run) => {
       await Promise.all([shopOf(run).ask.setPrice(20), pay(run, 1)]);
       return shopOf(run).read.price();
     });
@@ -168,7 +168,7 @@ test('a read lets no handler see a change whose statements can still fail', asyn
     cluster.entities(till, { store, shards: 1 });
     return world.host(
       'a',
-      strict((run) => run.entities(Till).get('1').read.total()),
+      jobOf((run) => run.entities(Till).get('1').read.total()),
     );
   });
   const calls = world.cluster('a').entities(Till).get('1').ask;
@@ -197,7 +197,7 @@ test('a run that starts with a read is rejected by a full store, like any other'
 test('a refusal is final, and a value that is too large makes the run stuck', async () => {
   const world = new ShopWorld();
   const runs = await world.open(
-    strict((run, input) =>
+    jobOf((run, input) =>
       input === 'large'
         ? shopOf(run).read.text(200_000)
         : shopOf(run)
@@ -231,7 +231,7 @@ test('while the entity is down, a run starts, is found and can be cancelled, and
 test('a read that loses a race delays neither the end nor the next round', async () => {
   const world = new ShopWorld();
   const runs = await world.boot(
-    strict(async (run, input) => {
+    jobOf(async (run, input) => {
       await Promise.race([shopOf(run).read.price(), run.sleep('patience', 50)]);
       return input === 'first' ? run.again('second') : 'gave up';
     }),
@@ -250,7 +250,7 @@ test('jobs of a batch can read', async () => {
 test.each([true, false])('a deploy can exchange a read and an ask (reads first: %s)', async (readsFirst) => {
   const world = new ShopWorld();
   const codeThat = (reads: boolean) =>
-    strict(async (run) => {
+    jobOf(async (run) => {
       const { ask: calls, read } = shopOf(run);
       const cents = await (reads ? read.price : calls.askPrice)(undefined, { name: 'price' });
       await run.until('note');

@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import { type Logger, silentLogger } from '@actor/core';
 import { expect, test } from 'vitest';
 import { FinalError, type StepOptions } from '../src/index.ts';
-import { strict, WalletWorld } from './wallet-world.ts';
+import { jobOf, WalletWorld } from './wallet-world.ts';
 
 /** Runs a step that throws, and returns its run's result, and all that the log, a trace and the status have shown. */
 async function fail(error: Error, options: StepOptions<unknown>) {
@@ -14,7 +14,7 @@ async function fail(error: Error, options: StepOptions<unknown>) {
     { step: async (_, next) => next().then((answer) => log('error' in answer && answer.error)) },
   ];
   const jobs = await world.boot(
-    strict((run) =>
+    jobOf((run) =>
       run.step('pay', () => Promise.reject(error), options).catch(({ message }: Error) => message),
     ),
   );

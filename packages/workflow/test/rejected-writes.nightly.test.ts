@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { FinalError } from '../src/index.ts';
 import { OwnerWorld } from './owner-world.ts';
-import { pay, strict, WalletWorld } from './wallet-world.ts';
+import { jobOf, pay, WalletWorld } from './wallet-world.ts';
 import type { World } from './world.ts';
 
 describe.each(['isStoreFull', 'isStoreDown', 'losesReplies'] as const)('while %s', (fault) => {
@@ -23,7 +23,7 @@ describe.each(['isStoreFull', 'isStoreDown', 'losesReplies'] as const)('while %s
   ])('a result that is written with a call in %s is stored once', async (_, filler) => {
     const world = new WalletWorld();
     const step = createFaultyStep(world);
-    const code = strict(async (run) => {
+    const code = jobOf(async (run) => {
       await run.step('fill', () => filler);
       return pay(run, await run.step('count', step));
     });
@@ -36,7 +36,7 @@ describe.each(['isStoreFull', 'isStoreDown', 'losesReplies'] as const)('while %s
     const world = new WalletWorld();
     const step = createFaultyStep(world);
     const fail = (): Promise<never> => Promise.reject(new FinalError(`${step()}`));
-    const code = strict((run) =>
+    const code = jobOf((run) =>
       run.step('count', fail).catch(({ message }: Error) => pay(run, Number(message))),
     );
     await world.settle((await world.boot(code)).get('1').start(''));
@@ -47,7 +47,7 @@ describe.each(['isStoreFull', 'isStoreDown', 'losesReplies'] as const)('while %s
   test('an undo that is written with the onEnd message is stored once', async () => {
     const world = new OwnerWorld();
     const [step, undone] = [createFaultyStep(world), [] as number[]];
-    const code = strict(async (run) => {
+    const code = jobOf(async (run) => {
       await run.step('book', () => {}, { undo: () => void undone.push(step()) });
       throw new FinalError('sold out');
     });
@@ -61,7 +61,7 @@ describe.each(['isStoreFull', 'isStoreDown', 'losesReplies'] as const)('while %s
     const world = new OwnerWorld();
     const step = createFaultyStep(world);
     await world.boot(
-      strict((run) => run.step('count', step)),
+      jobOf((run) => run.step('count', step)),
       { keepMs: 0 },
     );
     await world.send(['start', '1', '']);

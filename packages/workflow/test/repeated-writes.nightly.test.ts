@@ -4,7 +4,7 @@ import { ActorError, ask, protocol, type StateStore } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';
 import { FeedWorld } from './feed-world.ts';
-import { pay, strict, WalletWorld } from './wallet-world.ts';
+import { jobOf, pay, WalletWorld } from './wallet-world.ts';
 import { ids, World } from './world.ts';
 
 /** Makes the store's writes fail in the given way, or recover. */
@@ -47,7 +47,7 @@ describe.each(Object.entries(faults))('while the store %s', (_, fault) => {
   ])('a step keeps running beside a call that is written in %s', async (__, filler) => {
     const world = new WalletWorld();
     const counts = { steps: 0 };
-    const code = strict(async (run) => {
+    const code = jobOf(async (run) => {
       await run.step('fill', () => filler);
       await Promise.all([
         run.step('render', countedStep(world, counts, 20_000)),
@@ -68,7 +68,7 @@ describe.each(Object.entries(faults))('while the store %s', (_, fault) => {
     const code = workflow(
       protocol('job', { run: ask<string, void>() }),
       (run) => run.step('export', countedStep(world, counts, 30_000)),
-      { strict: true, batched: how === 'a batched enqueue' },
+      { batched: how === 'a batched enqueue' },
     );
     const jobs = await world.node('a', code);
     const inputs = ids(how === 'enqueue' ? 10 : 50);
@@ -92,7 +92,7 @@ describe.each(Object.entries(faults))('while the store %s', (_, fault) => {
     };
     const jobs = await world.node(
       'a',
-      strict((run) => run.step('charge', fail, { retry: { max: 1 } })),
+      jobOf((run) => run.step('charge', fail, { retry: { max: 1 } })),
     );
     await world.settle(jobs.get('1').start(''));
     await world.pass(1_000);
@@ -109,7 +109,7 @@ describe.each([1, 2])('with %i stores', (stores) => {
   ])('an outbox message in %s takes effect once, and status() replies meanwhile', async (_, isBehind) => {
     const world = new FeedWorld(stores);
     const counts = { steps: 0 };
-    const code = strict(async (run) => {
+    const code = jobOf(async (run) => {
       await Promise.all([
         run.step('render', countedStep(world, counts, 200_000)),
         isBehind && run.sleep('a moment', 1_500),
@@ -135,7 +135,7 @@ describe.each([1, 2])('with %i stores', (stores) => {
 test('a step runs once through an outage of four minutes in which every call has an unknown outcome', async () => {
   const world = new World();
   const counts = { steps: 0 };
-  const code = strict((run) => run.step('render', countedStep(world, counts, 200_000)));
+  const code = jobOf((run) => run.step('render', countedStep(world, counts, 200_000)));
   const run = (await world.node('a', code)).get('1');
   await world.settle(run.start(''));
   world.failsCall = () => {
@@ -150,7 +150,7 @@ test('a step runs once through an outage of four minutes in which every call has
 test('a run gets an outbox message although the store applies its write after its timeout', async () => {
   // Without a consensus, each load has a new epoch, which fences the write.
   const world = new FeedWorld(1, { hasRaft: true });
-  const run = (await world.boot(strict((one) => one.until('note').then(() => 'read'))))!;
+  const run = (await world.boot(jobOf((one) => one.until('note').then(() => 'read'))))!;
   await world.settle(run.start(''));
   await world.pass(1_000);
   const late = new Promise<() => unknown>((resolve) => {
@@ -175,7 +175,7 @@ test('a run gets an outbox message although the store applies its write after it
 test("a run doesn't become stuck while the store loses the replies to the start of its step", async () => {
   const world = new World();
   const counts = { steps: 0 };
-  const code = strict((run) => run.step('render', countedStep(world, counts, 10)));
+  const code = jobOf((run) => run.step('render', countedStep(world, counts, 10)));
   const run = (await world.node('a', code)).get('1');
   world.losesReplies = true;
   const result = run.run('', { timeoutMs: Infinity });
@@ -188,7 +188,7 @@ test("a run doesn't become stuck while the store loses the replies to the start 
 test("a step runs once after a write whose outcome is unknown, although the store's error is not retryable", async () => {
   const world = new World();
   const counts = { steps: 0 };
-  const code = strict((run) => run.step('render', countedStep(world, counts, 2_000)));
+  const code = jobOf((run) => run.step('render', countedStep(world, counts, 2_000)));
   const run = (await world.node('a', code)).get('1');
   await world.settle(run.start(''));
   await world.pass(1_000);
@@ -203,7 +203,7 @@ test('a run without a step in progress fails a call at once instead of repeating
   const run = (
     await world.node(
       'a',
-      strict((one) => one.until('note')),
+      jobOf((one) => one.until('note')),
     )
   ).get('1');
   await world.settle(run.start(''));
@@ -215,7 +215,7 @@ test('a run without a step in progress fails a call at once instead of repeating
 
 test('a node stops within stopTimeoutMs although it is repeating a write, and writes nothing afterwards', async () => {
   const world = new World();
-  const code = strict((run) => run.step('mail', () => void (world.isStoreFull = true)));
+  const code = jobOf((run) => run.step('mail', () => void (world.isStoreFull = true)));
   await world.settle((await world.node('a', code, { stopTimeoutMs: 2_000 })).get('1').start(''));
   await world.pass(100_000);
   await world.settle(world.cluster('a').stop(), 2_500);
@@ -228,7 +228,7 @@ test('a node stops within stopTimeoutMs although it is repeating a write, and wr
 /** Starts a node whose store calls `beforeWrite` with each key that it writes, and its size. */
 function startWithWrites(
   world: World,
-  code: ReturnType<typeof strict>,
+  code: ReturnType<typeof jobOf>,
   beforeWrite: (key: string, bytes: number) => void,
   options: { stepsMax?: number } = {},
 ) {
@@ -252,7 +252,7 @@ test('the waiting steps of a run whose write is repeated hold no permits', async
   const world = new World();
   const counts = { steps: 0 };
   let isLocked = false;
-  const code = strict((run, count) =>
+  const code = jobOf((run, count) =>
     Promise.all(ids(Number(count)).map((id) => run.step(id, countedStep(world, counts, 3_000)))),
   );
   const failIfLocked = (key: string): void => {
@@ -273,7 +273,7 @@ test('a step that ends while a history page waits for the store runs once', asyn
   const world = new World();
   const counts = { steps: 0 };
   let untilMs: number | undefined;
-  const code = strict(async (run) => {
+  const code = jobOf(async (run) => {
     const fetchAll = async (): Promise<void> => {
       for (const id of ids(6)) await run.step(id, () => world.sleep(100).then(() => 'x'.repeat(90_000)));
     };
@@ -302,7 +302,7 @@ test('a step that ends while a history page waits for the store runs once', asyn
 
 test('a run becomes stuck if a custom store always rejects its value with an error of its own', async () => {
   const world = new World();
-  const code = strict((run) => run.step('render', () => 'x'.repeat(50_000)));
+  const code = jobOf((run) => run.step('render', () => 'x'.repeat(50_000)));
   const runs = await startWithWrites(world, code, (_, bytes) => {
     if (bytes > 40_000) throw new Error('the item is too large');
   });

@@ -17,16 +17,12 @@ test.each(seeds({ first: 1, count: 30 }))(
       [] as string[],
     ];
     world.storeMs = 20;
-    const job = workflow(
-      Job,
-      async (run, input) => {
-        // A replay with another time would not match the history.
-        await run.sleep(`for ${run.scheduledMs}`, 50);
-        if (!input.endsWith('!')) return run.again(`${input}!`);
-        return run.step('report', () => void reports.set(run.id, `${input} ${run.scheduledMs}`));
-      },
-      { strict: true },
-    );
+    const job = workflow(Job, async (run, input) => {
+      // A replay with another time would not match the history.
+      await run.sleep(`for ${run.scheduledMs}`, 50);
+      if (!input.endsWith('!')) return run.again(`${input}!`);
+      return run.step('report', () => void reports.set(run.id, `${input} ${run.scheduledMs}`));
+    });
     const options = { deployGapMs: 0 };
     const runs = await world.node('a', job, options);
     const nodes = ['b', 'c'];

@@ -86,7 +86,7 @@ test.each([
 
 test('a daily schedule that skips overlaps does not deadlock with its previous run, which expires at the same time', async () => {
   const [world, started, stuck] = [new World(), [] as string[], [] as StuckRun[]];
-  const job = workflow(Job, (run) => run.step('send', () => started.push(run.id)), { strict: true });
+  const job = workflow(Job, (run) => run.step('send', () => started.push(run.id)));
   const runs = await world.node('a', job, { onStuck: (run) => stuck.push(run) });
   world.storeMs = 5;
   await world.settle(
@@ -102,16 +102,12 @@ test('a daily schedule that skips overlaps does not deadlock with its previous r
 
 test('a late run has the first missed time in every round and in fits, and its child has none', async () => {
   const [world, seen] = [new World(), [] as unknown[]];
-  const job = workflow(
-    Job,
-    async (run, input) => {
-      await run.step(`report ${run.scheduledMs}`, () => seen.push(run.scheduledMs));
-      if (input === 'first') return run.again('second');
-      if (input === 'second') await run.child('child', Job, 'child').then(() => run.until('note'));
-      return run.scheduledMs;
-    },
-    { strict: true },
-  );
+  const job = workflow(Job, async (run, input) => {
+    await run.step(`report ${run.scheduledMs}`, () => seen.push(run.scheduledMs));
+    if (input === 'first') return run.again('second');
+    if (input === 'second') await run.child('child', Job, 'child').then(() => run.until('note'));
+    return run.scheduledMs;
+  });
   const schedule = (await world.node('a', job)).get('s');
   await world.settle(schedule.every({ cron: '0 3 * * *' }, 'first'));
   const { dueMs = NaN } = await world.settle(schedule.status());

@@ -14,7 +14,7 @@ describe.each([false, true].flatMap((batched) => [0, 180_000].map((keepMs) => ({
     async function endDuringOutage() {
       const [world, ran] = [new World(), [] as string[]];
       const send = (to: string) => (ran.push(to), world.sleep(2_000).then(() => 'sent'));
-      const mail = workflow(Mail, (run, to) => run.step('send', () => send(to)), { strict: true, batched });
+      const mail = workflow(Mail, (run, to) => run.step('send', () => send(to)), { batched });
       const jobs = await world.node('a', mail, { keepMs });
       const id = await world.settle(jobs.enqueue('ann'));
       await world.pass(1_000);

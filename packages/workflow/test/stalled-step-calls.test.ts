@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import type { RunStepContext } from '../src/index.ts';
 import { OwnerWorld } from './owner-world.ts';
-import { createWallet, strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { createWallet, jobOf, Wallet, WalletWorld } from './wallet-world.ts';
 import { never } from './world.ts';
 
 const ann = ({ entities }: RunStepContext) => entities(Wallet).get('ann').ask;
@@ -11,7 +11,7 @@ const ann = ({ entities }: RunStepContext) => entities(Wallet).get('ann').ask;
 test.each(['run', 'batch'])('a %s moves only after the call in flight is answered', async (kind) => {
   const world = new WalletWorld(1, true);
   let executions = 0;
-  const job = strict((run) =>
+  const job = jobOf((run) =>
     run.step('write', async (step) => {
       if ((executions += 1) > 1) return ann(step).pay(3);
       await ann(step).pay(1);
@@ -43,7 +43,7 @@ test.each([true, false])('the end notice waits for the call in flight (undo: %s)
       .finally(() => events.push('rejected'));
   };
   const jobs = await world.boot(
-    strict((run) => run.step('write', write, { undo: () => events.push('undo') })),
+    jobOf((run) => run.step('write', write, { undo: () => events.push('undo') })),
   );
   await world.start('b', (cluster) => cluster.entities(createWallet(), { store: world.store('b') }));
   await world.send(['start', '1', '']);
@@ -66,7 +66,7 @@ test.each([
     return ann(step).pay(2, { timeoutMs }).then(never);
   };
   await world.start('b', () => world.hostWallet('b'));
-  const job = strict((run) => run.step('write', write, { timeoutMs: 200, retry: { minMs: 1 } }));
+  const job = jobOf((run) => run.step('write', write, { timeoutMs: 200, retry: { minMs: 1 } }));
   const jobs = await world.node('a', job);
   expect(await world.settle(jobs.get('1').run(''))).toBe(seconds);
 });

@@ -88,47 +88,43 @@ test.each(cases)('an abandoned execution sends nothing more ($mode, seed $seed)'
     workload({ cluster, every }) {
       const { runtime } = cluster.system;
       const store = replicatedState();
-      const job = workflow(
-        Job,
-        async (run) => {
-          const winner = await run.step(
-            'stream',
-            async ({ entities, signal }) => {
-              const own = {
-                runId: run.id,
-                signal,
-                acknowledged: 0,
-                allowed: 0,
-                hasReturned: false,
-                isPastReturn: false,
-              };
-              const number = executions.push(own) - 1;
-              const { append } = entities(Text).get(run.id).ask;
-              const stream = async (): Promise<void> => {
-                for (let position = 0; position < 20; position += 1) {
-                  if (isAbandoned(own)) lateCalls += 1;
-                  else own.allowed = position + 1;
-                  await append([number, position]);
-                  own.acknowledged += 1;
-                  await pause(runtime, runtime.random() * 1_000);
-                }
-              };
-              if (number % 2 === 0)
-                void pause(runtime, runtime.random() * (number % 4 === 0 ? 2_000 : 15_000)).then(() => {
-                  if (!own.hasReturned) careless.add(number);
-                  throw new Error('unhandled');
-                });
-              await Promise.race([stream(), pause(runtime, 3_000 + runtime.random() * 8_000)]);
-              own.hasReturned = true;
-              runtime.macrotask(() => (own.isPastReturn = true));
-              return number;
-            },
-            { timeoutMs: 7_000, retry: { max: 1, minMs: 1, exhausted: 'throw' } },
-          );
-          succeeded.add(winner);
-        },
-        { strict: true },
-      );
+      const job = workflow(Job, async (run) => {
+        const winner = await run.step(
+          'stream',
+          async ({ entities, signal }) => {
+            const own = {
+              runId: run.id,
+              signal,
+              acknowledged: 0,
+              allowed: 0,
+              hasReturned: false,
+              isPastReturn: false,
+            };
+            const number = executions.push(own) - 1;
+            const { append } = entities(Text).get(run.id).ask;
+            const stream = async (): Promise<void> => {
+              for (let position = 0; position < 20; position += 1) {
+                if (isAbandoned(own)) lateCalls += 1;
+                else own.allowed = position + 1;
+                await append([number, position]);
+                own.acknowledged += 1;
+                await pause(runtime, runtime.random() * 1_000);
+              }
+            };
+            if (number % 2 === 0)
+              void pause(runtime, runtime.random() * (number % 4 === 0 ? 2_000 : 15_000)).then(() => {
+                if (!own.hasReturned) careless.add(number);
+                throw new Error('unhandled');
+              });
+            await Promise.race([stream(), pause(runtime, 3_000 + runtime.random() * 8_000)]);
+            own.hasReturned = true;
+            runtime.macrotask(() => (own.isPastReturn = true));
+            return number;
+          },
+          { timeoutMs: 7_000, retry: { max: 1, minMs: 1, exhausted: 'throw' } },
+        );
+        succeeded.add(winner);
+      });
       cluster.entities(text, { store, shards: 3 });
       const jobs = workflows(cluster, job, {
         store,

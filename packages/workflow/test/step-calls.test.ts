@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import type { RunStepContext, StepOptions } from '../src/index.ts';
-import { strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { jobOf, Wallet, WalletWorld } from './wallet-world.ts';
 
 const ann = ({ entities }: RunStepContext) => entities(Wallet).get('ann').ask;
 const codeOf = (call: Promise<unknown>): Promise<unknown> => call.catch(({ code }: { code: string }) => code);
 const oneStep = (body: (context: RunStepContext) => unknown, options?: StepOptions<unknown>) =>
-  strict((run) => run.step('write', body, options));
+  jobOf((run) => run.step('write', body, options));
 
 test('each execution of a step makes its calls again, unless they have a key', async () => {
   const world = new WalletWorld();

@@ -1,14 +1,14 @@
 import { pause } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
 import type { StepOptions } from '../src/index.ts';
-import { strict, WalletWorld } from './wallet-world.ts';
+import { jobOf, WalletWorld } from './wallet-world.ts';
 
 /** Runs a step that reports a heartbeat after each of these pauses, and returns its outcome and its duration. */
 async function outcomeOf(pausesMs: number[], options: StepOptions<unknown>) {
   const world = new WalletWorld();
   const clock = world.simulation.runtime('clock');
   const jobs = await world.boot(
-    strict(async (run) => {
+    jobOf(async (run) => {
       const startMs = run.now();
       const outcome = await run
         .step(

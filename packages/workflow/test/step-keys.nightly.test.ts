@@ -66,7 +66,7 @@ interface Services {
 type Code = (run: JobRun, services: Services) => Promise<unknown>;
 
 const hostOf = (code: Code, mail: () => void, strict: boolean) =>
-  defineApp({ edition: 2027 }, (cluster) => {
+  defineApp((cluster) => {
     const ada = cluster.entities(wallet, { shards: 1, args: () => cluster.system.runtime }).get('ada');
     const job = workflow(Job, (run) => code(run, { ada, mail }), { strict });
     return { ada, jobs: workflows(cluster, job, { shards: 1 }) };

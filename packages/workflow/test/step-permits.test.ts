@@ -2,14 +2,14 @@
 
 import { expect, test } from 'vitest';
 import { PrioritySemaphore } from '../src/worker/priority-semaphore.ts';
-import { strict } from './wallet-world.ts';
+import { jobOf } from './wallet-world.ts';
 import { ids, World } from './world.ts';
 
 test.each([1, 10])(
   "one run's many steps delay another run by one step at most (stepsMax %i)",
   async (stepsMax) => {
     const world = new World();
-    const code = strict((run, count) =>
+    const code = jobOf((run, count) =>
       Promise.all(
         ids(Number(count)).map((id) => run.step(id, () => world.sleep(count === '1' ? 10 : 10_000))),
       ),

@@ -21,7 +21,7 @@ test.each([false, true].flatMap((batched) => [false, true].map((hangs) => ({ bat
       };
     };
     const send = (to: string) => (to === '0' ? world.sleep(500).then(() => 'sent') : never());
-    const mail = workflow(Mail, (run, to) => run.step('send', () => send(to)), { strict: true, batched });
+    const mail = workflow(Mail, (run, to) => run.step('send', () => send(to)), { batched });
     const jobs = await world.node('a', mail, { store, stepsMax: 3, stopTimeoutMs: 60_000 });
 
     const { runtime } = world.cluster('a').system;

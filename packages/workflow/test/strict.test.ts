@@ -6,7 +6,6 @@ import { day, Job, never, World } from './world.ts';
 type JobRun = Run<typeof Job.messages>;
 type Step = (name: string, options?: StepOptions<unknown>) => Promise<unknown>;
 
-const strict = { strict: true };
 const declined = () => new FinalError('The card was declined.', { code: 'declined' });
 
 /** Starts a strict run. A step throws the error that `errors` has for its name, and has two attempts. */
@@ -20,19 +19,16 @@ async function startRun(
     if (name in errors) throw errors[name];
     log.push(name);
   };
-  const code = workflow(
-    Job,
-    (run) =>
-      body(
-        (name, options) =>
-          run.step(name, ({ key }) => act(name, key), {
-            undo: (_, { undoKey }) => act(`undo ${name}`, undoKey),
-            ...options,
-            retry: { max: 1, minMs: 10, ...options?.retry },
-          }),
-        run,
-      ),
-    strict,
+  const code = workflow(Job, (run) =>
+    body(
+      (name, options) =>
+        run.step(name, ({ key }) => act(name, key), {
+          undo: (_, { undoKey }) => act(`undo ${name}`, undoKey),
+          ...options,
+          retry: { max: 1, minMs: 10, ...options?.retry },
+        }),
+      run,
+    ),
   );
   let one = (await world.node('a', code)).get('1');
   const outcome = () => world.settle(one.result()).catch((error: unknown) => error);
@@ -96,14 +92,11 @@ describe('a step that keeps failing', () => {
   test('reports its error if the node restarts while a parallel step still runs', async () => {
     const world = new World();
     const down = Object.assign(new TypeError('down'), { code: 'ECONNRESET' });
-    const code = workflow(
-      Job,
-      (run) =>
-        Promise.all([
-          run.step('ship', () => Promise.reject(down), { retry: { max: 0 } }),
-          run.step('pack', never),
-        ]),
-      strict,
+    const code = workflow(Job, (run) =>
+      Promise.all([
+        run.step('ship', () => Promise.reject(down), { retry: { max: 0 } }),
+        run.step('pack', never),
+      ]),
     );
     await world.settle((await world.node('a', code)).get('1').start(''));
     await world.pass(100);
@@ -260,8 +253,8 @@ describe('a final failure', () => {
 
   test('of a child reaches the caller of its parent even if both are deleted at once, but never a watch', async () => {
     const Payment = protocol('payment', { run: ask<void, void>() });
-    const payment = workflow(Payment, (run) => run.step('pay', () => Promise.reject(declined())), strict);
-    const order = workflow(Job, (run) => run.child('payment', Payment, undefined), strict);
+    const payment = workflow(Payment, (run) => run.step('pay', () => Promise.reject(declined())));
+    const order = workflow(Job, (run) => run.child('payment', Payment, undefined));
     const world = new World();
     const orders = await world.start('a', () => {
       world.host('a', payment, { keepMs: 0 });
@@ -313,7 +306,7 @@ test('a strict run captures a stack only to recognize Promise.race, and reports 
     done.then(undefined, () => {});
     return done;
   };
-  const one = (await world.node('a', workflow(Job, traced, strict))).get('1');
+  const one = (await world.node('a', workflow(Job, traced))).get('1');
   const limits: number[] = [];
   const capture = vi.spyOn(Error, 'captureStackTrace').mockImplementation((_, from) => {
     if (from?.name === 'captureCallSites') limits.push(Error.stackTraceLimit);
@@ -339,7 +332,7 @@ describe('the jobs of startAll', () => {
     const send = (input: string) => (input in errors ? Promise.reject(errors[input]) : undefined);
     const body = (run: JobRun, input: string) =>
       run.step('send', () => send(input), { retry: { max: 0 } }).finally(() => log.push(input));
-    const jobs = await world.node('a', workflow(Job, body, strict));
+    const jobs = await world.node('a', workflow(Job, body));
     const ids = await world.settle(jobs.startAll(['fine', 'down', 'declined'], { afterMs }));
     await world.pass(2_000);
     expect(await world.settle(Promise.all(ids.map((id) => jobs.get(id).status())))).toMatchObject([
@@ -359,7 +352,7 @@ describe('the jobs of startAll', () => {
           const bank = version > 1 && run.version > 1 ? 'new' : 'old';
           return run.step('charge', () => (banks.push(bank) === 1 ? never() : bank));
         },
-        { version, strict: true },
+        { version },
       );
     const [id = ''] = await world.settle((await world.node('a', code(2))).startAll(['']));
     await world.pass(100);
@@ -390,7 +383,7 @@ describe('after a rollback', () => {
           if (bank === 'new') await run.step('score', never, { limit: { name: 'scoring', atOnce: 1 } });
           await run.sleep('cool-off', day);
         },
-        { version, strict: true },
+        { version },
       );
     const first = (await world.node('a', code(2))).get('1');
     await world.settle(limits(world.cluster('a')).get('scoring').pause());

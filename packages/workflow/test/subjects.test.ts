@@ -84,10 +84,8 @@ test("a step's call has no subject, although a user's message has woken its run"
       write: (ctx) => ctx.headers?.['subject'] ?? 'none',
     },
   });
-  const code = workflow(
-    Job,
-    (run) => run.step('write', ({ entities }) => entities(Doc).get('a').ask.write()),
-    { strict: true },
+  const code = workflow(Job, (run) =>
+    run.step('write', ({ entities }) => entities(Doc).get('a').ask.write()),
   );
   const world = new World({ hasOutbox: true });
   const [docs, jobs] = await world.start(

@@ -16,16 +16,12 @@ const dayMs = 86_400_000;
 const Purchase = protocol('purchase', { run: ask<number, string>() });
 const hostWith =
   (label: string, firstStep: string) => (cluster: ClusterManager, store: StateStoreFactory) => {
-    const purchase = workflow(
-      Purchase,
-      async (run, cents) => {
-        await run.step(firstStep, () => 'reserved');
-        await run.entities(Wallet).get('ada').ask.pay(cents);
-        await run.sleep('cooling-off', dayMs);
-        return `${label} ${await run.entities(Wallet).get('ada').ask.pay(cents)}`;
-      },
-      { strict: true },
-    );
+    const purchase = workflow(Purchase, async (run, cents) => {
+      await run.step(firstStep, () => 'reserved');
+      await run.entities(Wallet).get('ada').ask.pay(cents);
+      await run.sleep('cooling-off', dayMs);
+      return `${label} ${await run.entities(Wallet).get('ada').ask.pay(cents)}`;
+    });
     cluster.entities(wallet, { store });
     return workflows(cluster, purchase, { store });
   };
@@ -52,14 +48,10 @@ test('a deploy that makes an open run stuck fails the test, even if the test nev
 });
 
 test('on a standalone node, one skip() ends short and long sleeps, and their next steps get a slot', () => {
-  const sleeper = workflow(
-    Purchase,
-    async (run, ms) => {
-      await run.sleep('wait', ms);
-      return run.step('wake', () => 'awake', { limit: { name: 'wakes', atOnce: 1 } });
-    },
-    { strict: true },
-  );
+  const sleeper = workflow(Purchase, async (run, ms) => {
+    await run.sleep('wait', ms);
+    return run.step('wake', () => 'awake', { limit: { name: 'wakes', atOnce: 1 } });
+  });
   return testCluster(
     { host: (cluster, store) => workflows(cluster, sleeper, { store }), standalone: true },
     async (t) => {
@@ -74,9 +66,7 @@ test('on a standalone node, one skip() ends short and long sleeps, and their nex
 });
 
 test('a step that throws fails the test before its run is stuck', async () => {
-  const broken = workflow(Purchase, (run) => run.step('pay', () => Promise.reject(new Error('a bug'))), {
-    strict: true,
-  });
+  const broken = workflow(Purchase, (run) => run.step('pay', () => Promise.reject(new Error('a bug'))));
   const run = testCluster(
     { host: (cluster, store) => workflows(cluster, broken, { store }), nodes: 1 },
     (t) => t.app.get('a').start(1),
@@ -89,10 +79,8 @@ test('cancelling a step whose fake obeys the signal is not an error', () =>
     {
       nodes: 1,
       host(cluster, store) {
-        const slow = workflow(
-          Purchase,
-          (run) => run.step('pay', ({ signal }) => sleepOn(cluster, dayMs, signal).then(() => 'paid')),
-          { strict: true },
+        const slow = workflow(Purchase, (run) =>
+          run.step('pay', ({ signal }) => sleepOn(cluster, dayMs, signal).then(() => 'paid')),
         );
         return workflows(cluster, slow, { store });
       },
@@ -105,15 +93,11 @@ test('cancelling a step whose fake obeys the signal is not an error', () =>
   ));
 
 test('a run that returns while a branch still makes calls fails the test', async () => {
-  const purchase = workflow(
-    Purchase,
-    async (run, cents) => {
-      const pay = (id: string): Promise<number> => run.entities(Wallet).get(id).ask.pay(cents);
-      void pay('ada').then(() => pay('shop'));
-      return 'done';
-    },
-    { strict: true },
-  );
+  const purchase = workflow(Purchase, async (run, cents) => {
+    const pay = (id: string): Promise<number> => run.entities(Wallet).get(id).ask.pay(cents);
+    void pay('ada').then(() => pay('shop'));
+    return 'done';
+  });
   const host = (cluster: ClusterManager, store: StateStoreFactory) => {
     cluster.entities(wallet, { store });
     return workflows(cluster, purchase, { store });

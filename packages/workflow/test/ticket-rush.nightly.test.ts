@@ -4,7 +4,7 @@ import { ask, durable, protocol, reliable, type StateStore, view } from '@actor/
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { advanceClockDuringWork, resultOf, runPhases } from '../../testkit/test/overload-phases.ts';
-import { strict } from './wallet-world.ts';
+import { jobOf } from './wallet-world.ts';
 import { ids, World } from './world.ts';
 
 const Show = protocol('show', { hold: ask(), price: ask(), sell: ask(), quote: view<void, number>() });
@@ -39,7 +39,7 @@ function startNode(world: World, name: string, readsView: boolean) {
       options,
     );
     cluster.entities(durable(Wallet, { state, on: { pay: write } }), options);
-    const purchase = strict(async (run, showId) => {
+    const purchase = jobOf(async (run, showId) => {
       const show = run.entities(Show).get(showId);
       await (readsView ? show.read.quote() : show.ask.price());
       await run.entities(Wallet).get(run.id.slice(-2)).ask.pay();

@@ -4,11 +4,9 @@ import { expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';
 import { Job, World } from './world.ts';
 
-const strict = { strict: true };
-
 test('the end of a run and its tombstone are one write', async () => {
   const world = new World();
-  const job = workflow(Job, (run) => run.step('only', () => 'done'), strict);
+  const job = workflow(Job, (run) => run.step('only', () => 'done'));
   const runs = await world.node('a', job, { keepMs: 0 });
   expect(await world.settle(runs.get('7').run('secret'))).toBe('done');
   expect(await world.stored('7')).not.toContain('secret');
@@ -22,7 +20,7 @@ test('the end of a run and its tombstone are one write', async () => {
 
 test('a call that ends a run replies with that end, although only the tombstone is stored', async () => {
   const world = new World();
-  const job = workflow(Job, async (run, input) => (input === 'wait' ? run.until('note') : input), strict);
+  const job = workflow(Job, async (run, input) => (input === 'wait' ? run.until('note') : input));
   const runs = await world.node('a', job, { keepMs: 0 });
   expect(await world.settle(runs.get('1').start('now'))).toMatchObject({ state: 'done', result: 'now' });
   expect(world.writes).toEqual(['job/1']);
@@ -35,14 +33,11 @@ test('a call that ends a run replies with that end, although only the tombstone 
 test('no caller learns of an end that a crash undoes', async () => {
   const world = new World();
   let attempts = 0;
-  const job = workflow(
-    Job,
-    (run) =>
-      run.step('only', () => {
-        world.isStoreDown = (attempts += 1) === 1;
-        return `attempt ${attempts}`;
-      }),
-    strict,
+  const job = workflow(Job, (run) =>
+    run.step('only', () => {
+      world.isStoreDown = (attempts += 1) === 1;
+      return `attempt ${attempts}`;
+    }),
   );
   const run = (await world.node('a', job, { keepMs: 0 })).get('7');
   const seen: unknown[] = [];
@@ -62,7 +57,7 @@ test('no caller learns of an end that a crash undoes', async () => {
 
 test('a caller gets the result if the last write takes longer than a tombstone lasts', async () => {
   const world = new World();
-  const job = workflow(Job, (run) => run.step('only', () => (world.isStoreFull = true)), strict);
+  const job = workflow(Job, (run) => run.step('only', () => (world.isStoreFull = true)));
   const run = (await world.node('a', job, { keepMs: 0 })).get('7');
   await world.settle(run.start('go'));
   const result = run.result({ timeoutMs: Infinity });
@@ -73,7 +68,7 @@ test('a caller gets the result if the last write takes longer than a tombstone l
 
 test('a request that changes the id during the last write is stored too', async () => {
   const world = new World();
-  const job = workflow(Job, (run, input) => run.step('only', () => input), strict);
+  const job = workflow(Job, (run, input) => run.step('only', () => input));
   const run = (await world.node('a', job, { keepMs: 0 })).get('7');
   let replaced: Promise<unknown> | undefined;
   world.onChange = () => {

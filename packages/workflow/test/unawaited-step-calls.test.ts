@@ -3,11 +3,11 @@
 import { ask, durable, protocol, silentLogger } from '@actor/core';
 import { expect, test, vi } from 'vitest';
 import { type RunStepContext, workflow } from '../src/index.ts';
-import { strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { jobOf, Wallet, WalletWorld } from './wallet-world.ts';
 import { ids, Job } from './world.ts';
 
 const ann = ({ entities }: RunStepContext) => entities(Wallet).get('ann').ask;
-const oneStep = (body: (context: RunStepContext) => unknown) => strict((run) => run.step('write', body));
+const oneStep = (body: (context: RunStepContext) => unknown) => jobOf((run) => run.step('write', body));
 
 const forms: [string, (step: RunStepContext, cents: number) => unknown][] = [
   ['a bare call', (step, cents) => ann(step).pay(cents)],
@@ -64,7 +64,7 @@ test('a handled failure after the return is logged, and the step keeps its resul
 test('a step that waits for its calls holds no permit, and a cancellation withdraws them', async () => {
   const world = new WalletWorld();
   const undone: unknown[] = [];
-  const code = strict((run, input) =>
+  const code = jobOf((run, input) =>
     run.step('write', (step) => (input === 'pay' && void ann(step).pay(1), 'result'), {
       undo: (result) => undone.push(result),
     }),
@@ -115,7 +115,7 @@ test.each([
 
 test("an undo waits for a call in flight that was given the step's own signal", async () => {
   const [world, events] = [new WalletWorld(), [] as string[]];
-  const code = strict((run) =>
+  const code = jobOf((run) =>
     run.step('write', ({ entities, signal }) => entities(Slow).get('1').ask.work(undefined, { signal }), {
       undo: () => events.push('undone'),
     }),

@@ -3,7 +3,7 @@
 import { ask, protocol } from '@actor/core';
 import { expect, test } from 'vitest';
 import type { RunUndoContext } from '../src/index.ts';
-import { strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { jobOf, Wallet, WalletWorld } from './wallet-world.ts';
 
 type Refund = (cents: number) => Promise<number>;
 
@@ -13,7 +13,7 @@ async function cancelWith(
 ) {
   const world = new WalletWorld();
   world.faults.isClosed = isClosed;
-  const code = strict(async (run) => {
+  const code = jobOf(async (run) => {
     await run.step('buy', () => {}, {
       retry: { max: 0 },
       undo: (_, context) => undo(context.entities(Wallet).get('ann').ask.refund, world, context),
@@ -83,7 +83,7 @@ test('if the first of three parallel calls fails, the undo is aborted, and a loo
 async function startUndoInOutage() {
   const [world, attempts] = [new WalletWorld(), [] as number[]];
   const work = { ms: 0 };
-  const code = strict(async (run) => {
+  const code = jobOf(async (run) => {
     await run.step('buy', () => {}, {
       retry: { max: 0 },
       timeoutMs: 100,
@@ -141,7 +141,7 @@ test('an undo that awaits an unavailable entity does not hold up a shutdown', as
 test("an undo that calls through the run's entities is told to use its own", async () => {
   const world = new WalletWorld();
   const runs = await world.boot(
-    strict(async (run) => {
+    jobOf(async (run) => {
       const wallet = run.entities(Wallet).get('ann').ask;
       await wallet.pay(1, { retry: { max: 0 }, undo: () => wallet.refund(1) });
       throw run.cancel('test');
@@ -172,7 +172,7 @@ test('a reply passes its schema, and an invalid one makes the run stuck without 
     pay: ask(undefined, { '~standard': { version: 1, vendor: 'test', validate } } as never),
   });
   const [world, seen] = [new WalletWorld(), new Set<unknown>()];
-  const code = strict(async (run) => {
+  const code = jobOf(async (run) => {
     const { pay } = run.entities(Checked).get('ann').ask as unknown as { pay: Refund };
     seen.add(await pay(10));
     await pay(10).catch(() => pay(1));

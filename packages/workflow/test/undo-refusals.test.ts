@@ -2,7 +2,7 @@
 
 import { expect, test, vi } from 'vitest';
 import { silentLogger } from '@actor/core';
-import { strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { jobOf, Wallet, WalletWorld } from './wallet-world.ts';
 
 type Refund = (cents: number) => Promise<number>;
 
@@ -14,7 +14,7 @@ async function cancelWith(
   const [warn, error] = [vi.fn(), vi.fn()];
   world.logger = { ...silentLogger, warn, error, child: () => world.logger };
   world.faults.isClosed = true;
-  const code = strict(async (run) => {
+  const code = jobOf(async (run) => {
     await run.step('buy', () => {}, {
       retry: { max: 0 },
       undo(_, { entities }) {

@@ -25,9 +25,7 @@ const script = (outside: string): string => `
   };
   const job = workflow(
     protocol('job', { run: ask() }),
-    (run, name) => run.step(name, bodies[name], { retry: { max: 0 } }),
-    { strict: true },
-  );
+    (run, name) => run.step(name, bodies[name], { retry: { max: 0 } }));
   const jobs = workflows(cluster, job, { store: memoryStateStore(), stateLoss: 'accepted' });
   await cluster.start();
   for (const name in bodies) console.log(await jobs.get(name).run(name).catch(({ code }) => code));

@@ -4,7 +4,7 @@ import { EventEmitter } from 'node:events';
 import { silentLogger } from '@actor/core';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { workflow } from '../src/index.ts';
-import { strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { jobOf, Wallet, WalletWorld } from './wallet-world.ts';
 import { Job, never } from './world.ts';
 
 /** What the contexts of a step and of an undo have in common. */
@@ -55,7 +55,7 @@ describe.each<[string, (context: Context, world: WalletWorld) => unknown]>([
   test.each(['its own entity', 'a batch'])('fails the attempt of a step in %s', async (where) => {
     const { world, logged } = createWorld();
     const jobs = await world.boot(
-      strict((run) => run.step('work', (step) => (step.attempt === 1 ? leave(step, world) : 'retried'))),
+      jobOf((run) => run.step('work', (step) => (step.attempt === 1 ? leave(step, world) : 'retried'))),
     );
     const started =
       where === 'a batch'
@@ -71,7 +71,7 @@ describe.each<[string, (context: Context, world: WalletWorld) => unknown]>([
 
   test('fails the attempt of an undo', async () => {
     const { world } = createWorld();
-    const code = strict(async (run) => {
+    const code = jobOf(async (run) => {
       await run.step('work', () => {}, { retry: { max: 0 }, undo: (_, undo) => leave(undo, world) });
       throw run.cancel('test');
     });
@@ -151,7 +151,7 @@ test("a callback that throws the error of the step's own call ends the attempt a
 test("a shared client's rejection fails the step that has made the request, not the one that delivers it", async () => {
   const { world } = createWorld();
   const socket = new EventEmitter();
-  const code = strict((run, role) =>
+  const code = jobOf((run, role) =>
     run.step('work', async ({ attempt }) => {
       if (attempt > 1) return attempt;
       if (role === 'request') void new Promise((_, reject) => socket.once('reply', reject));
@@ -182,7 +182,7 @@ test('a step that is not strict keeps its result, and its errors are logged', as
 test('the refusal of a call that the step makes from a foreign async context fails that step', async () => {
   const { world } = createWorld();
   const emitter = new EventEmitter();
-  const code = strict((run) =>
+  const code = jobOf((run) =>
     run.step('work', (step) => {
       emitter.once('event', () => void pay(step, 500));
       return world.sleep(2_000);
@@ -197,7 +197,7 @@ test('the refusal of a call that the step makes from a foreign async context fai
 
 test('an error fails only the step that has left it', async () => {
   const { world } = createWorld();
-  const code = strict((run, input) =>
+  const code = jobOf((run, input) =>
     run.step('work', async ({ attempt }) => {
       if (input === 'fail' && attempt === 1) void world.sleep(50).then(() => fail());
       return world.sleep(100).then(() => attempt);
@@ -215,7 +215,7 @@ test('an undo waits for a call that it makes a few microtasks after its return',
     for (let turn = 0; turn < 20; turn += 1) await Promise.resolve();
     await pay(context, 1);
   };
-  const code = strict(async (run) => {
+  const code = jobOf(async (run) => {
     await run.step('work', () => {}, { undo: (_, undo) => void ((attempts += 1), payLate(undo)) });
     throw run.cancel('test');
   });

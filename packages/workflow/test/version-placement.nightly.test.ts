@@ -21,7 +21,7 @@ const hostOf = (version: number) => (cluster: ClusterManager, store: StateStoreF
     );
   hostType('plain');
   hostType('messages', tell<number>(versioned));
-  const runs = workflow(protocol('runs', { run: ask() }), async () => {}, { strict: true, version });
+  const runs = workflow(protocol('runs', { run: ask() }), async () => {}, { version });
   workflows(cluster, runs, { store, shards });
   return { cluster, items: hostType('items', undefined, collection<number>('lines', versioned)) };
 };

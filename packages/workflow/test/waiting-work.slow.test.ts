@@ -9,7 +9,7 @@ import {
   type StepOptions,
   workflow,
 } from '../src/index.ts';
-import { createWallet, strict, Wallet, WalletWorld } from './wallet-world.ts';
+import { createWallet, jobOf, Wallet, WalletWorld } from './wallet-world.ts';
 import { ids } from './world.ts';
 
 const ann = ({ entities }: RunUndoContext) => entities(Wallet).get('ann').ask;
@@ -28,7 +28,7 @@ function createShop(world: WalletWorld, limit?: StepOptions<void>['limit']) {
     await work(100);
     await ann(context).refund(2);
   };
-  const code = strict(async (run, input) => {
+  const code = jobOf(async (run, input) => {
     await run.step('work', () => work(Number(input) || 0), { undo, ...(limit && { limit }) });
     if (input === 'undo') throw run.cancel('declined');
   });
@@ -103,7 +103,7 @@ test('a step that has ended holds no permit while its last call is in flight', a
     await pay(2);
   };
   await world.start('b', (cluster) => cluster.entities(createWallet(), { store: world.store('b') }));
-  const code = strict((run, input) =>
+  const code = jobOf((run, input) =>
     run.step('work', (step) => input === 'call' && write(step), { timeoutMs: 200 }),
   );
   const runs = await world.node('a', code, { stepsMax: 1 });
@@ -120,7 +120,7 @@ test('steps whose limit does not reply delay no other run, and stay within steps
     await world.sleep(100);
     load.running -= 1;
   };
-  const code = strict((run, name) => run.step('work', work, name ? { limit: { name, atOnce: 1 } } : {}));
+  const code = jobOf((run, name) => run.step('work', work, name ? { limit: { name, atOnce: 1 } } : {}));
   const runs = await world.node('a', code, { stepsMax: 4 });
   // This node hosts about half of the limits, and no runs.
   await world.start('b', () => {});

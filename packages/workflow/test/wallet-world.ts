@@ -37,8 +37,8 @@ export function createWallet(faults: { isBroken?: boolean; isClosed?: boolean } 
 }
 
 export type JobRun = Run<(typeof Job)['messages']>;
-export const strict = (body: (run: JobRun, input: string) => unknown) =>
-  workflow(Job, async (run, input) => body(run, input), { strict: true });
+export const jobOf = (body: (run: JobRun, input: string) => unknown) =>
+  workflow(Job, async (run, input) => body(run, input));
 
 export const pay = (run: JobRun, cents: number, id = 'ann'): Promise<number> =>
   run

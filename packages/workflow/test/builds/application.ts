@@ -195,5 +195,5 @@ export function defineWorkflow(
       services,
     );
   const traced = tracing === 'none' ? body : (wrappers[tracing](body) as typeof body);
-  return workflow(Order, traced, { version, strict: true });
+  return workflow(Order, traced, { version });
 }
