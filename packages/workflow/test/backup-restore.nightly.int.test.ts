@@ -3,7 +3,7 @@
 // model is the set of payments in the restored payers: each must have all its consequences exactly once.
 
 import { ClusterManager, replicatedState } from '@actor/cluster';
-import { ask, entity, message, protocol, silentLogger, tell } from '@actor/core';
+import { ask, durable, message, protocol, silentLogger, tell } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { FaultNetwork, SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { fileStorage, raft, restoreBackup } from '@actor/raft';
@@ -61,25 +61,23 @@ class Bank {
       runtime,
       logger: silentLogger,
     });
-    const payer = entity(Payer, {
+    const payer = durable(Payer, {
       state: () => ({ paid: [] as number[], receipts: [] as number[] }),
       on: {
         pay(ctx, payment) {
           ctx.state.paid.push(payment);
           ctx.outbox(Payee, `${payment % accounts.length}`).tell.credit(payment);
           if (hasWorkflow(payment)) ctx.outbox(Job, `${payment}`).start(`${payment}`);
-          const time = { afterMs: 500 };
-          return ctx.save({ remind: { name: `${payment}`, time, message: message('receipt', payment) } });
+          ctx.remind(`${payment}`, { afterMs: 500 }, message('receipt', payment));
         },
         receipt(ctx, payment) {
           effects.push(`receipt ${payment}`);
           ctx.state.receipts.push(payment);
-          return ctx.save();
         },
         read: ({ state }) => state,
       },
     });
-    const payee = entity(Payee, {
+    const payee = durable(Payee, {
       state: () => ({ credited: [] as number[] }),
       on: {
         credit({ state }, payment) {

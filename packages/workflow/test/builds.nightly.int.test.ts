@@ -1,4 +1,4 @@
-// Tests that strict runs have the same effects, results and histories however their code is built, wrapped or run.
+// Tests that runs have the same effects, results and histories however their code is built, wrapped or run.
 
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
@@ -103,7 +103,7 @@ test('the code as written has the intended effects and results', () => {
   });
 });
 
-describe('strict runs have the same effects, results and histories, also if the plain build has started them,', () => {
+describe('runs have the same effects, results and histories, also if the plain build has started them,', () => {
   const tracings = [
     ['calls run through a one-line helper', 'helper'],
     ['is traced by wrappers that await', 'awaiter'],

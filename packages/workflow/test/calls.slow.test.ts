@@ -1,6 +1,6 @@
 // Tests the calls that a run makes to entities with `run.entities`.
 
-import { ask, durable, entity, isRefusal, protocol, refuse } from '@actor/core';
+import { actor, ask, durable, isRefusal, protocol, refuse } from '@actor/core';
 import { describe, expect, test, vi } from 'vitest';
 import { fits, workflow } from '../src/index.ts';
 import { testWorkflow } from '../src/testkit/index.ts';
@@ -269,8 +269,8 @@ test('a receiver that is not durable() gets no message, and the run is told why'
         .ask.pay(1, { retry: { max: 0 } }),
     ),
   );
-  const plain = entity(Plain, { state: () => ({}), on: { pay: () => (calls += 1) } });
-  world.cluster('a').entities(plain, { store: world.store('a') });
+  const plain = actor(Plain, { on: { pay: () => (calls += 1) } });
+  world.cluster('a').entities(plain);
   await expect(world.settle(runs.get('1').run(''))).rejects.toThrow(/Define its type with durable\(\)/);
   expect(calls).toBe(0);
 });
@@ -290,12 +290,6 @@ test("no call is sent while a member runs a release that can't read it", async (
   support.mockRestore();
   await world.settle(runs.get('1').retry());
   expect(await world.settle(runs.get('1').result())).toBe(90);
-});
-
-test('a run that is not strict is stuck with the reason', async () => {
-  const world = new WalletWorld();
-  const runs = await world.boot(workflow(Job, (run) => pay(run, 10)));
-  await expect(world.settle(runs.get('1').run(''))).rejects.toThrow(/strict: true/);
 });
 
 test('jobs of startAll call entities once, before or after a step', async () => {

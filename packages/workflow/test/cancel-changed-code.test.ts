@@ -1,4 +1,4 @@
-// Tests that a cancelled strict run without an undo ends although its code no longer matches its history.
+// Tests that a cancelled run without an undo ends although its code no longer matches its history.
 
 import { expect, test } from 'vitest';
 import { type StepOptions, workflow } from '../src/index.ts';

@@ -5,14 +5,10 @@ import { fits, workflow } from '../src/index.ts';
 import { type JobRun, pay, WalletWorld } from './wallet-world.ts';
 import { Job, World } from './world.ts';
 
-const codeOf = (version: number, body: (run: JobRun, input: string) => unknown, strict = true) =>
-  workflow(Job, async (run, input) => body(run, input), { version, strict });
+const codeOf = (version: number, body: (run: JobRun, input: string) => unknown) =>
+  workflow(Job, async (run, input) => body(run, input), { version });
 
-test.each([
-  ['before', true],
-  ['after', true],
-  ['before', false],
-])('a step that is moved %s a wait runs once in old and new runs (strict: %s)', async (to, strict) => {
+test.each(['before', 'after'])('a step that is moved %s a wait runs once in old and new runs', async (to) => {
   const [world, charges] = [new World(), [] as string[]];
   const body = (isMoved: (run: JobRun) => boolean) => async (run: JobRun) => {
     const charge = () => run.step('charge', () => charges.push(run.id));
@@ -25,14 +21,12 @@ test.each([
   const moved = codeOf(
     2,
     body((run) => run.since(2)),
-    strict,
   );
   let runs = await world.node(
     'a',
     codeOf(
       1,
       body(() => false),
-      strict,
     ),
   );
   await world.settle(runs.get('old').start(''));

@@ -58,16 +58,15 @@ describe("after a deploy that changes a child's options", () => {
     expect(effects).toEqual(['reserve old', 'pay old']);
   });
 
-  test('retry() uses the new id if the old one was taken', async () => {
+  test('an id that is taken is a final failure, which cancels the parent and leaves the other run alone', async () => {
     const { world, effects, start } = setUp();
     const before = await start(ship('old'));
     await world.settle(before.parts.get('old').run(''));
-    await expect(world.settle(before.parent.run(''))).rejects.toThrow('already started');
-    world.kill('a');
-    const { parent } = await start(ship('new'));
-    await world.settle(parent.retry());
-    await world.settle(parent.result());
-    expect(effects.slice(2)).toEqual(['reserve new', 'pay new']);
+    await expect(world.settle(before.parent.run(''))).rejects.toMatchObject({
+      code: 'WORKFLOW_CANCELLED',
+      cause: { code: 'WORKFLOW_ID_TAKEN' },
+    });
+    expect(effects).toEqual(['reserve old', 'pay old']);
   });
 
   test('retry() uses the new id if the old one had too many bytes', async () => {

@@ -4,14 +4,14 @@ import { expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';
 import { Job, World } from './world.ts';
 
-test.each([true, false])('the methods of a run work when destructured (strict: %s)', async (strict) => {
+test('the methods of a run work when destructured', async () => {
   const seen: unknown[] = [];
   const job = workflow(
     Job,
     async ({ step, sleep, until, child, again, cancel, since, now, progress, entities }, input) => {
       if (input === 'child') return 'grown';
       if (input === 'again') throw cancel('enough');
-      if (strict) entities(Job);
+      entities(Job);
       const beganMs = now();
       await sleep('nap', 1_000);
       progress('awake');
@@ -20,7 +20,6 @@ test.each([true, false])('the methods of a run work when destructured (strict: %
       await step('report', () => seen.push(...values, payload));
       return again('again');
     },
-    { strict },
   );
   const world = new World({ hasOutbox: true });
   await world.settle((await world.node('a', job)).get('1').start('first'));

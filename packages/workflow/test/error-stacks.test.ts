@@ -26,7 +26,9 @@ test("a stuck run stores both stack traces of an error that wraps a step's error
   function giveUp(cause: unknown): never {
     throw new TypeError('not paid', { cause });
   }
-  const stack = await storedStack(workflow(Job, (run) => run.step('pay', chargeCard).catch(giveUp)));
+  const stack = await storedStack(
+    workflow(Job, (run) => run.step('pay', chargeCard, { retry: { exhausted: 'throw' } }).catch(giveUp)),
+  );
   expect(stack).toMatch(
     /^TypeError: not paid\n +at giveUp.*\nCaused by Error: declined\n +at [^\n]*chargeCard/s,
   );

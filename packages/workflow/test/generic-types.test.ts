@@ -6,7 +6,7 @@ import { type InputOf, type ResultOf, type Run, workflow, type WorkflowMessages 
 
 type Body<M extends WorkflowMessages> = (run: Run<M>, input: InputOf<M>) => Promise<ResultOf<M>>;
 
-const strict = <M extends WorkflowMessages>(of: Protocol<M>, body: Body<M>) => workflow(of, body);
+const plain = <M extends WorkflowMessages>(of: Protocol<M>, body: Body<M>) => workflow(of, body);
 
 const delayed = <M extends WorkflowMessages>(of: Protocol<M>, body: Body<M>) =>
   workflow(of, async (run, input) => {
@@ -14,10 +14,7 @@ const delayed = <M extends WorkflowMessages>(of: Protocol<M>, body: Body<M>) =>
     return body(run, input);
   });
 
-test.each([strict, delayed])(
-  'a generic wrapper can name its types with InputOf and ResultOf (%#)',
-  (wrap) => {
-    const Length = protocol('length', { run: ask<string, number>() });
-    expect(wrap(Length, async (_, text) => text.length).protocol).toBe(Length);
-  },
-);
+test.each([plain, delayed])('a generic wrapper can name its types with InputOf and ResultOf (%#)', (wrap) => {
+  const Length = protocol('length', { run: ask<string, number>() });
+  expect(wrap(Length, async (_, text) => text.length).protocol).toBe(Length);
+});

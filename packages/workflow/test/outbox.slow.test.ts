@@ -1,7 +1,7 @@
 // Tests the starts and messages that entities send to runs through their outboxes.
 
 import type { ClusterManager } from '@actor/cluster';
-import { ask, entity, protocol, type StandardSchema, tell, type Undelivered } from '@actor/core';
+import { ask, durable, protocol, type StandardSchema, tell, type Undelivered } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import {
   type Workflow,
@@ -49,7 +49,7 @@ class ShopWorld extends World {
   }
 
   hostShop(name: string, cluster: ClusterManager): void {
-    const shop = entity(Shop, {
+    const shop = durable(Shop, {
       state: () => ({}),
       on: {
         send(ctx, all) {
@@ -184,12 +184,12 @@ describe.each([1, 2])('with %i store(s)', (stores) => {
     const world = new ShopWorld(stores);
     const schema = textSchema((text) => (text === 'bad' ? undefined : `${text}!`));
     const Strict = protocol('job', { run: ask<string, string>(schema), note: tell<string>(schema) });
-    const strict = workflow(Strict, async (run, input) => input + (await run.until('note')).payload);
-    await world.open(strict);
+    const validating = workflow(Strict, async (run, input) => input + (await run.until('note')).payload);
+    await world.open(validating);
     await world.send(['start', '1', 'bad'], ['note', '1', 'b'], ['start', '2', 'x'.repeat(200_000)]);
     expect(world.failureCodes.toSorted()).toEqual(['1 ACTOR_PAYLOAD_INVALID', '2 WORKFLOW_TOO_LARGE']);
     world.kill('a');
-    const runs = await world.open(strict);
+    const runs = await world.open(validating);
     await world.send(['start', '1', 'a']);
     expect(await world.settle(runs.get('1').run('a'))).toBe('a!b!');
   });

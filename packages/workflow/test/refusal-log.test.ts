@@ -11,7 +11,9 @@ test.each([
   const warn = (_: unknown, message = ''): void => void (message.includes('step') && warnings.push(message));
   world.logger = { ...silentLogger, warn, child: () => world.logger };
   const code = workflow(Job, (run) =>
-    run.step('take', () => Promise.reject(error), { retry: { max: 0 } }).catch(() => 'caught'),
+    run
+      .step('take', () => Promise.reject(error), { retry: { max: 0, exhausted: 'throw' } })
+      .catch(() => 'caught'),
   );
   expect(await world.settle((await world.node('a', code)).get('1').run(''))).toBe('caught');
   expect(warnings).toEqual(expected);

@@ -222,13 +222,17 @@ describe('failures', () => {
         .step('fetch', () => ((runs += 1), 'x'.repeat(100_001)))
         .catch(({ code, message }) => ({ code, message })),
     );
-    await testWorkflow(code, async (jobs) => {
-      const message = expect.stringMatching(/The result of "fetch" has 100003 bytes.*raise resultMaxBytes/);
-      await expect(jobs.get('1').run('')).rejects.toMatchObject({
-        cause: { code: 'WORKFLOW_TOO_LARGE', message },
-      });
-      expect(runs).toBe(1);
-    });
+    await testWorkflow(
+      code,
+      async (jobs) => {
+        const message = expect.stringMatching(/The result of "fetch" has 100003 bytes.*raise resultMaxBytes/);
+        await expect(jobs.get('1').run('')).rejects.toMatchObject({
+          cause: { code: 'WORKFLOW_TOO_LARGE', message },
+        });
+        expect(runs).toBe(1);
+      },
+      { expectedErrors: [/The result of "fetch" has 100003 bytes/] },
+    );
   });
 
   // temporalio/sdk-java#305

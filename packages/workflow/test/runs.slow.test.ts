@@ -150,7 +150,7 @@ describe('size limits and invalid use', () => {
     ],
     ['a wait for an unknown message', (run) => run.until('nothing' as never), 'a message of "job"'],
   ])('a run with %s is stuck, and the error says why', async (_, body, message) => {
-    expect(await outcomeOf(body)).toMatchObject({
+    expect(await outcomeOf(body, [new RegExp(message)])).toMatchObject({
       state: 'stuck',
       error: { message: expect.stringContaining(message) },
     });

@@ -32,10 +32,12 @@ describe('a step', () => {
     let tries = 0;
     const declined = () =>
       Promise.reject(Object.assign(new RangeError('declined'), { code: 'card', left: (tries += 1) }));
-    const caught = await outcomeOf((run) =>
-      run
-        .step('pay', declined, { retry: { when: () => tries < 2 } })
-        .catch((error) => [error instanceof RangeError, error.code, error.left]),
+    const caught = await outcomeOf(
+      (run) =>
+        run
+          .step('pay', declined, { retry: { when: () => tries < 2 } })
+          .catch((error) => [error instanceof RangeError, error.code, error.left]),
+      [/pay: declined/],
     );
     expect(caught).toEqual([true, 'card', 2]);
   });
@@ -48,7 +50,10 @@ describe('a step', () => {
     );
     const error = { code: 'WORKFLOW_STEP_TIMEOUT' };
     expect(
-      await outcomeOf((run) => run.step('hang', hang, { timeoutMs: 30_000, retry: { max: 1 } })),
+      await outcomeOf(
+        (run) => run.step('hang', hang, { timeoutMs: 30_000, retry: { max: 1 } }),
+        [/"hang" timed out/],
+      ),
     ).toMatchObject({ state: 'stuck', step: 'hang', error });
     expect(reason).toMatchObject(error);
   });
@@ -90,33 +95,44 @@ describe('a step', () => {
         });
       throw new Error('errors undo nothing');
     });
-    await testWorkflow(code, async (runs) => {
-      for (const id of ['1', '2']) await expect(runs.get(id).run('')).rejects.toThrow('errors undo nothing');
-      await runs.get('2').cancel('gone', { undo: false });
-      expect([(await runs.get('2').status()).state, undone]).toEqual(['cancelled', []]);
-      await runs.get('1').cancel('why');
-      expect(await runs.get('1').status()).toMatchObject({ state: 'stuck', step: 'b', cancelled: 'why' });
-      isBroken = false;
-      await runs.get('1').retry();
-      expect([(await runs.get('1').status()).state, undone]).toEqual(['cancelled', ['c', 'b', 'a']]);
-    });
+    await testWorkflow(
+      code,
+      async (runs) => {
+        for (const id of ['1', '2'])
+          await expect(runs.get(id).run('')).rejects.toThrow('errors undo nothing');
+        await runs.get('2').cancel('gone', { undo: false });
+        expect([(await runs.get('2').status()).state, undone]).toEqual(['cancelled', []]);
+        await runs.get('1').cancel('why');
+        expect(await runs.get('1').status()).toMatchObject({ state: 'stuck', step: 'b', cancelled: 'why' });
+        isBroken = false;
+        await runs.get('1').retry();
+        expect([(await runs.get('1').status()).state, undone]).toEqual(['cancelled', ['c', 'b', 'a']]);
+      },
+      { expectedErrors: [/errors undo nothing/, /broken/] },
+    );
   });
 
-  test('a completed step that followed the failure does not run again after retry()', async () => {
+  test('retry() repeats no handled failure, and a finally block runs only after the stuck step has ended', async () => {
     const ran: string[] = [];
     const code = workflow(Job, async (run) => {
-      await run.step('optional', () => (ran.push('optional'), fail()), { retry: { max: 0 } }).catch(() => {});
+      await run
+        .step('optional', () => (ran.push('optional'), fail()), { retry: { max: 0, exhausted: 'throw' } })
+        .catch(() => {});
       try {
         return await run.step('work', () => (ran.push('work') < 3 ? fail() : 'done'), { retry: { max: 0 } });
       } finally {
         await run.step('clean', () => ran.push('clean'));
       }
     });
-    await testWorkflow(code, async (runs) => {
-      await expect(runs.get('1').run('')).rejects.toThrow('stuck at "work"');
-      await runs.get('1').retry();
-      expect([await runs.get('1').result(), ran]).toEqual(['done', ['optional', 'work', 'clean', 'work']]);
-    });
+    await testWorkflow(
+      code,
+      async (runs) => {
+        await expect(runs.get('1').run('')).rejects.toThrow('stuck at "work"');
+        await runs.get('1').retry();
+        expect([await runs.get('1').result(), ran]).toEqual(['done', ['optional', 'work', 'work', 'clean']]);
+      },
+      { expectedErrors: [/broken/] },
+    );
   });
 });
 

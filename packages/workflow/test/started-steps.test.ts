@@ -100,64 +100,6 @@ test('a run that newer code has advanced fails with WORKFLOW_CHANGED after a rol
   expect(ran).toEqual(['a', 'a', 'b 2']);
 });
 
-test('a run that continues after a rollback keeps the old code path when the newer code is deployed again', async () => {
-  const [world, ran] = [new World(), [] as string[]];
-  const code = (version: number) =>
-    workflow(
-      Job,
-      async (run) => {
-        const step = (name: string, limit?: { name: string; atOnce: number }) =>
-          run.step(name, () => (ran.push(name), run.id === 'blocker' && never()), { limit });
-        if (run.id === 'blocker') return void (await step('block', bank));
-        const tick = run.sleep('tick', 500);
-        await step('charge');
-        if (version > 1 && run.version > 1) await step('fee', bank);
-        await tick;
-        await step('ship');
-        await run.sleep('delivery', 60_000);
-      },
-      { version },
-    );
-  const bank = { name: 'bank', atOnce: 1 };
-  const runs = await world.node('a', code(2));
-  await world.settle(runs.get('blocker').start(''));
-  await world.pass(100);
-  await world.settle(runs.get('1').start(''));
-  await world.pass(1_000);
-  const rolledBack = await world.deploy(code(1));
-  await world.settle(rolledBack.get('blocker').cancel('done blocking', { undo: false }));
-  await world.until(() => ran.includes('ship'));
-  await world.pass(1_000);
-  await world.settle((await world.deploy(code(2))).get('1').result({ timeoutMs: 600_000 }));
-  expect(ran.filter((name) => name !== 'block')).toEqual(['charge', 'ship']);
-});
-
-test('a step that newer code has run keeps its run.version after older code has continued the run', async () => {
-  const [world, ran] = [new World(), [] as string[]];
-  const code = (version: number) =>
-    workflow(
-      Job,
-      async (run) => {
-        const bank = version > 1 && run.version > 1 ? 'new' : 'old';
-        await run.step('charge', () => ran.push(`charge ${bank}`), {
-          undo: () => ran.push(`refund ${bank}`),
-        });
-        await run.sleep('packing', 10_000);
-        await run.step('ship', () => ran.push(`ship ${version}`));
-        await run.sleep('delivery', 600_000);
-      },
-      { version },
-    );
-  await world.settle((await world.node('a', code(2))).get('1').start(''));
-  await world.pass(1_000);
-  await world.deploy(code(1));
-  await world.until(() => ran.length > 1);
-  await world.pass(1_000);
-  await world.settle((await world.deploy(code(2))).get('1').cancel());
-  await world.until(() => ran.length > 2);
-  expect(ran).toEqual(['charge new', 'ship 1', 'refund new']);
-});
-
 describe('a cancelled run', () => {
   test.each([
     ['a limit', { name: 'bank', atOnce: 1 }, 10],

@@ -65,10 +65,10 @@ interface Services {
 }
 type Code = (run: JobRun, services: Services) => Promise<unknown>;
 
-const hostOf = (code: Code, mail: () => void, strict: boolean) =>
+const hostOf = (code: Code, mail: () => void) =>
   defineApp((cluster) => {
     const ada = cluster.entities(wallet, { shards: 1, args: () => cluster.system.runtime }).get('ada');
-    const job = workflow(Job, (run) => code(run, { ada, mail }), { strict });
+    const job = workflow(Job, (run) => code(run, { ada, mail }));
     return { ada, jobs: workflows(cluster, job, { shards: 1 }) };
   });
 type Cluster = TestCluster<ReturnType<ReturnType<typeof hostOf>>>;
@@ -80,13 +80,13 @@ async function keepBusy({ app }: Cluster): Promise<void> {
 }
 
 /** Retries a stuck run after 40 days, once in vain. Returns its last status and the wallet's balance. */
-async function retryLate(code: Code, { meanwhile = keepBusy, strict = true, isBatch = false } = {}) {
+async function retryLate(code: Code, { meanwhile = keepBusy, isBatch = false } = {}) {
   let [isMailDown, outcome] = [true, {}];
   const mail = (): void => {
     if (isMailDown) throw new Error('The mail service is down.');
   };
   await testCluster(
-    { host: hostOf(code, mail, strict), standalone: true, expectedErrors: [/stuck|mail service/] },
+    { host: hostOf(code, mail), standalone: true, expectedErrors: [/stuck|mail service/] },
     async (cluster) => {
       const [id = '7'] = isBatch ? await cluster.app.jobs.startAll(['']) : [];
       const run = () => cluster.app.jobs.get(id);
@@ -234,15 +234,6 @@ describe('a quiet entity remembers the key', () => {
       (calls += 1) === 1 ? credit(step).then(never) : (mail(), credit(step)),
     );
     expect(await retryLate(code, { meanwhile })).toMatchObject(rejected);
-  });
-
-  test('of a run that is not strict', async () => {
-    expect(
-      await retryLate(
-        thenMail((step) => credit(step)),
-        { meanwhile, strict: false },
-      ),
-    ).toMatchObject(rejected);
   });
 
   test('of a call for which the run has no room', async () => {

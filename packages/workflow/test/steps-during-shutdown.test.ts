@@ -23,7 +23,7 @@ async function restartDuring(finish: (world: World) => Promise<string>, how: 'st
           await world.sleep(1_000);
           return finish(world);
         },
-        { retry: { max: 0 } },
+        { retry: { max: 0, exhausted: 'throw' } },
       )
       .catch(() => 'sold out'),
   );

@@ -134,14 +134,3 @@ test('a step in a batch waits for its calls', async () => {
   for (const id of await world.settle(jobs.startAll(['', '']))) await world.settle(jobs.get(id).result());
   expect(await world.log()).toEqual([-1, -1]);
 });
-
-test('the step of a run that is not strict withdraws its calls when it returns', async () => {
-  const world = new WalletWorld();
-  const jobs = await world.node(
-    'a',
-    workflow(Job, (run) => run.step('write', (step) => void ann(step).pay(1))),
-  );
-  await world.settle(jobs.get('1').run(''), 1_000);
-  world.hostWallet();
-  expect(await world.log()).toEqual([]);
-});

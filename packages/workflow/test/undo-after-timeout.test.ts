@@ -11,7 +11,7 @@ async function eventsOf(call: (world: World) => Promise<void>): Promise<readonly
     run
       .step('charge', () => call(world).then(() => events.push('charge')), {
         timeoutMs: 1_000,
-        retry: { max: 0 },
+        retry: { max: 0, exhausted: 'throw' },
         undo: () => events.push('refund'),
       })
       .catch(() => Promise.reject(run.cancel('no payment'))),

@@ -80,12 +80,10 @@ describe.each<[string, (context: Context, world: WalletWorld) => unknown]>([
   });
 });
 
-async function runStep(body: (context: Context, world: WalletWorld) => unknown, isStrict = true) {
+async function runStep(body: (context: Context, world: WalletWorld) => unknown) {
   const { world, logged } = createWorld();
   const options = { retry: { max: 0 }, timeoutMs: 1_000 };
-  const code = workflow(Job, (run) => run.step('work', (step) => body(step, world), options), {
-    strict: isStrict,
-  });
+  const code = workflow(Job, (run) => run.step('work', (step) => body(step, world), options));
   const one = (await world.boot(code)).get('1');
   await world.settle(one.start(''));
   await world.pass(5_000);
@@ -167,16 +165,6 @@ test("a shared client's rejection fails the step that has made the request, not 
 test('the calls that a failed attempt withdraws are not logged', async () => {
   const outcome = await runStep((step) => (void pay(step, 1), fail()));
   expect(outcome).toEqual({ state: 'stuck', error: 'down', logged: [] });
-});
-
-test('a step that is not strict keeps its result, and its errors are logged', async () => {
-  const heard = listenTo('uncaughtException');
-  const outcome = await runStep((_, { sleep }) => {
-    process.nextTick(fail, 'thrown');
-    void Promise.reject(new Error('rejected'));
-    return sleep(100);
-  }, false);
-  expect({ ...outcome, heard }).toEqual({ state: 'done', logged: ['thrown', 'rejected'], heard: ['thrown'] });
 });
 
 test('the refusal of a call that the step makes from a foreign async context fails that step', async () => {

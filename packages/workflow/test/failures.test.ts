@@ -8,7 +8,7 @@ type Step = (name: string, options?: StepOptions<unknown>) => Promise<unknown>;
 
 const declined = () => new FinalError('The card was declined.', { code: 'declined' });
 
-/** Starts a strict run. A step throws the error that `errors` has for its name, and has two attempts. */
+/** Starts a run. A step throws the error that `errors` has for its name, and has two attempts. */
 async function startRun(
   errors: Record<string, unknown>,
   body: (step: Step, run: JobRun) => Promise<unknown>,
@@ -269,31 +269,7 @@ describe('a final failure', () => {
   });
 });
 
-test.each([
-  [true, 'cancelled'],
-  [false, 'stuck'],
-])(
-  'a run that started with strict: %s stays so through a deploy and a new round',
-  async (isStrict, state) => {
-    const world = new World();
-    const code = (strict: boolean) =>
-      workflow(
-        Job,
-        (run, input) =>
-          input === 'first'
-            ? run.until('note').then(() => run.again('second'))
-            : run.step('pay', () => Promise.reject(declined())),
-        { strict },
-      );
-    await world.settle((await world.node('a', code(isStrict))).get('1').start('first'));
-    const one = (await world.deploy(code(!isStrict))).get('1');
-    await world.settle(one.tell.note(''));
-    await world.pass(100);
-    expect(await world.settle(one.status())).toMatchObject({ state, error: { code: 'declined' } });
-  },
-);
-
-test('a strict run captures a stack only to recognize Promise.race, and reports no late messages', async () => {
+test('a run captures a stack only to recognize Promise.race', async () => {
   const errors: Record<string, unknown> = { ship: new Error('down') };
   const world = new World();
   const body = async (run: JobRun) => {
@@ -326,7 +302,7 @@ test('a strict run captures a stack only to recognize Promise.race, and reports 
 });
 
 describe('the jobs of startAll', () => {
-  test.each([0, 1_000])('are strict if they start after %i ms', async (afterMs) => {
+  test.each([0, 1_000])('follow the same rules if they start after %i ms', async (afterMs) => {
     const [world, log] = [new World(), [] as string[]];
     const errors: Record<string, Error> = { down: new Error('down'), declined: declined() };
     const send = (input: string) => (input in errors ? Promise.reject(errors[input]) : undefined);
