@@ -19,5 +19,5 @@ test('another database or a fake can replace a database with a pool', () => {
   const [db, plain] = [postgres({ pool: new Pool() }), postgres()];
   expectTypeOf(db).toExtend<Postgres>();
   expectTypeOf(plain).toExtend<typeof db>();
-  expectTypeOf(fakePostgres()).toExtend<Pick<typeof db, 'onCommit' | 'save' | 'once'>>();
+  expectTypeOf(fakePostgres()).toExtend<Pick<typeof db, 'onCommit' | 'once'>>();
 });

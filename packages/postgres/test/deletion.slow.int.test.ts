@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
 import { ClusterManager, type EntityEvent, type EntityEventsOptions } from '@actor/cluster';
-import { actor, ask, type Logger, protocol, silentLogger } from '@actor/core';
+import { ask, durable, type Logger, protocol, silentLogger } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from 'pg';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -16,13 +16,12 @@ import { sweepWholeTable } from './sweep.int.ts';
 
 const Order = protocol('order', {
   add: ask<string, void>(),
-  save: ask<void, void>(),
   lines: ask<void, string[]>(),
 });
-const order = actor(Order, {
+const order = durable(Order, {
   state: () => ({ lines: [] as string[] }),
   apply: (state, line: string) => void (state.lines = line === 'clear' ? [] : [...state.lines, line]),
-  on: { add: (ctx, line) => ctx.record(line), save: (ctx) => ctx.save(), lines: (ctx) => ctx.state.lines },
+  on: { add: (ctx, line) => ctx.record(line), lines: (ctx) => ctx.state.lines },
 });
 
 const summary = ({ id, event, deleted }: EntityEvent): string =>

@@ -1,5 +1,5 @@
 import { ClusterManager, type EntityEvent } from '@actor/cluster';
-import { actor, ask, protocol, silentLogger } from '@actor/core';
+import { ask, durable, protocol, silentLogger } from '@actor/core';
 import { runAsUndo } from '@actor/core/internal';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from 'pg';
@@ -15,23 +15,25 @@ interface Line {
 
 const Cart = protocol('cart', {
   add: ask<string, number>(),
-  rename: ask<string, void>(),
+  open: ask<string, void>(),
   lines: ask<void, readonly Line[]>(),
 });
-const cart = actor(Cart, {
+const cart = durable(Cart, {
   state: () => ({ name: '', lines: [] as Line[] }),
-  apply: (state, line: Line) => {
-    if (line.sku === '') throw new Error('no article');
-    state.lines.push(line);
+  apply: (state, event: Line | { name: string }) => {
+    if ('name' in event) state.name = event.name;
+    else if (event.sku === '') throw new Error('no article');
+    else state.lines.push(event);
   },
   on: {
-    async add(ctx, sku) {
-      await ctx.record({ sku, at: new Date(1_700_000_000_000) });
+    add(ctx, sku) {
+      ctx.record({ sku, at: new Date(1_700_000_000_000) });
       return ctx.state.lines.length;
     },
-    async rename(ctx, name) {
-      ctx.state.name = name;
-      await ctx.save();
+    // A transaction with several events is stored as a snapshot.
+    open(ctx, name) {
+      ctx.record({ name: 'new' });
+      ctx.record({ name });
     },
     lines: (ctx) => ctx.state.lines,
   },
@@ -42,12 +44,12 @@ const Order = protocol('order', {
   paid: ask<void, number>(),
 });
 const orderOf = (db: Postgres) =>
-  actor(Order, {
+  durable(Order, {
     state: () => ({ cents: 0 }),
     on: {
-      async pay(ctx, { cents, by = 'insert into invoice (order_id, cents) values ($1, $2)' }) {
+      pay(ctx, { cents, by = 'insert into invoice (order_id, cents) values ($1, $2)' }) {
         ctx.state.cents += cents;
-        await db.save(ctx, (tx) => tx.query(by, [ctx.entityId, cents]));
+        db.onCommit(ctx, (tx) => tx.query(by, [ctx.entityId, cents]));
         return ctx.state.cents;
       },
       paid: (ctx) => ctx.state.cents,
@@ -90,7 +92,7 @@ describe.skipIf(!hasPostgres)('entities with their state in PostgreSQL', () => {
 
   test('a new node loads the state that the previous node saved, and the state is readable with SQL', async () => {
     const carts = await start('one');
-    await carts.get('ada').ask.rename('Ada’s');
+    await carts.get('ada').ask.open('Ada’s');
     await carts.get('ada').ask.add('book');
     const found = `select key, state->0->>'name' as name, (select count(*)::int from actor.entity_event e where e.id = s.id) as events from actor.entity s where key like 'cart/%'`;
     expect(await rows(found)).toEqual([{ key: 'cart/ada', name: 'Ada’s', events: 1 }]);
@@ -99,7 +101,7 @@ describe.skipIf(!hasPostgres)('entities with their state in PostgreSQL', () => {
     expect(await again.get('ada').ask.lines()).toEqual([{ sku: 'book', at: new Date(1_700_000_000_000) }]);
   });
 
-  test("db.save commits the entity's state and the application's rows atomically", async () => {
+  test("db.onCommit commits the entity's state and the application's rows atomically", async () => {
     await rows('create table invoice (order_id text, cents int check (cents < 1000))');
     const db = postgres({ connectionString: server.connectionString });
     const order = (await startNode('one')).entities(orderOf(db), { store: db.state }).get('7');
@@ -126,8 +128,12 @@ describe.skipIf(!hasPostgres)('entities with their state in PostgreSQL', () => {
       caveat: undefined,
     });
     expect((await history(2))?.after).toMatchObject({ state: { lines: [{ sku: 'a1' }] } });
-    await ada.ask.rename('Ada');
-    expect((await history())?.caveat).toContain('also called save()');
+    await nodes.splice(0)[0]?.stop();
+    await rows(
+      `update history.entity set state = jsonb_set(state::jsonb, '{0,name}', '"Ada"') where key = 'cart/ada'`,
+    );
+    await start('two', { keepEvents: true, schema: 'history' });
+    expect((await history())?.caveat).toContain('does not produce the saved state');
   });
 
   test('an event reader gets retained events in a stable order and can resume from a position', async () => {
@@ -135,7 +141,6 @@ describe.skipIf(!hasPostgres)('entities with their state in PostgreSQL', () => {
     const [ada, bob] = [carts.get('ada'), carts.get('bob/1')];
     await Promise.all([1, 2, 3].map((n) => ada.ask.add(`a${n}`)));
     await expect(ada.ask.add('')).rejects.toThrow('no article');
-    await ada.ask.rename('Ada');
     await bob.ask.add('b1');
     const seen: EntityEvent[] = [];
     const read = async (countMax: number, after?: number) => {
@@ -239,7 +244,7 @@ describe.skipIf(!hasPostgres)('entities with their state in PostgreSQL', () => {
     expect(await carts.get('bob').ask.add('one')).toBe(1);
     await server.stop('SIGQUIT');
     const away = { code: 'ACTOR_STORAGE_UNAVAILABLE' };
-    await expect(carts.get('bob').ask.add('lost')).rejects.toMatchObject({ details: { remote: away } });
+    await expect(carts.get('bob').ask.add('lost')).rejects.toMatchObject(away);
     await expect(carts.get('new').ask.add('lost')).rejects.toMatchObject(away);
     await server.start();
     expect(await carts.get('bob').ask.add('two')).toBe(2);

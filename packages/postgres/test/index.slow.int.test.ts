@@ -12,6 +12,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { postgres } from '../src/index.ts';
 import { EarlierReleaseStore, withoutRows } from './earlier.int.ts';
+import { commitWith } from './entity-transaction.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 
 const runtime = systemRuntime();
@@ -82,7 +83,7 @@ describe.skipIf(!hasPostgres)('state conformance', () => {
       ...realTime(runtime),
       make: () => db.state(context),
       close: async () => {},
-      transact: (work) => db.save({ save: async (options) => options?.within?.(work) }, async () => {}),
+      transact: (work) => commitWith(db, work),
       async writeAsEarlier(key) {
         db = postgres({ connectionString: server.connectionString, schema: 'earlier' });
         await using store = db.state(context);

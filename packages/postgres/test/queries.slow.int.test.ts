@@ -1,5 +1,5 @@
 import { ClusterManager } from '@actor/cluster';
-import { actor, ask, protocol, silentLogger } from '@actor/core';
+import { ask, durable, type Migrations, protocol, silentLogger } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -22,23 +22,29 @@ describe.skipIf(!hasPostgres)('entity queries in PostgreSQL', () => {
 
   async function start(clusterName: string) {
     const db = postgres({ connectionString: server.connectionString });
-    const cell = actor(Cell, {
-      state: () => ({ value: null as Value }),
-      apply: (_, value: Value) => ({ value }),
-      on: {
-        save: (ctx, value) => ((ctx.state = { value }), ctx.save()),
-        record: (ctx, value) => ctx.record(value),
-        async commit(ctx, [value, sql]) {
-          ctx.state = { value };
-          await db.save(ctx, (tx) => tx.query(sql));
+    const define = (migrate?: Migrations) =>
+      durable(Cell, {
+        migrate: migrate as never,
+        state: () => ({ value: null as Value }),
+        apply: (_, value: Value) => ({ value }),
+        on: {
+          // A transaction with several events is stored as a snapshot.
+          save(ctx, value) {
+            ctx.record(null);
+            ctx.record(value);
+          },
+          record: (ctx, value) => ctx.record(value),
+          commit(ctx, [value, sql]) {
+            ctx.record(value);
+            db.onCommit(ctx, (tx) => tx.query(sql));
+          },
         },
-      },
-    });
+      });
     const transport = memory({ fabric: memoryFabric() });
     const node = new ClusterManager({ clusterName, nodeName: 'one', transport, logger: silentLogger });
     onTestFinished(() => node.stop());
     await node.start();
-    return { node, cell, options: { store: db.state, shards: 4 } };
+    return { node, define, cell: define(), options: { store: db.state, shards: 4 } };
   }
 
   test('indexed values of all types are returned in order, and each can be found by equality', async () => {
@@ -73,9 +79,9 @@ describe.skipIf(!hasPostgres)('entity queries in PostgreSQL', () => {
       .get('7')
       .ask.save(25);
     await earlier.node.stop();
-    const { node, cell, options } = await start('migrated');
+    const { node, define, options } = await start('migrated');
     const migrate = { 1: { state: ({ value }: { value: number }) => ({ value: value * 100 }) } };
-    const inCents: typeof cell = actor(Cell, { ...cell.definition, migrate } as never);
+    const inCents = define(migrate);
     const { items } = await node.entities(inCents, { ...options, index }).find({ where: { value: 2_500 } });
     expect(items).toEqual([{ id: '7', value: 2_500 }]);
     const sql = new pg.Client(server.connectionString);

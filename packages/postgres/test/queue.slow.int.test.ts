@@ -1,13 +1,14 @@
 import { Buffer } from 'node:buffer';
 
-import { protocol, type SaveOptions, silentLogger, systemRuntime, tell } from '@actor/core';
+import { protocol, silentLogger, systemRuntime, tell } from '@actor/core';
 import { TaggedJson } from '@actor/core/plugin';
 import { Pool } from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 
-import { postgres, type Savable } from '../src/index.ts';
+import { postgres } from '../src/index.ts';
 import { isBouncerWanted } from './bouncer.int.ts';
 import { EarlierReleaseStore, withoutQueue } from './earlier.int.ts';
+import { commitWith } from './entity-transaction.int.ts';
 import {
   allItems,
   bytes,
@@ -268,28 +269,18 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     },
   );
 
-  test('db.save commits the messages and items with the transaction, or not at all', async () => {
+  test('db.onCommit commits the messages and items with the transaction, or not at all', async () => {
     const db = postgres({ pool, schema: 'within' });
     const store = await open('within', { db });
     await sql('create table within.invoice (number integer unique deferrable initially deferred)');
     await store.load('k/1', 1);
-    const saving = (id: string): Savable => ({
-      save: async ({ within }: SaveOptions = {}) =>
-        within?.(async (tx) =>
-          store.saveWithin?.(
-            tx,
-            'k/1',
-            bytes('[1]'),
-            { epoch: 1, version: 1 },
-            { changes: messageAndItem(id) },
-          ),
-        ),
-    });
+    const saving = (id: string) => async (tx: unknown) =>
+      store.saveWithin?.(tx, 'k/1', bytes('[1]'), { epoch: 1, version: 1 }, { changes: messageAndItem(id) });
     await expect(
-      db.save(saving('lost'), (tx) => tx.query('insert into within.invoice values (1), (1)')),
+      commitWith(db, saving('lost'), (tx) => tx.query('insert into within.invoice values (1), (1)')),
     ).rejects.toThrow('duplicate key');
     expect([await idsOf(store), await store.items.get([bytes('item')])]).toEqual([[], [undefined]]);
-    await db.save(saving('kept'), (tx) => tx.query('insert into within.invoice values (1)'));
+    await commitWith(db, saving('kept'), (tx) => tx.query('insert into within.invoice values (1)'));
     expect([await idsOf(store), await store.items.get([bytes('item')])]).toEqual([['kept'], [bytes('kept')]]);
   });
 

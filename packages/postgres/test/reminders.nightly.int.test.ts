@@ -1,5 +1,5 @@
 import { ClusterManager } from '@actor/cluster';
-import { isActorError, actor, message, protocol, silentLogger, systemRuntime, tell } from '@actor/core';
+import { durable, isActorError, message, protocol, silentLogger, systemRuntime, tell } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from 'pg';
 import { expect, test } from 'vitest';
@@ -10,12 +10,11 @@ import { hasPostgres, PostgresServer } from './server.int.ts';
 const count = 10_000;
 
 const Order = protocol('order', { ring: tell() });
-const order = actor(Order, {
+const order = durable(Order, {
   state: () => ({ rings: 0, lateMs: 0 }),
   on: {
-    async ring(ctx) {
+    ring(ctx) {
       ctx.state = { rings: ctx.state.rings + 1, lateMs: ctx.now() - dueMs };
-      await ctx.save();
     },
   },
 });

@@ -1,5 +1,5 @@
 import { ClusterManager } from '@actor/cluster';
-import { actor, ask, protocol, reliable, silentLogger, tell } from '@actor/core';
+import { ask, durable, protocol, reliable, silentLogger, tell } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
@@ -12,7 +12,7 @@ const Order = protocol('order', {
   pay: tell<number>(),
   look: ask<void, { readonly cents: number; readonly epoch: number }>(),
 });
-const order = actor(Order, {
+const order = durable(Order, {
   state: () => ({ cents: 0 }),
   apply: (state, cents: number) => void (state.cents += cents),
   on: {

@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test,
 import type { Statement } from '../src/connection/database.ts';
 import { postgres } from '../src/index.ts';
 import { EarlierReleaseStore, withoutBatches, withoutRows } from './earlier.int.ts';
+import { commitWith } from './entity-transaction.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 import { sweepWholeTable } from './sweep.int.ts';
 
@@ -308,7 +309,7 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
       const waits = async () => expect(await sql('select from pg_locks where not granted')).toHaveLength(1);
       await vi.waitFor(waits, { timeout: 20_000 });
     };
-    await db.save({ save: async (options) => options?.within?.(work) }, async () => {});
+    await commitWith(db, work);
     expect(await loading).toMatchObject(written);
   });
 

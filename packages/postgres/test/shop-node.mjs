@@ -1,7 +1,7 @@
 // A test node that runs in its own process and shares only PostgreSQL with the other nodes. It uses the built
 // packages and handles requests from the IPC channel.
 
-import { actor, ask, protocol, silentLogger } from '@actor/core';
+import { ask, durable, protocol, silentLogger } from '@actor/core';
 import { ClusterManager } from '@actor/cluster';
 import { postgres } from '@actor/postgres';
 import { tcp } from '@actor/transport-tcp';
@@ -10,12 +10,11 @@ const { connectionString, ...config } = JSON.parse(process.argv[2]);
 
 const Till = protocol('till', { pay: ask(), look: ask() });
 const answer = ({ epoch, state }) => ({ epoch, paid: state.paid, pid: process.pid });
-const till = actor(Till, {
+const till = durable(Till, {
   state: () => ({ paid: 0 }),
   on: {
-    async pay(ctx) {
+    pay(ctx) {
       ctx.state.paid += 1;
-      await ctx.save();
       return answer(ctx);
     },
     look: answer,

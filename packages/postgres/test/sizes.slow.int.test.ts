@@ -1,7 +1,7 @@
 // Tests that binary data counts its own length towards `valueMaxBytes`, although PostgreSQL stores it as Base64.
 
 import { ClusterManager } from '@actor/cluster';
-import { actor, ask, durable, protocol, silentLogger } from '@actor/core';
+import { ask, durable, protocol, silentLogger } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
@@ -18,21 +18,6 @@ const definitions = {
     on: { add: (ctx, length) => apply(ctx.state, new Uint8Array(length)), count },
   }),
   transaction_events: durable(File, {
-    state,
-    apply,
-    on: { add: (ctx, length) => ctx.record(new Uint8Array(length)), count },
-  }),
-  saves: actor(File, {
-    state,
-    on: {
-      async add(ctx, length) {
-        apply(ctx.state, new Uint8Array(length));
-        await ctx.save();
-      },
-      count,
-    },
-  }),
-  events: actor(File, {
     state,
     apply,
     on: { add: (ctx, length) => ctx.record(new Uint8Array(length)), count },
@@ -58,7 +43,7 @@ describe.skipIf(!hasPostgres)('sizes in PostgreSQL', () => {
       });
       onTestFinished(() => node.stop());
       const db = postgres({ connectionString: server.connectionString, schema, valueMaxBytes: 100_000 });
-      const files = node.entities(definition as typeof definitions.transactions, {
+      const files = node.entities(definition, {
         store: db.state,
         shards: 1,
       });
