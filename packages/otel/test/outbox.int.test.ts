@@ -1,7 +1,7 @@
 import { ClusterManager } from '@actor/cluster';
 import {
   ask,
-  entity,
+  durable,
   memoryStateStore,
   protocol,
   refuse,
@@ -40,7 +40,7 @@ test('an outbox message and its onFailure message continue the trace of their se
   });
   let onRefund = (): void => {};
   const refunded = new Promise<void>((resolve) => (onRefund = resolve));
-  const account = entity(Account, {
+  const account = durable(Account, {
     state: () => ({}),
     on: {
       transfer: (ctx) => ctx.outbox(Account, 'bob').tell.credit(1, { onFailure: 'refund' }),

@@ -22,7 +22,7 @@ const backend = process.env.DATABASE_URL
   ? (await import('@actor/serve/postgres')).postgresBackend()
   : (await import('@actor/serve/raft')).raftBackend(JSON.parse(process.env.RAFT_OPTIONS ?? '{}'));
 
-const app = defineApp({ edition: 2027 }, (cluster, deps) => ({
+const app = defineApp((cluster, deps) => ({
   counters: cluster.entities(counter),
   cluster,
   deps,

@@ -271,7 +271,7 @@ test("the application's logger keeps its level", async () => {
 });
 
 test('the types of the handles and the dependencies come from the application', () => {
-  const app = defineApp({ edition: 2027 }, (_, deps: { limit: number }) => Promise.resolve(deps));
+  const app = defineApp((_, deps: { limit: number }) => Promise.resolve(deps));
   const serveAll = (backend: Backend) => {
     // @ts-expect-error: `deps` is missing
     void serve(app, { name: 'shop', backend });

@@ -1,7 +1,7 @@
 // Runs the warm-up on simulated nodes, whose handlers keep their event loops busy.
 
 import { ClusterManager } from '@actor/cluster';
-import { ask, entity, protocol, silentLogger } from '@actor/core';
+import { actor, ask, protocol, silentLogger } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';
@@ -18,7 +18,7 @@ async function startNodes(handlerMs: number) {
       ...{ clusterName: 'shop', nodeName, runtime, joinAddresses, logger: silentLogger },
       transport: memory({ fabric }),
     });
-    const workers = cluster.entities(entity(Worker, { on: { work: () => runtime.work(handlerMs) } }));
+    const workers = cluster.entities(actor(Worker, { on: { work: () => runtime.work(handlerMs) } }));
     await simulation.settle(cluster.start());
     const call = (count: number): void => {
       workers
