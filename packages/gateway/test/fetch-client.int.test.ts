@@ -122,7 +122,7 @@ test('a plain ask whose request arrives twice starts a run once', async () => {
   const { cluster, web, url } = await startGateway();
   const Count = protocol('count', { run: ask(undefined, z.number()) });
   let starts = 0;
-  const count = workflow(Count, (run) => run.step('count', () => (starts += 1)), { strict: true });
+  const count = workflow(Count, (run) => run.step('count', () => (starts += 1)));
   const counts = workflows(cluster, count, { ...stored(), keepMs: 0 });
   web.expose(Count, { messages: ['run'], to: () => counts.get('a') });
   const { ask: asks } = clientOf(url, {

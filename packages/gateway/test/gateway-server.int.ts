@@ -10,7 +10,7 @@ import { memory, memoryFabric } from '@actor/transport-memory';
 import { onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { gateway, type GatewayOptions } from '../src/index.ts';
-import { list, List, listMessages } from './list.ts';
+import { List, listMessages, storedList } from './list.ts';
 import { createRoomControls, exposed, prices, Room, createRoom } from './room.ts';
 
 export async function startGateway(options: Partial<GatewayOptions> = {}, own?: RequestListener) {
@@ -55,7 +55,7 @@ export async function startGateway(options: Partial<GatewayOptions> = {}, own?: 
 /** Like {@link startGateway}, but also exposes stored lists. */
 export async function startListGateway(options: Partial<GatewayOptions> = {}, own?: RequestListener) {
   const node = await startGateway(options, own);
-  const lists = node.cluster.entities(list, { store: memoryStateStore(), stateLoss: 'accepted' });
+  const lists = node.cluster.entities(storedList, { store: memoryStateStore(), stateLoss: 'accepted' });
   const deniedKeys = new Set(['private']);
   node.web.expose(List, { messages: listMessages, to: ({ key }) => !deniedKeys.has(key) && lists.get(key) });
   return { ...node, lists, deniedKeys };

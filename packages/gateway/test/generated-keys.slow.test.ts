@@ -13,12 +13,7 @@ async function openBank() {
   for (const [name, node] of world.nodes) {
     const wallets =
       name === 'a'
-        ? node.entities(wallet, {
-            store: () => store,
-            stateLoss: 'accepted',
-            shards: 1,
-            deduplicateBy: 'time',
-          })
+        ? node.entities(wallet, { store: () => store, stateLoss: 'accepted', shards: 1 })
         : node.entities(Wallet);
     world.internet.gateways
       .get(name)
@@ -49,7 +44,7 @@ test.each([
   [minuteMs, 2 * minuteMs, { spent: 20_000 }],
   [minuteMs, 20 * minuteMs, { code: 'ACTOR_ASK_TIMEOUT', outcome: 'unknown' }],
   [Infinity, 50 * minuteMs, { spent: 20_000 }],
-  [Infinity, 100 * minuteMs, { code: 'ACTOR_KEY_EXPIRED', outcome: 'unknown' }],
+  [Infinity, 100 * minuteMs, { code: 'ACTOR_REPLY_EXPIRED', outcome: 'unknown' }],
 ])(
   'a call with a timeout of %d ms runs once if the device sleeps for %d ms before the reply',
   async (timeoutMs, sleepMs, expected) => {

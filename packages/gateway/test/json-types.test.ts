@@ -2,10 +2,10 @@
 import type { ClientRef } from '@actor/client';
 import { live as clientLive } from '@actor/client/live';
 import {
+  actor,
   type ActorRef,
   ask,
   durable,
-  entity,
   live,
   memoryStateStore,
   protocol,
@@ -55,15 +55,11 @@ test('JSON passes through a view, a stream and a workflow', async () => {
       },
     },
   });
-  const survey = workflow(
-    Survey,
-    async (run, input) => {
-      const one = run.entities(Form).get('one');
-      run.progress(await one.ask.fill(await run.step('copy', () => input)));
-      return one.read.current();
-    },
-    { strict: true },
-  );
+  const survey = workflow(Survey, async (run, input) => {
+    const one = run.entities(Form).get('one');
+    run.progress(await one.ask.fill(await run.step('copy', () => input)));
+    return one.read.current();
+  });
   const world = await World.of('a');
   const node = world.nodes.get('a')!;
   const options = { store: memoryStateStore(), stateLoss: 'accepted', shards: 1 } as const;
@@ -75,8 +71,8 @@ test('JSON passes through a view, a stream and a workflow', async () => {
   expect((await world.settle(changes.next())).value).toEqual({ answers });
 });
 
-test('an entity() returns JSON from a view and a stream', () => {
-  entity(protocol('form', { current: view<void, Json>(), changes: stream<void, FrozenJson>() }), {
+test('an actor() returns JSON from a view and a stream', () => {
+  actor(protocol('form', { current: view<void, Json>(), changes: stream<void, FrozenJson>() }), {
     state: (): { answers: Json } => ({ answers: null }),
     views: { current: ({ state }) => state.answers },
     on: {

@@ -73,7 +73,7 @@ async function open(transport: Transport, key: string | undefined) {
   const [a, b] = [world.node('a'), world.node('b')];
   const jobs = workflows(a, job, { ...storage, keepMs: 0 });
   const actors = {
-    a: [a.entities(till, { ...storage, deduplicateBy: 'time' }), jobs],
+    a: [a.entities(till, storage), jobs],
     b: [b.entities(Till), workflows(b, Job)],
   } as const;
   for (const [name, [tills, runs]] of Object.entries(actors)) {

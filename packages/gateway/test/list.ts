@@ -1,5 +1,5 @@
-// The list protocol and actor that the tests of views expose.
-import { actor, ask, protocol, refusals, refuse, tell, userView, view } from '@actor/core';
+// The list protocol that the tests of views expose, as an actor and as a stored entity.
+import { actor, ask, durable, protocol, refusals, refuse, tell, userView, view } from '@actor/core';
 import { z } from 'zod';
 
 const item = z.object({ text: z.string(), by: z.string(), at: z.date() });
@@ -7,7 +7,7 @@ const item = z.object({ text: z.string(), by: z.string(), at: z.date() });
 export const List = protocol('list', {
   add: ask(z.string()),
   post: tell(z.string()),
-  /** Saves the item, and then refuses. */
+  /** Adds the item, and then refuses. Only the actor keeps the item. */
   addAndRefuse: ask(z.string(), undefined, refusals<{ late: object }>()),
   ban: ask(z.string()),
   texts: view(undefined, z.array(z.string())),
@@ -21,26 +21,27 @@ export const List = protocol('list', {
 
 export const listMessages = [...List.methods.keys()].filter((name) => name !== 'hidden') as 'add'[];
 
+type Item = z.infer<typeof item>;
 interface ListContext {
-  readonly state: { readonly items: z.infer<typeof item>[] };
+  readonly state: { readonly items: Item[]; banned: string };
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  readonly entityId: string | undefined;
-  save(): Promise<unknown>;
+}
+interface ViewContext {
+  readonly state: { readonly items: readonly Item[]; readonly banned: string };
 }
 
-async function add(ctx: ListContext, text: string): Promise<void> {
+function add(ctx: ListContext, text: string): void {
   ctx.state.items.push({ text, by: ctx.headers?.['subject'] ?? '', at: new Date(0) });
-  if (ctx.entityId !== undefined) await ctx.save();
 }
 
-export const list = actor(List, {
-  state: () => ({ items: [] as z.infer<typeof item>[], banned: '' }),
+const definition = {
+  state: () => ({ items: [] as Item[], banned: '' }),
   views: {
-    texts: ({ state }) => state.items.map(({ text }) => text),
-    items: ({ state }) => state.items,
-    search: ({ state }, start) =>
+    texts: ({ state }: ViewContext) => state.items.map(({ text }) => text),
+    items: ({ state }: ViewContext) => state.items,
+    search: ({ state }: ViewContext, start: string) =>
       state.items.map(({ text }) => text).filter((text) => text.startsWith(start)),
-    mine({ state, subject }) {
+    mine({ state, subject }: ViewContext & { readonly subject: string }) {
       if (subject === state.banned) throw refuse(List, 'banned', {});
       return state.items.filter(({ by }) => by === subject).map(({ text }) => text);
     },
@@ -52,10 +53,13 @@ export const list = actor(List, {
   on: {
     add,
     post: add,
-    async addAndRefuse(ctx, text) {
-      await add(ctx, text);
+    addAndRefuse(ctx: ListContext, text: string) {
+      add(ctx, text);
       throw refuse(List, 'late', {});
     },
-    ban: (ctx, subject) => void (ctx.state.banned = subject),
+    ban: (ctx: ListContext, subject: string) => void (ctx.state.banned = subject),
   },
-});
+};
+
+export const list = actor(List, definition);
+export const storedList = durable(List, definition);

@@ -6,7 +6,6 @@ import {
   ask,
   type ContextOf,
   durable,
-  entity,
   type HandlerPayloadOf,
   isRefusal,
   live,
@@ -56,7 +55,6 @@ test('with Zod, Valibot and ArkType, a sender passes the input type and a handle
   const add = (_: unknown, { a, b }: { a: number; b: number }): string => String(a + b);
   const on = { zod: add, valibot: add, arktype: add };
   actor(Sums, { on });
-  entity(Sums, { on });
   const { world, node } = await startNode();
   const sums = node.entities(durable(Sums, { on }), stored()).get('one');
   for (const name of ['zod', 'valibot', 'arktype'] as const) {
@@ -143,21 +141,17 @@ test("a run's caller gets the converted result, and its status and its parent ha
   node.entities(durable(Echo, { on: { say: (_, n) => n.toFixed() } }), options);
   workflows(
     node,
-    workflow(Child, (run, n) => (n < 2 ? run.again(n + 1) : n.toFixed()), { strict: true }),
+    workflow(Child, (run, n) => (n < 2 ? run.again(n + 1) : n.toFixed())),
     options,
   );
-  const parent = workflow(
-    Parent,
-    async (run, n) => {
-      expectTyped('2', await run.child('child', Child, '1'));
-      expectTyped(7, await run.entities(Echo).get('one').ask.say('7'));
-      run.progress('50');
-      const { payload, reply } = await run.until('add');
-      reply((payload + n).toFixed());
-      return n.toFixed();
-    },
-    { strict: true },
-  );
+  const parent = workflow(Parent, async (run, n) => {
+    expectTyped('2', await run.child('child', Child, '1'));
+    expectTyped(7, await run.entities(Echo).get('one').ask.say('7'));
+    run.progress('50');
+    const { payload, reply } = await run.until('add');
+    reply((payload + n).toFixed());
+    return n.toFixed();
+  });
   const handle = workflows(node, parent, options).get('one');
   await world.settle(handle.start('1'));
   expectTyped(3, await world.settle(handle.ask.add('2')));
@@ -196,7 +190,9 @@ test('a helper names only the types of the context that it uses', () => {
   expectTypeOf<ContextOf<typeof Counter, { args: 1; local: 2 }>['args' | 'local']>().toEqualTypeOf<1 | 2>();
 });
 
-test('a program that omits a default in run.again still compiles', () => {
+test('run.again takes the output type, because the schema is not applied again', () => {
   const Poll = protocol('poll', { run: ask(z.object({ page: z.number().default(1) })) });
-  expect(workflow(Poll, (run) => run.again({})).protocol).toBe(Poll);
+  // @ts-expect-error -- nothing would fill in the default
+  workflow(Poll, (run) => run.again({}));
+  expect(workflow(Poll, (run) => run.again({ page: 2 })).protocol).toBe(Poll);
 });

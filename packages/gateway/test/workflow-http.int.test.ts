@@ -58,9 +58,7 @@ async function startPurchases() {
     return { sold: seat, secret: 'hunter2' };
   };
   const retry = { max: 0, exhausted: 'throw' } as const;
-  const purchase = workflow(Purchase, (run, seat) => run.step('buy', () => buy(seat), { retry }), {
-    strict: true,
-  });
+  const purchase = workflow(Purchase, (run, seat) => run.step('buy', () => buy(seat), { retry }));
   const purchases = workflows(cluster, purchase, {
     store: memoryStateStore(),
     stateLoss: 'accepted',

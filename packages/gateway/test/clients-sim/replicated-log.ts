@@ -2,7 +2,7 @@
 // or duplicated. Each user also draws numbers from a durable counter with reliable asks, and must get each number once.
 import { type Client, connect, isActorError, reliable } from '@actor/client';
 import { type ClusterManager, replicatedState } from '@actor/cluster';
-import { actor, ask, durable, FeedSource, protocol, stream, tell } from '@actor/core';
+import { ask, type ContextOf, durable, FeedSource, protocol, stream, tell } from '@actor/core';
 import { z } from 'zod';
 import type { Access } from '../../src/index.ts';
 import type { SimulatedGateway } from '../internet.ts';
@@ -25,12 +25,16 @@ const counter = durable(Counter, {
 
 function createLog() {
   const changes = new FeedSource<void>();
-  return actor(Log, {
+  const append = (ctx: ContextOf<typeof Log, { event: string }>, line: string): void => {
+    ctx.record(line);
+    ctx.afterCommit(() => changes.publish());
+  };
+  return durable(Log, {
     state: () => ({ lines: [] as string[] }),
     apply: (state, line: string) => void state.lines.push(line),
     on: {
-      post: (ctx, line) => ctx.record(line).then(() => changes.publish()),
-      say: (ctx, line) => ctx.record(line).then(() => changes.publish()),
+      post: append,
+      say: append,
       all: (ctx) => [...ctx.state.lines],
       async *lines(ctx, after) {
         await using changed = changes.open({ signal: ctx.signal, bufferMax: 1 });

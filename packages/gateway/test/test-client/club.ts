@@ -40,7 +40,7 @@ const member = durable(Member, {
   },
 });
 
-export const club = defineApp({ edition: 2027 }, (cluster) => ({
+export const club = defineApp((cluster) => ({
   members: cluster.entities(member),
   people: cluster.entities(presenceEntity(People)),
 }));

@@ -1,8 +1,8 @@
-// An entity that saves its state whenever it starts empty, and a page that keeps watching and reading it after a node
+// An entity that changes its state whenever it starts empty, and a page that keeps watching and reading it after a node
 // has deleted it.
 import type { Client, ClientRef } from '@actor/client';
 import { live } from '@actor/client/live';
-import { ask, entity, isActorError, protocol, view, type ViewState } from '@actor/core';
+import { ask, durable, isActorError, protocol, view, type ViewState } from '@actor/core';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import { z } from 'zod';
 import { faultsFromMs } from '../scenario.ts';
@@ -15,12 +15,10 @@ export const Account = protocol('account', { open: ask(), creation: view(undefin
 export const accountId = 'al';
 
 export const createAccount = (shared: Shared) =>
-  entity(Account, {
+  durable(Account, {
     state: () => ({ creation: '' }),
-    async onStart(ctx) {
-      if (ctx.state.creation !== '') return;
-      ctx.state.creation = shared.newLine('add', accountId);
-      await ctx.save();
+    onStart(ctx) {
+      if (ctx.state.creation === '') ctx.state.creation = shared.newLine('add', accountId);
     },
     views: { creation: ({ state }) => state.creation },
     on: { open() {} },

@@ -5,7 +5,7 @@ import { z } from 'zod';
 
 /**
  * A line has the form `<verb subject number>`. `revoke` and `restore` control the subject's access to `mine`. The
- * store rejects a write with a `rejected` line, and handlers fail or undo their change after adding a `draft`.
+ * store rejects a write with a `rejected` line, and handlers fail or refuse after adding a `draft`.
  * The view `last` throws while the newest line is a `poison`.
  */
 export type Verb = 'add' | 'revoke' | 'restore' | 'rejected' | 'draft' | 'poison';
@@ -16,18 +16,20 @@ const lines = z.array(line);
 const declined = refusals({ declined: undefined });
 
 const messages = {
+  /** Adds the line, and waits a while before the commit. */
   save: ask(line),
-  record: ask(line),
+  /** Adds the line without waiting, so several calls can share a write. */
+  append: ask(line),
   post: tell(line),
-  /** Changes the state for a while, without saving. */
-  tryOut: ask(line),
+  /** Changes the state for a while. The handler then refuses, unless the store will reject the line. */
+  tryOut: ask(line, z.void(), declined),
   crash: ask(line),
   /** Sends the line to the first document through the outbox. */
   forward: ask(line, z.void(), declined),
   receive: tell(line, declined),
   erase: ask(),
-  /** Changes the state without saving, and blocks the mailbox. */
-  block: ask(line),
+  /** Changes the state, blocks the mailbox, and finally refuses. */
+  block: ask(line, z.void(), declined),
 };
 
 /** The versions of the application. Version 0 has no views, and version 2 adds a view and two fields. */

@@ -1,6 +1,6 @@
 // The entity of the simulated application, in each of its versions. Its handlers keep changes in
-// memory for a while before they save or drop them, so a view that read the working state would show them.
-import { entity, type EntityContext, type Intercepted, refuse } from '@actor/core';
+// memory for a while before they are committed or rolled back, so a view that read the working state would show them.
+import { type ContextOf, durable, type Intercepted, refuse } from '@actor/core';
 import type { SimulatedProcess } from '@actor/testkit';
 import {
   Document,
@@ -21,40 +21,44 @@ interface State {
   filler: string;
 }
 type ViewContext = { readonly state: { readonly lines: readonly string[]; readonly filler: string } };
-type Context = EntityContext<(typeof DocumentV0)['messages'], State, void>;
+type Context = ContextOf<typeof DocumentV0, { state: State; event: string }>;
 
 function createHandlers({ runtime, random, nodeId }: SimulatedProcess, shared: Shared) {
-  const { findings } = shared;
+  const { findings, scenario } = shared;
+  const add = (ctx: Context, line: string): void => {
+    if (scenario.isEventSourced) ctx.record(line);
+    else ctx.state.lines.push(line);
+  };
   const addAndWait = (ctx: Context, line: string, waitMaxMs: number): Promise<void> => {
-    ctx.state.lines.push(line);
+    add(ctx, line);
     return new Promise((resolve) => runtime.after(random.between(0, waitMaxMs), resolve));
   };
-  const acknowledge = (ctx: Context, line: string, event: 'save' | 'record'): void => {
-    shared.historyOf(`document/${ctx.entityId}`).acknowledgeLine(line);
-    findings.count(event);
-    shared.onAcknowledged();
-  };
+  const acknowledge = (ctx: Context, line: string, event: 'save' | 'append'): void =>
+    ctx.afterCommit(() => {
+      shared.historyOf(`document/${ctx.entityId}`).acknowledgeLine(line);
+      findings.count(event);
+      findings.count(scenario.isEventSourced ? 'recorded event' : 'changed state');
+      shared.onAcknowledged();
+    });
   const rollBack = (): never => {
     findings.count('outbox rollback');
     throw refuse(Document, 'declined');
   };
   async function save(ctx: Context, line: string): Promise<void> {
     await addAndWait(ctx, line, 20);
-    await ctx.save();
     acknowledge(ctx, line, 'save');
   }
   return {
     save,
     post: save,
-    async record(ctx: Context, line: string) {
-      await ctx.record(line);
-      acknowledge(ctx, line, 'record');
+    append(ctx: Context, line: string) {
+      add(ctx, line);
+      acknowledge(ctx, line, 'append');
     },
     async tryOut(ctx: Context, line: string) {
       findings.count('unsaved change');
       await addAndWait(ctx, line, 120);
-      if (line.startsWith('<rejected')) await ctx.save().catch(() => {});
-      ctx.state.lines = ctx.state.lines.filter((other) => other !== line);
+      if (!line.startsWith('<rejected')) throw refuse(Document, 'declined');
     },
     async crash(ctx: Context, line: string) {
       await addAndWait(ctx, line, 60);
@@ -74,11 +78,11 @@ function createHandlers({ runtime, random, nodeId }: SimulatedProcess, shared: S
     },
     erase: (ctx: Context) => ctx.delete(),
     async block(ctx: Context, line: string) {
-      ctx.state.lines.push(line);
+      add(ctx, line);
       shared.owners.blockedOn = nodeId;
       await shared.whileBlocked();
       shared.owners.blockedOn = undefined;
-      ctx.state.lines.pop();
+      throw refuse(Document, 'declined');
     },
   };
 }
@@ -103,13 +107,15 @@ function createInterceptor({ runtime, random }: SimulatedProcess, { findings }: 
 export function createDocument(process: SimulatedProcess, shared: Shared, version: Version) {
   const definition = {
     state: (): State => ({ lines: [], filler: shared.filler }),
-    apply: (state: State, line: string) => void state.lines.push(line),
+    apply: shared.scenario.isEventSourced
+      ? (state: State, line: string) => void state.lines.push(line)
+      : undefined,
     interceptors: shared.scenario.hasInterceptors ? [createInterceptor(process, shared)] : undefined,
     on: createHandlers(process, shared),
   };
   if (version === 0) {
     const onStart = (): void => shared.findings.count('owner without views');
-    return entity(DocumentV0, { ...definition, onStart });
+    return durable(DocumentV0, { ...definition, onStart });
   }
   const views = {
     last({ state }: ViewContext, count: number) {
@@ -122,8 +128,8 @@ export function createDocument(process: SimulatedProcess, shared: Shared, versio
     },
   };
   if (version === 1)
-    return entity(DocumentV1, { ...definition, views: { ...views, all: ({ state }) => state } });
-  return entity(InternalDocument, {
+    return durable(DocumentV1, { ...definition, views: { ...views, all: ({ state }) => state } });
+  return durable(InternalDocument, {
     ...definition,
     views: {
       ...views,

@@ -77,7 +77,7 @@ export class Page implements Watcher {
   }
 
   /** Adds a line, and checks the page's views when the reply arrives. */
-  write(how: 'save' | 'record' | 'post', verb: Verb = 'add', subject = this.#user): Promise<void> {
+  write(how: 'save' | 'append' | 'post', verb: Verb = 'add', subject = this.#user): Promise<void> {
     const line = this.#shared.newLine(verb, subject);
     const history = this.#history;
     const call =
@@ -115,12 +115,12 @@ export class Page implements Watcher {
     const random = this.#random;
     const { ask } = this.#document;
     const line = (...verbs: Verb[]): string => this.#shared.newLine(random.pick(verbs), this.#user);
-    const how = random.pick(['save', 'save', 'record', 'record', 'post'] as const);
+    const how = random.pick(['save', 'save', 'append', 'append', 'post'] as const);
     const weighted: [weight: number, action: () => unknown][] = [
       [20, () => this.write(how)],
       [2, () => this.write(how, random.pick(['revoke', 'restore', 'restore']), random.pick(['ada', 'bob']))],
       [1, () => this.write(how, 'poison')],
-      [1, () => this.write(random.pick(['save', 'record']), 'rejected')],
+      [1, () => this.write(random.pick(['save', 'append']), 'rejected')],
       [3, () => ask.tryOut(line('draft', 'rejected'), callOptions)],
       [1, () => ask.crash(line('draft'), callOptions)],
       [4, () => ask.forward(line('add', 'add', 'draft'), callOptions)],

@@ -1,6 +1,6 @@
 // Runs the view simulation for one seed: three nodes with gateways, pages and HTTP clients that watch documents, and
 // the faults of a scenario.
-import type { Interceptor } from '@actor/core';
+import { type Interceptor, isActorError } from '@actor/core';
 import { fileStorage, raft } from '@actor/raft';
 import { type CalmCluster, simulate, type SimulatedProcess } from '@actor/testkit';
 import { findLeaks } from '../gateways.ts';
@@ -161,7 +161,11 @@ class Run {
       await this.#checkReadersCatchUp('queueing', 4_000);
     };
     const document = cluster.entities(Document).get(documentIds[0]);
-    await document.ask.block(this.shared.newLine('draft', 'server'), { timeoutMs: 10_000 });
+    await document.ask
+      .block(this.shared.newLine('draft', 'server'), { timeoutMs: 10_000 })
+      .catch((error: unknown) => {
+        if (!isActorError(error, 'ACTOR_REFUSED')) throw error;
+      });
   }
 
   /** Without faults, a view must show its page's write at the reply. Being stale would also satisfy `own-write`. */

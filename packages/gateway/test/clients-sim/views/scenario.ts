@@ -13,6 +13,8 @@ export interface ViewScenario extends Pick<Scenario, 'faults' | 'cutEveryMs'> {
   readonly store: 'replicated' | 'database';
   /** `large` has a state near 1 MB, and `crowd` has many more pages. */
   readonly load: 'usual' | 'large' | 'crowd';
+  /** True if the documents record events, instead of changing their state directly. */
+  readonly isEventSourced: boolean;
   readonly hasInterceptors: boolean;
   readonly hasPresence: boolean;
   readonly hasWorkflow: boolean;
@@ -72,6 +74,7 @@ export function createViewScenario(seed: number): ViewScenario {
     cutEveryMs: kind === 'calm' ? Infinity : random.pick([400, 1_500, Infinity]),
     hasPresence: random.chance(0.4),
     hasWorkflow: hasRaft && random.chance(0.35),
+    isEventSourced: random.chance(0.5),
     calmMs: faultsUntilMs + (isRollback ? 10_000 : 0),
   };
 }
