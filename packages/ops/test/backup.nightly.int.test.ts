@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterManager, replicatedState } from '@actor/cluster';
-import { ask, entity, type Logger, protocol, silentLogger } from '@actor/core';
+import { ask, durable, type Logger, protocol, silentLogger } from '@actor/core';
 import { fileStorage, raft, restoreBackup } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
@@ -13,14 +13,10 @@ import { admin, prometheus } from '../src/index.ts';
 
 const [token, backupToken] = ['the admin token of the shop', 'the backup token of the shop'];
 const Counter = protocol('counter', { add: ask<number, number>() });
-const counter = entity(Counter, {
+const counter = durable(Counter, {
   state: () => ({ count: 0, padding: 'x'.repeat(20_000) }),
   on: {
-    async add(ctx, amount) {
-      ctx.state.count += amount;
-      await ctx.save();
-      return ctx.state.count;
-    },
+    add: ({ state }, amount) => (state.count += amount),
   },
 });
 const patiently = { timeoutMs: 50_000 };

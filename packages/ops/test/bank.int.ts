@@ -1,7 +1,16 @@
 // A node whose outbox has dead letters and a pending message, for the tests of the console and the CLI.
 
 import { ClusterManager } from '@actor/cluster';
-import { ask, collection, entity, memoryStateStore, protocol, refuse, silentLogger, tell } from '@actor/core';
+import {
+  ask,
+  collection,
+  durable,
+  memoryStateStore,
+  protocol,
+  refuse,
+  silentLogger,
+  tell,
+} from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, onTestFinished } from 'vitest';
 import { admin } from '../src/index.ts';
@@ -16,7 +25,7 @@ const Account = protocol('account', {
 /** Starts the node. Ada sends each note to Bob, who refuses it until `script.isOpen` is set. */
 export async function startBankNode(notes: readonly string[]) {
   const script = { isOpen: false, failures: 0, credited: [] as string[] };
-  const account = entity(Account, {
+  const account = durable(Account, {
     state: () => ({}),
     on: {
       pay: (ctx, { to, note }) => {

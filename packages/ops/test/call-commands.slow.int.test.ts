@@ -1,6 +1,6 @@
 // Tests `entities call`, `workflows start`, and the filters for a run's user and label.
 
-import { ask, durable, memoryStateStore, protocol, refuse, tell, view } from '@actor/core';
+import { actor, ask, durable, memoryStateStore, protocol, refuse, tell, view } from '@actor/core';
 import { workflow, workflows } from '@actor/workflow';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
@@ -27,7 +27,7 @@ const meter = durable(Meter, {
 const Repair = protocol('repair', { run: ask<number, void>(z.number()) });
 
 async function start() {
-  const { url, cluster, lines, writes } = await startShopNode({ authenticate });
+  const { url, cluster, lines } = await startShopNode({ authenticate });
   const repaired: number[] = [];
   const repair = workflow(Repair, async (run, limit) => {
     if (limit === 0) throw new TypeError('no limit');
@@ -36,7 +36,13 @@ async function start() {
   const options = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
   cluster.entities(meter, options);
   onTestFinished(() => void vi.restoreAllMocks());
-  return { command: commandsFor(url), repairs: workflows(cluster, repair, options), repaired, lines, writes };
+  return {
+    command: commandsFor(url),
+    repairs: workflows(cluster, repair, options),
+    repaired,
+    lines,
+    cluster,
+  };
 }
 
 /** Loses the response to the next command's second request. Its first one only describes the entity type. */
@@ -88,13 +94,15 @@ test.each([
 );
 
 test("an ask that can't be deduplicated rejects a key, and is not called safe to repeat", async () => {
-  const { command, writes } = await start();
-  const line =
-    'entities call order 7 add {"sku":"ink","qty":1,"ship":"post","by":{"$date":"2026-01-31T09:00:00Z"}}';
+  const { command, cluster } = await start();
+  const rings: Date[] = [];
+  const Bell = protocol('bell', { ring: ask(z.date()) });
+  cluster.entities(actor(Bell, { on: { ring: (_, at) => void rings.push(at) } }));
+  const line = 'entities call bell 7 ring {"$date":"2026-01-31T09:00:00Z"}';
   expect((await command(`${line} --key=k`)).code).toBe(2);
   loseResponse();
   expect((await command(line)).stderr).toContain('check the entity before you repeat it');
-  expect(await writes()).toBe(2);
+  expect(rings).toEqual([new Date('2026-01-31T09:00:00Z')]);
 });
 
 test('a start whose response was lost starts one run if it is repeated', async () => {

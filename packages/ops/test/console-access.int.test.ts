@@ -101,11 +101,9 @@ describe('in production', () => {
       store: 'order@a',
       messageId: '1.gone',
     });
-    // An order is not durable, so its asks take no key.
-    const codes: Record<string, string> = { reliableCall: 'ACTOR_CONFIG_INVALID' };
     expect(node.lines).toEqual([
       ...readRoutes.map(line),
-      ...actionRoutes.flatMap((name) => [line(name), { ...line(name), status: 200, code: codes[name] }]),
+      ...actionRoutes.flatMap((name) => [line(name), { ...line(name), status: 200 }]),
     ]);
   });
 

@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo, connect, createServer as createTunnel } from 'node:net';
-import { ask, entity, memoryStateStore, protocol } from '@actor/core';
+import { ask, durable, memoryStateStore, protocol } from '@actor/core';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startBankNode } from './bank.int.ts';
@@ -137,14 +137,9 @@ describe.runIf(hasChromium)('the console', () => {
   test('the Find view finds a value of any type, whatever the first entities hold', async () => {
     const { url, cluster } = await startShopNode('dev');
     type Fields = { code: string | number | null; paid: Date | null };
-    const invoice = entity(protocol('invoice', { set: ask<Partial<Fields>>() }), {
+    const invoice = durable(protocol('invoice', { set: ask<Partial<Fields>>() }), {
       state: (): Fields => ({ code: null, paid: null }),
-      on: {
-        async set(ctx, fields) {
-          Object.assign(ctx.state, fields);
-          await ctx.save();
-        },
-      },
+      on: { set: ({ state }, fields) => void Object.assign(state, fields) },
     });
     const invoices = cluster.entities(invoice, {
       store: memoryStateStore(),

@@ -1,6 +1,6 @@
 // A node with many dead letters of different kinds, for the tests of filters and bulk retries.
 
-import { ask, entity, memoryStateStore, protocol, refuse, tell } from '@actor/core';
+import { ask, durable, memoryStateStore, protocol, refuse, tell } from '@actor/core';
 import { expect } from 'vitest';
 import { authenticate, startShopNode } from './shop.int.ts';
 
@@ -23,11 +23,11 @@ export async function startNodeWithDeadLetters(count: number) {
     if (script.isDown || script.refused.includes(value))
       throw refuse(Mail, 'down', { why: '<b>SMTP</b> is down' });
   };
-  const mail = entity(Mail, {
+  const mail = durable(Mail, {
     state: () => ({}),
     on: { send: (_, value) => handle(value), remind: (_, value) => handle(value) },
   });
-  const mailing = entity(Mailing, {
+  const mailing = durable(Mailing, {
     state: () => ({}),
     on: {
       start(ctx, total) {

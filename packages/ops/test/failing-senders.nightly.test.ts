@@ -145,7 +145,7 @@ test("callers' invalid payloads, reused keys and refused requests are not a fail
   const ref = cluster.entities(meter, options).get('a');
   const repairs = workflows(
     cluster,
-    workflow(Repair, async () => {}, { strict: true }),
+    workflow(Repair, async () => {}),
     options,
   );
   await simulation.settle(Promise.all([reliable(ref).ask.set(1, { key: 'k' }), repairs.get('a').run(1)]));

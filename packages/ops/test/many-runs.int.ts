@@ -1,7 +1,7 @@
 // A node with stuck runs, for the tests of bulk actions. The console knows a run only by its messages and its
 // index, so a plain entity replaces the workflow and lets a test control each reply.
 
-import { actor, ask, memoryStateStore, protocol } from '@actor/core';
+import { ask, durable, memoryStateStore, protocol } from '@actor/core';
 import { authenticate, startShopNode } from './shop.int.ts';
 
 interface Run {
@@ -32,25 +32,20 @@ const Invoice = protocol('invoice', {
 export async function startNodeWithStuckRuns(count: number, inspect?: () => unknown) {
   const node = await startShopNode({ authenticate });
   const retried: string[] = [];
-  const invoice = actor(Invoice, {
+  const invoice = durable(Invoice, {
     state: (): Run => ({ state: 'stuck', sinceMs: 0, error: '' }),
     on: {
-      async set(ctx, fields) {
-        Object.assign(ctx.state, fields);
-        await ctx.save();
-      },
+      set: ({ state }, fields) => void Object.assign(state, fields),
       'workflow-status': (ctx) => ctx.state,
-      async 'workflow-retry'(ctx) {
+      'workflow-retry'(ctx) {
         if (ctx.state.retryError !== undefined) throw new Error(ctx.state.retryError);
-        retried.push(ctx.entityId ?? '');
+        retried.push(ctx.entityId);
         if (ctx.state.stuckAgainMs === undefined) ctx.state.state = 'running';
         else ctx.state.sinceMs = ctx.state.stuckAgainMs;
-        await ctx.save();
         return ctx.state;
       },
-      async 'workflow-cancel'(ctx, request) {
+      'workflow-cancel'(ctx, request) {
         Object.assign(ctx.state, { state: 'cancelled', cancelled: request?.why });
-        await ctx.save();
         return ctx.state;
       },
     },

@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { actor, ask, memoryStateStore, protocol, silentLogger, tell } from '@actor/core';
+import { ask, durable, memoryStateStore, protocol, silentLogger, tell } from '@actor/core';
 import { ClusterManager } from '@actor/cluster';
 import { raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
@@ -36,7 +36,7 @@ function promtool(...args: readonly string[]): string {
 }
 
 const Cart = protocol('cart', { add: ask<string, number>(), drop: tell() });
-const cart = actor(Cart, {
+const cart = durable(Cart, {
   state: () => ({ count: 0 }),
   on: {
     add: (ctx) => (ctx.state.count += 1),

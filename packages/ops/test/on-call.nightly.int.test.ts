@@ -2,7 +2,7 @@
 // SCREENSHOTS to a folder to get a picture of each page.
 
 import { createHash } from 'node:crypto';
-import { ask, entity, memoryStateStore, protocol, refuse, tell } from '@actor/core';
+import { ask, durable, memoryStateStore, protocol, refuse, tell } from '@actor/core';
 import { workflow, workflows } from '@actor/workflow';
 import type { Page } from 'playwright-core';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -51,10 +51,8 @@ describe.runIf(hasChromium)('the console during an incident', () => {
     const install = (at: number): void => {
       if (at < 6) throw new Error(at < 4 ? longError(at) : 'The <b>signature</b> is invalid.');
     };
-    const update = workflow(
-      Update,
-      (run, at) => run.step('downloadAndVerifyImage', () => install(at), { retry: { max: 0 } }),
-      { strict: true },
+    const update = workflow(Update, (run, at) =>
+      run.step('downloadAndVerifyImage', () => install(at), { retry: { max: 0 } }),
     );
     const updates = workflows(cluster, update, storage());
     for (const at of [0, 1, 2, 3, 4, 5])
@@ -108,14 +106,10 @@ describe.runIf(hasChromium)('the console during an incident', () => {
   test("a waiting parent's page names its child, and links to the stuck run below it", async () => {
     const { cluster, page, open } = await openConsole();
     const Wave = protocol('wave', { run: ask<number, void>() });
-    const wave = workflow(
-      Wave,
-      async (run, left) => {
-        if (left > 0) await run.child('next', Wave, left - 1);
-        else await run.step('flash', () => Promise.reject(new Error(longError(0))), { retry: { max: 0 } });
-      },
-      { strict: true },
-    );
+    const wave = workflow(Wave, async (run, left) => {
+      if (left > 0) await run.child('next', Wave, left - 1);
+      else await run.step('flash', () => Promise.reject(new Error(longError(0))), { retry: { max: 0 } });
+    });
     const waves = workflows(cluster, wave, storage());
     await waves.get(longId(0)).start(2, { subject, label });
     await expect.poll(() => waves.count({ where: { state: 'stuck' } }), { timeout: 30_000 }).toBe(1);
@@ -136,7 +130,7 @@ describe.runIf(hasChromium)('the console during an incident', () => {
       read: ask<number>(),
       report: tell<string, { down: { why: string } }>(),
     });
-    const charger = entity(Charger, {
+    const charger = durable(Charger, {
       state: () => ({ readings: [] as { wattHours: number }[], certificate: hash(0).repeat(30), limit: 32 }),
       on: {
         read(ctx, count) {

@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { ClusterManager } from '@actor/cluster';
 import {
-  actor,
   ask,
   type Credentials,
+  durable,
   type Logger,
   memoryStateStore,
   protocol,
@@ -26,12 +26,12 @@ const Line = z.object({
 type Line = z.infer<typeof Line>;
 
 const Order = protocol('order', { add: ask<Line, unknown>(Line), fail: ask<string>() });
-const order = actor(Order, {
+const order = durable(Order, {
   state: () => ({ lines: [] as Line[] }),
   apply: (state, line: Line) => void state.lines.push(line),
   on: {
-    async add(ctx, line) {
-      await ctx.record(line);
+    add(ctx, line) {
+      ctx.record(line);
       return { line, headers: ctx.headers };
     },
     fail: (_, why) => Promise.reject(new Error(why)),
@@ -85,8 +85,7 @@ export async function startShopNode(access: AdminOptions | 'dev', port = 0) {
     const [answer] = (await once(sent.end(text), 'response')) as [IncomingMessage];
     return `${answer.statusCode} ${(await answer.toArray()).join('')}`;
   };
-  /** Returns how many times order 7 has been written, apart from the snapshot that precedes its first event. */
-  const writes = async () =>
-    Number((await cluster.askConsole('entity', { kind: 'order', id: '7' })).version) - 1;
+  /** Returns how many times order 7 has been written. */
+  const writes = async () => Number((await cluster.askConsole('entity', { kind: 'order', id: '7' })).version);
   return { cluster, orders, url, lines, post, writes };
 }

@@ -37,23 +37,19 @@ function assertPaper(): never {
   throw new Error('no <b>paper</b>');
 }
 
-/** Starts a node with two strict runs: `down` is stuck at "ship", and a declined card has cancelled `declined`. */
-async function startNodeWithStrictRuns() {
+/** Starts a node with two runs: `down` is stuck at "ship", and a declined card has cancelled `declined`. */
+async function startNodeWithSales() {
   const node = await startShopNode({ token, authenticate });
   const carrier = { isUp: false };
-  const sale = workflow(
-    protocol('sale', { run: ask<string, void>() }),
-    async (workflowRun, card) => {
-      await workflowRun.step('pay', () => {
-        if (card === 'declined') throw new FinalError('The card was <b>declined</b>.');
-      });
-      const ship = (): void => {
-        if (!carrier.isUp) throw new Error('The carrier is down.');
-      };
-      await workflowRun.step('ship', ship, { retry: { max: 0 } });
-    },
-    { strict: true },
-  );
+  const sale = workflow(protocol('sale', { run: ask<string, void>() }), async (workflowRun, card) => {
+    await workflowRun.step('pay', () => {
+      if (card === 'declined') throw new FinalError('The card was <b>declined</b>.');
+    });
+    const ship = (): void => {
+      if (!carrier.isUp) throw new Error('The carrier is down.');
+    };
+    await workflowRun.step('ship', ship, { retry: { max: 0 } });
+  });
   const sales = workflows(node.cluster, sale, { store: memoryStateStore(), stateLoss: 'accepted' });
   await expect(sales.get('down').run('down')).rejects.toThrow('stuck');
   await expect(sales.get('declined').run('declined')).rejects.toThrow('cancelled');
@@ -70,8 +66,8 @@ const commandsFor =
     return `${code} ${text}`;
   };
 
-test('the workflows command says where and why a strict run is stuck or was cancelled, and resumes it', async () => {
-  const { url, carrier, sales } = await startNodeWithStrictRuns();
+test('the workflows command says where and why a run is stuck or was cancelled, and resumes it', async () => {
+  const { url, carrier, sales } = await startNodeWithSales();
   const command = (line: string): Promise<string> => commandsFor(url)('ann', ...line.split(' '));
   await expect
     .poll(() => command('list sale --step=ship --since=1h'))
@@ -90,8 +86,8 @@ test('the workflows command says where and why a strict run is stuck or was canc
   await sales.get('down').result();
 });
 
-test.runIf(hasChromium)('the console says where and why a strict run is stuck or was cancelled', async () => {
-  const { url } = await startNodeWithStrictRuns();
+test.runIf(hasChromium)('the console says where and why a run is stuck or was cancelled', async () => {
+  const { url } = await startNodeWithSales();
   const browser = await launch();
   onTestFinished(() => browser.close());
   const page = await browser.newPage();
@@ -161,7 +157,7 @@ test.runIf(hasChromium)(
     expect(await steps.allInnerTexts()).toEqual([
       expect.stringMatching(/pay done at .*cents: 900/s),
       expect.stringMatching(/sleep dry done at/),
-      expect.stringMatching(/label failed at .*Error: no <b>paper<\/b>/s),
+      expect.stringMatching(/label stuck.*Error: no <b>paper<\/b>/s),
     ]);
     for (const name of ['Workflow', 'Errors']) {
       const region = page.getByRole('region', { name });

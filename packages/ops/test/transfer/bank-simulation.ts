@@ -6,7 +6,7 @@ import { ClusterManager, type ImportRequest, replicatedState } from '@actor/clus
 import {
   ask,
   collection,
-  entity,
+  durable,
   message,
   protocol,
   refuse,
@@ -42,20 +42,19 @@ const Savings = protocol('savings', {
 });
 const Payout = protocol('payout', { run: ask<Payment & { from: string; afterMs: number }, string>() });
 
-const account = entity(Account, {
+const account = durable(Account, {
   state: () => ({ cents: 0 }),
   apply: (state, cents: number) => void (state.cents += cents),
   on: {
     pay(ctx, payment) {
       ctx.collection(Log).append(`paid ${payment.id}`);
       ctx.outbox(Savings, payment.to).tell.credit(payment, { onFailure: 'returned' });
-      return ctx.record(-payment.cents);
+      ctx.record(-payment.cents);
     },
-    payLater: (ctx, { afterMs, ...payment }) =>
-      ctx.save({ remind: { name: payment.id, time: { afterMs }, message: message('pay', payment) } }),
+    payLater: (ctx, { afterMs, ...payment }) => ctx.remind(payment.id, { afterMs }, message('pay', payment)),
     returned(ctx, { payload }) {
       ctx.collection(Log).append(`returned ${payload.id}`);
-      return ctx.record(payload.cents);
+      ctx.record(payload.cents);
     },
     read: async (ctx) => ({
       ...ctx.state,
@@ -63,7 +62,7 @@ const account = entity(Account, {
     }),
   },
 });
-const savings = entity(Savings, {
+const savings = durable(Savings, {
   state: () => ({ cents: 0, log: [] as string[] }),
   on: {
     credit({ state, entityId }, { id, cents }) {

@@ -2,16 +2,16 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import { type ClusterConfig, ClusterManager, replicatedState } from '@actor/cluster';
-import { ask, entity, type Logger, protocol, silentLogger, type StateStoreFactory } from '@actor/core';
+import { ask, durable, type Logger, protocol, silentLogger, type StateStoreFactory } from '@actor/core';
 import { fileStorage, raft } from '@actor/raft';
 import { lmdbReplica, lmdbStateStore } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, onTestFinished, test } from 'vitest';
 import { createFolder } from './shop.int.ts';
 
-const account = entity(protocol('account', { save: ask() }), {
-  state: () => ({}),
-  on: { save: (ctx) => ctx.save() },
+const account = durable(protocol('account', { open: ask() }), {
+  state: () => ({ isOpen: false }),
+  on: { open: ({ state }) => void (state.isOpen = true) },
 });
 const ids = Array.from({ length: 1_000 }, (_, number) => `customer-${number}`);
 const pageLayout = { bytes: 4_096, flags: 18, nodeOffsetsBytes: 20 };
@@ -83,7 +83,7 @@ async function createDamagedNode({ file, storeIn }: typeof wrapped): Promise<str
   const dir = createFolder();
   const intact = await start(dir, storeIn(`${dir}/states`));
   for (let at = 0; at < ids.length; at += 50)
-    await Promise.all(ids.slice(at, at + 50).map((id) => intact.accounts.get(id).ask.save()));
+    await Promise.all(ids.slice(at, at + 50).map((id) => intact.accounts.get(id).ask.open()));
   // A backup makes a replica write its changes to the file.
   await intact.cluster.backup(`${dir}/first`);
   await exportAll(intact.cluster);

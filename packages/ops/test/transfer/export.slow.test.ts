@@ -5,7 +5,6 @@ import {
   ask,
   collection,
   durable,
-  entity,
   memoryStateStore,
   protocol,
   reliable,
@@ -36,9 +35,9 @@ const counter = durable(Counter, {
     post: (ctx, texts) => void texts.map((text) => ctx.collection(Log).append(text)),
   },
 });
-const invoice = entity(protocol('invoice', { issue: ask() }), {
+const invoice = durable(protocol('invoice', { issue: ask() }), {
   state: () => ({ issued: 0 }),
-  on: { issue: (ctx) => ((ctx.state.issued += 1), ctx.save()) },
+  on: { issue: ({ state }) => void (state.issued += 1) },
 });
 const Report = protocol('report', { run: ask<number, number>(), approve: tell() });
 const report = workflow(Report, async (run, parts) => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type ClusterConfig, ClusterManager, replicatedState } from '@actor/cluster';
 import {
   ask,
-  entity,
+  durable,
   memoryStateStore,
   protocol,
   silentLogger,
@@ -21,7 +21,7 @@ import { exportText, importText } from './files.ts';
 import { createFolder } from './shop.int.ts';
 
 const Account = protocol('account', { pay: ask<{ to: string; cents: number }>(), credit: tell<number>() });
-const account = entity(Account, {
+const account = durable(Account, {
   state: () => ({ cents: 100 }),
   on: {
     pay(ctx, { to, cents }) {

@@ -3,7 +3,7 @@
 import { ClusterManager, type EntityTypeHooks } from '@actor/cluster';
 import {
   ask,
-  entity,
+  durable,
   memoryStateStore,
   protocol,
   refuse,
@@ -25,7 +25,7 @@ const Payer = protocol('payer', {
   cents: ask<void, number>(),
 });
 const state = (): { cents: number; parts?: string[] } => ({ cents: 0 });
-const payee = entity(Payee, {
+const payee = durable(Payee, {
   state,
   on: {
     credit(ctx, cents) {
@@ -35,7 +35,7 @@ const payee = entity(Payee, {
     cents: (ctx) => ctx.state.cents,
   },
 });
-const payer = entity(Payer, {
+const payer = durable(Payer, {
   state,
   on: {
     pay(ctx, { to, cents }) {

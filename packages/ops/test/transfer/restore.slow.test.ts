@@ -33,18 +33,14 @@ const wallet = durable(Wallet, {
   },
 });
 
-const purchase = workflow(
-  Purchase,
-  async (run, work) => {
-    await run.step('reserve', () => {}, { undo() {} });
-    await run.sleep('pause', 2_000);
-    if (work === 'call') await run.entities(Wallet).get('ada').ask.pay();
-    if (work === 'child') await run.child('part', Purchase, 'step', { id: 'part' });
-    if (work === 'undo') throw run.cancel('sold out');
-    await run.step('confirm', () => {});
-  },
-  { strict: true },
-);
+const purchase = workflow(Purchase, async (run, work) => {
+  await run.step('reserve', () => {}, { undo() {} });
+  await run.sleep('pause', 2_000);
+  if (work === 'call') await run.entities(Wallet).get('ada').ask.pay();
+  if (work === 'child') await run.child('part', Purchase, 'step', { id: 'part' });
+  if (work === 'undo') throw run.cancel('sold out');
+  await run.step('confirm', () => {});
+});
 
 async function start() {
   simulation = new Simulation({ seed: 1 });

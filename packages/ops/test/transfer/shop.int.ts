@@ -7,7 +7,7 @@ import { type ClusterConfig, ClusterManager } from '@actor/cluster';
 import {
   ask,
   collection,
-  entity,
+  durable,
   message,
   protocol,
   refuse,
@@ -40,15 +40,22 @@ const Cart = protocol('cart', {
 });
 const Approval = protocol('approval', { run: ask<string, string>(), approve: tell<string>() });
 
-const cart = entity(Cart, {
+const cart = durable(Cart, {
   state: () => ({ total: 0, extra: undefined as unknown }),
-  apply: (state, cents: number) => void (state.total += cents),
+  apply(state, event: number | { extra: unknown }) {
+    if (typeof event === 'number') state.total += event;
+    else state.extra = event.extra;
+  },
   migrate: { 1: { state: (old: { total: number; extra: unknown }) => ({ ...old, total: -1 }) } },
   on: {
-    put: (ctx, extra) => ((ctx.state.extra = extra), ctx.save()),
+    // A transaction with several events is stored as a snapshot.
+    put(ctx, extra) {
+      ctx.record({ extra });
+      ctx.record(0);
+    },
     add: (ctx, cents) => ctx.record(cents),
     note: (ctx, texts) => void texts.map((text) => ctx.collection(Notes).append(text)),
-    expire: (ctx) => ctx.save({ deleteAfterMs: dayMs }),
+    expire: (ctx) => ctx.deleteAfter(dayMs),
     send(ctx) {
       ctx.outbox(Absent, 'x').tell.hello(new Date(5));
       ctx.outbox(Cart, 'grumpy').tell.refuse();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ClusterManager } from '@actor/cluster';
 import {
   ask,
-  entity,
+  durable,
   protocol,
   refuse,
   silentLogger,
@@ -24,27 +24,27 @@ const credited: string[] = [];
 const Payee = protocol('payee', {
   credit: tell<number, { closed: void }>(),
   total: ask<void, number>(),
-  save: ask(),
+  register: ask(),
 });
 const Payer = protocol('payer', {
   pay: ask<readonly string[]>(),
   refund: tell<Undelivered<number, { closed: void }>>(),
   refunds: ask<void, number>(),
 });
-const payee = entity(Payee, {
-  state: () => ({ total: 0 }),
+const payee = durable(Payee, {
+  state: () => ({ total: 0, isRegistered: false }),
   on: {
-    async credit(ctx, sum) {
+    credit(ctx, sum) {
       if (ctx.entityId === 'closed') throw refuse(Payee, 'closed');
       credited.push(ctx.entityId);
       ctx.state.total += sum;
-      if (ctx.entityId === 'leaving') await ctx.delete();
+      if (ctx.entityId === 'leaving') ctx.delete();
     },
     total: (ctx) => ctx.state.total,
-    save: (ctx) => ctx.save(),
+    register: (ctx) => void (ctx.state.isRegistered = true),
   },
 });
-const payer = entity(Payer, {
+const payer = durable(Payer, {
   state: () => ({ refunds: 0 }),
   on: {
     pay(ctx, ids) {
@@ -95,7 +95,7 @@ async function payWithoutRemoval(idsWithState: readonly string[] = []) {
     return store;
   };
   const { cluster, payers, payees } = await start(stubborn, storeIn('payees'));
-  for (const id of idsWithState) await payees.get(id).ask.save();
+  for (const id of idsWithState) await payees.get(id).ask.register();
   await payers.get('ann').ask.pay(['open', 'closed', 'leaving']);
   await expect.poll(() => blocked.size, patiently).toBe(3);
   return { cluster, storeIn };
