@@ -1,11 +1,12 @@
 // Adds the compatibility fixtures of a release to `releases/`, built from the current checkout: single-file bundles of complete nodes,
-// which preserve the release's wire and storage formats, the programs that were written against its public API, and its generated projects.
+// which preserve the release's wire and storage formats, its manual, its examples and its generated projects.
 // `pnpm run version` runs this script for each minor or major release. Existing fixtures never change, because users still run those releases.
 import { appendFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { rolldown } from 'rolldown';
+import { collectSources } from './collect-sources.mjs';
 import { generateProjects } from './generate-projects.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -53,6 +54,7 @@ for (const [file, program] of [
   ['packages.mjs.br', 'tools/released/packages.mjs'],
 ])
   writeFileSync(join(folder, file), compress(await bundleProgram(program)));
+writeFileSync(join(folder, 'sources.json.br'), compress(JSON.stringify(collectSources(root))));
 writeFileSync(join(folder, 'projects.json.br'), compress(JSON.stringify(await generateProjects())));
 appendFileSync(new URL('releases.txt', import.meta.url), `${name}\n`);
 console.log(`Added the fixtures for release ${name}.`);

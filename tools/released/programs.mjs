@@ -1,13 +1,5 @@
 // Reads the fixtures of each release, and unpacks its bundles and its programs.
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
@@ -57,20 +49,26 @@ export const releasedPackages = (release, directory) => importBundle(release, 'p
 export const releasesWith = (file) =>
   releases().filter((release) => existsSync(join(folder, 'releases', release, file)));
 
-function writeFiles(directory, files) {
+/** Writes files into a new folder, in which imports resolve to the current packages. The caller removes the folder. */
+function unpack(files) {
+  mkdirSync(join(folder, '.cache'), { recursive: true });
+  const target = mkdtempSync(join(folder, '.cache', 'programs-'));
   for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(directory, path)), { recursive: true });
-    writeFileSync(join(directory, path), text);
+    mkdirSync(dirname(join(target, path)), { recursive: true });
+    writeFileSync(join(target, path), text);
   }
-}
-
-/**
- * Unpacks a project that the release's generator has created, and returns its folder, in which imports resolve to the current
- * packages. `generate-projects.mjs` names the variants.
- */
-export function unpackProject(release, variant) {
-  const target = join(folder, '.cache', 'projects', release, variant);
-  rmSync(target, { recursive: true, force: true });
-  writeFiles(target, JSON.parse(released(release, 'projects.json.br'))[variant]);
   return target;
 }
+
+/** Unpacks a project that the release's generator has created, and returns its folder. `generate-projects.mjs` names the variants. */
+export const unpackProject = (release, variant) =>
+  unpack(JSON.parse(released(release, 'projects.json.br'))[variant]);
+
+/**
+ * Returns the release's manual and examples, by their paths in its checkout.
+ * @returns {Record<string, string>}
+ */
+export const sourcesOf = (release) => JSON.parse(released(release, 'sources.json.br'));
+
+/** Unpacks the release's manual and examples, and returns their folder. */
+export const unpackSources = (release) => unpack(sourcesOf(release));

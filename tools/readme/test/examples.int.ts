@@ -1,6 +1,8 @@
 // Extracts the examples of a Markdown page, and runs them after they are compiled.
 import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { freePorts } from '../../testing/free-port.mjs';
 import { root } from '../../workspace.ts';
 
 export interface Example {
@@ -33,6 +35,39 @@ export function examples(path: string, page: string): readonly Example[] {
       };
     },
   );
+}
+
+/** Writes the examples to the `src` of a project. Ports 8080 and 8081 are replaced with free ones. */
+export async function writeExamples(folder: string, all: readonly Example[]): Promise<void> {
+  const [port, otherPort] = await freePorts(2);
+  for (const { module, code } of all) {
+    const file = join(folder, 'src', `${module}.ts`);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, code.replaceAll('8081', `${port}`).replaceAll('8080', `${otherPort}`));
+  }
+}
+
+/**
+ * Writes the examples as a project that compiles against the built packages.
+ * @param base - The path of the `tsconfig.base.json` to extend.
+ */
+export async function writeProject(folder: string, all: readonly Example[], base: string): Promise<void> {
+  await writeExamples(folder, all);
+  const compilerOptions = {
+    composite: false,
+    isolatedDeclarations: false,
+    declarationMap: false,
+    customConditions: [],
+  };
+  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ extends: base, compilerOptions }));
+}
+
+/** Returns the output that the examples show in comments after `console.log`, but that is not among the lines. */
+export function missingOutput(all: readonly Example[], lines: readonly string[]): readonly string[] {
+  const code = all.filter(({ runs }) => runs).map((one) => one.code);
+  return [...code.join('').matchAll(/console\.log\(.*\);? \/\/ (.*)$/gm)]
+    .map(([, text = '']) => text)
+    .filter((text) => !lines.some((line) => text.startsWith(line)));
 }
 
 export interface Run {

@@ -1,13 +1,12 @@
 // Builds and runs the examples of every guide inside a newly generated application, with its own packages and
 // compiler options. A guide's `npm install` command runs only for the guide that needs it.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { npmInstall, pack, run } from '../../release/packing.ts';
-import { freePorts } from '../../testing/free-port.mjs';
 import { listFiles, read, root } from '../../workspace.ts';
-import { examples, runPages } from './examples.int.ts';
+import { examples, runPages, writeExamples } from './examples.int.ts';
 
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 600_000 });
 
@@ -30,13 +29,8 @@ afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
 /** Adds the guides' examples to the application, builds it, and runs them. Returns the failures. */
 async function buildAndRun(paths: readonly string[]) {
-  const [port, otherPort] = await freePorts(2);
   const all = paths.flatMap((path) => examples(path, read(path)));
-  for (const { module, code } of all) {
-    const file = join(app, 'src', `${module}.ts`);
-    mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, code.replaceAll('8081', `${port}`).replaceAll('8080', `${otherPort}`));
-  }
+  await writeExamples(app, all);
   run(app, 'npm', 'run', 'build');
   // The build leaves out test files. The application's test script runs them instead.
   run(app, 'npm', 'test');

@@ -4,13 +4,13 @@
 // file, so that later blocks on the page can import it. Ports 8080 and 8081 are replaced with free ones.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../testing/free-port.mjs';
 import { packages, read, root, sources, listFiles } from '../../workspace.ts';
-import { examples, type Run, runPages } from './examples.int.ts';
+import { examples, missingOutput, type Run, runPages, writeProject } from './examples.int.ts';
 
 const scratch = join(root, 'tools/readme/.cache');
 
@@ -85,26 +85,7 @@ describe('the examples', () => {
 
   beforeAll(async () => {
     rmSync(scratch, { recursive: true, force: true });
-    const [port = '', otherPort = ''] = (await freePorts(2)).map(String);
-    for (const { module, code } of all) {
-      mkdirSync(dirname(join(scratch, 'src', module)), { recursive: true });
-      writeFileSync(
-        join(scratch, 'src', `${module}.ts`),
-        code.replaceAll('8081', port).replaceAll('8080', otherPort),
-      );
-    }
-    writeFileSync(
-      join(scratch, 'tsconfig.json'),
-      JSON.stringify({
-        extends: '../../../tsconfig.base.json',
-        compilerOptions: {
-          composite: false,
-          isolatedDeclarations: false,
-          declarationMap: false,
-          customConditions: [],
-        },
-      }),
-    );
+    await writeProject(scratch, all, join(root, 'tsconfig.base.json'));
     compilerErrors = tsc('-b', ...packages.map(({ path }) => path)) || tsc('-p', scratch, '--singleThreaded');
     if (compilerErrors === '') runs = runPages(scratch, all, pagesThatRun);
   }, 400_000);
@@ -130,12 +111,8 @@ describe('the examples', () => {
   });
 
   test.each(firstPages)('the examples in %s print the output shown in their comments', (path) => {
-    const lines = printedBy(path);
-    const code = all.filter((one) => one.runs && one.path === path).map((one) => one.code);
-    const expected = [...code.join('').matchAll(/console\.log\(.*\);? \/\/ (.*)$/gm)].map(
-      ([, text = '']) => text,
-    );
-    expect(expected.filter((text) => !lines.some((line) => text.startsWith(line)))).toEqual([]);
+    const ofPage = all.filter((one) => one.path === path);
+    expect(missingOutput(ofPage, printedBy(path))).toEqual([]);
   });
 
   test.each(firstPages)('the examples in %s log no warnings or errors', (path) => {

@@ -1,0 +1,20 @@
+// The programs of the latest release that don't work with the current packages, and the upgrade step that fixes each.
+
+import { latestRelease } from '../programs.mjs';
+
+/** The programs that fail, each with a part of its error. */
+type Failures = Readonly<Record<string, string>>;
+
+interface Break {
+  /** Files that don't compile. A block of the manual is named after its module, such as `readme/counter`. */
+  readonly compile?: Failures;
+  /** Blocks of the manual that fail when they run, and tests, which are named `FILE > TITLE`. */
+  readonly run?: Failures;
+}
+
+/** The breaks by release, and then by the heading of their step in `UPGRADING.md`. */
+const breaksByRelease: Readonly<Record<string, Readonly<Record<string, Break>>>> = {
+  '4187d223': {},
+};
+
+export const breaks: Readonly<Record<string, Break>> = breaksByRelease[latestRelease()] ?? {};
