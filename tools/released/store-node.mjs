@@ -2,34 +2,28 @@
 // file, and tests send the same IPC requests to all of them, so existing requests must not change.
 
 import { ClusterManager } from '@actor/cluster';
-import { actor, ask, message, protocol, silentLogger, tell } from '@actor/core';
+import { ask, durable, message, protocol, silentLogger, tell } from '@actor/core';
 import { postgres } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 
 // `dbOptions` are further options of `postgres()`. With `storeOptions`, the entities are stored in a second `postgres()`.
-// Both were added after release 0b41224a, like the request `inspect`.
 const { connectionString, dir, dbOptions, storeOptions, ...config } = JSON.parse(process.argv[2]);
 
 const Till = protocol('till', { pay: ask(), look: ask(), due: tell(), transfer: ask(), credit: tell() });
 const describeTill = ({ epoch, state }) => ({ epoch, paid: state.paid, due: state.due, pid: process.pid });
-const till = actor(Till, {
+const till = durable(Till, {
   state: () => ({ paid: 0, due: 0 }),
   on: {
-    async pay(ctx) {
+    pay(ctx) {
       ctx.state.paid += 1;
-      await ctx.save();
       return describeTill(ctx);
     },
     look: describeTill,
-    async due(ctx) {
-      ctx.state.due += 1;
-      await ctx.save();
-    },
-    async transfer(ctx, to) {
+    due: (ctx) => void (ctx.state.due += 1),
+    transfer(ctx, to) {
       ctx.state.paid -= 1;
       ctx.outbox(Till, to).tell.credit();
-      await ctx.save();
     },
     credit: (ctx) => void (ctx.state.paid += 1),
   },

@@ -14,7 +14,11 @@ interface Break {
 
 /** The breaks by release, and then by the heading of their step in `UPGRADING.md`. */
 const breaksByRelease: Readonly<Record<string, Readonly<Record<string, Break>>>> = {
-  '4187d223': {},
+  '4187d223': {
+    'Store state with durable()': {
+      compile: { 'docs-reference-explicit-saves/block-1': "no exported member named 'entity'" },
+    },
+  },
 };
 
 export const breaks: Readonly<Record<string, Break>> = breaksByRelease[latestRelease()] ?? {};

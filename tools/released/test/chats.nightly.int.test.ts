@@ -1,28 +1,18 @@
-// Uses chats during a rolling deploy from df220638, its rollback, and a second deploy, with that release's browser
-// client and with today's. Each node is replaced in mid-answer.
+// Uses chats during a rolling deploy from the latest release, its rollback, and a second deploy, with that release's
+// browser client and with today's. Each node is replaced in mid-answer.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { Turn } from '@actor/ai';
 import type { ClusterManager } from '@actor/cluster';
 import { SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Chat } from '@ai-sdk/react';
 import { convertToModelMessages, stepCountIs, streamText, tool, type UIMessage } from 'ai';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { Script } from '../../../packages/ai/test/scripted-model.ts';
 import { Internet, SimulatedGateway } from '../../../packages/gateway/test/internet.ts';
 import { seeds } from '../../../packages/testkit/test/seeds.ts';
-import * as current from '../packages.mjs';
-import { releasedPackages } from '../programs.mjs';
-
-type Packages = typeof current;
-
-const folder = mkdtempSync(join(tmpdir(), 'released-'));
-const released: Packages = await releasedPackages('df220638', folder);
-afterAll(() => rmSync(folder, { recursive: true }));
+import { current, type Packages, released } from './versions.int.ts';
 
 /** Returns the number of words in each text, and the state of each tool call. */
 const shapeOf = ({ parts }: UIMessage) =>
@@ -134,10 +124,6 @@ test.each(seeds({ first: 1, count: 2 }))(
     const large = 'x'.repeat(55_000);
     for (let turn = 0; turn < 8; turn++) await ask(undefined, large);
     await ask(replace(first, current));
-    // While a member runs df220638, no chat moves a message out of its state.
-    const message: UIMessage = { id: 'large', role: 'user', parts: [{ type: 'text', text: large + large }] };
-    for (const at of tabs.keys())
-      await expect(simulation.settle(chats.get(`ada/${at}`).ask.send({ message }))).rejects.toThrow('full');
     await ask(replace(second, current));
     for (let turn = 0; turn < 2; turn++) await ask(undefined, large);
     for (const packages of [released, current]) for (const node of nodes) await ask(replace(node, packages));

@@ -9,7 +9,6 @@ import {
   collection,
   durable,
   type DurableContext,
-  entity,
   memoryStateStore,
   message,
   protocol,
@@ -230,13 +229,5 @@ describe.runIf(hasPostgres)('on PostgreSQL', () => {
     await act((ctx) => (ctx.record(4), ctx.record(5)));
     expect([await rows(), await stored(), await stored('new')]).toEqual([[3], 9, 0]);
     expect(await feed(7)).toEqual(['x 1', 'x 2', 'x deleted', 'new 7', 'new deleted', 'x 4', 'x 5']);
-  });
-
-  test('db.onCommit tells an entity() to use db.save', async () => {
-    const db = connect();
-    const old = entity(protocol('old', { act: ask() }), {
-      on: { act: (ctx) => db.onCommit(ctx as never, async () => {}) },
-    });
-    await expect(node.entities(old, { store: db.state }).get('x').ask.act()).rejects.toThrow('use db.save()');
   });
 });

@@ -27,19 +27,6 @@ export function testGateways(release: string): void {
     return price;
   };
 
-  /** A released node doesn't confirm subscriptions, so both nodes publish until a value of each has arrived. */
-  async function warmUp(received: number[]): Promise<void> {
-    for (const node of versions) {
-      const first = price + 1;
-      await eventually(() => {
-        if (received.some((value) => value >= first)) return;
-        throw new Error(`No published value has arrived yet; published ${publish(node)} as another attempt.`);
-      });
-      const last = publish(node);
-      await eventually(() => expect(received).toContain(last));
-    }
-  }
-
   async function expectEveryValue(received: number[]): Promise<void> {
     for (const node of versions) {
       const from = received.length;
@@ -50,47 +37,30 @@ export function testGateways(release: string): void {
 
   async function subscribe(client: Client): Promise<number[]> {
     const received: number[] = [];
-    // A released client has no `ready`.
     await client.subscribe<Topic<number>>('prices', (value) => received.push(value)).ready;
-    await warmUp(received);
     return received;
   }
 
-  const hasReliableAsks = !['7561df54', 'da64e3d6'].includes(release);
-  test.skipIf(hasReliableAsks)('a released gateway rejects a reliable ask without running it', async () => {
-    const user = newUser();
-    const room = testCluster.connect('current', 'released', user).room('released');
-    await expect(room.reliable.ask.say('hi')).rejects.toMatchObject({
-      code: 'ACTOR_UNKNOWN_MESSAGE',
-      outcome: 'none',
-      message: expect.stringContaining('reliable:say'),
+  test('a reliable ask takes effect once, whichever client and gateway repeat it', async () => {
+    const { nodes } = testCluster;
+    const walletOf = ({ packages: { protocol, ask } }: typeof nodes.current) =>
+      protocol('wallet', { pay: ask(z.number(), z.number()) });
+    const wallet = durable(walletOf(nodes.current), {
+      state: () => ({ paid: 0 }),
+      on: { pay: (ctx, cents) => (ctx.state.paid += cents) },
     });
-    expect(testCluster.nodes.released.lines).not.toContain(`${user}: hi`);
-  });
-
-  test.runIf(hasReliableAsks)(
-    'a reliable ask takes effect once, whichever client and gateway repeat it',
-    async () => {
-      const { nodes } = testCluster;
-      const walletOf = ({ packages: { protocol, ask } }: typeof nodes.current) =>
-        protocol('wallet', { pay: ask(z.number(), z.number()) });
-      const wallet = durable(walletOf(nodes.current), {
-        state: () => ({ paid: 0 }),
-        on: { pay: (ctx, cents) => (ctx.state.paid += cents) },
-      });
-      nodes.current.cluster.entities(wallet, { store: memoryStateStore(), stateLoss: 'accepted' });
-      const user = newUser();
-      for (const node of versions) {
-        const Wallet = walletOf(nodes[node]);
-        const wallets = nodes[node].cluster.entities(Wallet);
-        nodes[node].web.expose(Wallet, { messages: ['pay'], to: () => wallets.get(user) });
-        for (const version of versions) {
-          const ref = testCluster.connect(version, node, user).client.ref<typeof Wallet>('wallet');
-          expect(await nodes[version].packages.reliable(ref).ask.pay(5, { key: 'pay-1' })).toBe(5);
-        }
+    nodes.current.cluster.entities(wallet, { store: memoryStateStore(), stateLoss: 'accepted' });
+    const user = newUser();
+    for (const node of versions) {
+      const Wallet = walletOf(nodes[node]);
+      const wallets = nodes[node].cluster.entities(Wallet);
+      nodes[node].web.expose(Wallet, { messages: ['pay'], to: () => wallets.get(user) });
+      for (const version of versions) {
+        const ref = testCluster.connect(version, node, user).client.ref<typeof Wallet>('wallet');
+        expect(await nodes[version].packages.reliable(ref).ask.pay(5, { key: 'pay-1' })).toBe(5);
       }
-    },
-  );
+    }
+  });
 
   describe.for(versions)('a %s client at the gateway of the other version', (version) => {
     const node = otherVersion(version);
@@ -183,22 +153,9 @@ export function testGateways(release: string): void {
     });
   });
 
-  const hasRecheck = release !== '7561df54';
-  test.runIf(hasRecheck).for(versions)('recheck() succeeds on the %s node', async (node) => {
+  test.for(versions)('recheck() succeeds on the %s node', async (node) => {
     await expect(testCluster.nodes[node].web.recheck(newUser())).resolves.toBeUndefined();
   });
-
-  test.skipIf(hasRecheck)(
-    'recheck() rejects if a gateway runs an older release, and end() still succeeds',
-    async () => {
-      const user = newUser();
-      await expect(testCluster.nodes.current.web.recheck(user)).rejects.toMatchObject({
-        code: 'ACTOR_UNKNOWN_MESSAGE',
-        message: expect.stringContaining('older release'),
-      });
-      await testCluster.nodes.current.web.end(user);
-    },
-  );
 
   test.for(versions)(
     "an actor without a schema on the %s node gets the schema's output",
@@ -226,7 +183,6 @@ export function testGateways(release: string): void {
       for await (const value of feed) received.push(value);
     })();
     await feed.ready;
-    await warmUp(received);
     await expectEveryValue(received);
     expect(feed.missed).toBe(0);
   });

@@ -1,4 +1,4 @@
-// Tests that nodes of each supported release and current nodes form one cluster with UDP gossip.
+// Tests that nodes of the latest release and current nodes form one cluster with UDP gossip.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { released, releases, runsTonight } from '../programs.mjs';
+import { latestRelease, released } from '../programs.mjs';
 
 interface Report {
   readonly event: string;
@@ -52,31 +52,28 @@ class NodeProcess {
   }
 }
 
-test.each(releases().filter(runsTonight))(
-  'gossip nodes of release %s and current nodes discover each other and detect each other’s crashes',
-  async (release) => {
-    const releasedProgram = join(folder, `${release}.mjs`);
-    writeFileSync(releasedProgram, released(release, 'gossip-node.mjs.br'));
-    const first = new NodeProcess(releasedProgram, 'old-1');
-    const { address } = await first.waitForReport(({ event }) => event === 'started');
-    const [second, third, fourth] = [
-      new NodeProcess(currentProgram, 'new-1', address),
-      new NodeProcess(releasedProgram, 'old-2', address),
-      new NodeProcess(currentProgram, 'new-2', address),
-    ];
-    const all = [first, second, third, fourth];
-    await Promise.all(all.map((node) => node.waitForReport(({ count }) => count === all.length)));
-    for (const [lost, nodeId] of [
-      [fourth, 'new-2'],
-      [third, 'old-2'],
-    ] as const) {
-      lost.kill();
-      const isDeathReport = (report: Report): boolean =>
-        report.event === 'member-dead' && report.nodeId === nodeId;
-      await Promise.all([...running].map((node) => node.waitForReport(isDeathReport)));
-    }
-    // Only the two killed nodes may have been declared dead.
-    const dead = [first, second].flatMap(({ reports }) => reports.filter(({ event }) => /dead/.test(event)));
-    expect(dead.map(({ nodeId }) => nodeId)).toEqual(['new-2', 'old-2', 'new-2', 'old-2']);
-  },
-);
+test('released gossip nodes and current nodes discover each other and detect each other’s crashes', async () => {
+  const releasedProgram = join(folder, 'node.mjs');
+  writeFileSync(releasedProgram, released(latestRelease(), 'gossip-node.mjs.br'));
+  const first = new NodeProcess(releasedProgram, 'old-1');
+  const { address } = await first.waitForReport(({ event }) => event === 'started');
+  const [second, third, fourth] = [
+    new NodeProcess(currentProgram, 'new-1', address),
+    new NodeProcess(releasedProgram, 'old-2', address),
+    new NodeProcess(currentProgram, 'new-2', address),
+  ];
+  const all = [first, second, third, fourth];
+  await Promise.all(all.map((node) => node.waitForReport(({ count }) => count === all.length)));
+  for (const [lost, nodeId] of [
+    [fourth, 'new-2'],
+    [third, 'old-2'],
+  ] as const) {
+    lost.kill();
+    const isDeathReport = (report: Report): boolean =>
+      report.event === 'member-dead' && report.nodeId === nodeId;
+    await Promise.all([...running].map((node) => node.waitForReport(isDeathReport)));
+  }
+  // Only the two killed nodes may have been declared dead.
+  const dead = [first, second].flatMap(({ reports }) => reports.filter(({ event }) => /dead/.test(event)));
+  expect(dead.map(({ nodeId }) => nodeId)).toEqual(['new-2', 'old-2', 'new-2', 'old-2']);
+});

@@ -1,17 +1,9 @@
-// Tests the handover of `ctx.local` between df220638 and the current code.
+// Tests the handover of `ctx.local` between the latest release and the current code.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { memoryStateStore } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
-import { afterAll, expect, test } from 'vitest';
-import * as current from '../packages.mjs';
-import { releasedPackages } from '../programs.mjs';
-
-const folder = mkdtempSync(join(tmpdir(), 'handover-'));
-const released = await releasedPackages('df220638', folder);
-afterAll(() => rmSync(folder, { recursive: true }));
+import { expect, test } from 'vitest';
+import { current, type Packages, released } from './versions.int.ts';
 
 test('a handover survives an upgrade and a rollback, unless the release has run the room without taking it', async () => {
   const simulation = new Simulation({ seed: 1 });
@@ -19,7 +11,7 @@ test('a handover survives an upgrade and a rollback, unless the release has run 
   store.stop = () => Promise.resolve();
 
   /** Starts a node, makes one move, and stops the node. Returns the number of moves that `local` has counted. */
-  async function move(packages: typeof current, handsOver = true): Promise<number> {
+  async function move(packages: Packages, handsOver = true): Promise<number> {
     const { ask, durable, protocol, silentLogger } = packages.core;
     const { memory, memoryFabric } = packages.transportMemory;
     const room = durable(protocol('room', { move: ask<void, number>() }), {

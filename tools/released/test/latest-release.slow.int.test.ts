@@ -1,4 +1,4 @@
-// Tests clusters that mix the latest release with the current code. The nightly suite covers the other releases.
+// Tests clusters that mix the latest release with the current code.
 
 import { describe } from 'vitest';
 import { latestRelease } from '../programs.mjs';
@@ -17,5 +17,5 @@ describe(`gateways and clients of release ${release}`, () => {
   testFetchClients(release);
 });
 describe(`an application on release ${release}`, () => {
-  testPackages(release, 'durable');
+  testPackages(release);
 });

@@ -21,8 +21,6 @@ type Restarts = Readonly<Record<'upgraded' | 'rolledBack', readonly number[]>>;
 export function testNodes(release: string, { upgraded, rolledBack }: Restarts): void {
   const folder = mkdtempSync(join(tmpdir(), 'released-'));
   afterAll(() => rmSync(folder, { recursive: true }));
-  const isFirstRelease = release === 'e5a0424';
-  const supportsUpgrade = !isFirstRelease && release !== '7e99e9b5';
   const releasedProgram = join(folder, `${release}.mjs`);
   let world: EntityWorld;
   beforeAll(async () => {
@@ -67,34 +65,6 @@ export function testNodes(release: string, { upgraded, rolledBack }: Restarts): 
     });
   });
 
-  test.runIf(isFirstRelease)(
-    'a current node inspects the other current nodes, and lists released nodes as too old to inspect',
-    async () => {
-      const { value } = await world.ask(1, 'inspect-all');
-      const why = 'its version of @actor/cluster is too old to be inspected';
-      expect(value).toMatchObject({
-        nodes: [{ nodeId: 'node-1' }, { nodeId: 'node-3' }],
-        missing: ['node-0', 'node-2', 'node-4'].map((nodeId) => ({ nodeId, why })),
-      });
-    },
-  );
-
-  test.skipIf(supportsUpgrade)(
-    'a cluster-wide settings change rejects with ACTOR_PROTOCOL_MISMATCH and lists the released nodes',
-    async () => {
-      const { code, value } = await world.ask(1, 'reconfigure-cluster', '', { leaseMs: 700 });
-      expect([code, value]).toEqual(['ACTOR_PROTOCOL_MISMATCH', ['node-0', 'node-2', 'node-4']]);
-    },
-  );
-
-  test.skipIf(supportsUpgrade)(
-    'upgrade() rejects with ACTOR_PROTOCOL_MISMATCH and lists the released nodes',
-    async () => {
-      const { code, value } = await world.ask(1, 'upgrade');
-      expect([code, value]).toEqual(['ACTOR_PROTOCOL_MISMATCH', ['node-0', 'node-2', 'node-4']]);
-    },
-  );
-
   test('released and current nodes can tell and ask each other’s entities', async () => {
     for (const [number, key] of keys.entries()) {
       const [from, to] = [number % 5, (number + 1) % 5];
@@ -108,52 +78,8 @@ export function testNodes(release: string, { upgraded, rolledBack }: Restarts): 
     }
   });
 
-  test.runIf(isFirstRelease)(
-    'released nodes see a refusal as ACTOR_REMOTE, and report their handlers’ errors to current nodes',
-    async () => {
-      // Current registers refuse the value 'odd', and released ones accept it. A `cas` without a payload throws in the handler.
-      const seen = { old: new Set<string>(), present: new Set<string>() };
-      for (let number = 0; number < 30; number += 1) {
-        const key = `refusal-${number}`;
-        const old = await world.ask(0, 'put', key, 'odd');
-        seen.old.add(`${old.code} ${old.outcome}`);
-        const { code, outcome } = await world.ask(1, 'put', key, 'odd');
-        seen.present.add(`${code} ${outcome}`);
-        const failed = await world.ask(1, 'cas', key);
-        expect(failed).toMatchObject({ code: 'ACTOR_REMOTE', outcome: 'unknown', cause: 'TypeError' });
-      }
-      expect(seen).toEqual({
-        old: new Set(['undefined undefined', 'ACTOR_REMOTE unknown']),
-        present: new Set(['undefined undefined', 'ACTOR_REFUSED none']),
-      });
-    },
-  );
-
-  const remindedKeys: string[] = [];
-  test.runIf(isFirstRelease)(
-    'setting a reminder for an entity on a released node rejects with ACTOR_SHARD_MOVING and is safe to retry',
-    async () => {
-      const codes = new Set<string | undefined>();
-      for (let number = 0; number < 30; number += 1) {
-        const key = `reminded-${number}`;
-        const { code, outcome } = await world.ask(1, 'remind', key, key);
-        if (code === undefined) remindedKeys.push(key);
-        codes.add(code === undefined ? code : `${code} ${outcome}`);
-      }
-      expect(codes).toEqual(new Set([undefined, 'ACTOR_SHARD_MOVING none']));
-    },
-  );
-
   test('entities keep their state during a rolling upgrade under load', () =>
     rollingRestart(present, '2.0.0', upgraded));
-
-  test.runIf(isFirstRelease)(
-    'reminders that were set in the mixed cluster are delivered after the upgrade',
-    async () => {
-      for (const key of remindedKeys)
-        while ((await world.ask(1, 'get', key)).value !== key) await time.pass(50);
-    },
-  );
 
   test('after a rolling rollback, released nodes read the data that current nodes stored', () =>
     rollingRestart(releasedProgram, '1.0.0', rolledBack));

@@ -11,13 +11,11 @@ import { releasedPackages } from '../programs.mjs';
 import { hostCheckout } from './checkout.ts';
 
 type Packages = typeof current;
-type Form = 'entity' | 'durable';
 
 /** Each node builds the application from its own packages, as it does in a rolling deploy. */
 function walletEntity(
-  { core: { ask, collection, durable, entity, message, protocol, refuse, tell } }: Packages,
+  { core: { ask, collection, durable, message, protocol, refuse, tell } }: Packages,
   nodeName: string,
-  form: Form,
 ) {
   const Wallet = protocol('wallet', {
     pay: tell<{ to: string; amount: number }>(),
@@ -28,53 +26,26 @@ function walletEntity(
     owner: ask<void, string>(),
   });
   const Log = collection<string>('log');
-  if (form === 'durable')
-    return durable(Wallet, {
-      state: () => ({ balance: 0 }),
-      apply: (state, amount: number) => void (state.balance += amount),
-      on: {
-        pay(ctx, { to, amount }) {
-          ctx.outbox(Wallet, to).tell.credit(amount, { onFailure: 'bounced' });
-          ctx.collection(Log).append(`paid ${amount}`);
-          // Several events are stored differently from a lone one.
-          ctx.record(-amount - 1);
-          ctx.record(1);
-        },
-        credit(ctx, amount) {
-          ctx.record(amount);
-          if (amount > 100) throw refuse(Wallet, 'tooLarge');
-        },
-        bounced(ctx, { payload, failure }) {
-          ctx.collection(Log).append(`${failure.reason} ${payload}`);
-          ctx.record(payload);
-        },
-        creditLater: (ctx, amount) => ctx.remind('credit', { afterMs: 100 }, message('credit', amount)),
-        read: async (ctx) => ({
-          balance: ctx.state.balance,
-          log: (await ctx.collection(Log).range()).items.map(({ value }) => value),
-        }),
-        owner: () => nodeName,
-      },
-    });
-  return entity(Wallet, {
+  return durable(Wallet, {
     state: () => ({ balance: 0 }),
     apply: (state, amount: number) => void (state.balance += amount),
     on: {
-      async pay(ctx, { to, amount }) {
+      pay(ctx, { to, amount }) {
         ctx.outbox(Wallet, to).tell.credit(amount, { onFailure: 'bounced' });
         ctx.collection(Log).append(`paid ${amount}`);
-        await ctx.record(-amount);
+        // Several events are stored differently from a lone one.
+        ctx.record(-amount - 1);
+        ctx.record(1);
       },
-      async credit(ctx, amount) {
+      credit(ctx, amount) {
+        ctx.record(amount);
         if (amount > 100) throw refuse(Wallet, 'tooLarge');
-        await ctx.record(amount);
       },
-      async bounced(ctx, { payload, failure }) {
+      bounced(ctx, { payload, failure }) {
         ctx.collection(Log).append(`${failure.reason} ${payload}`);
-        await ctx.record(payload);
+        ctx.record(payload);
       },
-      creditLater: (ctx, amount) =>
-        ctx.save({ remind: { name: 'credit', time: { afterMs: 100 }, message: message('credit', amount) } }),
+      creditLater: (ctx, amount) => ctx.remind('credit', { afterMs: 100 }, message('credit', amount)),
       read: async (ctx) => ({
         balance: ctx.state.balance,
         log: (await ctx.collection(Log).range()).items.map(({ value }) => value),
@@ -110,13 +81,16 @@ async function startNode(
   onTestFinished(() => cluster.stop({ deadlineMs: 2_000 }));
   await cluster.start();
   const store = db?.state ?? packages.cluster.replicatedState();
-  const host = (form: Form) => cluster.entities(walletEntity(packages, nodeName, form), { store, shards: 6 });
+  const host = () => cluster.entities(walletEntity(packages, nodeName), { store, shards: 6 });
   /** Replicates the store without hosting wallets. */
   const joinStore = () =>
-    cluster.entities(packages.core.entity(packages.core.protocol('other', {}), { on: {} }), {
-      store,
-      shards: 1,
-    });
+    cluster.entities(
+      packages.core.durable(packages.core.protocol('other', {}), { state: () => ({}), on: {} }),
+      {
+        store,
+        shards: 1,
+      },
+    );
   return { cluster, host, joinStore, hostCheckout: () => hostCheckout(packages, cluster, store) };
 }
 
@@ -127,11 +101,9 @@ async function startPostgres(): Promise<string> {
   return server.connectionString;
 }
 
-export function testPackages(release: string, form: Form): void {
-  // Release da64e3d6 has no `durable()`, reliable asks or strict workflows.
-  const releasedForm = release === 'da64e3d6' ? 'entity' : form;
+export function testPackages(release: string): void {
   test.for(['Raft', 'PostgreSQL'])(
-    `a released and a current node work together on %s with ${form}(), and each takes over the data of the other`,
+    'a released and a current node work together on %s, and each takes over the data of the other',
     async (backend, { skip }) => {
       skip(backend === 'PostgreSQL' && !hasPostgres);
       const connectionString = backend === 'PostgreSQL' ? await startPostgres() : undefined;
@@ -143,10 +115,9 @@ export function testPackages(release: string, form: Form): void {
       const fresh = await startNode(current, 'new', place, old.cluster.address);
       // Raft needs three voters to survive the loss of one.
       if (backend === 'Raft') (await startNode(current, 'third', place, old.cluster.address)).joinStore();
-      old.host(releasedForm);
-      let wallets = fresh.host(form);
-      const checkoutOn = (node: typeof old) => (releasedForm === 'durable' ? node.hostCheckout() : undefined);
-      const [oldCheckout, freshCheckout] = [old, fresh].map(checkoutOn);
+      old.host();
+      let wallets = fresh.host();
+      const [oldCheckout, freshCheckout] = [old.hostCheckout(), fresh.hostCheckout()];
       const waitFor = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 40_000, interval: 50 });
       const ids = await waitFor(async () => {
         const candidates = Array.from({ length: 24 }, (_, index) => `wallet-${index}`);
@@ -173,21 +144,21 @@ export function testPackages(release: string, form: Form): void {
         await waitFor(async () =>
           expect(fresh.cluster.inspect().groups.map(({ voters }) => voters.length)).toEqual([3, 3]),
         );
-      await freshCheckout?.start('mixed');
-      await oldCheckout?.finish('mixed');
-      await oldCheckout?.start('upgraded');
+      await freshCheckout.start('mixed');
+      await oldCheckout.finish('mixed');
+      await oldCheckout.start('upgraded');
       await old.cluster.stop();
-      await freshCheckout?.finish('upgraded');
-      await freshCheckout?.start('rolled-back');
+      await freshCheckout.finish('upgraded');
+      await freshCheckout.start('rolled-back');
       await pay();
       expect(await read()).toEqual(expected);
 
       const rolledBack = await startNode(released, 'old', place, fresh.cluster.address);
-      wallets = rolledBack.host(releasedForm);
-      const rolledBackCheckout = checkoutOn(rolledBack);
+      wallets = rolledBack.host();
+      const rolledBackCheckout = rolledBack.hostCheckout();
       await waitFor(read);
       await fresh.cluster.stop();
-      await rolledBackCheckout?.finish('rolled-back');
+      await rolledBackCheckout.finish('rolled-back');
       await pay(released);
       expect(await read()).toEqual(expected);
     },

@@ -1,22 +1,13 @@
-// Uses the patterns during a rolling deploy from df220638, its rollback, and a second deploy.
+// Uses the patterns during a rolling deploy from the latest release, its rollback, and a second deploy.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { ClusterManager } from '@actor/cluster';
 import { RandomStream, SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { seeds } from '../../../packages/testkit/test/seeds.ts';
-import * as current from '../packages.mjs';
-import { releasedPackages } from '../programs.mjs';
+import { current, type Packages, released } from './versions.int.ts';
 
-type Packages = typeof current;
 type Meter = { tenant: string; wh: number; amps: number };
-
-const folder = mkdtempSync(join(tmpdir(), 'released-'));
-const released: Packages = await releasedPackages('df220638', folder);
-afterAll(() => rmSync(folder, { recursive: true }));
 
 function host({ core, patterns, workflow }: Packages, cluster: ClusterManager, log: string[]) {
   const { ask, durable, live, protocol, reliable } = core;
@@ -113,20 +104,14 @@ test.each(seeds({ first: 1, count: 2 }))(
     const [tenants, wh] = [new Map<string, string>(), { x: 0, y: 0 }];
     let round = 0;
 
-    let [after, isRolledBack] = [undefined as string | undefined, false];
+    let after: string | undefined;
 
     /** Appends the round to a feed, and reads it from the position of the previous one. */
     async function followFeed({ rounds }: ReturnType<typeof host>): Promise<void> {
       const [previous, position] = [after, await rounds.get('f').ask.append(round)];
       after = position;
-      try {
-        for await (const item of rounds.read('f', { after: previous }))
-          return expect(item).toEqual({ position, value: round });
-      } catch (error) {
-        // df220638 refuses the position of an item that has its own token.
-        if (!isRolledBack) throw error;
-        expect(error).toMatchObject({ refusal: { name: 'expired' } });
-      }
+      for await (const item of rounds.read('f', { after: previous }))
+        return expect(item).toEqual({ position, value: round });
     }
 
     async function use(): Promise<void> {
@@ -160,7 +145,6 @@ test.each(seeds({ first: 1, count: 2 }))(
     for (const id of 'fghij') await call((app) => app.record(id, 'fixed', 0));
     await use();
     for (const packages of [current, released, current]) {
-      isRolledBack = packages === released;
       for (const node of nodes) {
         await simulation.settle(node.app.cluster.stop());
         node.app = node.create(packages);

@@ -1,5 +1,4 @@
-// Tests that a generated project can switch to today's @actor/serve in a rolling deploy, and back, with its data. The
-// project of a5a7a689 switches from its own entry point, and that of df220638 from the packages of its release.
+// Tests that the latest release's generated project can switch to the current packages in a rolling deploy, and back, with its data.
 
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,50 +9,16 @@ import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/ser
 import { Program } from '../../program.ts';
 import { freePorts } from '../../testing/free-port.mjs';
 import { root } from '../../workspace.ts';
-import { unpackProject } from '../programs.mjs';
+import { latestRelease, unpackProject } from '../programs.mjs';
 
 const patiently = { timeout: 120_000, interval: 200 };
 
-/** The entry point that docs/reference/serve.md describes. It imports only the application's own modules. */
-const mainWithServe = (name: string, isPostgres: boolean): string => `
-  import { serve } from '@actor/serve';
-  import { errorResponse } from '@actor/serve/errors';
-  import { ${isPostgres ? 'postgresBackend' : 'raftBackend'} as createBackend } from '@actor/serve/${isPostgres ? 'postgres' : 'raft'}';
-  import { getRequestListener } from '@hono/node-server';
-  import { createApp } from './app.js';
-  import { createGateway } from './gateway.js';
-  import { routes } from './routes.js';
-
-  const backend = createBackend();
-  await serve((cluster, store) => createApp(cluster, { store }, { db: backend.db }), {
-    name: '${name}',
-    backend,
-    gateway: createGateway,
-    routes: (app) => getRequestListener(routes(app).onError(errorResponse).fetch),
-  });`;
-
-/** A built project, with its entry points before and after the deploy. */
-type Project = { readonly cwd: string; readonly before: string; readonly after: string };
-
-function build(release: string, variant: string): string {
-  const cwd = unpackProject(release, variant);
-  const flags = ['--noEmit', 'false', '--noCheck', '--rootDir', 'src', '--outDir', 'dist'];
-  execFileSync(join(root, 'node_modules/.bin/tsc'), flags, { cwd });
-  return cwd;
-}
-
-function adoptingServe(release: string, variant: string): Project {
-  const cwd = build(release, variant);
-  writeFileSync(join(cwd, 'dist/served.js'), mainWithServe('shop', variant === 'postgres'));
-  return { cwd, before: 'dist/main.js', after: 'dist/served.js' };
-}
-
 /** The bundle of a release has neither the default logger nor `errorResponse`. */
-const bundleLoader = (release: string): string => `
+const bundleLoader = `
   import * as serveErrors from '@actor/serve/errors';
   import { releasedPackages } from '${new URL('../programs.mjs', import.meta.url).href}';
 
-  const bundle = await releasedPackages('${release}', import.meta.dirname);
+  const bundle = await releasedPackages('${latestRelease()}', import.meta.dirname);
   const logger = { ...bundle.core.silentLogger, error: console.log, child: () => logger };
   const serve = (app, options) => bundle.serve.serve(app, { ...options, config: { logger } });
   export default { ...bundle, serve: { serve }, serveErrors };`;
@@ -69,23 +34,24 @@ function withBundledImports(code: string): string {
   return `import bundle from './bundle.js';\n${body}`;
 }
 
-function upgradingPackages(release: string, variant: string): Project {
-  const cwd = build(release, variant);
+/** Builds a project. Its folder `released` runs on the release's packages, and `dist` on the current ones. */
+function build(variant: string): string {
+  const cwd = unpackProject(latestRelease(), variant);
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const flags = ['--noEmit', 'false', '--noCheck', '--rootDir', 'src', '--outDir', 'dist'];
+  execFileSync(join(root, 'node_modules/.bin/tsc'), flags, { cwd });
   mkdirSync(join(cwd, 'released'));
-  writeFileSync(join(cwd, 'released/bundle.js'), bundleLoader(release));
+  writeFileSync(join(cwd, 'released/bundle.js'), bundleLoader);
   for (const name of readdirSync(join(cwd, 'dist')))
     writeFileSync(
       join(cwd, 'released', name),
       withBundledImports(readFileSync(join(cwd, 'dist', name), 'utf8')),
     );
-  return { cwd, before: 'released/main.js', after: 'dist/main.js' };
+  return cwd;
 }
 
-async function switchAndSwitchBack(
-  { cwd, before, after }: Project,
-  names: readonly string[],
-  variables: NodeJS.ProcessEnv,
-) {
+async function switchAndSwitchBack(variant: string, names: readonly string[], variables: NodeJS.ProcessEnv) {
+  const [cwd, before, after] = [build(variant), 'released/main.js', 'dist/main.js'];
   const data = mkdtempSync(join(tmpdir(), 'actor-switch-'));
   const [first = 0] = await freePorts(9);
   const nodes: Program[] = [];
@@ -130,15 +96,12 @@ async function switchAndSwitchBack(
     }
 }
 
-describe.each([
-  ['a5a7a689', adoptingServe],
-  ['df220638', upgradingPackages],
-])('the project of release %s', (release, prepare) => {
+describe(`the project of release ${latestRelease()}`, () => {
   test('a standalone process switches and switches back', () =>
-    switchAndSwitchBack(prepare(release, 'raft-workflow'), ['one'], { STANDALONE: 'true' }));
+    switchAndSwitchBack('raft-workflow', ['one'], { STANDALONE: 'true' }));
 
   test('three Raft nodes switch and switch back', { timeout: 600_000 }, () =>
-    switchAndSwitchBack(prepare(release, 'raft'), ['one', 'two', 'three'], {}),
+    switchAndSwitchBack('raft', ['one', 'two', 'three'], {}),
   );
 
   test.runIf(hasPostgres)(
@@ -148,7 +111,7 @@ describe.each([
       const server = new PostgresServer();
       onTestFinished(() => server.remove());
       await server.start();
-      await switchAndSwitchBack(prepare(release, 'postgres'), ['one', 'two'], {
+      await switchAndSwitchBack('postgres', ['one', 'two'], {
         DATABASE_URL: server.connectionString,
       });
     },

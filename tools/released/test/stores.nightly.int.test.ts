@@ -1,23 +1,16 @@
-// Tests that the data of a release in PostgreSQL and in a Raft log survives a rolling upgrade to the current version, and a rollback.
+// Tests that the data of the latest release in PostgreSQL and in a Raft log survives a rolling upgrade to the current version, and a rollback.
 
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import pg from 'pg';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { time } from '../../../packages/cluster/test/processes/process-world.int.ts';
 import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
 import { ShopNode } from '../../../packages/postgres/test/shop-node.int.ts';
-import { released, releases, runsTonight } from '../programs.mjs';
+import { latestRelease, released } from '../programs.mjs';
 
 const currentProgram = fileURLToPath(new URL('../store-node.mjs', import.meta.url));
-const hasStore = (release: string): boolean =>
-  existsSync(new URL(`../releases/${release}/store-node.mjs.br`, import.meta.url));
-const cases = releases()
-  .filter(hasStore)
-  .filter(runsTonight)
-  .flatMap((release) => ['PostgreSQL', 'Raft'].map((consensus) => ({ release, consensus })));
 const names = ['a', 'b', 'c'];
 const keys = Array.from({ length: 12 }, (_, key) => `till-${key}`);
 
@@ -27,9 +20,9 @@ interface Till {
   readonly epoch: number;
 }
 
-describe.skipIf(!hasPostgres).each(cases)(
-  'a cluster of release $release with $consensus consensus',
-  ({ release, consensus }) => {
+describe.skipIf(!hasPostgres).each(['PostgreSQL', 'Raft'])(
+  'a released cluster with %s consensus',
+  (consensus) => {
     const folder = mkdtempSync(join(tmpdir(), 'stores-'));
     const releasedProgram = join(folder, 'node.mjs');
     const nodes = new Map<string, ShopNode>();
@@ -83,7 +76,7 @@ describe.skipIf(!hasPostgres).each(cases)(
     };
 
     beforeAll(async () => {
-      writeFileSync(releasedProgram, released(release, 'store-node.mjs.br'));
+      writeFileSync(releasedProgram, released(latestRelease(), 'store-node.mjs.br'));
       server = new PostgresServer();
       await server.start();
       await Promise.all(names.map((name) => start(name, releasedProgram)));
@@ -107,32 +100,5 @@ describe.skipIf(!hasPostgres).each(cases)(
       await rollingRestart(releasedProgram);
       await waitForReminders();
     });
-
-    test.runIf(consensus === 'PostgreSQL' && release === '7e99e9b5')(
-      'upgrade() migrates the per-shard reminder lists to the reminder table',
-      async () => {
-        await Promise.all(keys.map((key) => ask('a', 'remind', { key, afterMs: 3_600_000 })));
-        await Promise.all(names.map((name) => ask(name, 'stop').then(() => nodes.get(name)?.end())));
-        await Promise.all(names.map((name) => start(name, currentProgram)));
-        const listReminders = (): Promise<unknown[][]> =>
-          Promise.all(keys.map((key) => ask<unknown[]>('a', 'reminders', key)));
-        const before = await listReminders();
-        expect(before.flat()).toHaveLength(keys.length);
-        const sql = new pg.Client(server.connectionString);
-        onTestFinished(() => sql.end());
-        await sql.connect();
-        const counts = async (): Promise<unknown> => {
-          const lists = `select from actor.entity where key like '%:reminders' and (state is not null or events > 0)`;
-          return [
-            (await sql.query(lists)).rowCount !== 0,
-            (await sql.query('select from actor.entity_wake')).rowCount,
-          ];
-        };
-        expect(await counts()).toEqual([true, 0]);
-        await ask('a', 'upgrade');
-        await expect.poll(counts, { timeout: 90_000 }).toEqual([false, keys.length]);
-        expect(await listReminders()).toEqual(before);
-      },
-    );
   },
 );

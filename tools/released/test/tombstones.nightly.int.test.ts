@@ -1,5 +1,5 @@
-// The current stores record the ids of tombstones without raising their format. These tests check that release 7561df54
-// can take over such a store and hand it back, and that an export warns about the tombstones that have no id.
+// Tests the stores of releases that didn't record the ids of tombstones. The current code takes them over, and an export warns about
+// the tombstones that have no id.
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,13 +37,13 @@ async function onLmdb(): Promise<Versions> {
   return { old: () => openReleased(dir), current: lmdbStateStore({ dir }) };
 }
 
-async function onPostgres(release = '7561df54'): Promise<Versions> {
+async function onPostgres(): Promise<Versions> {
   const server = new PostgresServer();
   onTestFinished(() => server.remove());
   await server.start();
   const { connectionString } = server;
   // The bundle is a whole node. Replace its main program with an export of the minified `postgres` function.
-  const [library, main = ''] = released(release, 'store-node.mjs.br')
+  const [library, main = ''] = released('7561df54', 'store-node.mjs.br')
     .toString()
     .split(/(?=const\{connectionString:[\w$]+,dir:)/);
   const file = join(createFolder(), 'postgres.mjs');
@@ -111,41 +111,25 @@ test.for([
   ['LMDB', onLmdb, { ids: ['kept'], unnamed: 1 }],
   ['PostgreSQL', onPostgres, { ids: ['kept', 'old'], unnamed: 0 }],
 ] as const)(
-  'on %s, the release recreates and purges entities that the current store has deleted, and hands them back',
+  'on %s, the states and tombstones of 7561df54 can be deleted, recreated and purged',
   async ([name, open, afterUpgrade], { skip }) => {
     skip(name === 'PostgreSQL' && !hasPostgres);
     const { old, current } = await open();
-    await withStore(old, (store) => write(store, ['alive', 'kept', 'purged', 'recreated'], 'state'));
-    await withStore(current, async (store, index) => {
-      await write(
-        store,
-        ['kept', 'purged', 'recreated', 'stateless-purged', 'stateless-recreated'],
-        'tombstone',
-      );
-      expect(await findTombstones(index)).toEqual({
-        ids: ['kept', 'purged', 'recreated', 'stateless-purged', 'stateless-recreated'],
-        unnamed: 0,
-      });
-    });
-    const states = ['alive', 'recreated', 'stateless-recreated'];
-    await withStore(old, async (store, index) => {
-      await expectStates(index, ['alive']);
-      expect(Buffer.from((await store.load('k/kept', 1)).value ?? []).toString()).toBe('tombstone');
-      await write(store, ['purged', 'stateless-purged'], 'delete');
-      await write(store, ['recreated', 'stateless-recreated'], 'state');
+    await withStore(old, async (store) => {
+      await write(store, ['alive', 'kept', 'later'], 'state');
       await write(store, ['old'], 'state', 'tombstone');
-      await expectStates(index, states);
     });
     await withStore(current, async (store, index) => {
+      await write(store, ['kept'], 'tombstone');
       expect(await index.upgrade()).toEqual({ unnamed: 0 });
       await store.queue?.enable();
-      await expectStates(index, states);
+      await expectStates(index, ['alive', 'later']);
       expect(await findTombstones(index)).toEqual(afterUpgrade);
-      await write(store, ['kept', 'purged'], 'state');
+      await write(store, ['kept'], 'state');
       await write(store, ['old'], 'delete');
-      await write(store, ['recreated'], 'tombstone');
-      await expectStates(index, ['alive', 'kept', 'purged', 'stateless-recreated']);
-      expect(await findTombstones(index)).toEqual({ ids: ['recreated'], unnamed: 0 });
+      await write(store, ['later'], 'tombstone');
+      await expectStates(index, ['alive', 'kept']);
+      expect(await findTombstones(index)).toEqual({ ids: ['later'], unnamed: 0 });
     });
   },
 );
@@ -173,25 +157,5 @@ test.for([
     });
     expect(readLines(file).at(-1)).toContain('"warnings":["The file lacks');
     await cluster.stop();
-  },
-);
-
-test.skipIf(!hasPostgres)(
-  'on PostgreSQL, release 7e99e9b5, which has no index, recreates and purges such entities too',
-  async () => {
-    const { old, current } = await onPostgres('7e99e9b5');
-    await withStore(old, (store) => write(store, ['purged', 'recreated'], 'state'));
-    await withStore(current, (store) =>
-      write(store, ['kept', 'purged', 'recreated', 'stateless'], 'tombstone'),
-    );
-    await withStore(old, async (store) => {
-      await write(store, ['purged'], 'delete');
-      await write(store, ['recreated', 'stateless'], 'state');
-    });
-    await withStore(current, async (_, index) => {
-      expect(await index.upgrade()).toEqual({ unnamed: 0 });
-      expect(await index.keys('k', { limit: 9 })).toEqual(['k/recreated', 'k/stateless']);
-      expect(await findTombstones(index)).toEqual({ ids: ['kept'], unnamed: 0 });
-    });
   },
 );

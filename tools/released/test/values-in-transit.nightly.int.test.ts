@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterManager, replicatedState } from '@actor/cluster';
-import { actor, ask, FeedSource, memoryStateStore, pool, protocol, silentLogger } from '@actor/core';
+import { actor, ask, durable, FeedSource, memoryStateStore, pool, protocol, silentLogger } from '@actor/core';
 import { postgres } from '@actor/postgres';
 import { memoryStorage, raft } from '@actor/raft';
 import { lmdbStateStore } from '@actor/storage-lmdb';
@@ -39,16 +39,15 @@ function throughStore(node: ClusterManager, kind: string, options: StoreOptions)
     get: ask<void, unknown>(),
   });
   let starts = 0;
-  const box = actor(Box, {
+  const box = durable(Box, {
     state: (): { value?: unknown } => ({}),
     onStart: () => void (starts += 1),
     on: {
-      async put(ctx, { value }) {
-        ctx.state = { value };
-        const saved = ctx.save();
-        // The entity has its own copy of the bytes.
-        overwriteBytes(value);
-        await saved.finally(() => ctx.stop());
+      put(ctx, { value }) {
+        ctx.state.value = value;
+        // The store has its own copy of the bytes.
+        ctx.afterCommit(() => overwriteBytes(value));
+        ctx.stop();
       },
       get: (ctx) => ctx.state.value,
     },

@@ -7,7 +7,7 @@ import { ClusterManager, replicatedState } from '@actor/cluster';
 import {
   ask,
   collection,
-  entity,
+  durable,
   live,
   protocol,
   silentLogger,
@@ -19,7 +19,7 @@ import { type Postgres, postgres } from '@actor/postgres';
 import { memoryStorage, raft } from '@actor/raft';
 import { lmdbStateStore } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
 
 const History = collection<string>('history');
@@ -32,43 +32,49 @@ const node = new ClusterManager({
   logger: silentLogger,
   askTimeoutMs: 30_000,
 });
-let server: PostgresServer | undefined;
+const server = hasPostgres ? new PostgresServer() : undefined;
 
-beforeAll(() => node.start());
+beforeAll(() => Promise.all([node.start(), server?.start()]));
 afterAll(async () => {
   await node.stop();
   await server?.remove();
   rmSync(folder, { recursive: true });
 });
 
-async function checkWrites(kind: string, store: StateStoreFactory, db?: Postgres): Promise<void> {
-  const Log = protocol(kind, {
-    save: ask(),
-    record: ask(),
+async function checkWrites(
+  kind: string,
+  store: StateStoreFactory,
+  hasEvents: boolean,
+  db?: Postgres,
+): Promise<void> {
+  const Log = protocol(`${kind}-${hasEvents}`, {
+    write: ask<string>(),
     stage: ask<boolean>(),
     send: ask(),
     receive: tell(),
     query: ask<string>(),
     lines: view<void, string[]>(),
   });
-  const definition = entity(Log, {
+  const apply = (state: string[], line: string): void => void state.push(line);
+  const add = (ctx: { readonly state: string[]; record(line: string): void }, line: string): void =>
+    hasEvents ? ctx.record(line) : apply(ctx.state, line);
+  const definition = durable(Log, {
     state: (): string[] => [],
-    apply: (state, line: string) => void state.push(line),
+    apply: hasEvents ? apply : undefined,
     views: { lines: ({ state }) => state },
     on: {
-      save: (ctx) => (ctx.state.push('saved'), ctx.save()),
-      record: (ctx) => ctx.record('recorded'),
+      write: add,
       async stage(ctx, fails) {
-        ctx.state.push(fails ? 'lost' : 'staged');
+        add(ctx, fails ? 'lost' : 'staged');
         ctx.collection(History).append('item');
         expect(await live(ctx.self).lines().get()).toHaveLength(ctx.state.length - 1);
         if (fails) throw new Error('rolled back');
       },
-      send: (ctx) => (ctx.outbox(Log, 'one').tell.receive(), ctx.record('sent')),
-      receive: (ctx) => void ctx.state.push('received'),
-      async query(ctx, sql) {
-        ctx.state.push(sql);
-        await db?.save(ctx, (tx) => tx.query(sql));
+      send: (ctx) => (ctx.outbox(Log, 'one').tell.receive(), add(ctx, 'sent')),
+      receive: (ctx) => add(ctx, 'received'),
+      query(ctx, sql) {
+        add(ctx, sql);
+        db?.onCommit(ctx, (tx) => tx.query(sql));
       },
     },
   });
@@ -84,8 +90,7 @@ async function checkWrites(kind: string, store: StateStoreFactory, db?: Postgres
     expect(await lines.get()).toEqual(expected);
   };
 
-  await log.ask.save().then(() => expectLines('saved'));
-  await log.ask.record().then(() => expectLines('recorded'));
+  for (const line of ['first', 'second']) await log.ask.write(line).then(() => expectLines(line));
   await expect(log.ask.stage(true)).rejects.toThrow('rolled back');
   await log.ask.stage(false).then(() => expectLines('staged'));
   await log.ask.send().then(() => expectLines('sent', 'received'));
@@ -98,13 +103,14 @@ async function checkWrites(kind: string, store: StateStoreFactory, db?: Postgres
   unsubscribe();
 }
 
-test('a view follows the writes to Raft', () => checkWrites('raft', replicatedState()));
+describe.each([false, true])('with events: %s', (hasEvents) => {
+  test('a view follows the writes to Raft', () => checkWrites('raft', replicatedState(), hasEvents));
 
-test('a view follows the writes to LMDB', () => checkWrites('lmdb', lmdbStateStore({ dir: folder })));
+  test('a view follows the writes to LMDB', () =>
+    checkWrites('lmdb', lmdbStateStore({ dir: join(folder, String(hasEvents)) }), hasEvents));
 
-test.skipIf(!hasPostgres)('a view follows the writes and transactions of PostgreSQL', async () => {
-  server = new PostgresServer();
-  await server.start();
-  const db = postgres({ connectionString: server.connectionString });
-  await checkWrites('postgres', db.state, db);
+  test.skipIf(!hasPostgres)('a view follows the writes and transactions of PostgreSQL', async () => {
+    const db = postgres({ connectionString: server?.connectionString });
+    await checkWrites('postgres', db.state, hasEvents, db);
+  });
 });

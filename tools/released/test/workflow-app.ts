@@ -1,14 +1,21 @@
-// An application with one workflow, on a simulated cluster whose nodes may each run the engine of a different release.
+// An application with one workflow, on one simulated node that runs the latest release or the current code.
 
-import * as currentEngine from '@actor/workflow';
-import { Job, never, World } from '../../../packages/workflow/test/world.ts';
-import type { Engine } from './workflow-engines.ts';
+import { memoryStateStore } from '@actor/core';
+import { Simulation } from '@actor/core/testkit';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import type * as engine from '@actor/workflow';
+import type { Packages } from './versions.int.ts';
 
-type Run = currentEngine.Run<typeof Job.messages>;
-type StepOptions = currentEngine.StepOptions<unknown>;
+const protocolOf = ({ core: { ask, protocol, tell } }: Packages) =>
+  protocol('job', { run: ask<string, unknown>(), note: tell<string>() });
+
+type Job = ReturnType<typeof protocolOf>;
+type Run = engine.Run<Job['messages']>;
+type StepOptions = engine.StepOptions<unknown>;
 
 interface Tools {
   readonly run: Run;
+  readonly Job: Job;
   readonly input: string;
   /** The version of the deployed code. */
   readonly version: number;
@@ -21,28 +28,31 @@ interface Tools {
 }
 
 export type Body = (tools: Tools) => unknown;
-export type Faults = Readonly<Record<string, 'hangs' | 'fails' | 'is declined'>>;
+export type Faults = Readonly<Record<string, 'hangs' | 'fails'>>;
 
 export const minuteMs = 60_000;
+const withinMs = 10 * minuteMs;
 
 export class App {
-  readonly world = new World();
+  readonly simulation = new Simulation({ seed: 1 });
   /** How the steps and undos with these names misbehave. */
   faults: Faults = {};
-  /** The runs, as the node that started last sees them. */
-  runs!: currentEngine.Workflows<typeof Job.messages>;
+  /** The runs, as the running node sees them. */
+  runs!: engine.Workflows<Job['messages']>;
+  limits!: ReturnType<typeof engine.limits>;
   /** The run that the test is about. */
   id = '1';
   /** The names of the steps and undos whose bodies have been called, in order. */
   calls: string[] = [];
   readonly #keys = new Map<string, Set<string>>();
+  readonly #store = Object.assign(memoryStateStore()(), { scope: 'cluster', stop: async () => {} });
   readonly #body: Body;
 
   constructor(body: Body) {
     this.#body = body;
   }
 
-  get run(): currentEngine.RunHandle<typeof Job.messages> {
+  get run(): engine.RunHandle<Job['messages']> {
     return this.runs.get(this.id);
   }
 
@@ -57,15 +67,18 @@ export class App {
     this.calls = [];
   }
 
-  /** Kills the node "a", and restarts it with this engine. */
-  async deploy(engine: Engine, options?: currentEngine.WorkflowOptions): Promise<void> {
-    this.world.kill('a');
-    await this.world.start('a', () => this.host('a', engine, options));
-  }
-
-  /** Makes a node execute runs. */
-  host(node: string, engine: Engine, options: currentEngine.WorkflowOptions = {}): void {
-    const code = engine.workflow(
+  /** Kills the node, and restarts it with these packages. */
+  async deploy(packages: Packages, options: engine.WorkflowOptions = {}): Promise<void> {
+    this.simulation.kill('a');
+    const cluster = new packages.cluster.ClusterManager({
+      clusterName: 'test',
+      nodeName: 'a',
+      logger: packages.core.silentLogger,
+      runtime: this.simulation.runtime('a'),
+      transport: memory({ fabric: memoryFabric() }),
+    });
+    const Job = protocolOf(packages);
+    const code = packages.workflow.workflow(
       Job,
       (run, input) => {
         const argumentsOf: Tools['argumentsOf'] = (name, stepOptions) => [
@@ -79,39 +92,48 @@ export class App {
         ];
         const step: Tools['step'] = (...given) => run.step(...argumentsOf(...given));
         const record = (name: string): void => void this.calls.push(name);
-        return this.#body({ run, input, version: options.version ?? 1, step, argumentsOf, record });
+        return this.#body({ run, Job, input, version: options.version ?? 1, step, argumentsOf, record });
       },
       options,
     );
-    this.runs = engine.workflows(this.world.cluster(node), code, {
-      store: this.world.store(node),
-      shards: 4,
-    });
+    this.runs = packages.workflow.workflows(cluster, code, { store: () => this.#store, shards: 4 });
+    this.limits = packages.workflow.limits(cluster);
+    await this.#wait(cluster.start());
+  }
+
+  /** Returns everything that is stored for the run, as text. */
+  async stored(): Promise<string> {
+    const { value = new Uint8Array(), events } = await this.#store.read(`job/${this.id}`);
+    return Buffer.concat([value, ...events]).toString('latin1');
   }
 
   /** Waits for the call, and then for a second in which the runs react to it. */
   async settle<T>(call: Promise<T>): Promise<T> {
-    const result = await this.world.settle(call);
-    await this.world.pass(1_000);
+    const result = await this.#wait(call);
+    await this.simulation.advance(1_000);
     return result;
   }
 
-  status(): Promise<currentEngine.RunStatus> {
-    return this.world.settle(this.run.status());
+  status(): Promise<engine.RunStatus> {
+    return this.#wait(this.run.status());
   }
 
   /** Returns the result of the run, or the error with which `result()` rejects. */
   outcome(): Promise<unknown> {
-    return this.world.settle(this.run.result().catch((error: unknown) => error));
+    return this.#wait(this.run.result().catch((error: unknown) => error));
   }
 
   async isStrict(): Promise<boolean> {
-    return (await this.world.settle(this.run.history())).strict === true;
+    return (await this.#wait(this.run.history())).strict === true;
   }
 
   /** Waits until that many bodies have been called. It sends nothing to a run, so the run has to wake by itself. */
   waitForCalls(count: number): Promise<void> {
-    return this.world.until(() => this.calls.length >= count);
+    return this.simulation.runUntil(() => this.calls.length >= count, { withinMs });
+  }
+
+  #wait<T>(promise: PromiseLike<T>): Promise<T> {
+    return this.simulation.settle(promise, { withinMs });
   }
 
   #act(id: string, name: string, key: string): unknown {
@@ -120,8 +142,6 @@ export class App {
     this.calls.push(name);
     const fault = this.faults[name];
     if (fault === 'fails') throw new Error('The provider is down.');
-    if (fault === 'is declined')
-      throw new currentEngine.FinalError('The card was declined.', { code: 'declined' });
-    return fault === 'hangs' ? never() : name;
+    return fault === 'hangs' ? new Promise(() => {}) : name;
   }
 }

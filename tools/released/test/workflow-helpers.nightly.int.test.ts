@@ -1,19 +1,9 @@
-// Tests that history pages and paused limits pass between each release, which saves them explicitly, and the current
-// code, in which they are `durable()` entities.
+// Tests that history pages and paused limits pass between the latest release and the current code.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { memoryStateStore } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
-import { afterAll, describe, expect, test } from 'vitest';
-import * as current from '../packages.mjs';
-import { releasedPackages } from '../programs.mjs';
-
-type Packages = typeof current;
-
-const folder = mkdtempSync(join(tmpdir(), 'workflow-helpers-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+import { expect, test } from 'vitest';
+import { current, type Packages, released } from './versions.int.ts';
 
 const digits = '1234567';
 const dayMs = 86_400_000;
@@ -67,32 +57,28 @@ class Deployment {
   }
 }
 
-describe.each(['da64e3d6', 'e2d6e482', '0b41224a', 'a5a7a689', 'df220638'])('release %s', async (release) => {
-  const released = await releasedPackages(release, folder);
+test('pages and pauses survive an upgrade, a mixed cluster and a rollback', async () => {
+  const deployment = new Deployment();
+  const { simulation } = deployment;
+  const phases = [[released], [released, current], [current], [released], [current, released], [current]];
+  let earlierIds: readonly string[] = [];
+  for (const [phase, versions] of phases.entries()) {
+    const { runs, limits, pages } = await deployment.deploy(versions, dayMs);
+    expect(await simulation.settle(limits.paused())).toEqual(phase === 0 ? [] : [`limit-${phase - 1}`]);
+    await simulation.settle(limits.get(`limit-${phase}`).pause());
+    await simulation.settle(limits.get(`limit-${phase - 1}`).resume());
 
-  test('pages and pauses survive an upgrade, a mixed cluster and a rollback', async () => {
-    const deployment = new Deployment();
-    const { simulation } = deployment;
-    const phases = [[released], [released, current], [current], [released], [current, released], [current]];
-    let earlierIds: readonly string[] = [];
-    for (const [phase, versions] of phases.entries()) {
-      const { runs, limits, pages } = await deployment.deploy(versions, dayMs);
-      expect(await simulation.settle(limits.paused())).toEqual(phase === 0 ? [] : [`limit-${phase - 1}`]);
-      await simulation.settle(limits.get(`limit-${phase}`).pause());
-      await simulation.settle(limits.get(`limit-${phase - 1}`).resume());
-
-      for (const id of earlierIds) {
-        await simulation.settle(runs.get(id).tell.finish());
-        expect(await simulation.settle(runs.get(id).result())).toBe(`630000 ${digits}`);
-        await simulation.settle(runs.get(id).delete());
-      }
-      await simulation.advance(5_000);
-      expect(await simulation.settle(pages.count())).toBe(0);
-
-      earlierIds = ['a', 'b', 'c'].map((id) => `${id}-${phase}`);
-      for (const id of earlierIds) await simulation.settle(runs.get(id).start());
-      await simulation.advance(5_000);
-      expect(await simulation.settle(pages.count())).toBeGreaterThanOrEqual(earlierIds.length);
+    for (const id of earlierIds) {
+      await simulation.settle(runs.get(id).tell.finish());
+      expect(await simulation.settle(runs.get(id).result())).toBe(`630000 ${digits}`);
+      await simulation.settle(runs.get(id).delete());
     }
-  });
+    await simulation.advance(5_000);
+    expect(await simulation.settle(pages.count())).toBe(0);
+
+    earlierIds = ['a', 'b', 'c'].map((id) => `${id}-${phase}`);
+    for (const id of earlierIds) await simulation.settle(runs.get(id).start());
+    await simulation.advance(5_000);
+    expect(await simulation.settle(pages.count())).toBeGreaterThanOrEqual(earlierIds.length);
+  }
 });

@@ -1,17 +1,18 @@
-// Tests that a run which is not strict continues from every state, after an upgrade from each release and after a rollback to it.
+// Tests that a run continues from every state when it moves between the latest release and the current code.
 
-import * as currentEngine from '@actor/workflow';
 import { describe, expect, test } from 'vitest';
-import { Job } from '../../../packages/workflow/test/world.ts';
-import { App, type Body, type Faults, minuteMs } from './workflow-app.ts';
-import { type Engine, tonightsEngines } from './workflow-engines.ts';
+import { current, type Packages, released } from '../versions.int.ts';
+import { App, type Body, type Faults, minuteMs } from '../workflow-app.ts';
+
+/** Restarts the node with the packages that prepare the run, and with this version of the workflow. */
+type Redeploy = (version: number) => Promise<void>;
 
 interface Scenario {
   readonly body: Body;
   /** The faults before the deploy. There are none afterwards. */
   readonly faults?: Faults;
   /** Brings the run into its state. The default starts it. */
-  readonly prepare?: (app: App, engine: Engine) => Promise<unknown>;
+  readonly prepare?: (app: App, redeploy: Redeploy) => Promise<unknown>;
   /** The status before the deploy. */
   readonly stored: object;
   /** The version that is deployed. */
@@ -22,10 +23,8 @@ interface Scenario {
   readonly calls: readonly string[];
   /** The final status, if it is not `done`. */
   readonly end?: object;
-  /** True if release 7561df54 lacks the feature. */
-  readonly needsDa64e3d6?: boolean;
-  /** True if release 7561df54 leaves the run stuck after a rollback, which `workflows.nightly.int.test.ts` covers. */
-  readonly hasRetryMarker?: boolean;
+  /** What differs for a strict run, whose function doesn't see that a step has used up its attempts. */
+  readonly strict?: Partial<Scenario>;
 }
 
 const start = (app: App) => app.settle(app.run.start(''));
@@ -55,7 +54,7 @@ const payroll: Body = async ({ step }) => {
   if (errors.length > 0) throw new AggregateError(errors);
   await step('report');
 };
-const family: Body = async ({ run, input, step }) => {
+const family: Body = async ({ run, Job, input, step }) => {
   if (input === 'child') return step('book').then(() => run.until('note'));
   await step('reserve');
   await run.child('hotel', Job, 'child', { id: '2' });
@@ -71,15 +70,15 @@ const withFee: Body = async ({ run, version, step }) => {
   await step('ship');
   await step((await run.until('note')).payload);
 };
-async function continueWithOlderCode(app: App, engine: Engine): Promise<void> {
-  await app.deploy(engine, { version: 2 });
-  await app.settle(engine.limits(app.world.cluster('a')).get(limit.name).pause());
+async function continueWithOlderCode(app: App, redeploy: Redeploy): Promise<void> {
+  await redeploy(2);
+  await app.settle(app.limits.get(limit.name).pause());
   await start(app);
-  await app.deploy(engine, { version: 1 });
-  await app.settle(engine.limits(app.world.cluster('a')).get(limit.name).resume());
-  await app.world.until(() => app.calls.includes('ship'));
-  await app.world.pass(1_000);
-  if (engine !== currentEngine) expect(await app.world.stored('1')).toContain('continuedByVersion');
+  await redeploy(1);
+  await app.settle(app.limits.get(limit.name).resume());
+  await app.waitForCalls(2);
+  await app.simulation.advance(1_000);
+  expect(app.calls).toEqual(['charge', 'ship']);
 }
 
 const scenarios: Record<string, Scenario> = {
@@ -144,7 +143,9 @@ const scenarios: Record<string, Scenario> = {
   },
   'has caught a failure': {
     body: async ({ run, step }) => {
-      const method = await step('card').catch(() => step('wallet'));
+      const method = await step('card', { retry: { max: 0, exhausted: 'throw' } }).catch(() =>
+        step('wallet'),
+      );
       await run.until('note');
       return method;
     },
@@ -175,6 +176,7 @@ const scenarios: Record<string, Scenario> = {
     stored: { state: 'stuck', step: 'ship' },
     resume: retry,
     calls: ['ship'],
+    strict: { calls: ['ship', 'unlock'] },
   },
   'is stuck after a finally block, and is then cancelled': {
     body: locked,
@@ -182,6 +184,7 @@ const scenarios: Record<string, Scenario> = {
     stored: { state: 'stuck', step: 'ship' },
     resume: cancel,
     calls: ['undo unlock', 'undo ship', 'undo lock'],
+    strict: { calls: ['undo ship', 'undo lock'] },
     end: cancelled,
   },
   'is stuck after a loop that collects errors': {
@@ -190,18 +193,18 @@ const scenarios: Record<string, Scenario> = {
     stored: { state: 'stuck' },
     resume: retry,
     calls: ['pay-bob', 'report'],
+    strict: { calls: ['pay-bob', 'pay-cy', 'report'] },
   },
   'is stuck after a loop and a retry': {
-    hasRetryMarker: true,
     body: payroll,
     faults: { 'pay-bob': 'fails' },
     prepare: (app) => start(app).then(() => retry(app)),
     stored: { state: 'stuck' },
     resume: retry,
     calls: ['pay-bob', 'report'],
+    strict: { calls: ['pay-bob', 'pay-cy', 'report'] },
   },
   'is in the middle of a retried step of a loop': {
-    hasRetryMarker: true,
     body: payroll,
     faults: { 'pay-bob': 'fails' },
     async prepare(app) {
@@ -211,6 +214,7 @@ const scenarios: Record<string, Scenario> = {
     },
     stored: { state: 'running', step: 'pay-bob' },
     calls: ['pay-bob', 'report'],
+    strict: { calls: ['pay-bob', 'pay-cy', 'report'] },
   },
   'is in the middle of an undo': {
     body: (tools) => Promise.resolve(order(tools)).then(() => tools.run.until('note')),
@@ -297,7 +301,6 @@ const scenarios: Record<string, Scenario> = {
     calls: ['second-check'],
   },
   'has results in history pages': {
-    needsDa64e3d6: true,
     body: async ({ run, record }) => {
       let text = '';
       for (const digit of '1234567')
@@ -307,7 +310,7 @@ const scenarios: Record<string, Scenario> = {
     },
     prepare: async (app) => {
       await start(app);
-      expect(await app.world.stored('1')).toContain('pagedBytes');
+      expect(await app.stored()).toContain('pagedBytes');
     },
     stored: { state: 'waiting' },
     resume: sendNote,
@@ -315,7 +318,6 @@ const scenarios: Record<string, Scenario> = {
     end: { state: 'done', result: [630_000, '1234567'] },
   },
   'was continued by older code': {
-    needsDa64e3d6: true,
     body: withFee,
     prepare: continueWithOlderCode,
     stored: { state: 'waiting', step: 'note' },
@@ -324,17 +326,13 @@ const scenarios: Record<string, Scenario> = {
     calls: ['hello'],
   },
   'was continued by older code, and then by newer code': {
-    needsDa64e3d6: true,
     body: withFee,
-    async prepare(app, engine) {
-      await continueWithOlderCode(app, engine);
-      await app.deploy(engine, { version: 2 });
+    async prepare(app, redeploy) {
+      await continueWithOlderCode(app, redeploy);
+      await redeploy(2);
       app.faults = { hello: 'hangs' };
       await sendNote(app);
-      await app.world.until(() => app.calls.includes('hello'));
-      const { entries } = await app.world.settle(app.run.history());
-      const tick = entries.find(({ name }) => name === 'tick');
-      if (engine !== currentEngine) expect(tick, 'its version is lowered').not.toHaveProperty('version');
+      await app.waitForCalls(3);
     },
     stored: { state: 'running', step: 'hello' },
     version: 2,
@@ -342,76 +340,83 @@ const scenarios: Record<string, Scenario> = {
   },
 };
 
-/** Returns the scenarios that a release can take part in. */
-const scenariosOf = (release: string): [string, Scenario][] =>
-  Object.entries(scenarios).filter(([, { needsDa64e3d6 }]) => release !== '7561df54' || !needsDa64e3d6);
+interface Route {
+  /** The packages that prepare the run, those that only load it, and those that continue it. */
+  readonly through: readonly [Packages, ...Packages[]];
+  readonly isStrict: boolean;
+}
 
-async function expectToContinue(scenario: Scenario, from: Engine, to: Engine, strict?: true): Promise<void> {
+async function expectToContinue(
+  given: Scenario,
+  { through: [first, ...later], isStrict }: Route,
+): Promise<void> {
+  const scenario = { ...given, ...(isStrict && given.strict) };
   const { body, faults = {}, prepare = start, stored, version, resume, calls, end } = scenario;
   const app = Object.assign(new App(body), { faults });
-  await app.deploy(from);
-  await prepare(app, from);
-  expect(await app.status()).toMatchObject(stored);
-
-  app.reset();
-  await app.deploy(to, { version, ...(strict && { strict }) });
+  const deploy = (packages: Packages, codeVersion?: number) =>
+    app.deploy(packages, {
+      version: codeVersion,
+      ...(isStrict && packages === released && { strict: true }),
+    });
+  await deploy(first);
+  await prepare(app, (codeVersion) => deploy(first, codeVersion));
+  for (const [at, packages] of later.entries()) {
+    expect(await app.status()).toMatchObject(stored);
+    if (at === later.length - 1) app.reset();
+    await deploy(packages, version);
+    if (at < later.length - 1) await app.settle(app.run.status());
+  }
   await resume?.(app);
   await app.waitForCalls(calls.length);
   await app.outcome();
-  await app.world.pass(1_000);
+  await app.simulation.advance(1_000);
   expect(await app.status()).toMatchObject(end ?? { state: 'done' });
-  expect([app.calls, app.repeatedEffects, await app.isStrict()]).toEqual([calls, [], false]);
+  expect([app.calls, app.repeatedEffects]).toEqual([calls, []]);
 }
 
-describe.each(tonightsEngines)('release %s', (release, releasedEngine) => {
-  describe.each([
-    ['after an upgrade', undefined],
-    ['after an upgrade that adds strict: true', true],
-  ] as const)('%s', (_, strict) => {
-    test.each(scenariosOf(release))('a run continues and is not strict, if it %s', (_, scenario) =>
-      expectToContinue(scenario, releasedEngine, currentEngine, strict),
-    );
+describe.each<[string, Route]>([
+  ['a strict run after a deploy', { through: [released, current], isStrict: true }],
+  ['a strict run after a rollback', { through: [current, released], isStrict: true }],
+  ['a non-strict run after a deploy', { through: [released, current], isStrict: false }],
+  [
+    'a non-strict run after a deploy and its rollback',
+    { through: [released, current, released], isStrict: false },
+  ],
+])('%s', (_, route) => {
+  test.each(Object.entries(scenarios))('continues if it %s', (_, scenario) =>
+    expectToContinue(scenario, route),
+  );
+});
 
-    test('a failure reaches the function of a stored run, and of a new run only without the option', async () => {
-      const app = new App(({ run, step }) => run.until('note').then(() => step('pay').catch(() => 'caught')));
-      app.faults = { pay: 'fails' };
-      await app.deploy(releasedEngine);
-      await start(app);
-      await app.deploy(currentEngine, { strict });
-      await sendNote(app);
-      expect(await app.outcome()).toBe('caught');
-      app.id = '2';
-      await start(app).then(() => sendNote(app));
-      expect(await app.status()).toMatchObject({ state: strict ? 'stuck' : 'done' });
-    });
+// The function of a non-strict run would catch this failure.
+test('a run that the current code has started stays strict after a rollback to a workflow without the option', async () => {
+  const app = new App(({ run, step }) => run.until('note').then(() => step('pay').catch(() => 'caught')));
+  app.faults = { pay: 'fails' };
+  await app.deploy(current);
+  await start(app);
+  await app.deploy(released);
+  await sendNote(app);
+  expect([await app.status(), await app.isStrict()]).toMatchObject([{ state: 'stuck', step: 'pay' }, true]);
+});
 
-    test('a message that was sent before the start reaches the run that starts afterwards', async () => {
-      const app = new App(approval);
-      await app.deploy(releasedEngine);
-      await sendNote(app);
-      await app.deploy(currentEngine, { strict });
-      await start(app);
-      expect([app.calls, await app.isStrict()]).toEqual([['reserve', 'hello'], strict ?? false]);
-    });
+test('a message that was sent before the deploy reaches the run that starts afterwards', async () => {
+  const app = new App(approval);
+  await app.deploy(released);
+  await sendNote(app);
+  await app.deploy(current);
+  await start(app);
+  expect([app.calls, await app.isStrict()]).toEqual([['reserve', 'hello'], true]);
+});
 
-    test('a schedule continues, and its new runs follow the option', async () => {
-      const app = new App(({ run, step }) => ((app.id = run.id), step('report')));
-      await app.deploy(releasedEngine);
-      await app.settle(app.runs.get('daily').every({ cron: '* * * * *' }, ''));
-      await app.waitForCalls(1);
-      await app.world.pass(1_000);
-      await app.deploy(currentEngine, { strict });
-      await app.waitForCalls(2);
-      expect([await app.outcome(), await app.isStrict()]).toEqual(['report', strict ?? false]);
-      expect(app.repeatedEffects).toEqual([]);
-      expect(await app.settle(app.runs.get('daily').status())).toMatchObject({ state: 'scheduled' });
-    });
-  });
-
-  describe('after a rollback', () => {
-    const supported = scenariosOf(release).filter(([, one]) => release !== '7561df54' || !one.hasRetryMarker);
-    test.each(supported)('a run that is not strict continues, if it %s', (_, scenario) =>
-      expectToContinue(scenario, currentEngine, releasedEngine),
-    );
-  });
+test('the schedule of a non-strict workflow continues, and its new runs are strict', async () => {
+  const app = new App(({ run, step }) => ((app.id = run.id), step('report')));
+  await app.deploy(released);
+  await app.settle(app.runs.get('daily').every({ cron: '* * * * *' }, ''));
+  await app.waitForCalls(1);
+  await app.simulation.advance(1_000);
+  await app.deploy(current);
+  await app.waitForCalls(2);
+  expect([await app.outcome(), await app.isStrict()]).toEqual(['report', true]);
+  expect(app.repeatedEffects).toEqual([]);
+  expect(await app.settle(app.runs.get('daily').status())).toMatchObject({ state: 'scheduled' });
 });
