@@ -25,6 +25,10 @@ interface Scenario {
   readonly end?: object;
   /** What differs for a strict run, whose function doesn't see that a step has used up its attempts. */
   readonly strict?: Partial<Scenario>;
+  /** True if a strict run can't reach this state. */
+  readonly isOnlyNonStrict?: boolean;
+  /** The step that ran after a failure. The current code reuses it in a non-strict run once an operator has confirmed that. */
+  readonly reusedStep?: string;
 }
 
 const start = (app: App) => app.settle(app.run.start(''));
@@ -32,6 +36,11 @@ const retry = (app: App) => app.settle(app.run.retry());
 const cancel = (app: App) => app.settle(app.run.cancel('unwanted'));
 const sendNote = (app: App, text = 'hello') => app.settle(app.run.tell.note(text, { key: text }));
 const startAndCancel = (app: App) => start(app).then(() => cancel(app));
+async function confirm(app: App, step: string): Promise<void> {
+  await app.outcome();
+  expect(await app.status()).toMatchObject({ state: 'stuck', reusableStep: step });
+  await app.settle(app.run.retry({ reuse: step }));
+}
 const cancelled = { state: 'cancelled', cancelled: 'unwanted' };
 const limit = { name: 'bank', atOnce: 1 };
 
@@ -176,6 +185,7 @@ const scenarios: Record<string, Scenario> = {
     stored: { state: 'stuck', step: 'ship' },
     resume: retry,
     calls: ['ship'],
+    reusedStep: 'unlock',
     strict: { calls: ['ship', 'unlock'] },
   },
   'is stuck after a finally block, and is then cancelled': {
@@ -193,6 +203,7 @@ const scenarios: Record<string, Scenario> = {
     stored: { state: 'stuck' },
     resume: retry,
     calls: ['pay-bob', 'report'],
+    reusedStep: 'pay-cy',
     strict: { calls: ['pay-bob', 'pay-cy', 'report'] },
   },
   'is stuck after a loop and a retry': {
@@ -202,6 +213,7 @@ const scenarios: Record<string, Scenario> = {
     stored: { state: 'stuck' },
     resume: retry,
     calls: ['pay-bob', 'report'],
+    reusedStep: 'pay-cy',
     strict: { calls: ['pay-bob', 'pay-cy', 'report'] },
   },
   'is in the middle of a retried step of a loop': {
@@ -214,6 +226,7 @@ const scenarios: Record<string, Scenario> = {
     },
     stored: { state: 'running', step: 'pay-bob' },
     calls: ['pay-bob', 'report'],
+    reusedStep: 'pay-cy',
     strict: { calls: ['pay-bob', 'pay-cy', 'report'] },
   },
   'is in the middle of an undo': {
@@ -318,6 +331,7 @@ const scenarios: Record<string, Scenario> = {
     end: { state: 'done', result: [630_000, '1234567'] },
   },
   'was continued by older code': {
+    isOnlyNonStrict: true,
     body: withFee,
     prepare: continueWithOlderCode,
     stored: { state: 'waiting', step: 'note' },
@@ -326,6 +340,7 @@ const scenarios: Record<string, Scenario> = {
     calls: ['hello'],
   },
   'was continued by older code, and then by newer code': {
+    isOnlyNonStrict: true,
     body: withFee,
     async prepare(app, redeploy) {
       await continueWithOlderCode(app, redeploy);
@@ -351,7 +366,7 @@ async function expectToContinue(
   { through: [first, ...later], isStrict }: Route,
 ): Promise<void> {
   const scenario = { ...given, ...(isStrict && given.strict) };
-  const { body, faults = {}, prepare = start, stored, version, resume, calls, end } = scenario;
+  const { body, faults = {}, prepare = start, stored, version, resume, reusedStep, calls, end } = scenario;
   const app = Object.assign(new App(body), { faults });
   const deploy = (packages: Packages, codeVersion?: number) =>
     app.deploy(packages, {
@@ -367,6 +382,7 @@ async function expectToContinue(
     if (at < later.length - 1) await app.settle(app.run.status());
   }
   await resume?.(app);
+  if (reusedStep !== undefined && !isStrict && later.at(-1) === current) await confirm(app, reusedStep);
   await app.waitForCalls(calls.length);
   await app.outcome();
   await app.simulation.advance(1_000);
@@ -383,9 +399,64 @@ describe.each<[string, Route]>([
     { through: [released, current, released], isStrict: false },
   ],
 ])('%s', (_, route) => {
-  test.each(Object.entries(scenarios))('continues if it %s', (_, scenario) =>
-    expectToContinue(scenario, route),
-  );
+  const reachable = Object.entries(scenarios).filter(([, one]) => !(route.isStrict && one.isOnlyNonStrict));
+  test.each(reachable)('continues if it %s', (_, scenario) => expectToContinue(scenario, route));
+});
+
+describe('a non-strict run that the current code has retried', () => {
+  async function retryAfterDeploy(): Promise<App> {
+    const app = new App(async (tools) => {
+      await payroll(tools);
+      await tools.step((await tools.run.until('note')).payload);
+    });
+    app.faults = { 'pay-bob': 'fails' };
+    await app.deploy(released);
+    await start(app);
+    app.reset();
+    await app.deploy(current);
+    await retry(app);
+    expect(await app.status()).toMatchObject({ state: 'stuck', reusableStep: 'pay-cy' });
+    return app;
+  }
+  const undos = ['undo report', 'undo pay-cy', 'undo pay-bob', 'undo pay-ann'];
+
+  describe.each([
+    ['before', false],
+    ['after', true],
+  ])('and that is rolled back %s the confirmation', (_, isConfirmed) => {
+    describe.each([
+      ['on the release', released],
+      ['after a second deploy', current],
+    ])('%s', (_, last) => {
+      async function rollBack(): Promise<App> {
+        const app = await retryAfterDeploy();
+        if (isConfirmed) await confirm(app, 'pay-cy');
+        await app.deploy(released);
+        if (!isConfirmed) await retry(app);
+        expect([await app.status(), app.calls]).toMatchObject([{ state: 'waiting' }, ['pay-bob', 'report']]);
+        app.reset();
+        await app.deploy(last);
+        return app;
+      }
+
+      test('repeats no step', async () => {
+        const app = await rollBack();
+        await sendNote(app);
+        expect([await app.status(), app.calls, app.repeatedEffects]).toMatchObject([
+          { state: 'done' },
+          ['hello'],
+          [],
+        ]);
+      });
+
+      test('undoes each step once', async () => {
+        const app = await rollBack();
+        await cancel(app);
+        expect(await app.status()).toMatchObject(cancelled);
+        expect([app.calls.toSorted(), app.repeatedEffects]).toEqual([undos.toSorted(), []]);
+      });
+    });
+  });
 });
 
 // The function of a non-strict run would catch this failure.
