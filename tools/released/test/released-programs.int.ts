@@ -96,24 +96,19 @@ export function unpackExamples(): string {
         : join(root, example, 'node_modules', name);
       link(target, join(checkout, example, 'node_modules', name));
     }
-    // This leaves out the references to the release's packages, which `extends` doesn't inherit.
-    const compilerOptions = {
-      composite: false,
-      incremental: false,
-      tsBuildInfoFile: null,
-      customConditions: [],
-    };
-    const config = JSON.stringify({
-      extends: './tsconfig.json',
-      compilerOptions: { ...compilerOptions, declaration: true },
-    });
-    writeFileSync(join(checkout, example, 'tsconfig.released.json'), config);
+    // The packages are built already, and the release's copies of them don't exist.
+    const config = JSON.parse(sources[`${example}/tsconfig.json`] ?? '') as { compilerOptions?: object };
+    const compilerOptions = { ...config.compilerOptions, customConditions: [] };
+    writeFileSync(
+      join(checkout, example, 'tsconfig.json'),
+      JSON.stringify({ ...config, compilerOptions, references: [] }),
+    );
   }
   return checkout;
 }
 
 export const compileExample = (checkout: string, example: string, ...flags: readonly string[]): Errors =>
-  compile(join(checkout, example), (file) => `${example}/${file}`, '-p', 'tsconfig.released.json', ...flags);
+  compile(join(checkout, example), (file) => `${example}/${file}`, ...flags);
 
 /** Unpacks and compiles a generated project. */
 export function compileProject(

@@ -5,12 +5,7 @@
  * Returns the account as an `entity()` that saves its whole state, or that records events.
  * @returns {any}
  */
-export function releasedAccount(
-  { core: { collection, entity, message, refuse } },
-  Account,
-  hasEvents,
-  onCall,
-) {
+export function releasedAccount({ core: { collection, entity, message } }, Account, hasEvents, onCall) {
   const Receipts = collection('receipts');
   const apply = (state, line) => void state.lines.push(line);
   const write = (ctx, line, options) => {
@@ -24,14 +19,13 @@ export function releasedAccount(
     ...(hasEvents && { apply }),
     on: {
       async pay(ctx, { id, to }) {
-        if (to === 'closed') throw refuse(Account, 'closed');
         ctx.outbox(Account, to).tell.note(`credit ${id}`);
         ctx.collection(Receipts).append(id);
         const remind = { name: id, time: { afterMs: 60_000 }, message: message('note', `reminder ${id}`) };
         await write(ctx, `debit ${id}`, { remind });
-        return ctx.state.lines.length;
       },
       note: (ctx, line) => write(ctx, line),
+      stamp: () => 0,
       read: async (ctx) => ({
         lines: [...ctx.state.lines],
         receipts: (await ctx.collection(Receipts).range()).items.map(({ value }) => value),

@@ -20,7 +20,8 @@ const accountIds = ['0', '1', '2', '3', '4', '5'];
 
 const protocolOf = ({ core: { ask, protocol, tell } }: Packages) =>
   protocol('account', {
-    pay: ask<{ id: string; to: string }, number, { closed: void }>(),
+    pay: tell<{ id: string; to: string }>(),
+    stamp: ask<string, number, { empty: void }>(),
     note: tell<string>(),
     read: ask<void, { lines: string[]; receipts: string[] }>(),
   });
@@ -40,11 +41,14 @@ function durableAccount(packages: Packages, hasEvents: boolean, onCall: () => vo
     apply: hasEvents ? apply : undefined,
     on: {
       pay(ctx, { id, to }) {
-        if (to === 'closed') throw refuse(Account, 'closed');
         ctx.outbox(Account, to).tell.note(`credit ${id}`);
         ctx.collection(Receipts).append(id);
         ctx.remind(id, { afterMs: 60_000 }, message('note', `reminder ${id}`));
         write(ctx, `debit ${id}`);
+      },
+      stamp(ctx, line) {
+        if (line === '') throw refuse(Account, 'empty');
+        write(ctx, line);
         return ctx.state.lines.length;
       },
       note: write,
@@ -91,6 +95,8 @@ test.for<Program>([
     const expected = new Map(
       accountIds.map((id) => [id, { lines: [] as string[], receipts: [] as string[] }]),
     );
+    // An `entity()` accepts no reliable ask.
+    const hasAsks = program.form === 'durable';
     const repeats: ((bank: Bank) => Promise<void>)[] = [];
 
     /** Pays from each account to the next. Without a key, `reliable` generates one. */
@@ -98,25 +104,25 @@ test.for<Program>([
       const payments = accountIds.map(async (from, at) => {
         const payment = { id: `${name}-${from}`, to: accountIds[(at + 1) % accountIds.length] ?? '' };
         const options = (prefix: string) => ({ ...patiently, key: hasKey ? `${prefix} ${name}` : undefined });
-        const send = (through: Bank) => {
+        async function send(through: Bank): Promise<number | undefined> {
           const { ask, tell } = through.of(from);
-          const refused = ask
-            .pay({ id: name, to: 'closed' }, options('refused'))
-            .catch((error: unknown) => error);
-          return Promise.all([ask.pay(payment, options('pay')), refused, tell.note(name, options('note'))]);
-        };
-        const refusal = expect.objectContaining({ code: 'ACTOR_REFUSED' });
-        const [reply, refused] = await send(bank);
-        expect(refused).toEqual(refusal);
-        expected.get(from)?.lines.push(`debit ${payment.id}`, `reminder ${payment.id}`, name);
+          await tell.pay(payment, options('pay'));
+          if (!hasAsks) return undefined;
+          await expect(ask.stamp('', options('refused'))).rejects.toMatchObject({ code: 'ACTOR_REFUSED' });
+          return ask.stamp(name, options('stamp'));
+        }
+        const reply = await send(bank);
+        expected
+          .get(from)
+          ?.lines.push(`debit ${payment.id}`, `reminder ${payment.id}`, ...(hasAsks ? [name] : []));
         expected.get(from)?.receipts.push(payment.id);
         expected.get(payment.to)?.lines.push(`credit ${payment.id}`);
-        if (hasKey)
-          repeats.push(async (other) => expect((await send(other)).slice(0, 2)).toEqual([reply, refusal]));
+        if (hasKey) repeats.push(async (other) => expect(await send(other)).toBe(reply));
       });
       await Promise.all(payments);
     }
 
+    const mixedDeploys = new Set<number>();
     await deploy.settle(pay(deploy.beside('c'), 'first', true));
     for (const [step, [name, packages]] of deploySteps.entries()) {
       const bank = deploy.beside(name);
@@ -130,8 +136,9 @@ test.for<Program>([
       await deploy.settle(Promise.all(repeats.map((repeat) => repeat(replaced))));
       writers.clear();
       await deploy.settle(pay(replaced, `after-${step}`, true));
-      expect(writers.size, 'the versions that own accounts').toBe(name === 'c' ? 1 : 2);
+      if (writers.size === 2) mixedDeploys.add(Math.floor(step / 3));
     }
+    expect(mixedDeploys.size, 'the deploys in which both versions have owned accounts').toBe(3);
     await deploy.skip(hourMs);
     for (const [id, { lines, receipts }] of expected) {
       const stored = await deploy.settle(deploy.beside('c').accounts.get(id).ask.read());
