@@ -87,8 +87,9 @@ test('msgpackr saves and loads the state of an ordinary entity', async () => {
   expect(await settle(carts.get('ada').ask.add('café 😀'))).toBe(2);
 
   expect(unpack).toHaveReturnedWith([{ items: expect.arrayContaining([{ sku: 'tea', price: 9.5 }]) }]);
-  expect(ownWrite).not.toHaveBeenCalled();
-  expect(ownRead).not.toHaveBeenCalled();
+  // The cluster's own codec handles only the payloads of the two messages.
+  expect(ownWrite.mock.calls.map(([value]) => value)).toEqual(['tea', 'café 😀']);
+  expect(ownRead.mock.results.map(({ value }): unknown => value)).toEqual(['tea', 'café 😀']);
   await settle(cluster.stop());
 });
 

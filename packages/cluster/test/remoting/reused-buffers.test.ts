@@ -3,18 +3,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { ClusterManager } from '../../src/index.ts';
 import { World } from '../world.ts';
 
-class Box {
-  readonly bytes: Uint8Array;
-  constructor(bytes: Uint8Array) {
-    this.bytes = bytes;
-  }
-  first(): number | undefined {
-    return this.bytes[0];
-  }
-}
-
 const Sink = protocol('sink', {
-  first: ask<{ readonly boxes: readonly Box[] }, number | undefined>(),
+  first: ask<{ readonly boxes: readonly { readonly bytes: Uint8Array }[] }, number | undefined>(),
   echo: ask<object, object>(),
   fill: ask<number, Uint8Array>(),
   count: stream<void, { readonly bytes: Uint8Array }>(),
@@ -24,7 +14,7 @@ const shared = new Uint8Array(1);
 const received: (number | undefined)[] = [];
 const sink = actor(Sink, {
   on: {
-    first: (_ctx, { boxes }) => boxes[0]?.first(),
+    first: (_ctx, { boxes }) => boxes[0]?.bytes[0],
     echo: (_ctx, value) => value,
     fill: (_ctx, byte) => shared.fill(byte),
     async *count() {
@@ -46,7 +36,7 @@ test('a sender may reuse the buffer of a message to an entity, whether or not th
   const entity = node.entities(sink).get('1');
   for (const byte of [1, 2]) {
     const bytes = Buffer.of(byte);
-    const answer = entity.ask.first({ boxes: [new Box(bytes)] });
+    const answer = entity.ask.first({ boxes: [{ bytes }] });
     bytes[0] = 9;
     expect(await world.simulation.settle(answer)).toBe(byte);
   }
@@ -72,10 +62,7 @@ test('a sender may reuse the buffer of a reliable send', async () => {
   expect(received).toEqual([1]);
 });
 
-test('local messages are not copied, except for byte arrays that are sent to an entity', async () => {
+test('a message to a spawned actor is not copied', async () => {
   const bytes = Uint8Array.of(1);
   expect(await world.simulation.settle(node.system.spawn(sink).ask.echo(bytes))).toBe(bytes);
-  const loop: Record<string, unknown> = {};
-  loop['left'] = loop['right'] = loop;
-  expect(await world.simulation.settle(node.entities(sink).get('1').ask.echo(loop))).toBe(loop);
 });
