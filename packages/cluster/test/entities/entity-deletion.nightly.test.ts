@@ -234,26 +234,29 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
   const calls = ['load', 'save', 'append', 'delete'] as const;
 
   /** Returns a store that becomes unavailable for ten seconds at the `from`th call after `arm`. */
-  function flakyStore(): { readonly store: StateStore; readonly arm: (from: number) => void } {
+  function flakyStore() {
     const { store } = reminderStore(way);
     const runtime = world.simulation.runtime('store');
     let [left, outageUntilMs] = [Infinity, -Infinity];
+    let failedCalls = 0;
     for (const name of calls) {
       const call = store[name].bind(store) as (...given: unknown[]) => Promise<never>;
       const guarded = (...given: unknown[]) => {
         left -= 1;
         if (left === 0) outageUntilMs = runtime.monotonicMs() + 10_000;
         if (runtime.monotonicMs() >= outageUntilMs) return call(...given);
+        failedCalls += 1;
         return Promise.reject(
           new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'The store is unavailable.', { outcome: 'none' }),
         );
       };
       Object.assign(store, { [name]: guarded });
     }
-    return { store, arm: (from) => (left = from) };
+    return { store, arm: (from: number) => (left = from), failedCalls: () => failedCalls };
   }
 
-  const moments = Array.from({ length: 9 }, (_, number) => number + 1);
+  /** Each call to the store that a deletion makes. */
+  const moments = Array.from({ length: way === 'in lists' ? 7 : 5 }, (_, number) => number + 1);
   /** Retries an ask until it succeeds. */
   const retryUntilSuccess = <T>(ask: () => Promise<T>): Promise<T> =>
     settle(ask()).catch(() => retryUntilSuccess(ask));
@@ -270,11 +273,12 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
   test.each(moments)(
     'a deletion by a reminder completes exactly once when the store fails at call %i',
     async (moment) => {
-      const { store, arm } = flakyStore();
+      const { store, arm, failedCalls } = flakyStore();
       const orders = await hostOf(store);
       await settle(orders.remind('7', 'close', { afterMs: 1_000 }, message('close')));
       arm(moment);
       await advance(3_600_000);
+      expect(failedCalls()).toBeGreaterThan(0);
       expect(await retryUntilSuccess(() => orders.reminders('7'))).toEqual([]);
       expect(await retryUntilSuccess(() => orders.get('7').ask.add('pen'))).toBe(1);
     },
@@ -283,7 +287,7 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
   test.each(moments)(
     'a retried reliable deletion takes effect exactly once when the store fails at call %i',
     async (moment) => {
-      const { store, arm } = flakyStore();
+      const { store, arm, failedCalls } = flakyStore();
       const orders = await hostOf(store);
       const sender = reliable(orders.get('7')).tell;
       arm(moment);
@@ -296,13 +300,14 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
       const later = { afterMs: 200_000_000 };
       await retryUntilSuccess(() => orders.remind('7', 'next', later, message('close')));
       await advance(60_000);
+      expect(failedCalls()).toBeGreaterThan(0);
       expect(await retryUntilSuccess(() => orders.reminders('7'))).toMatchObject([{ name: 'next' }]);
       expect(await retryUntilSuccess(() => orders.get('7').ask.add('pen'))).toBe(1);
     },
   );
 
   test('a deleted entity can be created again soon after the store has recovered', async () => {
-    const { store, arm } = flakyStore();
+    const { store, arm, failedCalls } = flakyStore();
     const orders = await hostOf(store);
     const save = store.save.bind(store);
     store.save = (key, ...given) => {
@@ -311,6 +316,7 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
     };
     await settle(orders.delete('7'));
     await advance(7_500);
+    expect(failedCalls()).toBeGreaterThan(0);
     store.save = save;
     const { runtime } = world.seat('a');
     const fromMs = runtime.monotonicMs();
@@ -319,7 +325,7 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
   });
 
   test('a recurring reminder survives if it is set again while the deletion of its entity is still being cleaned up', async () => {
-    const { store, arm } = flakyStore();
+    const { store, arm, failedCalls } = flakyStore();
     const orders = await hostOf(store);
     const remind = (): Promise<void> => orders.remind('7', 'yearly', { cron: '0 0 1 1 *' }, message('close'));
     await settle(remind());
@@ -330,6 +336,7 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
     };
     await settle(orders.delete('7'));
     await retryUntilSuccess(remind);
+    expect(failedCalls()).toBeGreaterThan(0);
     await advance(60_000);
     expect(await settle(orders.reminders('7'))).toMatchObject([{ name: 'yearly' }]);
   });

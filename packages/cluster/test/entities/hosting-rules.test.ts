@@ -109,15 +109,20 @@ describe('actor() is hosted in memory, with a stash and a class as its state', (
     #guests = 0;
     isOpen = false;
 
-    admit(): number {
-      return (this.#guests += 1);
+    admit(): void {
+      this.#guests += 1;
+    }
+
+    count(): number {
+      return this.#guests;
     }
   }
-  const Door = protocol('door', { enter: ask<void, number>(), open: ask(), unload: ask() });
+  const Door = protocol('door', { enter: ask(), count: ask<void, number>(), open: ask(), unload: ask() });
   const door = actor(Door, {
     state: () => new Room(),
     on: {
       enter: (ctx) => (ctx.state.isOpen ? ctx.state.admit() : ctx.stash()),
+      count: (ctx) => ctx.state.count(),
       open(ctx) {
         ctx.state.isOpen = true;
         ctx.unstashAll();
@@ -134,8 +139,10 @@ describe('actor() is hosted in memory, with a stash and a class as its state', (
     const { ask: call } = host();
     for (let activation = 0; activation < 2; activation += 1) {
       const entered = Promise.all([call.enter(), call.enter()]);
+      expect(await settle(call.count())).toBe(0);
       await settle(call.open());
-      expect(await settle(entered)).toEqual([1, 2]);
+      await settle(entered);
+      expect(await settle(call.count())).toBe(2);
       await settle(call.unload());
     }
   });

@@ -54,7 +54,7 @@ const Poll = protocol('poll', {
 
 type Host = (
   cluster: ClusterManager,
-  poll: Entity<typeof Poll.messages, unknown, void>,
+  poll: Entity<typeof Poll.messages, { voters: unknown[] }, void>,
 ) => EntitiesOf<typeof Poll>;
 const storage = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
 const hosts: Record<string, Host> = {

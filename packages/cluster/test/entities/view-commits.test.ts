@@ -7,7 +7,7 @@ import { Log, type LogContext, LogWorld } from './viewed-log.ts';
 
 const History = collection<string>('history');
 type Fault = 'rejected' | 'unconfirmed';
-type Define = (world: LogWorld) => Actor<typeof Log.messages, unknown, void>;
+type Define = (world: LogWorld) => Actor<typeof Log.messages, { lines: string[] }, void>;
 const withEvents: Define = (world) => world.define();
 const withSnapshots: Define = (world) => world.define({ apply: undefined });
 const withOwnWrites: Define = (world) => world.defineWithOwnWrites();

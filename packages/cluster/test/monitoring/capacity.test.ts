@@ -55,6 +55,7 @@ const minimalStore =
       stop: () => store.stop(),
       [Symbol.asyncDispose]: () => store.stop(),
       load: store.load.bind(store),
+      read: store.read?.bind(store),
       save: store.save.bind(store),
       append: store.append.bind(store),
       delete: store.delete.bind(store),

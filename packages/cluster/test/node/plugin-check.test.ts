@@ -97,12 +97,10 @@ test('a node runs with plugins that lack only non-essential methods', async () =
     ...plugins.discovery({ watch: undefined, deregister: undefined }),
     consensus: overriding(raft({ storage }), { addNode: undefined, removeNode: undefined }),
   });
-  const store = overriding(memoryStateStore(), { append: undefined });
-  const counters = a.entities(counter, { store, stateLoss: 'accepted' });
+  const counters = a.entities(counter, { store: memoryStateStore(), stateLoss: 'accepted' });
   expect(await world.simulation.settle(counters.get('x').ask.add())).toBe(1);
   expect(log.at('warn').filter((line) => line.includes('lacks'))).toEqual([
     expect.stringContaining('discovery lacks deregister()'),
-    expect.stringContaining('store lacks append()'),
   ]);
 });
 

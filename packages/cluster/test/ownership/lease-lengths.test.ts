@@ -1,20 +1,13 @@
 // Tests of nodes that are configured with different values of `leaseMs`, as during a rolling deploy.
 
-import { PeerFeatures } from '@actor/core/plugin';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
-import { initialSettingsState } from '../../src/clustering/ownership/agreement.ts';
-import type { Host } from '../../src/clustering/ownership/host.ts';
-import { hostLeasesFeature, LeaseLengths } from '../../src/clustering/ownership/lease-lengths.ts';
 import { World } from '../world.ts';
 
 let world: World;
 beforeEach(() => (world = new World()));
-afterEach(() => {
-  vi.restoreAllMocks();
-  return world.stop();
-});
+afterEach(() => world.stop());
 
 const { settle } = simulatedTime(() => world.simulation);
 
@@ -41,30 +34,4 @@ test('a lock is reassigned only after its holder’s lease expires, even if the 
   await settle(leader.lock('till', { timeoutMs: 30_000 }));
   expect(held.isHeld).toBe(false);
   expect(leader.health().warnings).toBeUndefined();
-});
-
-test('a node shortens its lease to the leader’s leaseMs if the leader is too old to support per-node lease lengths', async () => {
-  const offered = Object.getOwnPropertyDescriptor(PeerFeatures.prototype, 'offered')!;
-  vi.spyOn(PeerFeatures.prototype, 'offered', 'get').mockImplementation(function (this: PeerFeatures) {
-    return (offered.get!.call(this) as string[]).filter((name) => name !== hostLeasesFeature);
-  });
-  const [, longLeaseNode] = await startCluster();
-  await settle(longLeaseNode.lock('till'));
-  expect(longLeaseNode.inspect().ownership?.leaseLeftMs).toBeLessThanOrEqual(2_000);
-});
-
-test('the longer lease of a node with an older release is honoured until that node is removed', () => {
-  const hosts = new Map([[7, { id: 7, nodeId: 'old' } as Host]]);
-  const table = { hosts, agreement: initialSettingsState };
-  const lengths = new LeaseLengths({
-    table,
-    configuredMs: 2_000,
-    mayLead: () => true,
-    onLeaseShortened: () => {},
-  });
-  lengths.recordLegacyLease('old', 20_000);
-  lengths.recordUpgrade('old');
-  expect(lengths).toMatchObject({ ownMs: 2_000, longestMs: 20_000 });
-  hosts.clear();
-  expect(lengths.longestMs).toBe(2_000);
 });

@@ -19,6 +19,7 @@ class Store implements StateStore {
   [Symbol.asyncDispose] = (): Promise<void> => Promise.resolve();
   load = () =>
     Promise.resolve({ fence: { epoch: 1, version: 3 }, value: undefined, events: [] as Uint8Array[] });
+  read = this.load;
   save = async (_key: string, _value: Uint8Array, fence: Fence): Promise<void> => {
     this.saved.push(fence);
     if (this.isSilent) await new Promise(() => {});

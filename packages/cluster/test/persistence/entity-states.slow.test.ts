@@ -71,10 +71,10 @@ describe('the state of an entity', () => {
   /** Returns a store whose first `write` of the key is applied, but fails with an unknown outcome. */
   function storeWithLostReply(write: 'save' | 'append', key: string) {
     const store = Object.assign(memoryStateStore()(), { lostReplies: 0 });
-    const keep = store[write].bind(store);
-    store[write] = async (...written: Parameters<typeof keep>) => {
-      await keep(...written);
-      if (written[0] !== key || store.lostReplies > 0) return;
+    const keep = store[write].bind(store) as (key: string, ...rest: unknown[]) => Promise<void>;
+    store[write] = async (written: string, ...rest: unknown[]) => {
+      await keep(written, ...rest);
+      if (written !== key || store.lostReplies > 0) return;
       store.lostReplies += 1;
       throw new ActorError('ACTOR_NO_QUORUM', 'No quorum replied.', { outcome: 'unknown' });
     };

@@ -21,7 +21,7 @@ async function warningsAfterAdding(added: object, nodeEnv: string | undefined): 
   let initial = { items: [] as string[] };
   const cart = durable(Cart, {
     state: () => ({ ...initial }),
-    on: { add: (ctx) => ctx.state.items.push('pen') },
+    on: { add: (ctx) => void ctx.state.items.push('pen') },
   });
   const node = await world.start('a', { joinAddresses: [], logger });
   const carts = node.entities(cart, {

@@ -26,6 +26,7 @@ async function startWith(override: Override) {
       stop: async () => {},
       [Symbol.asyncDispose]: async () => {},
       load: (...all) => database.load(...all),
+      read: (...all) => database.read(...all),
       save: (...all) => database.save(...all),
       append: (...all) => database.append(...all),
       delete: (...all) => database.delete(...all),

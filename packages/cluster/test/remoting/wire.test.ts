@@ -1,4 +1,4 @@
-import { ActorError, type ActorRef, silentLogger, isActorError, refBrand } from '@actor/core';
+import { ActorError, type ActorRef, isActorError, refBrand, silentLogger } from '@actor/core';
 import { Deadlines, type Inbound, Method } from '@actor/core/internal';
 import { type BridgePort, Exchange } from '@actor/core/internal';
 import fc from 'fast-check';
@@ -60,6 +60,7 @@ function setUp(): {
     deadLetter: (letter) => letters.push(`${letter.message.name} to ${letter.recipient}: ${letter.reason}`),
     settle: () => undefined as never,
     detach: () => {},
+    deadlockProbes: { onOutgoing() {}, receive() {} },
   };
   const queue = new SendQueue({ limits, serializer, origin: 'tcp://a:1', channelHeadBytes: 0 });
   const back = new SendQueue({ limits, serializer, origin: 'tcp://b:1', channelHeadBytes: 0 });
