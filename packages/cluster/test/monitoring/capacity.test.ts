@@ -18,6 +18,7 @@ import { gossip, GossipConsensus } from '@actor/gossip';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, type ClusterManager, replicatedState } from '../../src/index.ts';
+import { reminderStore } from '../reminders/reminder-stores.ts';
 import { World } from '../world.ts';
 
 let world: World;
@@ -105,7 +106,10 @@ test('a capacity warning names the entity type of a state that approaches valueM
 
 test.each([
   ['an entity', memoryStateStore({ valueMaxBytes: 16_000 })],
-  ['a shard, in a store without an index', minimalStore(memoryStateStore({ valueMaxBytes: 16_000 }))],
+  [
+    'a shard, in a store that awaits an upgrade',
+    () => reminderStore('in lists', { valueMaxBytes: 16_000 }).store,
+  ],
 ])('health() warns before the size limit is reached by the reminders of %s', async (_, store) => {
   const node = await startAlone();
   const notes = notesOf(node, store);
