@@ -25,7 +25,6 @@ export const folderImports = {
     cell: belowCell,
     durable: [...belowCell, 'cell', 'draft'],
     'own-writes': [...belowCell, 'cell'],
-    'explicit-saves': [...belowCell, 'cell', 'own-writes'],
     system: [...belowCell, 'cell'],
     threads: [...belowCell, 'cell', 'exchange', 'system'],
     plugin: ['options', 'runtime', 'async'],
@@ -54,7 +53,6 @@ export const folderImports = {
     'entity-engine/deduplication': ['collections', 'context', 'persistence', 'reminders'],
     'entity-engine/shedding': ['context'],
     'entity-engine/reminders': ['codec', 'context', 'persistence', 'shards'],
-    'entity-engine/legacy': ['context', 'reminders', 'shards'],
     'entity-engine/outbox': [
       'codec',
       'collections',

@@ -242,13 +242,6 @@ export const violations: readonly Violation[] = [
   violation('plugin imports the kernel', `${core}/plugin`, "export * from '../kernel/bridge.ts';", imports),
   ...(
     [
-      [core, './explicit-saves'],
-      [`${core}/cell`, '../explicit-saves'],
-      [`${core}/durable`, '../explicit-saves'],
-      [`${core}/system`, '../explicit-saves'],
-      [cluster, './entity-engine/legacy'],
-      [`${cluster}/entity-engine/persistence`, '../explicit-saves'],
-      [`${cluster}/entity-engine/entities`, '../legacy'],
       ['packages/workflow/src/replay', '../steps'],
       ['packages/workflow/src/runs', '..'],
     ] as const
@@ -386,7 +379,6 @@ export const allowed: readonly (readonly [file: string, code: string])[] = [
     `${plugin}/socket.ts`,
     "import { connect } from 'node:net';\nimport { createHash, hkdfSync } from 'node:crypto';\nimport type { KeyObject } from 'node:crypto';\nimport { a } from '@actor/core';\nimport third from 'third-party';\nexport const x: readonly unknown[] = [connect, createHash, hkdfSync, a, third];\nexport type K = KeyObject;",
   ],
-  [`${core}/explicit-saves/cell.ts`, "export * from '../cell/cell.ts';\nexport * from './b.ts';"],
   [`${cluster}/entity-engine/own-writes/state.ts`, "export * from '../persistence/entity-state.ts';"],
   [`${core}/plugin/index.ts`, "export * from '../kernel/bridge.ts';"],
   ...[cluster, plugin, 'packages/ops/src', 'packages/testkit/src'].map(

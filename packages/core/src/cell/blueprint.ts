@@ -63,8 +63,6 @@ export class Blueprint {
   declare readonly interceptors: HandlerInterceptors | undefined;
   /** The counters shared by all actors with this protocol. */
   declare readonly counts: ProtocolCounts;
-  /** True if the actor was defined with `entity()`. */
-  declare readonly isEntity: boolean;
   /** How long a handler waits for a reply, without other activity, before the deadlock detector counts it as blocked. */
   declare readonly blockedAfterMs: number;
 
@@ -77,8 +75,7 @@ export class Blueprint {
     );
     this.#actor = actor;
     this.protocol = actor.protocol;
-    this.isEntity = 'isEntity' in actor && actor.isEntity === true;
-    this.blockedAfterMs = chooseBlockedAfterMs(definition.detectDeadlocks, this.isEntity);
+    this.blockedAfterMs = chooseBlockedAfterMs(definition.detectDeadlocks, 'isDurable' in actor);
     this.definition = definition as unknown as Definition;
     this.initialBehaviour = new Behaviour(actor, definition.on, this.counts, handlerInterceptors);
     const { rows } = actorOptions;
@@ -112,7 +109,7 @@ export class Blueprint {
  * A handler that doesn't await its ask looks blocked too. So unless a definition has opted in, the detector gives its
  * handlers most of the default ask timeout to finish.
  */
-function chooseBlockedAfterMs(detectDeadlocks: boolean | undefined, isEntity: boolean): number {
+function chooseBlockedAfterMs(detectDeadlocks: boolean | undefined, isDurable: boolean): number {
   if (detectDeadlocks === false) return Infinity;
-  return detectDeadlocks === true || isEntity ? 1_000 : 4_000;
+  return detectDeadlocks === true || isDurable ? 1_000 : 4_000;
 }

@@ -97,7 +97,7 @@ export function createCollectionItems<T>(
   const { get, range } = createCollectionReader(context.forReading, declared);
   const { stage, unwrap } = context;
   const inTurn = async <R>(read: Promise<R>): Promise<R> => {
-    context.cell.tenure?.backlog?.trackStoreCall?.(read);
+    context.cell.tenure?.backlog.trackStoreCall(read);
     const value = await read;
     await context.cell.kernel.dispatcher.untilResumed();
     return value;

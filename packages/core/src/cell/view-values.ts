@@ -206,8 +206,6 @@ export class ViewValues {
       this.#schedulePoll();
       return memory();
     };
-    if (tenure?.keeper !== undefined && this.#committed === undefined)
-      throw configError('Upgrade @actor/cluster to use views in an entity with a store.');
     const { view, params, subject } = entry.query;
     return view.evaluate({
       state: this.#committed === undefined ? readMemory()?.state : this.#committed.read(),

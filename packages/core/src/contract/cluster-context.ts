@@ -22,7 +22,7 @@ export interface EntityHandle<P extends Protocol> {
 export interface ClusterContext {
   /**
    * Returns a handle for sending to the entities of a protocol, on whichever nodes they run. A message leaves
-   * immediately, even if a later save fails.
+   * immediately, even if the handler fails afterwards.
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the actor's system doesn't belong to a cluster node,
    * the actor runs in a worker thread, or the argument is not a protocol.
    * @example
@@ -30,8 +30,7 @@ export interface ClusterContext {
    */
   entities<P extends Protocol>(protocol: P): EntityHandle<P>;
   /**
-   * Publishes a value to the subscribers of a topic, like `cluster.publish`. The value leaves immediately, so
-   * publish after the save that it reports.
+   * Publishes a value to the subscribers of a topic, like `cluster.publish`.
    * @returns `no-route` if the topic has no subscribers. Otherwise the first failed send, or `accepted`.
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the actor's system doesn't belong to a cluster node,
    * or the actor runs in a worker thread.

@@ -15,7 +15,6 @@ export function joinCommit<C>(
   body: (connection: C) => unknown,
 ): void {
   if (typeof ctx?.joinCommit === 'function') return ctx.joinCommit(runner, body);
-  const why =
-    'db.onCommit() needs the ctx of a handler of a durable() entity. With entity() or actor(), use db.save().';
+  const why = 'db.onCommit() needs the ctx of a handler of a durable() entity.';
   throw configError(why, { path: 'ctx' });
 }

@@ -28,7 +28,7 @@ export interface MessageOf<P extends Protocol> extends Message {
  * The message names that `message()` accepts for a protocol: those of its tells and asks. Streams are
  * excluded, because a timer or a reminder can't open one.
  *
- * If `M` is empty, any string is accepted. That supports helper functions which take a `Context<{}, S, A>` in
+ * If `M` is empty, any string is accepted. That supports helper functions which take a `HandlerContext<{}, S, A>` in
  * order to work with any actor.
  */
 type SendableName<M extends Messages> = [keyof M] extends [never]

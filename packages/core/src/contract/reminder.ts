@@ -38,7 +38,7 @@ export type ReminderTime =
       readonly at?: undefined;
     };
 
-/** A reminder that is set as part of a save, as with `ctx.remind`. `time: null` cancels the reminder. */
+/** A reminder that is set as part of a write, as with `ctx.remind`. `time: null` cancels the reminder. */
 export type SavedReminder<T extends Message = Message> =
   | {
       /** The reminder's name. It replaces the entity's earlier reminder with that name. */
@@ -51,7 +51,7 @@ export type SavedReminder<T extends Message = Message> =
   | { readonly name: string; readonly time: null; readonly message?: Message | undefined };
 
 /**
- * Changes to reminders and expiry that are written atomically with a save or an event. Anything omitted stays
+ * Changes to reminders and expiry that are written atomically with a state or an event. Anything omitted stays
  * unchanged. `T` is the type of the reminders' messages.
  */
 export interface WakeOptions<T extends Message = Message> {
@@ -65,9 +65,6 @@ export interface WakeOptions<T extends Message = Message> {
   /**
    * Deletes the entity this many milliseconds from now, unless a later write sets another time. `null`
    * removes the expiry.
-   *
-   * @example
-   * await ctx.save({ deleteAfterMs: 30 * 86_400_000 });
    */
   readonly deleteAfterMs?: number | null | undefined;
 }

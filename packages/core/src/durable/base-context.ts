@@ -11,6 +11,7 @@ import type { ActorRef } from '../contract/ref.ts';
 import type { Topic } from '../contract/topic.ts';
 import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
 import { configError } from '../errors.ts';
+import { upgradeHint } from '../options/upgrade-steps.ts';
 import type { Logger } from '../runtime/logger.ts';
 
 export abstract class BaseContext implements DurableBaseContext<Messages, unknown> {
@@ -92,9 +93,9 @@ export abstract class BaseContext implements DurableBaseContext<Messages, unknow
 
 const noStash = 'Put the request into the state, or refuse it.';
 
-/** The methods of `entity()` that code written for it may still call, each with what to do instead. */
+/** The methods that a handler ported from `actor()` may call, each with what to do instead. */
 const absentMethods = {
-  save: 'The state is stored when the handler returns. In place of db.save(), use db.onCommit().',
+  save: `The state is stored when the handler returns: ${upgradeHint('durable')}.`,
   stash: noStash,
   unstashAll: noStash,
   become: 'Put the mode into the state.',

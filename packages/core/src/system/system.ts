@@ -210,7 +210,7 @@ export class ActorSystem implements AsyncDisposable {
    * Starts a top-level actor and returns its ref. The state is created, and `onStart` runs, asynchronously
    * after this call.
    * @throws {@link ActorError} ACTOR_NAME_TAKEN if a running actor has that name, ACTOR_NODE_STOPPED if the
-   * system is stopping, or ACTOR_CONFIG_INVALID if the name is invalid or the actor is an `entity()`.
+   * system is stopping, or ACTOR_CONFIG_INVALID if the name is invalid or the actor is `durable()`.
    * @example
    * const ref = system.spawn(counter, { name: 'c1', args: { from: 40 } });
    */

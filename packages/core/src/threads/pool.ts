@@ -100,7 +100,7 @@ export const poolOptions: OptionTable<
  * Defines a pool of workers. Spawn it like any actor, and each worker gets its `args`. With `threads`, each
  * worker runs in its own thread, which imports the actor's `module`.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the size is not an integer of at least 1, the policy is
- * unknown, `consistent-hash` has no `key`, an actor for threads has no `module`, or the worker is an `entity()`
+ * unknown, `consistent-hash` has no `key`, an actor for threads has no `module`, or the worker is `durable()`
  * or has views.
  *
  * @example

@@ -1,6 +1,7 @@
 // The worker thread's side of an actor. A separate actor system runs the handlers, while the mailbox and all
 // other actors stay in the main thread.
 
+import { workerTenure } from './worker-tenure.ts';
 import type { Actor } from '../contract/actor.ts';
 import { noClusterInThread } from '../contract/cluster-context.ts';
 import type { DeadLetter } from '../contract/dead-letter.ts';
@@ -134,6 +135,7 @@ export class WorkerActorHost implements TaskHost {
     this.serving = exchange.serving;
     this.#port = this.#system.attach({
       origin: this.#origin,
+      hasPeers: false,
       recipient: (address, uid) => new CrossThreadRecipient(exchange, address, uid),
     });
     this.#port.onDeadLetter((letter) => {
@@ -167,16 +169,11 @@ export class WorkerActorHost implements TaskHost {
       },
       unpack(args, changes, (data) => this.#deserializeRef(data)),
       {
+        ...workerTenure,
         self: this.#deserializeRef(self),
-        entityId: undefined,
-        epoch: undefined,
-        isHeld: true,
-        keeper: undefined,
         inherit: ({ reply }) => {
           if (reply instanceof WorkerTask || reply instanceof WorkerStreamTask) reply.returnToMain();
         },
-        failed: () => {},
-        ended: () => {},
       },
     );
   }

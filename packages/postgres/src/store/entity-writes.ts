@@ -62,7 +62,7 @@ export class EntityWrites {
     options: SaveWriteOptions = {},
   ): Write {
     const { kind } = change;
-    const { withdraws = false, events, row, times, validJson, changes } = options;
+    const { events, row, times, validJson, changes } = options;
     const history = kind === 'save' ? options.history?.map((event) => toContentColumns(event)) : undefined;
     const isFirst = version === 1 + (history?.length ?? 0);
     if (!isPositiveInteger(epoch) || !isPositiveInteger(version)) throw this.refusalError('outdated');
@@ -71,8 +71,8 @@ export class EntityWrites {
     const bytes = bytesAfter(noState, change);
     const { program, json, content } =
       kind === 'delete' ? emptyContent : toContentColumns(change.bytes, change.bytes === validJson);
-    const isMarked = kind === 'save' ? withdraws : this.#options.keepsEvents && key.includes('/');
-    const hasEvents = withdraws || events !== 0;
+    const isMarked = kind !== 'save' && this.#options.keepsEvents && key.includes('/');
+    const hasEvents = events !== 0;
     const listing = kind === 'delete' ? keyListingLevels.nothing : keyListingLevelOf(key, row, isFirst);
     const extras = this.#buildOptionalColumns(
       key,

@@ -11,7 +11,7 @@ import { keyHashLength } from '../persistence/key-hashes.ts';
 import { cleanupMessage } from '../collections/item-cleanup.ts';
 import type { ItemNames } from '../collections/item-names.ts';
 
-/** The number of keys to retain. It equals the default of the actor option `receiptsMax`. */
+/** The number of keys to retain. */
 const recentKeyCount = 1_000;
 /** The size limit for reading the batches, which is more than twice what they can hold. */
 const batchesMaxBytes = 100_000;

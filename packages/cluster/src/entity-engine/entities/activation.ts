@@ -171,7 +171,7 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
     this.#isPersistent = options.isPersistent;
   }
 
-  get handlerTimeoutMs(): number | undefined {
+  get handlerTimeoutMs(): number {
     return this.#host.context.config.handlerTimeoutMs;
   }
 
@@ -256,7 +256,7 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
     this.#sentMessageCount += 1;
     // While the shard is draining, the router delivers only messages that a running handler waits for.
     // Unpause the actor so that it handles this one.
-    if (this.isDraining) actor.setPaused?.(false);
+    if (this.isDraining) actor.setPaused(false);
     const expiry = this.reminders?.expiry;
     if (
       expiry !== undefined &&
@@ -326,7 +326,7 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
 
   /** Resolves with true if an outbox message that was sent before the entity's `deleteAt` may still wait for it. */
   async mayHaveEarlierMessage(): Promise<boolean> {
-    const deadlineMs = this.reminders?.expiry?.deadlineMs;
+    const deadlineMs = this.reminders?.expiry.deadlineMs;
     return deadlineMs !== undefined && this.#host.mayHaveEarlierMessage(this, deadlineMs);
   }
 
@@ -354,7 +354,7 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
   }
 
   get isExpiryPostponed(): boolean {
-    return this.reminders?.expiry?.isPostponed === true;
+    return this.reminders?.expiry.isPostponed === true;
   }
 
   expire(reply: ReplySink, receipts: Iterable<string>, hasStash: boolean): Promise<void> | undefined {
@@ -379,7 +379,7 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
   /** Stops the actor from handling further messages until `resume` is called. */
   pause(): void {
     this.isDraining = true;
-    this.#actor?.setPaused?.(true);
+    this.#actor?.setPaused(true);
     this.stopBackgroundWork();
   }
 
@@ -390,13 +390,13 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
   stopBackgroundWork(): void {
     // Send the signal even if it was sent before, because the actor may have restarted and begun new
     // background work since.
-    if (this.#actor?.retire?.({ kind: 'moved' }) === true) this.#isStoppingAfterWork = true;
+    if (this.#actor?.retire({ kind: 'moved' }) === true) this.#isStoppingAfterWork = true;
   }
 
   /** Lets the actor handle messages again, after the move of its shard was postponed or cancelled. */
   resume(): void {
     this.isInLeavingShard = false;
-    if (this.isDraining) this.#actor?.setPaused?.(false);
+    if (this.isDraining) this.#actor?.setPaused(false);
     this.isDraining = false;
   }
 
@@ -518,7 +518,7 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
     // This message comes from the mailbox of the entity's previous activation, so its arrival time is
     // unknown. That activation had already checked it against the entity's `deleteAt` deadline and accepted
     // it. So treat the message as having arrived before the deadline.
-    const hasDeadline = this.reminders?.expiry?.deadlineMs !== undefined;
+    const hasDeadline = this.reminders?.expiry.deadlineMs !== undefined;
     this.#queueMessage(envelope, hasDeadline ? -Infinity : this.#host.context.runtime.monotonicMs());
   }
 

@@ -135,7 +135,9 @@ export class EntityHostFactory {
     context: TypeContext,
     typeStore: EntityTypeStore,
     deletions: Deletions | undefined,
-  ): Reminders {
+  ): Reminders | undefined {
+    const store = typeStore.reminderStorage;
+    if (store === undefined) return undefined;
     const { peerClocks, handovers, departure, hosts } = this.#options;
     const { type, shards, localSystem, refOf } = context;
     peerClocks.startPolling();
@@ -147,7 +149,7 @@ export class EntityHostFactory {
       onOutcomeStored: (number) => hosts.get(type)?.releaseShardIfEmpty(number),
       copy: (value) => typeStore.payloadFormat.copy(value),
       open: (shard, onLost, index) => typeStore.openReminders(shard, onLost, index),
-      store: typeStore.reminderStorage,
+      store,
       expiry: {
         clocks: peerClocks,
         handovers,

@@ -327,7 +327,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
    */
   announceStop(): void {
     this.#isStopAnnounced = true;
-    for (const { actor } of this.activations()) actor?.announceStop?.();
+    for (const { actor } of this.activations()) actor?.announceStop();
   }
 
   /** Stops all entities, and resolves when they have stopped. */
@@ -523,7 +523,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
       this.#discardActivation(activation, this.#createMessageRejecter(activation.entityId, why));
       return;
     }
-    if (this.#isStopAnnounced) actor.announceStop?.();
+    if (this.#isStopAnnounced) actor.announceStop();
     activation.attachActor(actor);
   }
 

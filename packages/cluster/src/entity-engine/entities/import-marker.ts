@@ -5,7 +5,7 @@
 // This is a stored format. The key is `TYPE:importing`, and any value closes the type.
 
 import { ActorError } from '@actor/core';
-import type { AdapterLoadOptions, StoreAdapter } from '../persistence/store-adapter.ts';
+import type { StoreAdapter } from '../persistence/store-adapter.ts';
 
 export class ImportMarker {
   readonly key: string;
@@ -27,8 +27,8 @@ export class ImportMarker {
   }
 
   /** Resolves with the stored value, or with undefined if no import is unfinished. */
-  async read(options?: AdapterLoadOptions): Promise<Uint8Array | undefined> {
-    return (await (this.#store.indexed?.read(this.key) ?? this.#store.load(this.key, 1, options))).value;
+  async read(): Promise<Uint8Array | undefined> {
+    return (await this.#store.read(this.key)).value;
   }
 
   /**

@@ -2,7 +2,7 @@
 // answers them without activating it.
 
 import { ActorError, type Headers, isActorError } from '@actor/core';
-import { Envelope, type ReminderRequest } from '@actor/core/internal';
+import { Envelope, type ReminderRequest, noIndexError } from '@actor/core/internal';
 import { pause, storageError } from '@actor/core/plugin';
 import type { SetReminderAttempt } from '../reminders/reminder-factory.ts';
 import type { PageRequest, Reminders } from '../reminders/reminders.ts';
@@ -56,9 +56,12 @@ function reminderHandler(options: SystemRequestsOptions, call: ReminderCall): Re
     if (reply?.kind !== 'ask') return false;
     if (reminders === undefined) {
       localSystem.handled();
-      const why =
-        'store: reminders require a store, and this entity type has none. Pass a store to entities().';
-      reply.reject(new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } }));
+      const why = `store: reminders need a store, and this entity type has none. Define it with durable().`;
+      reply.reject(
+        options.config.store === undefined
+          ? new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } })
+          : noIndexError(),
+      );
       return true;
     }
     // A write may outlast the caller's timeout, whose outcome is then unknown.

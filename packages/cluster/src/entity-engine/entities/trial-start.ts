@@ -38,7 +38,7 @@ export async function runTrialStart(
     await pause(runtime, waitMs);
   }
   if (activation?.startFailure !== undefined) throw activation.startFailure.error;
-  const views = activation?.actor?.tryViews?.() ?? [];
+  const views = activation?.actor?.tryViews() ?? [];
   if (!config.remember && !wasActive) activation?.end({ kind: 'passivated' });
   return views;
 }

@@ -39,7 +39,6 @@ export interface IndexOptions<S, F> {
   /**
    * Declares that `fields` reads only plain data, which is the same after it has been saved and loaded. A
    * save can then compute the index row from the state in memory, instead of decoding the saved state again.
-   * It has no effect on an actor with a `stored` codec.
    * @defaultValue false, but true for `durable()` with MessagePack
    */
   readonly readsPlainData?: boolean | undefined;

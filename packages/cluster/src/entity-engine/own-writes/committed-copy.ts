@@ -10,7 +10,7 @@ export class CommittedCopy implements CommittedState {
   readonly #initial: () => unknown;
   readonly #onCommit: () => void;
   #parts: StoredParts;
-  /** The number of committed events. `#parts` may already hold one more, which its write can still retract. */
+  /** The number of committed events. `#parts` may already hold one more, whose write has not ended. */
   #eventCount: number;
   #copy: { readonly state: unknown; readonly eventCount: number } | undefined;
 

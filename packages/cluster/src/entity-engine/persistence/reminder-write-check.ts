@@ -49,8 +49,8 @@ export class ReminderWriteCheck {
   }
 
   async #checkForwarding(call: WriteCall, key: string, { revision }: StateTimes): Promise<void> {
-    const stored = await this.#store.read?.(key);
-    const isForwarded = (stored?.times?.revision ?? 0) >= revision;
+    const stored = await this.#store.read(key);
+    const isForwarded = (stored.times?.revision ?? 0) >= revision;
     if (this.#isForwardedByMethod.has(call)) return;
     this.#isForwardedByMethod.set(call, isForwarded);
     const message = 'a store wrapper drops the last argument of a call, so reminders need a separate write';

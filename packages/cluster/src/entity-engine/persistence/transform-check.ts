@@ -19,7 +19,7 @@ export async function findStoreWithTransformedValue(
   key: string,
 ): Promise<StateStore | undefined> {
   for (const store of wrappedStores) {
-    const stored = (await store.read?.(key))?.value;
+    const stored = (await store.read(key)).value;
     if (stored !== undefined && !isProbeValue(stored)) return store;
   }
   return undefined;

@@ -91,7 +91,7 @@ interface CheckedWrite {
  */
 async function isStoredAsGiven(store: StateStore, write: CheckedWrite): Promise<boolean | undefined> {
   try {
-    const stored = await store.read?.(write.key);
+    const stored = await store.read(write.key);
     if (stored === undefined || stored.fence.version > write.fence.version) return undefined;
     const bytes = write.call === 'save' ? stored.value : stored.events.at(-1);
     return bytes !== undefined && Buffer.compare(bytes, write.bytes) === 0;

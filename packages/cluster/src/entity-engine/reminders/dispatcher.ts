@@ -138,7 +138,7 @@ export class Dispatcher {
       releasePermit();
       if (!isMissed) return;
       this.#recordFailedDelivery(alarm, failure);
-      stores.index?.handleFailedDelivery(alarm);
+      stores.index.handleFailedDelivery(alarm);
       const pauseMs = hasMetOutage(failure)
         ? backoffMs(outageBackoff, alarm.failedDeliveries)
         : deliveryRetryMs;
@@ -163,7 +163,7 @@ export class Dispatcher {
         // If the deadline is in the future again, the clock was set back. Stop here, and let the scheduler
         // set a new timer.
         if (deadline.course.dueMs > runtime.wallMs()) return;
-        if (postponeMs === deliveryRetryMs) stores.index?.handleFailedDelivery(alarm);
+        if (postponeMs === deliveryRetryMs) stores.index.handleFailedDelivery(alarm);
         await pause(runtime, postponeMs, this.#stopping.signal);
         continue;
       }
@@ -174,7 +174,7 @@ export class Dispatcher {
       releasePermit();
       if (isRemoved) return;
       if (failure !== undefined) this.#recordFailedDelivery(alarm, failure);
-      stores.index?.handleFailedDelivery(alarm);
+      stores.index.handleFailedDelivery(alarm);
       await pause(runtime, failure === undefined ? postponeMs : deliveryRetryMs, this.#stopping.signal);
     }
   }

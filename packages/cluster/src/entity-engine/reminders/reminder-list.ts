@@ -1,5 +1,5 @@
-// Stores all reminders of a shard in one record, the shard's "reminder list". It is used when the state store
-// has no index, or has not been upgraded with `cluster.upgrade()`.
+// Stores all reminders of a shard in one record, the shard's "reminder list". It is used until the state store
+// has been upgraded with `cluster.upgrade()`.
 //
 // The list is stored like an event-sourced state. Changes that arrive during a write are batched, and the
 // next write appends them as one event. The list in memory changes only after a write has succeeded.
@@ -276,7 +276,7 @@ export const reminderListRules = {
     for (const change of changes as readonly ReminderChange[])
       applyChangeToList(table as RemindersByEntity, change);
   },
-  stored: {
+  snapshot: {
     encode: (table: unknown): readonly ReminderChange[] =>
       [...((table as RemindersByEntity | undefined) ?? [])].flatMap(([id, reminders]) =>
         Array.from(reminders, ([name, set]) => ({ id, name, set })),

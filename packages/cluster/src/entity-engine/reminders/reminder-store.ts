@@ -1,5 +1,5 @@
 // The interface to the stored reminders of one shard. The usual implementation stores each entity's reminders with its state
-// (indexed-reminder-store.ts). A state store that has no index, or is not upgraded, has one list for each shard (reminder-list.ts).
+// (indexed-reminder-store.ts). A state store that is not upgraded has one list for each shard (reminder-list.ts).
 
 import type { RemindersByName, ReminderChange, ReminderCounts, ReminderEntry } from './reminder.ts';
 

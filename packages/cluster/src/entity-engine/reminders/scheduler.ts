@@ -158,7 +158,7 @@ export class ReminderScheduler {
       due.push(...this.#findDueAlarms(shard, store));
     }
     this.#scheduleAll(due);
-    if (this.#checkTimer !== undefined) stores.index?.fetchDueReminders();
+    if (this.#checkTimer !== undefined) stores.index.fetchDueReminders();
   }
 
   #scheduleAll(due: readonly DueAlarm[]): void {

@@ -16,6 +16,7 @@ import {
   type PendingWrite,
   type ReplyLookup,
   type TransactionStore,
+  noIndexError,
 } from '@actor/core/internal';
 import { assert } from '@actor/core/plugin';
 import type { EncodedReply } from '../deduplication/stored-replies.ts';
@@ -55,7 +56,7 @@ export class EntityTransactions implements TransactionStore {
 
   schedule(options: WakeOptions, headers: Headers | undefined): void {
     const { reminders } = this.#target;
-    assert(reminders !== undefined, 'an entity with a store has reminders');
+    if (reminders === undefined) throw noIndexError();
     for (const change of reminders.createChanges({ ...options, headers })) {
       const isPending = (content: WriteContent | undefined): boolean =>
         content?.changesReminder(change.name) === true;

@@ -20,7 +20,7 @@ export async function describeEntity(
   const saved = await describeSavedState(hosted, id, maxChars);
   const nodeId = hosted.ownerOf(ref);
   const activation = hosted.findActivation(id);
-  const view = activation?.actor?.peek?.(queuedMessagesMax);
+  const view = activation?.actor?.peek(queuedMessagesMax);
   const common = { nodeId, ...saved, waiting: (activation?.waiting ?? 0) + (view?.waiting ?? 0), next: [] };
   if (activation === undefined)
     return { ...common, status: nodeId === hosted.nodeId ? 'unloaded' : 'unknown' };
@@ -64,10 +64,6 @@ export async function readStoredEntity(
     return { why: 'This entity type has no store, so its state is not persisted.' };
   const { store, format } = persistence;
   const { read } = store;
-  if (read === undefined)
-    return {
-      why: 'The store does not implement read(), so the state can only be loaded by the entity itself.',
-    };
   if (store.scope === 'node' && hosted.ownerOf(entities.get(id)) !== nodeId)
     return {
       why: 'The state is stored only on the node that owns the entity, and that node is not responding.',

@@ -1,7 +1,7 @@
 // Converts the records of one entity to the bytes and write options of the target store. It does no I/O.
 
 import { createHash } from 'node:crypto';
-import { shardOf } from '@actor/core/internal';
+import { shardOf, noIndexError } from '@actor/core/internal';
 import {
   type IndexRow,
   type ItemChange,
@@ -126,8 +126,7 @@ export class EntityEncoder {
     })[];
     requireReminders(list);
     const byName = new Map(list.map(({ name, ...reminder }) => [name, reminder]));
-    if (byName.has(expiryReminder.name) && typeStore.store.indexed === undefined)
-      throw new TypeError('the entity has an expiry time, which needs a store with an index');
+    if (byName.size > 0 && typeStore.store.index === undefined) throw noIndexError();
     if (byName.size > 0)
       this.requireFit('reminders', 2 * typeStore.payloadFormat.encodePayload([...byName]).length);
     return byName;
@@ -136,8 +135,7 @@ export class EntityEncoder {
   /** Returns the reminder record that replaces `before`. Returns undefined if there is nothing to write with the state. */
   timesOf(reminders: RemindersByName, before: StateTimes | undefined): StateTimes | undefined {
     const { typeStore, shards, runtime } = this.#type;
-    if (typeStore.store.indexed === undefined || (reminders.size === 0 && before?.wake === undefined))
-      return undefined;
+    if (reminders.size === 0 && before?.wake === undefined) return undefined;
     const revision = (before?.revision ?? 0) + 1;
     if (reminders.size === 0) return { revision };
     const notes = typeStore.payloadFormat.encodeEvent({ event: [...reminders] });

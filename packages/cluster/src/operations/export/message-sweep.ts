@@ -179,10 +179,8 @@ export class MessageSweep {
 }
 
 async function readUnlessDamaged(type: StoredType, key: string): Promise<StoredState | undefined> {
-  const { store } = type.typeStore;
   try {
-    if (store.read !== undefined) return await readKey(type, key);
-    return (await KeyWriter.open(type, key)).stored;
+    return await readKey(type, key);
   } catch (error) {
     if (isActorError(error, 'ACTOR_STORAGE_CORRUPT')) return undefined;
     throw error;

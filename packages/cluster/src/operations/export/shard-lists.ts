@@ -2,18 +2,16 @@
 // list once. Every change can be repeated.
 
 import { shardOf } from '@actor/core/internal';
-import type { RemindersByName } from '../../entity-engine/reminders/reminder.ts';
 import { KeyWriter } from './key-writer.ts';
 import type { DeletedKeysRecord } from './records.ts';
 import type { StoredType } from './stored-type.ts';
 
 interface Lists {
   readonly remembered: Set<string>;
-  readonly reminders: Map<string, RemindersByName>;
   readonly deleted: Pick<DeletedKeysRecord, 'atMs' | 'hashes'>[];
 }
 
-const createEmptyLists = (): Lists => ({ remembered: new Set(), reminders: new Map(), deleted: [] });
+const createEmptyLists = (): Lists => ({ remembered: new Set(), deleted: [] });
 
 export class ShardListChanges {
   readonly #type: StoredType;
@@ -28,10 +26,6 @@ export class ShardListChanges {
 
   remember(id: string): void {
     this.#add('remembered', shardOf(id, this.#type.shards), (ids) => ids.add(id));
-  }
-
-  setReminders(id: string, reminders: RemindersByName): void {
-    this.#add('reminders', shardOf(id, this.#type.shards), (list) => list.set(id, reminders));
   }
 
   addDeletedKeys({ shard, atMs, hashes }: DeletedKeysRecord): void {

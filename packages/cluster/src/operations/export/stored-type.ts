@@ -50,11 +50,8 @@ export const transferRefused = (why: string): ActorError =>
  * Reads a key without taking it from its owner. It retries, because a slow store can reject some of the many reads that
  * a page or a batch starts at once, and would do so again if the operator repeated the command.
  */
-export function readKey({ name, typeStore, runtime }: StoredType, key: string): Promise<StoredState> {
-  const { read } = typeStore.store;
-  if (read !== undefined) return retryStoreCall(runtime, () => read(key));
-  throw transferRefused(`The store of "${name}" can't be exported, because it has no "read" method.`);
-}
+export const readKey = ({ typeStore, runtime }: StoredType, key: string): Promise<StoredState> =>
+  retryStoreCall(runtime, () => typeStore.store.read(key));
 
 type EncodedState = Pick<StoredState, 'value' | 'events'>;
 
@@ -104,6 +101,6 @@ export async function requireCompleteIndex(type: StoredType): Promise<StateIndex
 async function findHiddenIndex({ typeStore }: StoredType): Promise<StateIndex | undefined> {
   const [inner, ...others] = typeStore.store.backends;
   if (typeof inner?.index?.keys !== 'function' || others.length > 0) return undefined;
-  const stored = await inner.read?.(typeStore.shardCountKey);
-  return stored?.value === undefined ? undefined : inner.index;
+  const stored = await inner.read(typeStore.shardCountKey);
+  return stored.value === undefined ? undefined : inner.index;
 }

@@ -118,7 +118,6 @@ export class FencedStoreWriter {
   }
 
   read(key: string): Promise<StoredState> {
-    assert.ok(this.store.read !== undefined, 'a store with an index must implement read');
     return this.store.read(key);
   }
 

@@ -279,7 +279,7 @@ export const secondaryIndexCases: readonly IndexCase[] = [
 
 export const rowCases: readonly IndexCase[] = [
   {
-    name: 'save and append can replace, keep or drop the index row, a save that retracts an event replaces it, and delete drops it',
+    name: 'save and append can replace, keep or drop the index row, and delete drops it',
     run: withOwner(async (owner) => {
       const assertRowAt = async (at: string | undefined): Promise<void> => {
         assert.equal(await owner.findAndFormat(), at === undefined ? '| k/1' : `k/1@${at} |`);
@@ -299,9 +299,6 @@ export const rowCases: readonly IndexCase[] = [
           await owner[write]('k/1', { row });
           await assertRowAt(at);
         }
-        await owner.append('k/1', { row: createTestRow('withdrawn') });
-        await owner.save('k/1', { row: createTestRow('c'), withdraws: true });
-        await assertRowAt('c');
         await owner.delete('k/1', { row: write === 'save' ? 'same' : createTestRow('d') });
         assert.deepEqual([await owner.findAndFormat(), (await owner.read('k/1')).row], ['|', undefined]);
       }

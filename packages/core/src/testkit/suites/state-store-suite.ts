@@ -242,13 +242,7 @@ const optionalMethodCases: readonly StoreCase[] = [
   {
     name: 'read returns the same state as load, without taking ownership',
     run: withStore(async (store, harness) => {
-      if (store.read === undefined) return;
-      const read = async (key: string): Promise<string> =>
-        formatState(
-          await harness.settle(
-            store.read?.(key) ?? Promise.reject(new Error('the store does not implement read()')),
-          ),
-        );
+      const read = async (key: string): Promise<string> => formatState(await harness.settle(store.read(key)));
       assert.equal(await read('k'), '0/0 -');
       await harness.assertRejects(store.save('k', encodeUtf8('x'), { epoch: 1, version: 1 }));
       await harness.load(store, 'k', 3);
@@ -345,7 +339,7 @@ const lifecycleCases: readonly StoreCase[] = [
         () => store.save('k', encodeUtf8('x'), fence),
         () => store.append('k', encodeUtf8('x'), fence),
         () => store.delete('k', fence),
-        ...(store.read === undefined ? [] : [async () => store.read?.('k')]),
+        () => store.read('k'),
       ];
       for (const call of calls) await harness.assertRejects(call(), 'ACTOR_NODE_NOT_STARTED');
       await harness.settle(store.start());

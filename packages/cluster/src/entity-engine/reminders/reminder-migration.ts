@@ -7,11 +7,11 @@
 import { ActorError, isActorError, type Logger } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
 import { MacrotaskBatch } from '../../primitives/macrotask-batch.ts';
-import type { ReminderIndex } from '../reminders/reminder-index.ts';
-import type { ReminderStore } from '../reminders/reminder-store.ts';
-import type { ReminderRecord } from '../reminders/reminder-record.ts';
+import type { ReminderIndex } from './reminder-index.ts';
+import type { ReminderStore } from './reminder-store.ts';
+import type { ReminderRecord } from './reminder-record.ts';
 import type { Shard } from '../shards/shard.ts';
-import type { ReminderList } from '../reminders/reminder-list.ts';
+import type { ReminderList } from './reminder-list.ts';
 
 /** The number of entities that are migrated concurrently. */
 const concurrentEntitiesMax = 20;
