@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { syncAncestors } from '../src/index.ts';
+import { syncAncestors } from '../src/plugin/index.ts';
 
 /**
  * Syncs a path under the mount point `/volume`, where syncing any directory above it fails with this code.

@@ -11,7 +11,7 @@ import {
 } from '@actor/core';
 import {
   type Envelope,
-  type Gateway,
+  type Bridge,
   type Recipient,
   type ReplySink,
   type StreamSink,
@@ -115,7 +115,7 @@ const origin = 'tcp://127.0.0.1:8081';
 const start = (aborted: unknown[] = []) => {
   const world = new TestSystem();
   const recipients: FakeRecipient[] = [];
-  const gateway: Gateway = {
+  const gateway: Bridge = {
     origin,
     recipient(address, uid) {
       const recipient = new FakeRecipient(address, uid);

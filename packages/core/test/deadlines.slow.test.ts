@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { Deadlines, type Pending, type Runtime } from '../src/index.ts';
+import { Deadlines, type Pending } from '../src/internal/index.ts';
+import { type Runtime } from '../src/index.ts';
 import { Simulation } from '../src/testkit/index.ts';
 
 test('a series of asks sets few timers, and leaves none armed soon after it ends', async () => {

@@ -1,18 +1,14 @@
 import { expect, test } from 'vitest';
 import { DeduplicationKeys } from '../src/cell/deduplication-keys.ts';
 
-function create(receiptsMax?: number) {
+function create(stored: readonly string[] = []) {
   const clock = { nowMs: 0 };
   const warnings: string[] = [];
   const kernel = {
     runtime: { monotonicMs: () => clock.nowMs },
     log: (_level: string, _fields: object, text: string) => void warnings.push(text),
   };
-  const keys = new DeduplicationKeys({
-    definition: receiptsMax === undefined ? {} : { receiptsMax },
-    kernel: kernel as never,
-    logFields: { actor: '/till' },
-  });
+  const keys = new DeduplicationKeys({ kernel: kernel as never, logFields: { actor: '/till' } }, stored);
   const add = (from: number, to: number): void => {
     for (let key = from; key < to; key += 1) keys.add(`pay ${key}`, false);
   };
@@ -38,8 +34,9 @@ test('an actor warns once when it must drop keys before they are ten minutes old
   expect([keys.has('pay 0'), warnings.length]).toEqual([false, 1]);
 });
 
-test('an actor remembers no more deduplication keys than an explicit receiptsMax allows', () => {
-  const { keys, add } = create(2);
-  add(0, 3);
-  expect([keys.has('pay 0'), [...keys]]).toEqual([false, ['pay 1', 'pay 2']]);
+test('a load evicts no stored key, also if the state has more than 1,000', () => {
+  const stored = Array.from({ length: 5_000 }, (_, key) => `stored ${key}`);
+  const { keys, add } = create(stored);
+  add(0, 1_000);
+  expect([...keys].slice(0, 5_000)).toEqual(stored);
 });

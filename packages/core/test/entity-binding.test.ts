@@ -1,29 +1,20 @@
-import {
-  actor,
-  type Actor,
-  ActorError,
-  type ActorRef,
-  ask,
-  protocol,
-  reliable,
-  restart,
-  stop,
-  tell,
-} from '@actor/core';
+// Tests how an actor uses the tenure that a cluster gives it. The actor starts its own writes, as a workflow run does.
+import { actor, type Actor, ActorError, type ActorRef, ask, protocol, reliable, tell } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import {
   EntityProtocol,
   type Envelope,
-  type Gateway,
-  type GatewayPort,
+  type Bridge,
   type KeptEvent,
   type KeptState,
   type Recipient,
   type StateKeeper,
   type Tenant,
-  type Tenure,
+  type OwnWritesContext,
+  withOwnWrites,
 } from '@actor/core/internal';
 import { expect, test } from 'vitest';
+import { workerTenure } from '../src/threads/worker-tenure.ts';
 import { collect, TestSystem } from './test-system.ts';
 
 const Clerk = protocol('clerk', {
@@ -38,36 +29,27 @@ const Clerk = protocol('clerk', {
   putLater: tell<string>(),
   putBeside: ask<number, void>(),
   fail: tell<void>(),
-  close: tell<void>(),
   askBeside: ask<number, void>(),
   doBeside: ask<() => PromiseLike<unknown>, void>(),
-  noteAndFail: ask<string, void>(),
   noteUntilStopping: ask<void, void>(),
 });
 
 /** The events that the test's entity has reported. */
 const events: string[] = [];
 
+const writer = (ctx: object) => ctx as OwnWritesContext<typeof Clerk.messages, unknown, unknown>;
+
 const clerk = actor(Clerk, {
   state: () => ({ written: '' }),
-  apply(state, event: string) {
-    if (event === 'poison') throw new Error('unreadable');
-    state.written += event;
-  },
-  supervise: (error) => ((error as Error).message === 'restart' ? restart() : stop()),
   onStop: (_, { kind }) => void events.push(kind),
   on: {
     askBeside: (_, ms) => void other?.ask.wait(ms),
     doBeside: (ctx, body) => ctx.work(body()),
     noteUntilStopping(ctx) {
       const note = async () => {
-        while (!ctx.stopping.aborted) await sleep(100).then(() => ctx.record('x'));
+        while (!ctx.stopping.aborted) await sleep(100).then(() => writer(ctx).record('x', {}));
       };
       ctx.work(note());
-    },
-    noteAndFail(ctx, text) {
-      void ctx.record(text);
-      throw new Error('restart');
     },
     write: (ctx, text) => void (ctx.state.written += text),
     read: ({ state, entityId: id, epoch }) => ({ id, epoch, written: state.written }),
@@ -77,23 +59,25 @@ const clerk = actor(Clerk, {
       other?.tell.write('late');
     },
     remind: (ctx, ms) => void ctx.after(ms, () => void events.push('reminded')),
-    keep: (ctx) => ctx.save(),
+    keep: (ctx) => writer(ctx).save({}),
     async note(ctx, text) {
-      await ctx.record(text);
+      await writer(ctx).record(text, {});
       return ctx.state.written;
     },
-    put: (ctx, text) => ctx.record(text),
-    putLater: (ctx, text) => sleep(100).then(() => ctx.record(text)),
-    putBeside: (ctx, ms) => void sleep(ms).then(() => ctx.record('beside')),
+    put: (ctx, text) => writer(ctx).record(text, {}),
+    putLater: (ctx, text) => sleep(100).then(() => writer(ctx).record(text, {})),
+    putBeside: (ctx, ms) => void sleep(ms).then(() => writer(ctx).record('beside', {})),
     fail() {
       throw new Error('broken');
     },
-    async close(ctx) {
-      await ctx.delete();
-      await sleep(100);
-      events.push(ctx.signal.aborted ? 'cut off' : 'closed');
-    },
   },
+});
+
+const storingClerk = withOwnWrites(clerk, {
+  apply: (state: { written: string }, event: string) => void (state.written += event),
+  repeaterOf: () => undefined,
+  onKilled() {},
+  onStopRequested() {},
 });
 
 let other: ActorRef<typeof Clerk> | undefined;
@@ -120,12 +104,13 @@ class RecordingKeeper implements StateKeeper {
     happen(event);
     this.#writes.push(receipt === undefined ? [event] : [event, receipt]);
   };
+  findReceipt = (): boolean => false;
   delete = async (receipts: Iterable<string>): Promise<void> =>
     void this.#writes.push(`nothing after ${[...receipts].join(', ')}`);
 }
 
 /** Starts an entity as a cluster would, and records the callbacks that the cluster would get. */
-class EntityFixture implements Tenure {
+class EntityFixture {
   readonly world = new TestSystem();
   readonly entityId = 'one';
   readonly epoch = 7;
@@ -139,6 +124,8 @@ class EntityFixture implements Tenure {
 
   constructor(keeper?: StateKeeper) {
     this.keeper = keeper;
+    for (const [name, value] of Object.entries(workerTenure))
+      if (!(name in this)) Reflect.set(this, name, value);
     sleep = (ms) => pause(this.world.runtime, ms);
     const recipient: Recipient = {
       address: 'entity://clerk/one',
@@ -147,18 +134,16 @@ class EntityFixture implements Tenure {
       watch: (watcher) => this.tenant.watch(watcher),
       unwatch: (watcher) => this.tenant.unwatch(watcher),
     };
-    const gateway: Gateway = { origin: 'test://here:1', recipient: () => recipient };
-    const port: GatewayPort = this.world.system.attach(gateway);
+    const bridge: Bridge = { origin: 'test://here:1', recipient: () => recipient };
+    const port = this.world.system.attach(bridge);
     this.ref = port.ref('entity://clerk/one', { protocol: Clerk });
     this.self = this.ref;
-    this.tenant = port.settle(clerk as unknown as Actor, undefined, this);
+    this.tenant = port.settle((keeper ? storingClerk : clerk) as unknown as Actor, undefined, this as never);
   }
 
   inherit(envelope: Envelope): void {
     this.inherited.push(envelope);
   }
-
-  failed(): void {}
 
   ended(): void {
     this.hasEnded = true;
@@ -239,9 +224,6 @@ test('an entity starts from its stored state, and persists its events and saves'
   expect(await fixture.world.value(fixture.ref.ask.note('now'))).toBe('before now');
   await fixture.world.value(fixture.ref.ask.keep());
   expect(writes).toEqual([['now'], [{ written: 'before now' }]]);
-  // An event that `apply` rejects must not be stored, because it would fail every later owner.
-  await expect(fixture.world.value(fixture.ref.ask.note('poison'))).rejects.toThrow(/unreadable/);
-  expect(writes).toHaveLength(2);
 });
 
 test('deduplication keys are stored in the same write as the effects of their messages', async () => {
@@ -258,7 +240,6 @@ test('deduplication keys are stored in the same write as the effects of their me
   await world.value(till.write('c', { key: '3' }));
   await world.value(till.put('d', { key: '4' }));
   await world.value(ref.ask.keep());
-  await world.error(till.put('poison', { key: '5' }));
   expect(writes).toEqual([
     ['b', 'put 2'],
     ['d', 'put 4'],
@@ -274,21 +255,6 @@ test('a message’s deduplication key is stored by its own handler’s save, not
   await world.value(ref.ask.putBeside(50));
   await world.value(reliable(ref).tell.putLater('own', { key: '1' }));
   expect(writes).toEqual([['beside'], ['own', 'putLater 1']]);
-});
-
-test('an entity that deletes itself stops after the current message and hands back the queued ones', async () => {
-  const writes: unknown[] = [];
-  const fixture = new EntityFixture(
-    new RecordingKeeper(writes, { state: { written: '' }, receipts: ['put 1'] }),
-  );
-  const { world, ref } = fixture;
-  events.length = 0;
-  const closed = reliable(ref).tell.close(undefined, { key: '2' });
-  ref.tell.write('more');
-  await world.value(closed);
-  await world.advance();
-  expect(writes).toEqual(['nothing after put 1, close 2']);
-  expect([events, fixture.handedBack, fixture.hasEnded]).toEqual([['closed', 'deleted'], ['write'], true]);
 });
 
 test('a delete request is handled in order, after the messages that were sent before it', async () => {
@@ -386,22 +352,11 @@ test('rejected background work does not stop or restart the entity', async () =>
   expect((await world.value(ref.ask.read())).written).toBe('a');
 });
 
-test('a restarting entity waits for its pending writes before it loads its state', async () => {
-  const writes: unknown[] = [];
-  const recorder = new RecordingKeeper(writes, { state: { written: '' }, receipts: [] });
-  const { record } = recorder;
-  recorder.record = async (...given) => {
-    await sleep(100);
-    await record(...given);
-  };
-  recorder.restore = () => ({ state: { written: writes.flat().join('') }, receipts: [] });
-  const { world, ref } = new EntityFixture(recorder);
-  await world.error(ref.ask.noteAndFail('a'));
-  expect((await world.value(ref.ask.read())).written).toBe('a');
-});
-
-test('ctx.save() rejects with ACTOR_CONFIG_INVALID if the actor has no store', async () => {
+test('a write of an actor() is rejected with its upgrade step', async () => {
   const { world, ref } = new EntityFixture();
   const error = await world.error(ref.ask.keep());
-  expect(error).toMatchObject({ code: 'ACTOR_REMOTE', cause: { code: 'ACTOR_CONFIG_INVALID' } });
+  expect(error).toMatchObject({
+    code: 'ACTOR_REMOTE',
+    cause: { code: 'ACTOR_CONFIG_INVALID', message: expect.stringContaining('"Store state with durable()"') },
+  });
 });

@@ -4,7 +4,7 @@ import {
   type Actor,
   ActorSystem,
   ask,
-  entity,
+  durable,
   type HandlerContext,
   message,
   type Messages,
@@ -24,18 +24,14 @@ const User = protocol('user', {
 });
 const Task = protocol('task', { run: ask<void, unknown>() });
 
-const helper = (ctx: HandlerContext<(typeof User)['messages'], { name: string }, { name: string }>): string =>
-  ctx.path;
-
-const user = entity(User, {
+const user = durable(User, {
   state: (args: { name: string }) => ({ name: args.name }),
   local: () => ({ visits: 0 }),
   on: {
     rename(ctx, name) {
       expectTypeOf(ctx.state).toEqualTypeOf<{ name: string }>();
       expectTypeOf(ctx.local).toEqualTypeOf<{ visits: number }>();
-      ctx.state.name = name + helper(ctx);
-      ctx.become({ id: (next) => next.entityId });
+      ctx.state.name = name;
       // @ts-expect-error The name is misspelt.
       ctx.after(1, message('renmae', name));
     },
@@ -69,8 +65,8 @@ function runInHandler(body: (ctx: HandlerContext<(typeof Task)['messages'], unde
 const configError = (text: string) =>
   expect.objectContaining({ code: 'ACTOR_CONFIG_INVALID', message: expect.stringContaining(text) });
 
-describe('entity()', () => {
-  const notSpawnable = configError('"user" is defined with entity()');
+describe('durable()', () => {
+  const notSpawnable = configError('"user" is defined with durable()');
   const args = { name: 'Ada' };
 
   test('system.spawn, ctx.spawn and pool reject an entity at compile time and at run time', async () => {
@@ -89,9 +85,9 @@ describe('entity()', () => {
     expect(() => spawn(user)).toThrow(notSpawnable);
   });
 
-  test('entity() rejects a definition that lacks a handler', () => {
+  test('durable() rejects a definition that lacks a handler', () => {
     // @ts-expect-error The handler for `run` is missing.
-    expect(() => entity(Task, { on: {} })).toThrow(configError('on.run'));
+    expect(() => durable(Task, { on: {} })).toThrow(configError('on.run'));
   });
 
   test('ctx.entityId may be undefined in a definition from actor()', async () => {
@@ -101,6 +97,21 @@ describe('entity()', () => {
     });
     expect(id).toBeUndefined();
   });
+});
+
+test.each([
+  ['apply', () => {}, 'Store state with durable()'],
+  ['migrate', {}, 'Store state with durable()'],
+  ['stored', { encode: String, decode: String }, 'Store state with durable()'],
+  ['receiptsMax', 5_000, 'Remove the options for keys'],
+])('actor() rejects the option %s, and names the upgrade step', (name, value, step) => {
+  expect(() => actor(Task, { on: { run() {} }, [name]: value })).toThrow(
+    configError(`${name} has been removed (see "${step}"`),
+  );
+});
+
+test.each(['stored', 'receiptsMax'])('durable() rejects the removed option %s', (name) => {
+  expect(() => durable(Task, { on: { run() {} }, [name]: 1 })).toThrow(configError('in UPGRADING.md'));
 });
 
 test('ctx.entities and ctx.publish throw in a system without a cluster', async () => {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
-import { ActorError, actorErrorCodes, assert, isActorError } from '../src/index.ts';
+import { ActorError, actorErrorCodes, isActorError } from '../src/index.ts';
+import { assert } from '../src/plugin/index.ts';
 
 describe('ActorError', () => {
   test('the code of an ActorError determines retryable and outcome', () => {

@@ -2,7 +2,7 @@
 // on the other.
 import { expect } from 'vitest';
 
-import type { FileSystem } from '../src/index.ts';
+import type { FileSystem } from '../src/plugin/index.ts';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 

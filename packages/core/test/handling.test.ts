@@ -2,7 +2,7 @@
 import {
   actor,
   ask,
-  type Context,
+  type HandlerContext,
   type Headers,
   type Interceptor,
   message,
@@ -189,7 +189,7 @@ describe('header propagation', () => {
   test('every kind of message that a handler sends inherits its headers', async () => {
     const seen: (readonly [string, Headers | undefined])[] = [];
     const world = new TestSystem({ interceptors: [tracing(seen)] });
-    const sendAll = (ctx: Pick<Context<{}, unknown, unknown>, 'after'>): void => {
+    const sendAll = (ctx: Pick<HandlerContext<{}, unknown, unknown>, 'after'>): void => {
       next.tell.tell();
       void next.ask.ask();
       void next.stream.flow().next();

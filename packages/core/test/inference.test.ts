@@ -4,7 +4,6 @@ import {
   actor,
   ask,
   durable,
-  entity,
   pool,
   protocol,
   reliable,
@@ -278,7 +277,6 @@ test('a hook that is typed for fewer messages does not replace the messages of t
   const state = () => ({ parts: 0 });
   const definitions = [
     durable(File, { state, onStart: sweep, on: { part() {}, name: (ctx) => ctx.entityId } }),
-    entity(File, { state, onStart: sweep, on: { part() {}, name: (ctx) => ctx.entityId } }),
     actor(File, { state, onStart: sweep, on: { part() {}, name: (ctx) => ctx.path } }),
   ] as const;
   expectTypeOf<keyof (typeof definitions)[number]['protocol']['messages']>().toEqualTypeOf<'name' | 'part'>();

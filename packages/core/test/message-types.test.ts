@@ -2,7 +2,7 @@
 import {
   actor,
   ask,
-  type Context,
+  type DurableContext,
   type HandlerContext,
   message,
   type Message,
@@ -10,13 +10,9 @@ import {
   type Messages,
   type PayloadOf,
   protocol,
-  type SavedReminder,
-  type SaveOptions,
   stream,
   tell,
   type TellSpec,
-  type Timer,
-  type WakeOptions,
 } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 
@@ -33,7 +29,9 @@ type OrderContext = HandlerContext<OrderMessages, unknown, void>;
 
 const time = { afterMs: 1 };
 // The body is only type-checked and never run.
-const typeCheckOnly = (body: (ctx: OrderContext) => unknown): void => void body;
+const typeCheckOnly = (
+  body: (ctx: OrderContext, stored: DurableContext<OrderMessages, unknown, void>) => unknown,
+): void => void body;
 
 test('message() returns only the name and the payload', () => {
   expect(message('expire', { cents: 9 })).toStrictEqual({ name: 'expire', payload: { cents: 9 } });
@@ -42,19 +40,18 @@ test('message() returns only the name and the payload', () => {
 
 describe('the message of a timer or a reminder', () => {
   test('each tell and ask of the protocol is accepted', () => {
-    typeCheckOnly(async (ctx) => {
+    typeCheckOnly((ctx, stored) => {
       ctx.after(1, message('close'));
       ctx.after(1, message('total'));
       ctx.after(1, message('note'));
       ctx.after(1, message(ctx.isOwner ? 'close' : 'total'));
       ctx.every(1, message('ship', { by: 'air', skus: [] }), { keepAlive: true });
-      await ctx.remind('x', time, message('expire', { cents: 9 }));
-      await ctx.save({ remind: [{ name: 'x', time, message: message('note', 'text') }] });
+      stored.remind('x', time, message('expire', { cents: 9 }));
     });
   });
 
   test('an unknown name is a compile error', () => {
-    typeCheckOnly(async (ctx) => {
+    typeCheckOnly((ctx, stored) => {
       // @ts-expect-error The name is misspelt.
       ctx.after(1, message('clsoe'));
       // @ts-expect-error The name is misspelt.
@@ -62,11 +59,7 @@ describe('the message of a timer or a reminder', () => {
       // @ts-expect-error One of the two names is misspelt.
       ctx.after(1, message(ctx.isOwner ? 'close' : 'clsoe'));
       // @ts-expect-error The name is misspelt.
-      await ctx.remind('x', time, message('clsoe'));
-      // @ts-expect-error The name is misspelt.
-      await ctx.save({ remind: { name: 'x', time, message: message('clsoe') } });
-      // @ts-expect-error The name is misspelt.
-      await ctx.record({}, { remind: [{ name: 'x', time, message: message('clsoe') }] });
+      stored.remind('x', time, message('clsoe'));
       // @ts-expect-error A timer can't open a stream.
       ctx.after(1, message('changes'));
     });
@@ -100,22 +93,14 @@ describe('the message of a timer or a reminder', () => {
 
 describe('code that does not know the message at compile time', () => {
   test('timers and reminders accept a message whose name or payload is untyped', () => {
-    typeCheckOnly((ctx) => async (plain: Message, name: string, payload: unknown, step: number) => {
+    typeCheckOnly((ctx, stored) => (plain: Message, name: string, payload: unknown, step: number) => {
       ctx.after(1, plain);
       ctx.after(1, { name, payload });
       ctx.after(1, message(name));
       ctx.after(1, message(name, { any: 'thing' }));
       ctx.after(1, message(`step${step}`));
       ctx.after(1, message('expire', payload));
-      await ctx.remind('x', time, plain);
-    });
-  });
-
-  test('ctx.save and ctx.record accept options whose types do not name a protocol', () => {
-    typeCheckOnly((ctx) => async (save: SaveOptions, wake: WakeOptions, remind: SavedReminder[]) => {
-      await ctx.save(save);
-      await ctx.record({}, wake);
-      await ctx.save({ remind });
+      stored.remind('x', time, plain);
     });
   });
 
@@ -140,9 +125,8 @@ describe('code that does not know the message at compile time', () => {
       ctx.after(1, message('close'));
       ctx.after(1, message('expire', { cents: 9 }));
       ctx.after(1, message(name));
-      return ctx.save({ remind: { name, time, message: message('close') } });
     };
-    const someProtocol = <M extends { close: TellSpec<void> }>(ctx: Context<M, unknown, void>) =>
+    const someProtocol = <M extends { close: TellSpec<void> }>(ctx: HandlerContext<M, unknown, void>) =>
       ctx.after(1, message('close'));
     const anyName = <N extends string>(ctx: OrderContext, name: N) => ctx.after(1, message(name));
     const ownName = <N extends keyof OrderMessages>(
@@ -158,9 +142,10 @@ describe('code that does not know the message at compile time', () => {
           ctx.after(1, message('reset'));
         },
       });
-    const untyped = (ctx: Pick<HandlerContext<Messages, unknown, void>, 'after' | 'save'>) =>
+    const untyped = (ctx: Pick<HandlerContext<Messages, unknown, void>, 'after'>) =>
       ctx.after(1, message('anything', 1));
-    const empty = (ctx: Pick<Context<{}, unknown, void>, 'after'>) => ctx.after(1, message('anything', 1));
+    const empty = (ctx: Pick<HandlerContext<{}, unknown, void>, 'after'>) =>
+      ctx.after(1, message('anything', 1));
     // oxlint-disable-next-line typescript/no-explicit-any -- applications use `any` for the context of any actor
     const unchecked = (ctx: HandlerContext<any, unknown, void>) => ctx.after(1, message('anything', 1));
     typeCheckOnly((ctx) => [
@@ -173,20 +158,5 @@ describe('code that does not know the message at compile time', () => {
       empty(ctx),
       unchecked(ctx),
     ]);
-  });
-
-  test('a hand-written test double of Context compiles without entities(), publish() or typed messages', () => {
-    typeCheckOnly((ctx) => {
-      // oxlint-disable-next-line typescript/unbound-method -- the methods are only left out
-      const { entities: _entities, publish: _publish, ...others } = ctx;
-      const fake: Context<OrderMessages, unknown, void> = {
-        ...others,
-        after: (_ms: number, _body: (() => void | Promise<void>) | Message): Timer => ({ cancel() {} }),
-        save: async (_options?: SaveOptions) => {},
-        record: async (_event: unknown, _options?: WakeOptions) => {},
-      };
-      const narrowed: { save: (options?: SaveOptions) => Promise<void> } = fake;
-      return narrowed;
-    });
   });
 });

@@ -3,7 +3,6 @@ import {
   actor,
   ask,
   live,
-  noMetrics,
   protocol,
   refuse,
   resume,
@@ -12,6 +11,7 @@ import {
   type Labels,
   type Metrics,
 } from '../src/index.ts';
+import { noMetrics } from '../src/plugin/index.ts';
 import { TestSystem } from './test-system.ts';
 
 /** A metrics back end that records every series. */

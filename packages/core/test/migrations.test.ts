@@ -2,7 +2,8 @@
 
 import { describe, expect, test } from 'vitest';
 
-import { actor, type ActorDefinition, ask, protocol, versionAfter } from '../src/index.ts';
+import { versionAfter } from '../src/contract/migrations.ts';
+import { ask, durable, type DurableDefinition, protocol } from '../src/index.ts';
 
 const Auction = protocol('auction', { bid: ask<number, number>() });
 const on = { bid: (_: unknown, amount: number): number => amount };
@@ -26,10 +27,10 @@ describe('migrations', () => {
       2: { event: (old: number) => ({ amount: old }) },
       3: { state: (old: { bids: number }) => ({ ...old, history: [] }) },
     };
-    expect(actor(Auction, { state, on, migrate: steps }).definition.migrate).toBe(steps);
+    expect(durable(Auction, { state, on, migrate: steps }).definition.migrate).toBe(steps);
     // @ts-expect-error -- the current state also has a history
-    actor(Auction, { state, on, migrate: { 1: { state: (old: { bids: number }) => old } } });
-    actor(Auction, {
+    durable(Auction, { state, on, migrate: { 1: { state: (old: { bids: number }) => old } } });
+    durable(Auction, {
       state,
       on,
       migrate: {
@@ -41,12 +42,12 @@ describe('migrations', () => {
   });
 
   test('migrations can be part of a separately declared definition', () => {
-    const definition: ActorDefinition<typeof Auction.messages, Bids, void> = {
+    const definition: DurableDefinition<typeof Auction.messages, Bids, void> = {
       state,
       on,
       migrate: { 1: { state: (old: Bids) => old } },
     };
-    expect(versionAfter(actor(Auction, definition).definition.migrate)).toBe(2);
+    expect(versionAfter(durable(Auction, definition).definition.migrate)).toBe(2);
   });
 
   test.each([
@@ -54,8 +55,8 @@ describe('migrations', () => {
     ['a version that is not a number', { one: {} }, 'migrate'],
     ['a version below 1', { 0: {} }, 'migrate'],
     ['a step that is not a function', { 2: { state: 'history' } }, 'migrate.2'],
-  ])('actor() rejects migrations with %s', (_, migrate, path) => {
-    expect(() => actor(Auction, { state, on, migrate } as never)).toThrow(
+  ])('durable() rejects migrations with %s', (_, migrate, path) => {
+    expect(() => durable(Auction, { state, on, migrate } as never)).toThrow(
       expect.objectContaining({ code: 'ACTOR_CONFIG_INVALID', details: expect.objectContaining({ path }) }),
     );
   });

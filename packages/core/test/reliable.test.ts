@@ -37,7 +37,6 @@ class Shop {
       this.states.push(done);
       return done;
     },
-    receiptsMax: 3,
     mailbox: bounded(2, 'reject'),
     supervise: (error) => ((error as Error).message === 'resume' ? resume() : restart()),
     on: {

@@ -10,14 +10,14 @@ import {
   resume,
   stream,
   tell,
-  type Context,
+  type HandlerContext,
   type Directive,
 } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { collect, failure, TestSystem } from './test-system.ts';
 
 const Unit = protocol('unit', { boom: tell(), add: tell(), total: ask<void, number>() });
-type UnitContext = Context<(typeof Unit)['messages'], { total: number }, void>;
+type UnitContext = HandlerContext<(typeof Unit)['messages'], { total: number }, void>;
 
 /** Creates an actor that leaks its context, as code that isn't awaited does. */
 const leakyActor = (contexts: UnitContext[], onStop?: (ctx: UnitContext) => void) =>
@@ -75,7 +75,7 @@ describe('a context from before a restart or stop', () => {
 
   test('a stale context cannot stash the current message or see its sender', async () => {
     const world = new TestSystem();
-    const contexts: Context<(typeof Waiting)['messages'], undefined, void>[] = [];
+    const contexts: HandlerContext<(typeof Waiting)['messages'], undefined, void>[] = [];
     const Waiting = protocol('waiting', { wait: ask<void, string>(), boom: tell() });
     const ref = world.system.spawn(
       actor(Waiting, {

@@ -2,7 +2,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { afterAll, describe, expect, test } from 'vitest';
 
-import { afterReactions, type Runtime, systemRuntime } from '../src/index.ts';
+import { afterReactions } from '../src/internal/index.ts';
+import { type Runtime, systemRuntime } from '../src/index.ts';
 import { Simulation } from '../src/testkit/index.ts';
 
 type Scenario = <T>(body: (runtime: Runtime) => Promise<T>) => Promise<T>;

@@ -2,7 +2,8 @@ import dns from 'node:dns';
 
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
-import { type DatagramPort, type NodeAddress, systemDatagrams } from '../src/index.ts';
+import { type DatagramPort, systemDatagrams } from '../src/plugin/index.ts';
+import { type NodeAddress } from '../src/index.ts';
 
 const open: DatagramPort[] = [];
 const bind = async (host: string, port = 0): Promise<DatagramPort> => {

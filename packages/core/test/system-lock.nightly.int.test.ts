@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { systemFiles } from '../src/index.ts';
+import { systemFiles } from '../src/plugin/index.ts';
 import { lockDirectory } from '../src/runtime/system-lock.ts';
 
 const isLinux = process.platform === 'linux';

@@ -2,7 +2,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, test, vi } from 'vitest';
 
-import { afterReactions, systemRuntime } from '../src/index.ts';
+import { afterReactions } from '../src/internal/index.ts';
+import { systemRuntime } from '../src/index.ts';
 
 describe('the Node.js runtime', () => {
   test('the Node.js runtime never fires a timer early', async () => {

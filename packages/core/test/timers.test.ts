@@ -2,7 +2,7 @@ import {
   actor,
   ask,
   bounded,
-  type Context,
+  type HandlerContext,
   type Interceptor,
   message,
   protocol,
@@ -163,7 +163,7 @@ describe('a timer', () => {
     const bodies: readonly ((
       log: number[],
       at: () => number,
-      ctx: Pick<Context<{}, unknown, unknown>, 'every'>,
+      ctx: Pick<HandlerContext<{}, unknown, unknown>, 'every'>,
     ) => void)[] = [
       (log, at, ctx) => void ctx.every(10, () => void log.push(at())),
       (_log, _at, ctx) => void ctx.every(10, message('more')),

@@ -222,12 +222,35 @@ test('a stored deduplication key is not evicted by many messages that save nothi
 
 test('a half-full memory store stops archiving deduplication keys, and one warning is logged', async () => {
   const { sendAll, passivate, total, store, log } = await open({ totalMaxBytes: 60_000 });
-  await sendAll('add', 0, 800);
+  for (let first = 0; first < 800; first += 10) await sendAll('add', first, first + 10);
   await passivate();
   await sendAll('add', 0, 800);
   expect(await total()).toBe(800);
   expect(store.capacity?.()[0]?.used).toBeLessThan(45_000);
   expect(log.at('warn').filter((line) => line.includes('half full'))).toHaveLength(1);
+});
+
+test('a wrapper that drops the changes of a write makes reliable messages fail before any key is forgotten', async () => {
+  const { sendAll, passivate, total } = await open({ dropsChanges: true });
+  await expect(sendAll('add', 0, 1_000)).rejects.toMatchObject({ code: 'ACTOR_CONFIG_INVALID' });
+  const handled = await total();
+  await passivate();
+  await sendAll('add', 0, handled);
+  expect([handled > 0, await total()]).toEqual([true, handled]);
+});
+
+test('a store without items rejects reliable messages, and names the upgrade step', async () => {
+  const world = new World();
+  const cluster = await world.start('a', { joinAddresses: [] });
+  const store = Object.assign(memoryStateStore()(), { queue: undefined, items: undefined });
+  const till = cluster
+    .entities(tillsByStorage.snapshots, { store: () => store, stateLoss: 'accepted' })
+    .get('x');
+  await expect(world.simulation.settle(reliable(till).tell.add(undefined, { key: 'a' }))).rejects.toThrow(
+    '"Complete a custom store"',
+  );
+  till.tell.add();
+  expect(await world.simulation.settle(till.ask.total())).toBe(1);
 });
 
 test('deduplication keys are archived outside the entity’s state only after the store is upgraded', async () => {
@@ -238,7 +261,7 @@ test('deduplication keys are archived outside the entity’s state only after th
   expect(seen.moves).toBe(0);
   isEnabled = true;
   await simulation.advance(11_000);
-  await sendAll('add', 100, 150);
+  await sendAll('add', 100, 200);
   expect(seen.moves).toBeGreaterThan(0);
 });
 

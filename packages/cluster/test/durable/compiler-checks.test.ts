@@ -69,5 +69,5 @@ export const mistakes = () => [
 ];
 
 test('the definitions that the compiler accepts are valid at run time', () => {
-  expect([cart.isEntity, tally.protocol.name]).toEqual([true, 'tally']);
+  expect([cart.isDurable, tally.protocol.name]).toEqual([true, 'tally']);
 });

@@ -14,7 +14,7 @@ import { Simulation } from '@actor/core/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { type ListRecord, ReminderList } from '../../src/entity-engine/reminders/reminder-list.ts';
-import { ReminderMigration } from '../../src/entity-engine/legacy/reminder-migration.ts';
+import { ReminderMigration } from '../../src/entity-engine/reminders/reminder-migration.ts';
 import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import type { ShardSet } from '../../src/entity-engine/shards/shard-set.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
@@ -42,8 +42,7 @@ beforeEach(async () => {
     onOutcomeStored: () => {},
     mayActivate: () => true,
     copy: (value) => ({ copy: value, bytes: 1 }),
-    open: (shard, _, reminderIndex) =>
-      migration.run(shard, new ReminderList(noList), reminderIndex ?? expect.unreachable()),
+    open: (shard, _, reminderIndex) => migration.run(shard, new ReminderList(noList), reminderIndex),
     store: {
       type: 'bell',
       valueMaxBytes,
@@ -65,9 +64,10 @@ afterEach(() => reminders.stop());
 
 async function remind(name: string, length: number, time: ReminderTime): Promise<void> {
   for (let at = 0; at < length; at += 1) {
-    const own = reminders.forEntity({ id: `${name}${at}`, shard: shards.acquire(0, 1) });
-    await simulation.settle(own.set('a', time, message('ring')));
-    own.release();
+    const request = { name: 'a', time, message: message('ring'), ...reminders.factory.createSetAttempt() };
+    await simulation.settle(
+      reminders.set({ id: `${name}${at}`, shard: shards.acquire(0, 1) }, request, undefined),
+    );
   }
 }
 

@@ -1,4 +1,4 @@
-import { message, protocol, tell } from '@actor/core';
+import { message, protocol, type ReminderTime, tell } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import type { Delivery } from '../../src/entity-engine/reminders/delivery.ts';
@@ -21,7 +21,7 @@ function setUp() {
   const sent: Delivery[] = [];
   const reminders = new Reminders({
     ...typeContext(protocol('bell', { ring: tell() }), { runtime: simulation.runtime('a'), shards }),
-    store: undefined,
+    store: { index: { isUpgraded: async () => false } } as never,
     expiry: expiryWithoutPeers,
     onOutcomeStored: () => {},
     mayActivate: () => ownership.isHeld,
@@ -29,13 +29,20 @@ function setUp() {
     open: async () => new ReminderList(kept),
     send: (_, __, delivery) => void sent.push(delivery),
   });
-  const entity = reminders.forEntity({ id: '7', shard: shards.acquire(0, 1) });
-  return { simulation, table, ownership, sent, reminders, entity };
+  const remind = (time: ReminderTime) =>
+    simulation.settle(
+      reminders.set(
+        { id: '7', shard: shards.acquire(0, 1) },
+        { name: 'a', time, message: message('ring'), ...reminders.factory.createSetAttempt() },
+        undefined,
+      ),
+    );
+  return { simulation, table, ownership, sent, reminders, remind };
 }
 
 test('a queued reminder delivery is aborted while its node has no lease, and is sent again afterwards', async () => {
-  const { simulation, ownership, sent, reminders, entity } = setUp();
-  await simulation.settle(entity.set('a', { afterMs: 1 }, message('ring')));
+  const { simulation, ownership, sent, reminders, remind } = setUp();
+  await remind({ afterMs: 1 });
   await simulation.advance(100);
   for (ownership.isHeld of [false, true]) reminders.handleOwnerChange(0);
   await simulation.advance(6_000);
@@ -44,8 +51,8 @@ test('a queued reminder delivery is aborted while its node has no lease, and is 
 });
 
 test('the retry of an aborted delivery does not send the next occurrence early', async () => {
-  const { simulation, table, ownership, sent, reminders, entity } = setUp();
-  await simulation.settle(entity.set('a', { cron: '* * * * *' }, message('ring')));
+  const { simulation, table, ownership, sent, reminders, remind } = setUp();
+  await remind({ cron: '* * * * *' });
   while (sent.length === 0) await simulation.advance(1_000);
   ownership.isHeld = false;
   reminders.handleOwnerChange(0);

@@ -214,7 +214,7 @@ describe('a transaction with a reminder', () => {
 
   test('a reminder fires even if the previous owner stored it after the shard had moved', async () => {
     await save((ctx) => remind(ctx, day));
-    const { times } = (await store.read?.('bell/7')) ?? {};
+    const { times } = (await store.read('bell/7')) ?? {};
     store = spied();
     await restart();
     await advance(hour);
@@ -307,6 +307,9 @@ test('a store without an index rejects reminders and an expiry', async () => {
   const cause = { code: 'ACTOR_CONFIG_INVALID', message: expect.stringContaining('index') };
   for (const body of [(ctx) => remind(ctx, 1), (ctx) => ctx.deleteAt(now())] satisfies Body[])
     await expect(save(body)).rejects.toMatchObject({ cause });
+  await expect(settle(bells.remind('7', 'a', { afterMs: 1 }, message('ring', 'a')))).rejects.toMatchObject(
+    cause,
+  );
   expect(writes).toEqual([]);
 });
 
@@ -314,9 +317,7 @@ describe('a store that an earlier release has written to', () => {
   let isUpgraded: boolean;
   const ids = Array.from({ length: 100 }, (_, number) => `${number}`);
   const isListed = async (): Promise<boolean> => {
-    const lists = await Promise.all(
-      [0, 1, 2, 3].map(async (shard) => store.read?.(`bell:${shard}:reminders`)),
-    );
+    const lists = await Promise.all([0, 1, 2, 3].map(async (shard) => store.read(`bell:${shard}:reminders`)));
     return lists.some((list) => list?.value !== undefined || list?.events.length !== 0);
   };
   beforeEach(async () => {
@@ -355,12 +356,25 @@ describe('a store that an earlier release has written to', () => {
     },
   );
 
+  test('a node whose store has lost its index names the reminders that it can’t deliver, and they fire once it is back', async () => {
+    const { index } = store;
+    Object.assign(store, { index: undefined });
+    await restart();
+    await advance(second);
+    expect(node.health()).toMatchObject({
+      ready: false,
+      reasons: [expect.stringContaining('Complete a custom store')],
+    });
+    Object.assign(store, { index });
+    await restart();
+    await advance(10 * minute);
+    expect(fired.toSorted()).toEqual(ids.toSorted());
+  });
+
   test('a list that was compacted into a snapshot is migrated too', async () => {
     await settle(bells.delete('0'));
     await advance(2 * minute);
-    const lists = await Promise.all(
-      [0, 1, 2, 3].map(async (shard) => store.read?.(`bell:${shard}:reminders`)),
-    );
+    const lists = await Promise.all([0, 1, 2, 3].map(async (shard) => store.read(`bell:${shard}:reminders`)));
     expect(lists.filter((list) => list?.value !== undefined)).not.toEqual([]);
     isUpgraded = true;
     await restart();

@@ -135,7 +135,6 @@ export class WorkerActorHost implements TaskHost {
     this.serving = exchange.serving;
     this.#port = this.#system.attach({
       origin: this.#origin,
-      hasPeers: false,
       recipient: (address, uid) => new CrossThreadRecipient(exchange, address, uid),
     });
     this.#port.onDeadLetter((letter) => {

@@ -1,14 +1,12 @@
 // A minimal in-memory transport for testing the code above it. Every frame to a known address arrives.
+import { ActorError, formatAddress, type NodeAddress } from '../../src/index.ts';
 import {
-  ActorError,
-  formatAddress,
   type Lane,
-  type NodeAddress,
   type PeerIdentity,
   type Transport,
   type TransportContext,
   type TransportFactory,
-} from '../../src/index.ts';
+} from '../../src/plugin/index.ts';
 
 type Receiver = (from: PeerIdentity, frame: Uint8Array, lane: Lane) => void;
 

@@ -1,17 +1,13 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 
+import { ActorError, type Logger, type Metrics, type Runtime, silentLogger } from '../../src/index.ts';
 import {
-  ActorError,
-  type Logger,
-  type Metrics,
   noMetrics,
   pluginHost,
   type PeerIdentity,
   type PluginHost,
   type PluginHostOptions,
-  type Runtime,
-  silentLogger,
-} from '../../src/index.ts';
+} from '../../src/plugin/index.ts';
 import { Simulation } from '../../src/testkit/index.ts';
 import { FakeNetwork, type FakeTransport } from './fake-transport.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { LogGate, type LogBounds, type LogGateOptions, type LogWrite } from '../../src/index.ts';
+import { LogGate, type LogBounds, type LogGateOptions, type LogWrite } from '../../src/plugin/index.ts';
 
 const entries = (from: number, to: number) =>
   Array.from({ length: to - from + 1 }, (_, i) => ({

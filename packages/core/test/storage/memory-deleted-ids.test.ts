@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { memoryStateStore, StateTable } from '../../src/index.ts';
+import { memoryStateStore } from '../../src/index.ts';
+import { StateTable } from '../../src/plugin/index.ts';
 
 test('the memory store erases a deleted entity’s id, but keeps its fencing token', async () => {
   using claim = vi.spyOn(StateTable.prototype, 'claim');

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import { type OwnedState, type StateLimits, StateTable } from '../../src/index.ts';
+import { type OwnedState, type StateLimits, StateTable } from '../../src/plugin/index.ts';
 import { RandomStream } from '../../src/testkit/index.ts';
 
 const limits: StateLimits = { valueMaxBytes: 1_000, totalMaxBytes: 1_000_000 };

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { StorageLife } from '../../src/index.ts';
+import { StorageLife } from '../../src/plugin/index.ts';
 
 /** Creates a storage lifecycle with the given results for each open, and records its closes. */
 function storage(opens: readonly Promise<string>[]) {

@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 
-import type { NodeAddress, PeerIdentity, Transport } from '../../src/index.ts';
+import type { NodeAddress } from '../../src/index.ts';
+import type { PeerIdentity, Transport } from '../../src/plugin/index.ts';
 import {
   FaultNetwork,
   faultNetwork,

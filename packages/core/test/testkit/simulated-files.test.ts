@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import type { FileSystem } from '../../src/index.ts';
+import type { FileSystem } from '../../src/plugin/index.ts';
 import { SimulatedFiles, Simulation, type SimulatedRuntime } from '../../src/testkit/index.ts';
 import { filesContract } from '../files-contract.ts';
 

@@ -5,7 +5,7 @@ import {
   type ActorDefinition,
   type ActorRef,
   ask,
-  entity,
+  durable,
   live,
   type LiveView,
   type Messages,
@@ -30,7 +30,7 @@ const views = { lines: () => [], unread: () => 0 };
 const typeCheckOnly = (body: (room: ActorRef<typeof Room>) => unknown): void => void body;
 
 test('the types of a view function come from the protocol and the definition', () => {
-  entity(Room, {
+  durable(Room, {
     state,
     local: () => ({ readBy: new Map<string, number>() }),
     views: {
@@ -49,7 +49,7 @@ test('mistakes in a definition do not compile', () => {
     // @ts-expect-error `views` is missing
     actor(Room, { on });
     // @ts-expect-error `views` is missing
-    entity(Room, { on });
+    durable(Room, { on });
     // @ts-expect-error one view is missing
     actor(Room, { on, views: { lines: () => [] } });
     // @ts-expect-error the protocol has no such view
@@ -67,7 +67,7 @@ test('mistakes in a definition do not compile', () => {
     // @ts-expect-error a shared view has no user
     actor(Room, { on, views: { ...views, lines: ({ subject }) => [subject] } });
     // @ts-expect-error a view can't write
-    entity(Room, { on, views: { ...views, unread: (ctx) => (ctx.save(), 0) } });
+    durable(Room, { on, views: { ...views, unread: (ctx) => (ctx.delete(), 0) } });
   });
 });
 
