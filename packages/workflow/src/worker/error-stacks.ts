@@ -45,7 +45,13 @@ export class ErrorStacks {
   formatStackWithCauses(name: StepName, error: unknown): string {
     const chain = describeCauseChain(error);
     const texts = chain.map(({ text }) => text);
-    const failure = this.#failuresByStep.get(toStepCacheKey(name));
+    // A run whose function has thrown is stuck at no step, so the error may come from any step of the round.
+    const isCandidate = (key: string): boolean =>
+      name.step === undefined ? key.startsWith(toStepCacheKey(name)) : key === toStepCacheKey(name);
+    const [, failure] =
+      [...this.#failuresByStep].findLast(
+        ([key, { message }]) => isCandidate(key) && chain.some((one) => one.message === message),
+      ) ?? [];
     const copy = chain.findIndex(({ message }) => message === failure?.message);
     return joinCauses(failure === undefined || copy < 0 ? texts : [...texts.slice(0, copy), failure.stack]);
   }
