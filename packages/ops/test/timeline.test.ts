@@ -22,12 +22,12 @@ test('a running workflow that has not recorded the start of a step shows a place
   expect(stepsOf('running', {})).toEqual(['the next step: running']);
 });
 
-test('a step that the engine could not finish is shown as failed', () => {
+test('a step that the engine could not finish is shown as stuck', () => {
   const fault = { name: 'WorkflowError', message: 'too large' };
-  expect(stepsOf('stuck', { waits: { 'step 1 pay': { tries: 0, fault } } })).toEqual(['pay: failed']);
+  expect(stepsOf('stuck', { waits: { 'step 1 pay': { tries: 0, fault } } })).toEqual(['pay: stuck']);
 });
 
-test('a step of a strict run that has used up its attempts is stuck, until a cancellation abandons it', () => {
+test('a step that has used up its attempts is stuck, until a cancellation abandons it', () => {
   const entries = [{ kind: 'strict', name: 'a strict run', is: 'done', atMs: 0 }] as const;
   const wait = { tries: 0, fault: { name: 'Error', message: 'down' } };
   const waits = { 'step 1 ship': wait };

@@ -76,7 +76,7 @@ interface HistoryEntry {
 export interface TimelineStep {
   readonly title: string;
   /**
-   * The status of the step. `stuck` means that the step of a strict run has no outcome yet, and waits for a retry
+   * The status of the step. `stuck` means that the step has no outcome yet, and waits for a retry
    * of the run. `abandoned` means that the run no longer waits for the step.
    */
   readonly is: 'done' | 'failed' | 'stuck' | 'waiting' | 'running' | 'abandoned';
@@ -140,7 +140,6 @@ export function buildTimeline({
       });
   }
   const faultStatus = (kind: string): TimelineStep['is'] => {
-    if (entries[0]?.kind !== 'strict') return 'failed';
     // A cancelled run only waits for the steps that undo others.
     return cancellation === undefined || (kind === 'undo' && summary.state !== 'cancelled')
       ? 'stuck'
