@@ -113,9 +113,10 @@ test.each([
 ])('health() warns before the size limit is reached by the reminders of %s', async (_, store) => {
   const node = await startAlone();
   const notes = notesOf(node, store);
-  for (let count = 0; warningsOf(node).length === 0; count += 1)
+  const warnings = () => warningsOf(node).filter((line) => !line.includes('is not upgraded'));
+  for (let count = 0; warnings().length === 0; count += 1)
     await settle(notes.remind('1', `${count}`, { afterMs: 1e9 }, message('ring', 'x'.repeat(700))));
-  expect(warningsOf(node)).toEqual([expect.stringContaining('reminders.bytes of "note"')]);
+  expect(warnings()).toEqual([expect.stringContaining('reminders.bytes of "note"')]);
 });
 
 test('the disk usage of the Raft log is measured in the background, and its warning is logged once', async () => {
