@@ -6,7 +6,7 @@ import { reliable } from '@actor/core';
 import { expect, test } from 'vitest';
 import { isFullSizeOn } from '../../testkit/test/rotation.mjs';
 import { seatCents } from '../../../examples/tickets/src/protocol.ts';
-import { SimulatedShop } from './simulated-shop.ts';
+import { keyMaxBytes, SimulatedShop } from './simulated-shop.ts';
 
 type Page = ReturnType<SimulatedShop['open']>;
 
@@ -38,8 +38,8 @@ async function disturb(shop: SimulatedShop, day: number): Promise<void> {
 }
 
 /** Checks the seats and the money after each visit, and returns the store's largest size on each day. */
-function simulateDays(days: number, options: object): Promise<number[]> {
-  return SimulatedShop.run({ nodes: 3, entityOptions: options }, async (shop) => {
+function simulateDays(days: number): Promise<number[]> {
+  return SimulatedShop.run({ nodes: 3 }, async (shop) => {
     const pages = Array.from({ length: customerCount }, (_, customer) => shop.open(`customer-${customer}`));
     let takenSeats: string[] = [];
     shop.open('watcher').seats.subscribe(({ value = [] }) => {
@@ -64,23 +64,19 @@ function simulateDays(days: number, options: object): Promise<number[]> {
   });
 }
 
-/** Returns the largest size relative to that of the second day. */
-const growthOf = (sizes: readonly number[]): number => Math.max(...sizes) / (sizes[1] ?? NaN);
+/** Each visit passes its own key to the show and to a wallet. */
+const keysPerDay = 2 * visitsPerDay * customerCount;
 /** Leaves room for longer counters, and for the tombstone of a refused gift whose cleanup is interrupted. */
 const growthMax = 1.02;
 /** Ten days include each kind of restart. */
 const lastDay = isFullSizeOn('Friday') ? 30 : 10;
 
 test(
-  `with the edition's defaults, the store is level from day 2 to day ${lastDay}`,
+  `from day 2 to day ${lastDay}, the store grows only by the callers' keys`,
   { timeout: 900_000 },
   async () => {
-    const sizes = await simulateDays(lastDay, {});
-    expect(growthOf(sizes), sizes.join(' ')).toBeLessThan(growthMax);
+    const sizes = (await simulateDays(lastDay)).slice(1);
+    const withoutKeys = sizes.map((bytes, day) => bytes - day * keysPerDay * keyMaxBytes);
+    expect(Math.max(...withoutKeys) / (sizes[0] ?? NaN), sizes.join(' ')).toBeLessThan(growthMax);
   },
 );
-
-test('the store grows if keys are also retained by count', async () => {
-  const sizes = await simulateDays(5, { deduplicateBy: 'time-and-count' });
-  expect(growthOf(sizes)).toBeGreaterThan(growthMax);
-});

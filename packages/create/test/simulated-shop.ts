@@ -18,8 +18,6 @@ import { Internet, SimulatedGateway } from '../../gateway/test/internet.ts';
 
 interface ShopOptions {
   readonly nodes: number;
-  /** Replaces the options with which the tutorial hosts its show and wallets. */
-  readonly entityOptions?: object | undefined;
 }
 
 interface ShopNode {
@@ -33,6 +31,9 @@ const timing = { heartbeatIntervalMs: 2_000, suspectTimeoutMs: 2_000, leaseMs: 8
 const raftTiming = { heartbeatIntervalMs: 1_000, electionTimeoutMs: 3_000 };
 const addressOf = (host: string) => ({ host, port: 1 });
 
+/** The size of a key that a customer passes. It stays in the store while it is among the entity's last 1,000. */
+export const keyMaxBytes = 38;
+
 export class SimulatedShop {
   readonly names: readonly string[];
   readonly loggedErrors: unknown[] = [];
@@ -42,12 +43,10 @@ export class SimulatedShop {
   readonly #disks = new Map<string, SimulatedFiles>();
   readonly #nodes = new Map<string, ShopNode>();
   readonly #browsers = this.#simulation.runtime('browsers');
-  readonly #entityOptions: object | undefined;
   #offsetMs = 0;
 
-  private constructor({ nodes, entityOptions }: ShopOptions) {
+  private constructor({ nodes }: ShopOptions) {
     this.names = Array.from({ length: nodes }, (_, index) => `node-${index}`);
-    this.#entityOptions = entityOptions;
   }
 
   static run<T>(options: ShopOptions, body: (shop: SimulatedShop) => Promise<T>): Promise<T> {
@@ -134,25 +133,13 @@ export class SimulatedShop {
       runtime,
       logger,
     });
-    const app = this.#hostApp(cluster);
+    const app = shopApp(cluster, replicatedState({ storage: simulatedReplica({ dir: '/states' }) }));
     const web = simulateGateway(name, app);
     this.#internet.gateways.set(name, web);
     await cluster.open(web);
     await cluster.start();
     while (!cluster.health().ready) await this.sleep(100);
     this.#nodes.set(name, { cluster, runtime, app });
-  }
-
-  #hostApp(cluster: ClusterManager): App {
-    const store = replicatedState({ storage: simulatedReplica({ dir: '/states' }) });
-    const host = cluster.entities.bind(cluster) as (type: object, options: object) => unknown;
-    const intercept = (type: { protocol?: { name: string } }, options: object) => {
-      const name = type.protocol?.name;
-      const isReplaced = name === 'show' || name === 'wallet';
-      return host(type, isReplaced ? (this.#entityOptions ?? options) : options);
-    };
-    using _ = vi.spyOn(cluster, 'entities').mockImplementation(intercept as never);
-    return shopApp(cluster, store);
   }
 }
 

@@ -155,21 +155,16 @@ test("a log line's fields don't decide what it is about", async () => {
   ]);
 });
 
-test('a failed write whose error the caller catches is only a warning', async () => {
-  const Note = protocol('note', { write: ask<string>() });
-  const careful = durable(Note, {
+test('a state that is too large to store is a problem, even if the caller catches the error', async () => {
+  const growing = durable(protocol('note', { write: ask<string>() }), {
     state: () => ({ text: '' }),
     on: { write: (ctx, text) => void (ctx.state.text = text) },
   });
-  const { warnings } = await rehearse(
-    {
-      host: defineApp((cluster) => cluster.entities(careful)),
-      file: writeExport([note({ text: '' })]),
-      skipMs: 0,
-    },
-    ({ app }) => expect(app.get('n').ask.write('x'.repeat(3_000_000))).rejects.toThrow('valueMaxBytes'),
+  const host = defineApp((cluster) => cluster.entities(growing));
+  const rehearsal = rehearse({ host, file: writeExport([note({ text: '' })]), skipMs: 0 }, ({ app }) =>
+    expect(app.get('n').ask.write('x'.repeat(3_000_000))).rejects.toThrow('valueMaxBytes'),
   );
-  expect(warnings).toMatchObject([{ kind: 'logged', message: expect.stringContaining('valueMaxBytes') }]);
+  expect((await failureOf(rehearsal)).causes).toMatchObject([{ at: 'write', code: 'ACTOR_STORAGE_FULL' }]);
 });
 
 const Job = protocol('job', { run: ask<string, unknown>(), go: tell() });
