@@ -13,7 +13,7 @@ const usualSeeds = [1, 2, 13, 22, 27, 44, 48];
  * The default seeds for views. Together they check every rule and inject every fault. In the last one, a
  * full send queue ends a relayed connection.
  */
-const usualViewSeeds = [26, 34, 35, 49, 63, 1_472_516_545];
+const usualViewSeeds = [17, 26, 34, 35, 49, 63, 1_472_516_545];
 /** The number of random seeds that check every rule and inject every fault, with near certainty. */
 const coveringSeedsMin = 200;
 

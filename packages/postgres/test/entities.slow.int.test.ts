@@ -15,7 +15,7 @@ interface Line {
 
 const Cart = protocol('cart', {
   add: ask<string, number>(),
-  open: ask<string, void>(),
+  rename: ask<string, void>(),
   lines: ask<void, readonly Line[]>(),
 });
 const cart = durable(Cart, {
@@ -30,11 +30,7 @@ const cart = durable(Cart, {
       ctx.record({ sku, at: new Date(1_700_000_000_000) });
       return ctx.state.lines.length;
     },
-    // A transaction with several events is stored as a snapshot.
-    open(ctx, name) {
-      ctx.record({ name: 'new' });
-      ctx.record({ name });
-    },
+    rename: (ctx, name) => ctx.record({ name }),
     lines: (ctx) => ctx.state.lines,
   },
 });
@@ -92,7 +88,7 @@ describe.skipIf(!hasPostgres)('entities with their state in PostgreSQL', () => {
 
   test('a new node loads the state that the previous node saved, and the state is readable with SQL', async () => {
     const carts = await start('one');
-    await carts.get('ada').ask.open('Ada’s');
+    await carts.get('ada').ask.rename('Ada’s');
     await carts.get('ada').ask.add('book');
     const found = `select key, state->0->>'name' as name, (select count(*)::int from actor.entity_event e where e.id = s.id) as events from actor.entity s where key like 'cart/%'`;
     expect(await rows(found)).toEqual([{ key: 'cart/ada', name: 'Ada’s', events: 1 }]);

@@ -9,7 +9,7 @@ import { hasPostgres, PostgresServer } from './server.int.ts';
 
 type Value = null | boolean | number | Date | string;
 
-const Cell = protocol('cell', { save: ask<Value>(), record: ask<Value>(), commit: ask<[Value, string]>() });
+const Cell = protocol('cell', { record: ask<Value>(), commit: ask<[Value, string]>() });
 const index = { fields: ({ value }: { value: Value }) => ({ value }), lists: [['value']] } as const;
 
 describe.skipIf(!hasPostgres)('entity queries in PostgreSQL', () => {
@@ -28,11 +28,6 @@ describe.skipIf(!hasPostgres)('entity queries in PostgreSQL', () => {
         state: () => ({ value: null as Value }),
         apply: (_, value: Value) => ({ value }),
         on: {
-          // A transaction with several events is stored as a snapshot.
-          save(ctx, value) {
-            ctx.record(null);
-            ctx.record(value);
-          },
           record: (ctx, value) => ctx.record(value),
           commit(ctx, [value, sql]) {
             ctx.record(value);
@@ -52,8 +47,11 @@ describe.skipIf(!hasPostgres)('entity queries in PostgreSQL', () => {
     const cells = node.entities(cell, { ...options, index });
     const long = 'x'.repeat(300);
     const values = [null, false, true, -1.5, 0, 1e21, new Date(-1), '', '\0', 'B', 'a', long, '\ud800', '😀'];
-    for (const [at, value] of values.entries())
-      await cells.get(`${at}`).ask[at % 2 ? 'save' : 'record'](value);
+    for (const [at, value] of values.entries()) {
+      // An entity's first event is stored as a snapshot, and its second is appended.
+      if (at % 2 === 0) await cells.get(`${at}`).ask.record('first');
+      await cells.get(`${at}`).ask.record(value);
+    }
     const items = values.map((value, at) => ({ id: `${at}`, value }));
     const first = await cells.find({ orderBy: 'value', limit: 8 });
     const rest = await cells.find({ orderBy: 'value', after: first.next });
@@ -77,7 +75,7 @@ describe.skipIf(!hasPostgres)('entity queries in PostgreSQL', () => {
     await earlier.node
       .entities(earlier.cell, { ...earlier.options, index })
       .get('7')
-      .ask.save(25);
+      .ask.record(25);
     await earlier.node.stop();
     const { node, define, options } = await start('migrated');
     const migrate = { 1: { state: ({ value }: { value: number }) => ({ value: value * 100 }) } };
@@ -95,7 +93,7 @@ describe.skipIf(!hasPostgres)('entity queries in PostgreSQL', () => {
   test('an index added later is built, and queries never return partial results', async () => {
     const earlier = await start('later');
     const plain = earlier.node.entities(earlier.cell, earlier.options);
-    const save = (at: number): Promise<void> => plain.get(`${at}`).ask.save(at % 3, { timeoutMs: 30_000 });
+    const save = (at: number): Promise<void> => plain.get(`${at}`).ask.record(at % 3, { timeoutMs: 30_000 });
     await Promise.all(Array.from({ length: 300 }, (_, at) => save(at)));
     await earlier.node.stop();
     const { node, cell, options } = await start('later');

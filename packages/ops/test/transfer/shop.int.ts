@@ -153,7 +153,8 @@ export async function fillShop(shop: Shop, hasIndex = true): Promise<void> {
   await carts.get(oddId).ask.put(oddValue);
   await addWithKey(shop, oddId, 40);
   await carts.get(oddId).ask.note(['one', 'two']);
-  await addWithKey(shop, 'events', 0);
+  // The first event is stored as a snapshot, and the second is appended.
+  for (const number of [0, 1]) await addWithKey(shop, 'events', number);
   await carts.remind(oddId, 'weekly', { cron: '0 9 1 1 *' }, message('add', 5));
   await carts.remind('stateless', 'later', { afterMs: dayMs }, message('add', 7));
   await addWithKey(shop, 'deleted', 0);
@@ -183,7 +184,7 @@ export async function expectShop(shop: Shop, hasIndex = true): Promise<void> {
     extra: oddValue,
     notes: ['one', 'two', 'three'],
   });
-  expect(await carts.get('events').ask.read()).toMatchObject({ total: 1 });
+  expect(await carts.get('events').ask.read()).toMatchObject({ total: 2 });
   expect(await carts.get('deleted').ask.read()).toMatchObject({ total: 0 });
   expect(await carts.reminders(oddId)).toMatchObject([
     { name: 'weekly', cron: '0 9 1 1 *', message: { payload: 5 } },

@@ -73,6 +73,7 @@ test('every kind of data moves from LMDB through memory to Raft, and back to LMD
     'message',
     'remembered',
   ]);
+  expect(readLines(file)).toContainEqual(expect.stringMatching(/"id":"events",.*"events":\[/));
   for (const backend of [
     (): ReturnType<Backend> => [memoryStateStore(), {}],
     onRaft,
@@ -121,7 +122,8 @@ test.skipIf(!hasPostgres)(
       readLines(file)
         .filter((line) => line.startsWith('{"record":"event","type":"cart"'))
         .map((line) => line.replace(/"recordedMs":[\d.]+/, ''));
-    expect(historyOf(first)).toHaveLength(41);
+    // The cart with the odd id has 43 events before its snapshot, and the cart "events" has one.
+    expect(historyOf(first)).toHaveLength(44);
     expect(historyOf(second)).toEqual(historyOf(first));
     const { ops, cluster } = await start(onLmdb(join(folder, 'lmdb')), true);
     expect((await ops(['import', second])).out).toMatch(
@@ -132,7 +134,7 @@ test.skipIf(!hasPostgres)(
     const shop = await start(onPostgres('second'), false);
     await expectShop(shop);
     let count = 0;
-    for await (const { id } of shop.carts.events()) if (id === oddId && (count += 1) === 41) break;
+    for await (const { id } of shop.carts.events()) if (id === oddId && (count += 1) === 43) break;
   },
 );
 
