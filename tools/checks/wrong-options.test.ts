@@ -8,7 +8,6 @@ import {
   ask,
   type Consensus,
   memoryStateStore,
-  pluginHost,
   pool,
   protocol,
   reliable,
@@ -17,7 +16,7 @@ import {
   stream,
   tell,
 } from '../../packages/core/src/index.ts';
-import { basicTransport, type ConsensusFactory } from '../../packages/core/src/plugin/index.ts';
+import { basicTransport, type ConsensusFactory, pluginHost } from '../../packages/core/src/plugin/index.ts';
 import {
   checkLinearizability,
   consensusSuite,
@@ -52,7 +51,8 @@ import {
   lmdbStorage,
   simulatedReplica,
 } from '../../packages/storage-lmdb/src/index.ts';
-import { mixedWorkload, simulate } from '../../packages/testkit/src/index.ts';
+import { simulate } from '../../packages/testkit/src/index.ts';
+import { mixedWorkload } from '../../packages/testkit/src/plugin/index.ts';
 import { memory } from '../../packages/transport-memory/src/index.ts';
 import { tcp } from '../../packages/transport-tcp/src/index.ts';
 import { workflow } from '../../packages/workflow/src/index.ts';
@@ -346,14 +346,12 @@ test('a session serial of 0 is rejected', async () => {
   );
 });
 
-test('ctx.save and ctx.every report misspelled options', async () => {
-  const Q = protocol('q', { save: ask(), every: ask() });
+test('ctx.every reports misspelled options', async () => {
+  const Q = protocol('q', { every: ask() });
   const messages: string[] = [];
   const own = system.spawn(
     actor(Q, {
       on: {
-        save: async (ctx) =>
-          void messages.push(`${(await captureError((o) => ctx.save(o), { witin() {} }))?.message}`),
         every: async (ctx) =>
           void messages.push(
             `${(await captureError((o) => ctx.every(1, () => {}, o), { keepalive: true }))?.message}`,
@@ -361,12 +359,8 @@ test('ctx.save and ctx.every report misspelled options', async () => {
       },
     }),
   );
-  await own.ask.save();
   await own.ask.every();
-  expect(messages).toEqual([
-    expect.stringContaining('mean within?'),
-    expect.stringContaining('mean keepAlive?'),
-  ]);
+  expect(messages).toEqual([expect.stringContaining('mean keepAlive?')]);
 });
 
 test.each<readonly [string, (options: never) => unknown, unknown]>([

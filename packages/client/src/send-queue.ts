@@ -5,7 +5,7 @@
 import { ActorError, type Outcome } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import { type Welcome, weightOf } from './wire/frames.ts';
-import { toWire } from './wire/values.ts';
+import { toWire } from '@actor/core/internal';
 
 /**
  * The part of a call's frame that precedes the payload: the kind of call, such as `ask`, and the frame's

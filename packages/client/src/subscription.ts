@@ -6,7 +6,7 @@ import { ActorError } from '@actor/core';
 import { runIsolated } from './platform.ts';
 import { request, createRetryBackoff } from './request.ts';
 import type { TopicListener, Session } from './session.ts';
-import { fromWire } from './wire/values.ts';
+import { fromWire } from '@actor/core/internal';
 
 /**
  * The minimum time between `onGap` calls. `onGap` usually reloads state, so calling it for every skip would

@@ -57,22 +57,10 @@ test('isRefusal distinguishes refusals in the browser bundle', async () => {
   expect(Reflect.get(globalThis, 'results')).toEqual([true, false]);
 });
 
-// The size test of @actor/client covers the remaining exports, which only that package uses.
-test('the exports of @actor/core/plugin for a custom connection are under 6 KiB gzipped in a browser', async () => {
-  const names =
-    'Asking, Envelope, errorData, errorFrom, fromBase64, messageOf, Method, TaggedJson, toBase64, Watching';
-  const code = await bundleForBrowser(`
-    import { ${names} } from '@actor/core/plugin';
-    globalThis.page = { ${names} };
-  `);
-  expect(code).not.toMatch(/\bimport\b|\brequire\b|node:/);
-  expect(gzipSync(code).length).toBeLessThan(6 * 1_024);
-});
-
 test('browser code can complete an ask over a custom connection without any Node.js API', async () => {
   const code = await bundleForBrowser(`
     import { TaggedJson } from '@actor/core/plugin';
-import { Asking, Envelope, Method } from '@actor/core/internal';
+    import { Asking, Envelope, Method } from '@actor/core/internal';
     const json = new TaggedJson();
     let frame;
     const message = (to, { payload }, { id }) => void (frame = json.encode([id, payload]));

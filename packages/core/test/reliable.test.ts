@@ -153,12 +153,6 @@ describe('reliable tells', () => {
     expect(shop.states).toEqual([['begins'], ['begins', 'ends']]);
   });
 
-  test('an actor evicts its oldest deduplication key first', async () => {
-    const { shop, world, till } = start();
-    for (const key of ['1', '2', '3', '4', '2', '1']) await world.value(till.add(key, { key }));
-    expect(shop.done).toEqual(['add 1', 'add 2', 'add 3', 'add 4', 'add 1']);
-  });
-
   test('a reliable tell that times out reports its last error and whether any attempt may have run', async () => {
     const { world } = start();
     const nobody = reliable(world.system.ref(Till, 'nobody')).tell;

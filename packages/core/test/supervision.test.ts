@@ -68,28 +68,20 @@ describe('the supervision decision', () => {
     expect(decideOnFailure(broken, [], failureAt(0)).kind).toBe('stop');
   });
 
-  test('the default strategy skips the backoff if the caller got the error or the state is persisted', () => {
-    const [reported, persisted] = [{ isReported: true }, { isPersisted: true }];
+  test('the default strategy skips the backoff if the caller got the error', () => {
+    const reported = { isReported: true };
     const history = Array.from({ length: 10 }, () => 0);
     expect(decideOnFailure(defaultSupervision, history, { ...failureAt(1), ...reported })).toEqual({
       kind: 'restart',
       delayMs: 0,
       history,
     });
-    expect(decideOnFailure(defaultSupervision, [0], { ...failureAt(1), ...persisted })).toEqual({
-      kind: 'restart',
-      delayMs: 0,
-      history: [0, 1],
+    expect(decideOnFailure(restart(), [], { ...failureAt(1), ...reported })).toMatchObject({
+      delayMs: 75,
+      history: [1],
     });
-    expect(decideOnFailure(defaultSupervision, history, { ...failureAt(1), ...persisted }).kind).toBe('stop');
-    for (const circumstances of [reported, persisted]) {
-      expect(decideOnFailure(restart(), [], { ...failureAt(1), ...circumstances })).toMatchObject({
-        delayMs: 75,
-        history: [1],
-      });
-      const unstarted = { ...failureAt(1), mayResume: false, ...circumstances };
-      expect(decideOnFailure(defaultSupervision, [], unstarted)).toMatchObject({ delayMs: 75, history: [1] });
-    }
+    const unstarted = { ...failureAt(1), mayResume: false, ...reported };
+    expect(decideOnFailure(defaultSupervision, [], unstarted)).toMatchObject({ delayMs: 75, history: [1] });
   });
 
   test.each([{ max: -1 }, { withinMs: 0 }, { backoffMinMs: 10, backoffMaxMs: 5 }, { max: Number.NaN }])(

@@ -1,7 +1,7 @@
 // Encodes values for HTTP clients. Unlike WebSocket frames, HTTP bodies are plain JSON without type tags such
 // as `$date`, which clients in other languages couldn't decode. Only the fetch client's routes have them.
 
-import { type Tag, toWire } from '@actor/client/wire';
+import { type Tag, toWire } from '@actor/core/internal';
 import { ActorError } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 

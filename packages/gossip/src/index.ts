@@ -5,4 +5,4 @@ export * from './crdt/pn-counter.ts';
 export * from './crdt/shared-map.ts';
 export type { JsonValue } from './crdt/shared-state.ts';
 export type { GossipEvent } from './crdt/shared-states.ts';
-export { Keyring, keyOf } from './udp/keyring.ts';
+export { Keyring } from './udp/keyring.ts';

@@ -1,4 +1,5 @@
-import { mixedWorkload, simulate } from '@actor/testkit/plugin';
+import { mixedWorkload } from '@actor/testkit/plugin';
+import { simulate } from '@actor/testkit';
 import { describe, expect, test } from 'vitest';
 
 import { seeds } from '../../testkit/test/seeds.ts';

@@ -1,6 +1,7 @@
 // Simulates five nodes that coordinate through a database.
 import { type Fault, RandomStream } from '@actor/core/testkit';
-import { checkMinorityStops, simulate, type SimulateOptions } from '@actor/testkit/plugin';
+import { checkMinorityStops } from '@actor/testkit/plugin';
+import { simulate, type SimulateOptions } from '@actor/testkit';
 
 import { type DatabaseFaults, SimulatedDatabase } from './simulated-database.ts';
 

@@ -8,7 +8,7 @@ import { ask, durable, type Interceptor, protocol } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { fileStorage, raft } from '@actor/raft';
 import { simulate } from '@actor/testkit';
-import { type Fault } from '@actor/testkit/plugin';
+import { type Fault } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { seeds } from '../../testkit/test/seeds.ts';
 import { workflow, workflows } from '../src/index.ts';

@@ -21,8 +21,6 @@ export const contents = {
     'cluster/entity-engine/queries/plan.ts rangeOptions': 'A range in `where`',
     'cluster/entity-engine/entities/entity-events.ts eventsOptions': '`entities.events()`',
     'cluster/entity-engine/reminders/schedule-state.ts timeOptions': 'The time of a reminder',
-    'cluster/entity-engine/reminders/reminder-factory.ts savedReminderOptions':
-      '`remind` of `ctx.record()` and `ctx.save()`',
     'cluster/entity-engine/entities/singleton.ts singletonOptions': '`cluster.singleton()`',
     'cluster/node/address-sender.ts sendOptions': '`cluster.send()`',
     'cluster/clustering/services/router.ts routerOptions': '`cluster.router()`',
@@ -35,7 +33,7 @@ export const contents = {
       '`replicatedState()`',
     'cluster/clustering/membership/heartbeat-options.ts heartbeatOptions': '`heartbeats()`',
 
-    'core/contract/define-actor.ts actorOptions': '`actor()`, `durable()` and `entity()`',
+    'core/contract/define-actor.ts actorOptions': '`actor()` and `durable()`',
     'core/durable/durable.ts durableOptions': '`durable()` only',
     'core/contract/call-options.ts askOptions': 'An ask',
     'core/contract/call-options.ts streamOptions': 'A stream',
@@ -44,8 +42,6 @@ export const contents = {
     'core/contract/call-options.ts outboxStartOptions': 'A start through `ctx.outbox()`',
     'core/contract/call-options.ts collectionRangeOptions': '`range()` of a collection',
     'core/contract/migrations.ts migrationStepOptions': 'A step of `migrate`',
-    'core/contract/call-options.ts saveOptions': '`ctx.save()`',
-    'core/contract/call-options.ts recordEventOptions': '`ctx.record()`',
     'core/contract/call-options.ts everyOptions': '`ctx.every()`',
     'core/ref/live.ts liveOptions': '`live()`',
     'core/contract/mailbox.ts mailboxOptions': '`bounded()`',
@@ -106,10 +102,6 @@ export const contents = {
     'gateway/presence/presence-entity.ts presenceOptions': '`presenceEntity()`',
 
     'gossip/options.ts gossipOptions': '`gossip()`',
-    'gossip/core/gossip.ts gossipCoreOptions': 'Core: `new Gossip()`',
-    'gossip/core/gossip.ts swimOptions': 'Core: `settings` of `new Gossip()`',
-    'gossip/core/state/entries.ts entriesOptions': 'Core: `new Entries()`',
-    'gossip/core/state/user-events.ts eventsOptions': 'Core: `new UserEvents()`',
 
     'ops/admin.ts adminOptions': '`admin()`',
     'ops/stop-on-signal.ts stopOnSignalOptions': '`stopOnSignal()`',
@@ -134,7 +126,6 @@ export const contents = {
     'raft/backup/backup-source.ts backupOptions': '`backup()`',
     'raft/backup/restore.ts restoreOptions': '`restoreBackup()`',
     'raft/recover.ts recoverOptions': '`recover()`',
-    'raft/core/settings.ts coreOptions': 'Core: `new Raft()`',
 
     'serve/serve.ts serveOptions': '`serve()`',
     'serve/raft/raft-backend.ts raftBackendOptions': '`raftBackend()`',
@@ -149,7 +140,6 @@ export const contents = {
     'testkit/test-handle.ts drainOutboxOptions': '`test.drainOutbox()`',
     'testkit/test-handle.ts withCrashesOptions': '`test.withCrashes()`',
     'testkit/client/test-client.ts testClientOptions': '`testClient()`',
-    'testkit/test-crashes.ts testCrashesOptions': '`testCrashes()`',
     'testkit/rehearsal/rehearse.ts rehearsalOptions': '`rehearse()`',
     'testkit/simulate.ts simulateOptions': '`simulate()`',
     'testkit/workload.ts workloadOptions': '`mixedWorkload()`',
@@ -194,6 +184,12 @@ export const contents = {
     'testkit/test-handle.ts deployArguments',
     // These tables are parts of others.
     'core/contract/call-options.ts runTagOptions',
+    'cluster/entity-engine/reminders/reminder-factory.ts savedReminderOptions',
+    'gossip/core/gossip.ts gossipCoreOptions',
+    'gossip/core/gossip.ts swimOptions',
+    'gossip/core/state/entries.ts entriesOptions',
+    'gossip/core/state/user-events.ts eventsOptions',
+    'raft/core/settings.ts coreOptions',
     'cluster/config/config-check.ts presetOption',
     'core/system/system.ts reconfigureOptions',
     'workflow/handle/call-options.ts delayOptions',

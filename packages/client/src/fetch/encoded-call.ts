@@ -5,7 +5,7 @@ import { messageOf } from '@actor/core/plugin';
 import type { CallTarget } from '../calls.ts';
 import { invalidOption } from '../options.ts';
 import { type ClientRuntime, generateKey } from '../platform.ts';
-import { toWire } from '../wire/values.ts';
+import { toWire } from '@actor/core/internal';
 
 export interface FetchTarget extends CallTarget {
   readonly kind: 'ask' | 'read' | 'reliable';

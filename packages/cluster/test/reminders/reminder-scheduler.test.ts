@@ -25,6 +25,7 @@ test('an interrupted reminder delivery is retried even if the clock was set back
     change: async (change: { course: ScheduleState }) => void (course = change.course),
   };
   const stores = {
+    index: { fetchDueReminders() {} },
     get: () => list,
     listOpenStores: () => [[0, list]],
     findReminder: reminder,

@@ -21,15 +21,11 @@ import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import * as api from '../../src/index.ts';
 import {
   ClusterManager,
-  type ActorMessage,
   type ClusterConfig,
   type ClusterEvent,
   type ClusterStatus,
   type EntitiesOf,
   type EntityHandle,
-  type HeartbeatMessage,
-  type JoinMessage,
-  type LeaveMessage,
   type NodeRole,
 } from '../../src/index.ts';
 import { World } from '../world.ts';
@@ -218,9 +214,6 @@ describe('public names', () => {
       'initializing' | 'joining' | 'running' | 'leaving' | 'stopped' | 'failed'
     >();
     expectTypeOf<NodeRole>().toEqualTypeOf<'follower' | 'candidate' | 'leader' | 'observer'>();
-    expectTypeOf<(HeartbeatMessage | JoinMessage | LeaveMessage | ActorMessage)['type']>().toEqualTypeOf<
-      'heartbeat' | 'join' | 'leave' | 'actor'
-    >();
   });
 
   test('the accessors and events of a cluster have the expected types', () => {

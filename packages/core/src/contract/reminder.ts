@@ -1,6 +1,8 @@
 // Defines reminders, which are messages that an entity schedules for itself. They are persisted in its store,
 // so they survive passivation and the loss of the node.
 
+import { ActorError } from '../errors.ts';
+import { upgradeHint } from '../options/upgrade-steps.ts';
 import type { Message } from './envelope.ts';
 
 /**
@@ -90,4 +92,10 @@ export interface Reminder {
 export interface EntityReminder extends Reminder {
   /** The id of the entity that owns the reminder. */
   readonly id: string;
+}
+
+/** Creates the error for a reminder or an expiry of an entity whose store has no index. */
+export function noIndexError(): ActorError {
+  const why = `store: reminders and expiry need a store with an index. Use a built-in store, or ${upgradeHint('stores')}.`;
+  return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' }, outcome: 'none' });
 }

@@ -1,6 +1,5 @@
 // The part of `@actor/core/internal` that a browser client needs. Bundlers for browsers and React Native use
 // this file instead of the full entry point, whose type declarations it shares.
-export { fromBase64, toBase64 } from '../values/base64.ts';
 export { Envelope } from '../contract/envelope.ts';
 export { errorData, errorFrom } from '../values/error-data.ts';
 export { createLiveView, pendingViewState } from '../contract/live-view.ts';

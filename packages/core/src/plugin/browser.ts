@@ -1,15 +1,6 @@
 // The part of `@actor/core/plugin` that a page needs. Bundlers for browsers and React Native use
 // this file instead of the full entry point, whose type declarations it shares.
-export { fromBase64, toBase64 } from '../values/base64.ts';
-export { Envelope } from '../contract/envelope.ts';
-export { errorData, errorFrom } from '../values/error-data.ts';
-export { createLiveView, pendingViewState } from '../contract/live-view.ts';
-export { applyPatch } from '../values/patch.ts';
-export { fromWire, toWire } from '../values/wire-value.ts';
-export { Method } from '../contract/method.ts';
 export { TaggedJson } from '../values/tagged-json.ts';
-export { Asking } from '../exchange/asking.ts';
-export { Watching } from '../exchange/watching.ts';
 export { messageOf } from '../thrown.ts';
 export { conform } from '../contract/standard-schema.ts';
 export { optionsError } from '../options/issue.ts';

@@ -16,7 +16,14 @@ export * from './suites/log-storage-suite.ts';
 export * from './suites/membership-fixture.ts';
 export { MembershipGrammar } from './suites/membership-grammar.ts';
 export * from './suites/membership-suite.ts';
-export * from './operations.ts';
+export {
+  type CallRequest,
+  type OpenCall,
+  type Operation,
+  OperationRecorder,
+  type OperationType,
+  writeOperations,
+} from './operations.ts';
 export * from './time-control.ts';
 export type { ProbeAsk, ProbeMessage, ProbeStream, ProbeTell } from './probe-message.ts';
 export * from './probe.ts';
@@ -32,6 +39,5 @@ export * from './suites/state-items-suite.ts';
 export * from './suites/state-queue-suite.ts';
 export * from './suites/state-snapshot-suite.ts';
 export * from './suites/state-store-suite.ts';
-export * from './trace-hash.ts';
 export * from './suites/transport-fixture.ts';
 export * from './suites/transport-suite.ts';

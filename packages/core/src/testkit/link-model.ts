@@ -30,7 +30,7 @@ export interface LinkConditions {
   readonly resetRate: number;
 }
 
-export const perfectLink: LinkConditions = {
+const perfectLink: LinkConditions = {
   delayMinMs: 0,
   delayMeanMs: 0,
   bandwidthBytesPerMs: Infinity,

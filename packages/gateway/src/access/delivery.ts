@@ -4,9 +4,8 @@
 // actor with the same schema does not parse it again.
 
 import { isDeepStrictEqual } from 'node:util';
-import { fromWire, toWire } from '@actor/client/wire';
+import { fromWire, type Method, receiverProtocolOf, toWire, withParsedPayload } from '@actor/core/internal';
 import { type ActorRef, type Headers, type StandardSchema, withHeaders } from '@actor/core';
-import { type Method, receiverProtocolOf, withParsedPayload } from '@actor/core/internal';
 import { conform } from '@actor/core/plugin';
 import type { ValidatedPayload } from './payload.ts';
 

@@ -2,7 +2,8 @@
 // so only their code and outcome are sent. Two kinds of error are sent in full: the gateway's own errors,
 // which are written for clients, and refusals, which are the errors that a protocol declares.
 
-import { type Failure, type Tag, toWire } from '@actor/client/wire';
+import { type Failure } from '@actor/client/wire';
+import { isOverloadedError, mayFareBetter, type Tag, toWire } from '@actor/core/internal';
 import {
   ActorError,
   type ActorErrorCode,
@@ -11,7 +12,6 @@ import {
   type SendResult,
   storeFailureOf,
 } from '@actor/core';
-import { isOverloadedError, mayFareBetter } from '@actor/core/internal';
 
 class PublicError extends ActorError {}
 

@@ -1,7 +1,6 @@
 // Validates the payload that a client sent, before any application code sees it.
 
-import { fromWire } from '@actor/client/wire';
-import type { Method } from '@actor/core/internal';
+import { fromWire, type Method } from '@actor/core/internal';
 import { conform, messageOf } from '@actor/core/plugin';
 import { markCausedByLimit } from '../limits.ts';
 import { invalidPayloadError } from './failures.ts';

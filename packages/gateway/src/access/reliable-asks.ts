@@ -1,14 +1,14 @@
 // Derives the key of a reliable ask, and detects an unsuitable receiver, for both WebSocket and HTTP calls.
 
-import { toWire } from '@actor/client/wire';
-import { isActorError } from '@actor/core';
 import {
   type Method,
   reliableAskNamePrefix,
   shortHash,
   toSortedJson,
+  toWire,
   withPayloadFingerprint,
 } from '@actor/core/internal';
+import { isActorError } from '@actor/core';
 import type { ValidatedPayload } from './payload.ts';
 
 /**

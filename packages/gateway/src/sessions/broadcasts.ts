@@ -1,7 +1,7 @@
 // The topics that the clients of this node subscribe to. The node subscribes to each topic once, and encodes
 // each value once for all subscribers.
 
-import { toWire } from '@actor/client/wire';
+import { toWire } from '@actor/core/internal';
 import { type Subscription, topic, type Topic } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
 import { publicError } from '../access/failures.ts';

@@ -1,7 +1,6 @@
 // Tracks the open asks and streams of one session, and sends their results to the client.
 
-import { toWire, weightOf } from '@actor/client/wire';
-import { ActorError, type ActorRef, type User } from '@actor/core';
+import { weightOf } from '@actor/client/wire';
 import {
   aboutEntity,
   type AnsweredRequest,
@@ -14,7 +13,9 @@ import {
   ServedAsk,
   Serving,
   type ServingLine,
+  toWire,
 } from '@actor/core/internal';
+import { ActorError, type ActorRef, type User } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { AccessContext } from '../access/access.ts';
 import { prepareDelivery } from '../access/delivery.ts';

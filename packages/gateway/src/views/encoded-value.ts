@@ -2,8 +2,7 @@
 // shared, so the work for a change depends on how many different values the clients have, not on how many
 // clients there are.
 
-import { fromWire } from '@actor/client/wire';
-import type { Patch, PatchSource } from '@actor/core/internal';
+import { fromWire, type Patch, type PatchSource } from '@actor/core/internal';
 import { toPlainJson } from '../plain-json.ts';
 
 /** An `item` frame. `bytes` is the same text as UTF-8, if the frame is shared. */

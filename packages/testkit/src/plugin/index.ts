@@ -1,14 +1,5 @@
 // The entry point `@actor/testkit/plugin`, with which a plugin or the library itself is tested against the guarantees.
 // An application's tests need none of these exports.
-export {
-  type Fault,
-  type FaultKind,
-  faultKinds,
-  type FaultPlan,
-  type FaultSchedule,
-  planFaults,
-  shrinkSchedule,
-} from '@actor/core/testkit';
 export type { ActorLife, History, Observation, ProcessId, Recorded } from '../history.ts';
 export { checkHistory } from '../check-history.ts';
 export { checkAccounted, checkCounters } from '../guarantees/accounted.ts';
@@ -26,7 +17,3 @@ export { checkSuspicion } from '../guarantees/suspicion.ts';
 export { type PromiseName, promiseNames, type Violation } from '../guarantees/violation.ts';
 export { describeFailure } from '../replay.ts';
 export { mixedWorkload, type MixedWorkloadOptions } from '../workload.ts';
-export { type CalmCluster, simulate, type SimulateOptions } from '../simulate.ts';
-export type { SimulatedConfig } from '../simulated-cluster.ts';
-export type { SimulatedProcess, Workload } from '../simulated-process.ts';
-export type { SimulationResult } from '../simulation-result.ts';

@@ -5,8 +5,8 @@
 import { Buffer } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import { ActorError, type ActorSystem, isActorError } from '@actor/core';
-import { type ErrorData, errorData, errorFrom, toTaggedJson } from '@actor/core/internal';
-import { errorHead, messageOf, TaggedJson } from '@actor/core/plugin';
+import { type ErrorData, errorData, errorFrom } from '@actor/core/internal';
+import { errorHead, messageOf, TaggedJson, toTaggedJson } from '@actor/core/plugin';
 import { FinalError } from '../contract/final-error.ts';
 import type { RunError } from '../contract/status.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';

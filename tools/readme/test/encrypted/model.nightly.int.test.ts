@@ -73,9 +73,8 @@ const copy = workflow(
     await run.sleep('later', 1_000);
     await run.entities(Log).get(to).ask.add(value);
   },
-  { strict: true },
 );
-const app = defineApp({ edition: 2027 }, (cluster) => ({
+const app = defineApp((cluster) => ({
   logs: cluster.entities(log),
   copies: workflows(cluster, copy),
 }));

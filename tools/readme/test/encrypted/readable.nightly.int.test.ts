@@ -67,9 +67,8 @@ const visit = workflow(
     await run.until('sign');
     return marked('result');
   },
-  { strict: true },
 );
-const app = defineApp({ edition: 2027 }, (cluster) => ({
+const app = defineApp((cluster) => ({
   charts: cluster.entities(chart, {
     index: { fields: () => ({ ward: marked('field') }), lists: [['ward']] },
   }),

@@ -5,7 +5,8 @@ import { type Fault, type FaultSchedule, planFaults, RandomStream } from '@actor
 import { gossip } from '@actor/gossip';
 import { fileStorage, raft } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';
-import { describeFailure, simulate, type SimulatedConfig, type Violation } from '@actor/testkit/plugin';
+import { describeFailure, type Violation } from '@actor/testkit/plugin';
+import { simulate, type SimulatedConfig } from '@actor/testkit';
 import { drawEntitiesMemory } from '../entities-memory.ts';
 import { callSituations } from '../calls/fetch-clients.ts';
 import { type Job, type Outcome, replayCommand, type Size } from '../job.ts';

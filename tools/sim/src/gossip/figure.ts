@@ -1,5 +1,5 @@
 // A measurement and its target.
-import type { Profile } from '@actor/gossip/core';
+import type { Profile } from '../../../../packages/gossip/dist/core/index.js';
 
 export interface Figure {
   readonly profile: Profile;

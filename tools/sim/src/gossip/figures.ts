@@ -1,6 +1,6 @@
 // Measures each performance target of gossip membership.
 import type { NodeId } from '@actor/core';
-import { type Profile, profiles } from '@actor/gossip/core';
+import { type Profile, profiles } from '../../../../packages/gossip/dist/core/index.js';
 import { detect } from './detection.ts';
 import { type Figure, seconds } from './figure.ts';
 import { Group } from './group.ts';

@@ -12,7 +12,7 @@ import {
   Names,
   type Rumour,
   type SwimSettings,
-} from '@actor/gossip/core';
+} from '../../../../packages/gossip/dist/core/index.js';
 // The real wire encoding determines message sizes. It is not part of the package's API.
 import { encodeMessage, sizeOfRumour } from '../../../../packages/gossip/dist/driver/wire.js';
 import { Node } from './node.ts';

@@ -2,7 +2,7 @@
 import type { NodeId } from '@actor/core';
 import type { PeerIdentity } from '@actor/core/plugin';
 import type { Owner, ScheduledEvent } from '@actor/core/testkit';
-import type { Gossip } from '@actor/gossip/core';
+import type { Gossip } from '../../../../packages/gossip/dist/core/index.js';
 
 export class Node implements Owner {
   readonly identity: PeerIdentity;

@@ -1,5 +1,5 @@
 // Prints measurements as they complete: each figure with its target, or the full grid of stall scenarios.
-import { profiles } from '@actor/gossip/core';
+import { profiles } from '../../../../packages/gossip/dist/core/index.js';
 import type { Figure } from './figure.ts';
 import { measures } from './figures.ts';
 import { falseDeaths, type StallOptions } from './stalls.ts';

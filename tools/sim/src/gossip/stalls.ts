@@ -1,6 +1,6 @@
 // Measures false positives among healthy members while other members stall repeatedly (Dadgar, Phillips and
 // Currey, "Lifeguard", section 5).
-import type { SwimSettings } from '@actor/gossip/core';
+import type { SwimSettings } from '../../../../packages/gossip/dist/core/index.js';
 import { detect } from './detection.ts';
 import { Group, type GroupOptions } from './group.ts';
 import { median } from './sample.ts';

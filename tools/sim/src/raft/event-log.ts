@@ -1,7 +1,7 @@
 // A readable event log of one run: the messages, the writes, each node's log lines and the faults.
 import type { Logger, LogMethod, NodeId } from '@actor/core';
 import type { LogWrite } from '@actor/core/plugin';
-import type { Message } from '@actor/raft/core';
+import type { Message } from '../../../../packages/raft/dist/core/index.js';
 
 export class EventLog {
   readonly lines: string[] = [];

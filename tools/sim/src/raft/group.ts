@@ -1,7 +1,7 @@
 // A simulated Raft group: virtual time, a faulty network, the nodes and their clients.
 import { ActorError, type NodeId } from '@actor/core';
 import { FaultNetwork, LinkModel, Simulation, type Stage } from '@actor/core/testkit';
-import { membersOf } from '@actor/raft/core';
+import { membersOf } from '../../../../packages/raft/dist/core/index.js';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from './client.ts';
 import { Invariants } from './invariants.ts';

@@ -3,7 +3,12 @@
 import { crc32 } from 'node:zlib';
 import { ActorError, type LogPlace } from '@actor/core';
 import { type LogEntry, type LogState, type LogWrite } from '@actor/core/plugin';
-import { type Configuration, isJoint, leaveJoint, type Message } from '@actor/raft/core';
+import {
+  type Configuration,
+  isJoint,
+  leaveJoint,
+  type Message,
+} from '../../../../packages/raft/dist/core/index.js';
 import type { DiskLog } from './disk-log.ts';
 import { quorumsOverlap, hasMajority } from './quorums.ts';
 

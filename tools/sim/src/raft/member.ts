@@ -2,7 +2,7 @@
 // restarts as a new member.
 import type { StateMachine } from '@actor/core';
 import type { LogState, LogWrite } from '@actor/core/plugin';
-import type { Configuration } from '@actor/raft/core';
+import type { Configuration } from '../../../../packages/raft/dist/core/index.js';
 import { decodeFrame } from '../../../../packages/raft/dist/driver/wire.js';
 import { DiskLog } from './disk-log.ts';
 import type { Invariants } from './invariants.ts';

@@ -1,5 +1,5 @@
 // Naive quorum calculations, used as a reference for Raft's own.
-import type { Configuration } from '@actor/raft/core';
+import type { Configuration } from '../../../../packages/raft/dist/core/index.js';
 
 type Voters = Pick<Configuration, 'voters' | 'outgoing'>;
 

@@ -6,14 +6,8 @@
 // for their windows. It can't calculate them, because `deduplicateForMs` may have changed since they were written.
 
 import { ActorError, type ActorErrorOptions, type Runtime } from '@actor/core';
-import {
-  type ReplyLookup,
-  shortHash,
-  type StoredReply,
-  toSortedJson,
-  toTaggedJson,
-} from '@actor/core/internal';
-import { assert, type StateItems } from '@actor/core/plugin';
+import { type ReplyLookup, shortHash, type StoredReply, toSortedJson } from '@actor/core/internal';
+import { assert, type StateItems, toTaggedJson } from '@actor/core/plugin';
 import type { StateFormat } from '../persistence/state-format.ts';
 import { ItemNames, replyGeneration } from '../collections/item-names.ts';
 import type { KeyArchivePolicy } from './key-archive-policy.ts';

@@ -8,7 +8,6 @@ import {
   parseStoredName,
   type QueuedAsk,
   queuedAskName,
-  toTaggedJson,
 } from '@actor/core/internal';
 import {
   type MessageContent,
@@ -17,6 +16,7 @@ import {
   type QueuedMessage,
   TaggedJson,
   taggedJsonSize,
+  toTaggedJson,
 } from '@actor/core/plugin';
 import { findProblem, notSerializable, toNotSerializableError } from '../../codec/not-serializable.ts';
 import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';

@@ -6,8 +6,7 @@
 //
 // A field is identified by its path through plain objects. Elements of arrays, maps and sets have no such path.
 
-import { toTaggedJson } from '@actor/core/internal';
-import type { TaggedJson } from '@actor/core/plugin';
+import { type TaggedJson, toTaggedJson } from '@actor/core/plugin';
 
 export interface NewerField {
   readonly path: readonly string[];

@@ -3,7 +3,7 @@
 
 import { types } from 'node:util';
 
-import type { WakeOptions } from '@actor/core';
+import type { WakeOptions } from '@actor/core/internal';
 import { dateMaxMs, invalidTimeError, readTime } from './schedule-state.ts';
 
 const dayMs = 86_400_000;

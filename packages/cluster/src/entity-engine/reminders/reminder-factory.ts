@@ -1,7 +1,7 @@
 // Validates the reminders that an application sets, and turns them into changes for a reminder store.
 
-import type { Headers, SavedReminder } from '@actor/core';
-import type { KeepOptions, ReminderRequest } from '@actor/core/internal';
+import type { Headers } from '@actor/core';
+import type { KeepOptions, ReminderRequest, SavedReminder } from '@actor/core/internal';
 import { optionRules as rules, OptionTable, requireText } from '@actor/core/plugin';
 import type { Calendar } from './calendar.ts';
 import { scheduleAfterSuccess, initialSchedule, type Recurrence } from './schedule-state.ts';

@@ -2,21 +2,16 @@
 // others fail. So each is checked when it finishes, and gets a write of its own if only the store can judge it.
 
 import { isDeepStrictEqual } from 'node:util';
-import {
-  ActorError,
-  type Collection,
-  type CollectionPage,
-  type Headers,
-  type WakeOptions,
-} from '@actor/core';
+import { ActorError, type Collection, type CollectionPage, type Headers } from '@actor/core';
 import {
   type FinishedTransaction,
   isOfPlainAsk,
   isOfQueuedMessage,
+  noIndexError,
   type PendingWrite,
   type ReplyLookup,
   type TransactionStore,
-  noIndexError,
+  type WakeOptions,
 } from '@actor/core/internal';
 import { assert } from '@actor/core/plugin';
 import type { EncodedReply } from '../deduplication/stored-replies.ts';
