@@ -271,8 +271,22 @@ test('a receiver that is not durable() gets no message, and the run is told why'
   );
   const plain = actor(Plain, { on: { pay: () => (calls += 1) } });
   world.cluster('a').entities(plain);
-  await expect(world.settle(runs.get('1').run(''))).rejects.toThrow(/Define its type with durable\(\)/);
+  await expect(world.settle(runs.get('1').run(''))).rejects.toThrow(/its entity type has no store/);
   expect(calls).toBe(0);
+});
+
+test('a run that is called like an entity does not start, and the caller is told why', async () => {
+  const world = new WalletWorld();
+  const runs = await world.boot(
+    jobOf((run) =>
+      run
+        .entities(Job)
+        .get('2')
+        .ask.run('', { retry: { max: 0 } }),
+    ),
+  );
+  await expect(world.settle(runs.get('1').run(''))).rejects.toThrow(/Define its type with durable\(\)/);
+  expect(await world.settle(runs.get('2').status())).toMatchObject({ state: 'new' });
 });
 
 test('a run whose store has no queue is stuck with the reason', async () => {

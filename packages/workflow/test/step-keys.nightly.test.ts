@@ -80,13 +80,16 @@ async function keepBusy({ app }: Cluster): Promise<void> {
 }
 
 /** Retries a stuck run after 40 days, once in vain. Returns its last status and the wallet's balance. */
-async function retryLate(code: Code, { meanwhile = keepBusy, isBatch = false } = {}) {
+async function retryLate(
+  code: Code,
+  { meanwhile = keepBusy, isBatch = false, expectedErrors = [] as RegExp[] } = {},
+) {
   let [isMailDown, outcome] = [true, {}];
   const mail = (): void => {
     if (isMailDown) throw new Error('The mail service is down.');
   };
   await testCluster(
-    { host: hostOf(code, mail), standalone: true, expectedErrors: [/stuck|mail service/] },
+    { host: hostOf(code, mail), standalone: true, expectedErrors: [/stuck|mail service/, ...expectedErrors] },
     async (cluster) => {
       const [id = '7'] = isBatch ? await cluster.app.jobs.startAll(['']) : [];
       const run = () => cluster.app.jobs.get(id);
@@ -192,7 +195,7 @@ describe('on a busy entity, a late retry', () => {
           ]),
         { retry: { max: 0 } },
       );
-    expect(await retryLate(code)).toMatchObject({
+    expect(await retryLate(code, { expectedErrors: [/its key may have expired/] })).toMatchObject({
       error: { code: 'ACTOR_KEY_EXPIRED', message: expect.stringContaining('a new key') },
       cents: 100,
     });
@@ -217,7 +220,7 @@ describe('on a busy entity, a late retry', () => {
     ['whose reply was too large to store', (step) => asks(step).statement(20_000, { key: step.key })],
     ['whose payload has changed', (step) => credit(step, cents++)],
   ])('rejects a call %s', async (_, call) => {
-    expect(await retryLate(thenMail(call))).toMatchObject({
+    expect(await retryLate(thenMail(call), { expectedErrors: [/its key may have expired/] })).toMatchObject({
       error: { code: 'ACTOR_KEY_EXPIRED' },
       cents: 100,
     });
@@ -226,6 +229,7 @@ describe('on a busy entity, a late retry', () => {
 
 describe('a quiet entity remembers the key', () => {
   const meanwhile = (cluster: Cluster) => cluster.crash().then(() => cluster.sleep(120_000));
+  const expectedErrors = [/no longer stores the reply/];
   const rejected = { error: { code: 'ACTOR_REPLY_EXPIRED' }, cents: 100 };
 
   test('of an attempt that has crashed', async () => {
@@ -233,7 +237,7 @@ describe('a quiet entity remembers the key', () => {
     const code = thenMail(async (step, { mail }) =>
       (calls += 1) === 1 ? credit(step).then(never) : (mail(), credit(step)),
     );
-    expect(await retryLate(code, { meanwhile })).toMatchObject(rejected);
+    expect(await retryLate(code, { meanwhile, expectedErrors })).toMatchObject(rejected);
   });
 
   test('of a call for which the run has no room', async () => {
@@ -241,7 +245,7 @@ describe('a quiet entity remembers the key', () => {
       for (let at = 0; at < 500; at += 1) await asks(step).credit(0, { key: `${at}` });
       return credit(step);
     });
-    expect(await retryLate(code, { meanwhile })).toMatchObject(rejected);
+    expect(await retryLate(code, { meanwhile, expectedErrors })).toMatchObject(rejected);
   });
 });
 
