@@ -41,6 +41,17 @@ const removed = (option: string, step: string): unknown =>
   });
 
 describe.each(Object.entries(places))('%s', (_place, host) => {
+  test('of actor() rejects a store, and names the upgrade step', () => {
+    const rejected: unknown = expect.objectContaining({
+      code: 'ACTOR_CONFIG_INVALID',
+      message: expect.stringMatching(
+        /store.*"probe" is defined with actor\(\).*see "Store state with durable\(\)" in UPGRADING.md/,
+      ),
+    });
+    expect(() => host(probes.actor, storage)).toThrow(rejected);
+    expect(() => defineApp(() => host(probes.actor, storage))(node, storage)).toThrow(rejected);
+  });
+
   describe.each<[string, (options?: object) => ActorRef<typeof Probe>]>([
     [
       'of durable() in an application',

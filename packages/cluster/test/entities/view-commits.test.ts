@@ -1,6 +1,7 @@
 // A view shows all that the store has acknowledged and nothing else, however the entity writes.
 
 import { type Actor, ActorError, collection, live, memoryStateStore, type StateStore } from '@actor/core';
+import type { OwnWritesContext } from '@actor/core/internal';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { StateFormat } from '../../src/entity-engine/persistence/state-format.ts';
 import { Log, type LogContext, LogWorld } from './viewed-log.ts';
@@ -12,9 +13,8 @@ const withEvents: Define = (world) => world.define();
 const withSnapshots: Define = (world) => world.define({ apply: undefined });
 const withOwnWrites: Define = (world) => world.defineWithOwnWrites();
 
-/** The writes of an entity that is defined with `withOwnWrites`. */
-const own = (ctx: object) =>
-  ctx as { save(options: object): Promise<void>; record(line: string, options: object): Promise<void> };
+/** Returns the context of an entity that is defined with `withOwnWrites`. */
+const own = (ctx: object) => ctx as OwnWritesContext<typeof Log.messages, { lines: string[] }, void>;
 
 /** Starts a node whose store takes 200 ms for each write, and fails the writes while `faults.next` is set. */
 async function open(define = withEvents) {

@@ -55,15 +55,12 @@ export class LogWorld extends World {
   /** Defines the entity with the cell of a workflow run, whose handlers await `ctx.save` and `ctx.record`. */
   defineWithOwnWrites(state = common.state) {
     const definition = actor(Log, {
-      ...common,
       state,
+      views: common.views,
       on: { act: async (ctx, index) => void (await this.#bodies[index]?.(ctx as never)), deliver() {} },
     });
-    return withOwnWrites(
-      definition,
-      () => undefined,
-      () => {},
-    );
+    const rules = { repeaterOf: () => undefined, onKilled() {}, onStopRequested() {} };
+    return withOwnWrites(definition, { ...rules, apply: common.apply as never });
   }
 
   /** Runs `body` as a handler of the entity. Resolves with its error, if any. */

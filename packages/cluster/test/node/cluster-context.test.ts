@@ -130,7 +130,7 @@ test('an actor defined with durable() can run as a singleton, but cannot be pass
   const only = node.singleton(storedStock, { name: 'main', ...inMemory });
   expect(await world.simulation.settle(only.ask.take(1))).toBe('9 main');
   // @ts-expect-error An entity can't be spawned.
-  expect(() => node.registerActor(storedStock)).toThrow(/"stock" .* needs an entity id/);
+  expect(() => node.registerActor(storedStock)).toThrow('"stock" is defined with durable()');
 });
 
 test('remind() accepts only messages of the entity’s protocol', async () => {
