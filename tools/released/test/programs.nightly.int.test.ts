@@ -60,12 +60,15 @@ test('the manual runs', async () => {
   expectFailures(errors, listed);
 });
 
-/** Returns an example's quick and slow tests, and the test of its demo. Those that read the repository are left out. */
+/** The tests with these helpers check the repository's files or drive a browser. */
+const isLeftOut = (helper: string): boolean => /\/(workspace|chromium\.int)\.ts$/.test(helper);
+
+/** Returns an example's quick and slow tests, and the test of its demo. */
 const testsOf = (example: string): string[] =>
   Object.keys(sources)
     .filter((path) => path.startsWith(`${example}/test/`) && path.endsWith('.test.ts'))
     .filter((path) => !path.includes('.nightly.') || basename(path).startsWith(`${basename(example)}.`))
-    .filter((path) => !filesReachedFrom(path, sources).includes('tools/workspace.ts'))
+    .filter((path) => !filesReachedFrom(path, sources).some(isLeftOut))
     .filter((path) => !sources[path]?.includes('/docs/'));
 
 describe('the examples', () => {

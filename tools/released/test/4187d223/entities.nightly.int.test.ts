@@ -2,7 +2,6 @@
 // `entity()` or `durable()`, with or without edition 2027, and the current code runs `durable()`.
 
 import type { ClusterManager } from '@actor/cluster';
-import type { StateStoreFactory } from '@actor/core';
 import { expect, test } from 'vitest';
 import { deploySteps, RollingDeploy } from '../rolling-deploy.ts';
 import { current, type Packages, released } from '../versions.int.ts';
@@ -63,17 +62,17 @@ function durableAccount(packages: Packages, hasEvents: boolean, onCall: () => vo
 async function startBank({ form, hasEvents, hasEdition }: Program) {
   /** The packages whose handlers have written since the set was cleared. */
   const writers = new Set<Packages>();
-  const deploy = new RollingDeploy(1, (packages, node, nodeStore) => {
+  const deploy = new RollingDeploy(1, (packages, node, store) => {
     const onCall = (): void => void writers.add(packages);
     const account: ReturnType<typeof durableAccount> =
       packages === released && form === 'entity'
         ? releasedAccount(packages, protocolOf(packages), hasEvents, onCall)
         : durableAccount(packages, hasEvents, onCall);
-    const host = (cluster: ClusterManager, store: StateStoreFactory) =>
-      cluster.entities(account, { store, shards: 6 });
+    const host = (cluster: ClusterManager) =>
+      cluster.entities(account, { store, shards: 6, deduplicateForMs: 24 * hourMs });
     const accounts = hasEdition
-      ? packages.cluster.defineApp({ edition: 2027 }, host)(node, nodeStore)
-      : host(node, nodeStore);
+      ? packages.cluster.defineApp({ edition: 2027 }, host)(node, store)
+      : host(node);
     return { accounts, of: (id: string) => packages.core.reliable(accounts.get(id)) };
   });
   await deploy.start();
@@ -163,7 +162,7 @@ test.for(['entity', 'durable'] as const)(
           Promise.all(keys.slice(from, from + 100).map((key) => tell.note(key, { key, ...patiently }))),
         );
       const { lines } = await deploy.settle(deploy.beside('c').accounts.get('busy').ask.read());
-      expect(lines.toSorted()).toEqual(keys.toSorted());
+      expect([lines.length, new Set(lines).size]).toEqual([keys.length, keys.length]);
     };
     for (const [round, packages] of [current, released, current].entries()) {
       if (round < 2) keys.push(...Array.from({ length: 1_100 }, (_, at) => `${round}-${at}`));

@@ -16,13 +16,16 @@ test.for([true, false])(
     const workers = new Map<string, Set<Packages>>();
     let isShippingDown = true;
     const deploy = new RollingDeploy(1, (packages, cluster, store) => {
-      const { ask, durable, protocol, tell } = packages.core;
+      const { ask, durable, protocol, reliable, tell } = packages.core;
       const { workflow, workflows } = packages.workflow;
       const Till = protocol('till', { add: ask<number, number>() });
       const till = durable(Till, {
         state: () => ({ cents: 0 }),
         on: { add: (ctx, cents) => (ctx.state.cents += cents) },
       });
+      const options = { store, shards: 6 };
+      const tills = cluster.entities(till, options);
+      const add = (id: string, cents: number, key: string) => reliable(tills.get(id)).ask.add(cents, { key });
       const order = workflow(
         protocol('order', { run: ask<void, number>(), next: tell<'add' | 'ship'>() }),
         async (run) => {
@@ -39,11 +42,15 @@ test.for([true, false])(
             await run.step('reserve', ({ key }) => act(`reserve ${part}`, key), {
               undo: (_, { undoKey }) => act(`release ${part}`, undoKey),
             });
-            await run
-              .entities(Till)
-              .get(run.id)
-              .ask.add(1, {
-                undo: (_, { entities }) => entities(Till).get(run.id).ask.add(-1),
+            // On the release, only a strict run has `entities()`.
+            if (isStrict)
+              await run
+                .entities(Till)
+                .get(run.id)
+                .ask.add(1, { undo: (_, { entities }) => entities(Till).get(run.id).ask.add(-1) });
+            else
+              await run.step('charge', ({ key }) => add(run.id, 1, key), {
+                undo: (_, { undoKey }) => add(run.id, -1, undoKey),
               });
             await run.sleep('pack', 2_000);
           }
@@ -56,8 +63,7 @@ test.for([true, false])(
         },
         packages === released && isStrict ? { strict: true } : {},
       );
-      const options = { store, shards: 6 };
-      return { tills: cluster.entities(till, options), orders: workflows(cluster, order, options) };
+      return { tills, orders: workflows(cluster, order, options) };
     });
     await deploy.start();
 
@@ -78,6 +84,7 @@ test.for([true, false])(
       await expect(deploy.settle(orderOf(id).result(patiently))).rejects.toMatchObject({
         code: 'WORKFLOW_STUCK',
       });
+      expect(await deploy.settle(orderOf(id).status(patiently))).toMatchObject({ step: 'ship' });
       endings.push(async () => {
         isShippingDown = false;
         await deploy.settle(
