@@ -113,25 +113,21 @@ async function runBooking(environment: Environment, run: BookingRun, input: stri
 /** The first word of the input selects the scenario. Only a run without a limit or a message can finish in its batch. */
 function mailWorkflow(environment: Environment) {
   const faults: Record<string, () => Promise<never>> = { hanging: never, holding: never, failing: fail };
-  return workflow(
-    Mail,
-    async (run, input) => {
-      const [scenario = ''] = input.split(' ');
-      const hasLimit = scenario === 'holding' || scenario === 'limited';
-      await run.step('send', stepBody(environment, run.id, scenario, faults[scenario]), {
-        ...noRetry,
-        ...(hasLimit && { limit: { name: 'mail-server', atOnce: 1 } }),
-      });
-      if (scenario === 'waiting') await run.until('approve');
-      return input;
-    },
-    { strict: true },
-  );
+  return workflow(Mail, async (run, input) => {
+    const [scenario = ''] = input.split(' ');
+    const hasLimit = scenario === 'holding' || scenario === 'limited';
+    await run.step('send', stepBody(environment, run.id, scenario, faults[scenario]), {
+      ...noRetry,
+      ...(hasLimit && { limit: { name: 'mail-server', atOnce: 1 } }),
+    });
+    if (scenario === 'waiting') await run.until('approve');
+    return input;
+  });
 }
 
 export function installBookings(cluster: ClusterManager, store: StateStoreFactory, environment: Environment) {
   const options = { store, stateLoss: 'accepted', shards: 2 } as const;
-  const booking = workflow(Booking, (run, input) => runBooking(environment, run, input), { strict: true });
+  const booking = workflow(Booking, (run, input) => runBooking(environment, run, input));
   return {
     halls: cluster.entities(hallEntity(environment), options),
     bookings: workflows(cluster, booking, options),

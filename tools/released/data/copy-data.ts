@@ -22,8 +22,17 @@ const dump = (connectionString: string): string =>
     maxBuffer: Infinity,
   }).replaceAll(/^\\(un)?restrict .*$/gm, '');
 
+/** The log names the server by the directory of its socket. The replacement has the same length, so the entries stay valid. */
+function withoutSocketDir(sql: string, connectionString: string): string {
+  const dir = new URL(connectionString).searchParams.get('host') ?? '';
+  const hex = (text: string): string => Buffer.from(text).toString('hex');
+  return sql.replaceAll(hex(dir), hex('/var/run/postgresql'.padEnd(dir.length, '/').slice(0, dir.length)));
+}
+
 export async function copyData(backend: Backend, location: string): Promise<StoredData> {
   // Background writes must finish first.
   await sleep(1_000);
-  return backend === 'postgres' ? { sql: dump(location) } : { files: readFiles(location) };
+  return backend === 'postgres'
+    ? { sql: withoutSocketDir(dump(location), location) }
+    : { files: readFiles(location) };
 }

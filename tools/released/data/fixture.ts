@@ -54,6 +54,8 @@ export interface ObservedTravel {
   };
   /** Absent for release 0b41224a, in whose data a cancellation waits behind the messages for each full run. */
   readonly hasUncancelledFullRuns?: true;
+  /** Absent up to release 4187d223, in whose data the keys of meters last only for their time. */
+  readonly hasCountedKeys?: true;
   readonly trips: Observed['jobs'];
   /** The runs whose deadline is two days away. */
   readonly tours: Observed['jobs'];
@@ -75,8 +77,11 @@ export interface Fixture<O = Observed> extends StoredData {
   readonly observed: O;
 }
 
-/** Each application has its own data. The releases before df220638 have only that of `bank`. */
-export type AppName = 'bank' | 'fleet';
+/**
+ * Each application has its own data: `bank` from release 7561df54 on, `fleet` from df220638 on, and `archive` up to
+ * 4187d223. In `archive-from-RELEASE`, that release has created the cluster, which has never been upgraded.
+ */
+export type AppName = 'bank' | 'fleet' | 'archive' | `archive-from-${string}`;
 
 export const fileNameOf = (backend: Backend, app: AppName): string =>
   app === 'bank' ? `data-${backend}.json.br` : `data-${app}-${backend}.json.br`;

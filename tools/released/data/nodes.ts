@@ -29,6 +29,8 @@ export interface NodesOptions {
   readonly startMs: number;
   /** The size of a Raft segment. Segments are preallocated, so the default of 64 MiB is too large for a fixture. */
   readonly segmentBytes: number;
+  /** Starts the nodes in maintenance mode, which an import needs. */
+  readonly maintenance?: boolean;
 }
 
 export class Nodes {
@@ -65,6 +67,7 @@ export class Nodes {
       transport: memory({ fabric: this.#fabric }),
       logger: silentLogger,
       runtime,
+      maintenance: this.#options.maintenance,
       // The nodes of a cluster share one event loop here, and Raft renews a lease only if its turns are short.
       leaseMs: this.#options.backend === 'raft-cluster' ? 8_000 : 2_000,
       // After this timeout, requests fail at once instead of waiting for a slow election.

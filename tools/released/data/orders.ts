@@ -50,7 +50,7 @@ async function runOrder(
       void run.child('helper', Order, 'waiting', { id: `${run.id}-child` }).catch(() => {});
       await run.until('note');
       return run.again('waiting');
-    // The retry fails too and requests `alert` again, which leaves the run stuck with WORKFLOW_CHANGED.
+    // The retry fails too. A run that is not strict then requests `alert` again, and is stuck with WORKFLOW_CHANGED.
     case 'retried':
       try {
         return await run.step('work', body('work', fail), noRetry);

@@ -129,7 +129,7 @@ export function installPurchases(
   const hostRuns = (type: typeof Purchase) =>
     workflows(
       cluster,
-      workflow(type, (run, input) => runPurchase(environment, run, input), { strict: true }),
+      workflow(type, (run, input) => runPurchase(environment, run, input)),
       options,
     );
   if (version >= 2) hostTills(Depot);

@@ -113,7 +113,7 @@ export function installTrips(cluster: ClusterManager, store: StateStoreFactory, 
   const hostRuns = (type: typeof types.trip, deadlineMs?: number) =>
     workflows(
       cluster,
-      workflow(type, (run, input) => runTrip(environment, run, input), { strict: true, version, deadlineMs }),
+      workflow(type, (run, input) => runTrip(environment, run, input), { version, deadlineMs }),
       options,
     );
   const hostAgencies = (type: typeof Agency) => cluster.entities(agencyEntity(type, environment), options);

@@ -136,7 +136,7 @@ async function writeSecondVersion(node: AppNode, { calls }: Deployment, location
   const ids = await writeJobs(node, hasCalled);
   const batches = await writeBatches(node);
   const shop = await writeShop(withShop(node), location, hasCalled);
-  const travel = { backoff, ...(await writeTrips(withTravel(node))) };
+  const travel = { backoff, hasCountedKeys: true, ...(await writeTrips(withTravel(node))) } as const;
   const theater = await writeBookings(withTheater(node));
   // One of these runs uses up its retries in half a minute, so they come last.
   const purchases = await writePurchases(withPurchases(node), hasCalled);

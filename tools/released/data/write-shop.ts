@@ -129,11 +129,7 @@ async function writeOrders({ cluster, orders }: ShopNode): Promise<ObservedShop[
   await orders.get('erased').delete();
   await orders.get('nightly').every({ cron: '0 3 * * *', overlap: 'skip' }, 'waiting');
 
-  for (const id of ['signed', 'paged', 'detaching']) await waitFor(id, 'waiting', 'approve');
-  await waitUntil(
-    'a late message',
-    async () => (await orders.get('late').status()).lateMessages !== undefined,
-  );
+  for (const id of ['signed', 'paged', 'detaching', 'late']) await waitFor(id, 'waiting', 'approve');
   await waitFor('retried', 'stuck');
   await waitFor('paused', 'queued');
   const ids = ['signed', 'paged', 'late', 'detaching', 'detaching-child', 'retried', 'nightly'];

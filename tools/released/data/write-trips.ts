@@ -104,7 +104,9 @@ async function writeFullRuns(node: TravelNode): Promise<void> {
   }
 }
 
-export async function writeTrips(node: TravelNode): Promise<Omit<ObservedTravel, 'backoff'>> {
+export async function writeTrips(
+  node: TravelNode,
+): Promise<Omit<ObservedTravel, 'backoff' | 'hasCountedKeys'>> {
   await writeLabels(node);
   const batchRunId = await writeDeadlines(node);
   await writeEnds(node);

@@ -33,9 +33,12 @@ export function describeFixtures<O>(
   title: string,
   tests: (fixture: Fixture<O>, backend: Backend, release: string) => void,
   {
-    app,
+    apps = ['bank'],
     isWanted = () => true,
-  }: { app?: AppName; isWanted?: (release: string, backend: Backend) => boolean } = {},
+  }: {
+    apps?: readonly AppName[];
+    isWanted?: (release: string, backend: Backend, app: AppName) => boolean;
+  } = {},
 ): void {
   beforeAll(async () => {
     root = mkdtempSync(join(tmpdir(), 'released-data-'));
@@ -49,19 +52,24 @@ export function describeFixtures<O>(
   for (const backend of backends) {
     // The copies run at the same time, because most of their time is spent waiting for leases and elections.
     const options = { concurrent: true, skip: backend === 'postgres' && !hasPostgres };
-    for (const release of releasesWithData(backend, app).filter((one) => isWanted(one, backend)))
-      describe(`data of release ${release} on ${backend}`, options, () => {
-        describe(title, { concurrent: false }, () => {
-          tests(readFixture(release, backend, app), backend, release);
+    for (const app of apps)
+      for (const release of releasesWithData(backend, app).filter((one) => isWanted(one, backend, app)))
+        describe(`${app} of release ${release} on ${backend}`, options, () => {
+          describe(title, { concurrent: false }, () => {
+            tests(readFixture(release, backend, app), backend, release);
+          });
         });
-      });
   }
 }
 
 /** Makes a restored dump look like the database that the release used, as in an upgrade in place. */
-const sameServerSql = `
-  update actor.cluster_head set server = actor.server_history();
-  update actor.event_head set history = actor.server_history()`;
+function sameServerSql(dump: string): string {
+  // The schema of release 7e99e9b5 has no such column.
+  const hasEventHistory = /CREATE TABLE actor\.event_head \([^;]*\bhistory\b/.test(dump);
+  return `
+    update actor.cluster_head set server = actor.server_history();
+    ${hasEventHistory ? 'update actor.event_head set history = actor.server_history()' : ''}`;
+}
 
 async function runSql(connectionString: string, text: string): Promise<void> {
   const client = new pg.Client({ connectionString }).on('error', () => {});
@@ -84,7 +92,7 @@ export async function restore(fixture: StoredData, isSameServer: boolean): Promi
   const location = server.connectionString.replace('/postgres?', `/${name}?`);
   await runSql(server.connectionString, `create database ${name}`);
   await runSql(location, fixture.sql);
-  if (isSameServer) await runSql(location, sameServerSql);
+  if (isSameServer) await runSql(location, sameServerSql(fixture.sql));
   return location;
 }
 

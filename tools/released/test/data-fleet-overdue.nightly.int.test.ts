@@ -50,4 +50,4 @@ function testThreeDaysLater(fixture: Fixture<ObservedFleet>, backend: Backend): 
   testBulkCalls(copy);
 }
 
-describeFixtures('three days later', testThreeDaysLater, { app: 'fleet', isWanted: runsTonight });
+describeFixtures('three days later', testThreeDaysLater, { apps: ['fleet'], isWanted: runsTonight });

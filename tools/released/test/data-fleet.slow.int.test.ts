@@ -52,4 +52,4 @@ function testTwoMinutesLater(fixture: Fixture<ObservedFleet>, backend: Backend):
   testBulkCalls(copy);
 }
 
-describeFixtures('two minutes later', testTwoMinutesLater, { app: 'fleet' });
+describeFixtures('two minutes later', testTwoMinutesLater, { apps: ['fleet'] });

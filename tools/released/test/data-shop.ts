@@ -3,7 +3,7 @@
 import { reliable } from '@actor/core';
 import { limits } from '@actor/workflow';
 import { expect, test } from 'vitest';
-import { profile } from '../data/application.ts';
+import { isChange, profile } from '../data/application.ts';
 import { withShop } from '../data/deployment.ts';
 import type { ObservedShop } from '../data/fixture.ts';
 import type { Backend } from '../data/nodes.ts';
@@ -150,7 +150,7 @@ export function testWallets(copy: OpenCopy, backend: Backend): void {
   test('stored events are read without their outbox markers', async () => {
     const events: unknown[] = [];
     for await (const { id, event } of shop().wallets.events({ after: 0 }))
-      if (id !== 'busy' && events.push([id, event]) === 4) break;
+      if (id !== 'busy' && !isChange(event) && events.push([id, event]) === 4) break;
     expect(events).toEqual([
       ['old', 7],
       ['recorder', -1],
@@ -164,12 +164,13 @@ export function testOrders(copy: OpenCopy, observed: ObservedShop): void {
   const { shop, order } = accessShop(copy);
   const result = (id: string) => order(id).result(longTimeout);
 
-  test('workflow runs keep their progress, users, late messages and retried failures', async () => {
-    for (const [id, before] of Object.entries(observed.orders))
-      expect({
-        status: await order(id).status(longTimeout),
-        history: await order(id).history(longTimeout),
-      }).toMatchObject(before);
+  test('workflow runs keep their progress, users and retried failures', async () => {
+    for (const [id, { status, history }] of Object.entries(observed.orders)) {
+      // Up to release 4187d223, a status listed the messages that a losing branch had taken.
+      const kept = Object.entries(status).filter(([field]) => field !== 'lateMessages');
+      expect(await order(id).status(longTimeout)).toMatchObject(Object.fromEntries(kept));
+      expect(await order(id).history(longTimeout)).toMatchObject(history);
+    }
     await order('signed').tell.approve('yes', { subject: 'dee', ...longTimeout });
     await order('late').tell.approve('yes', longTimeout);
     expect(await Promise.all(['signed', 'late'].map(result))).toEqual(['ann,bob,dee,cy', 'yes']);

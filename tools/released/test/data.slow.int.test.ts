@@ -3,7 +3,7 @@
 
 import { reliable } from '@actor/core';
 import { expect, test } from 'vitest';
-import { profile } from '../data/application.ts';
+import { isChange, profile } from '../data/application.ts';
 import type { Fixture } from '../data/fixture.ts';
 import type { Backend } from '../data/nodes.ts';
 import {
@@ -245,7 +245,7 @@ function testOneMinuteLater(fixture: Fixture, backend: Backend, release: string)
     const expected = release === '7561df54' ? [7, 10, 20, 5, 1, 40] : [7, 10, 20, 5, 9, 1, 40];
     const amounts: unknown[] = [];
     for await (const { event } of node().accounts.events({ after: 0 }))
-      if (amounts.push(event) === expected.length) break;
+      if (!isChange(event) && amounts.push(event) === expected.length) break;
     expect(amounts).toEqual(expected);
   });
 }

@@ -12,7 +12,7 @@ import { hostQueues } from './queues.ts';
 import { hostRooms } from './rooms.ts';
 import { hostSemaphores } from './semaphores.ts';
 
-const app = defineApp({ edition: 2027 }, (cluster, environment: Environment) => ({
+const app = defineApp((cluster, environment: Environment) => ({
   ...hostChargers(cluster, environment),
   ...hostQueues(cluster, environment),
   ...hostSemaphores(cluster, environment),

@@ -45,7 +45,12 @@ const chargerEntity = ({ version, calls }: Environment) =>
 function withoutGroups(cluster: ClusterManager, name: string): ClusterManager {
   const entities = (entity: Entity, options: never) =>
     entity.protocol.name === name ? cluster.entities(entity.protocol) : cluster.entities(entity, options);
-  return { entities } as unknown as ClusterManager;
+  return new Proxy(cluster, {
+    get(target, key) {
+      const member: unknown = key === 'entities' ? entities : Reflect.get(target, key);
+      return typeof member === 'function' ? (member.bind(target) as unknown) : member;
+    },
+  });
 }
 
 export function hostChargers(cluster: ClusterManager, environment: Environment) {

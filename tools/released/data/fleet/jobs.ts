@@ -13,7 +13,7 @@ export function hostJobs(cluster: ClusterManager, environment: Environment) {
     const job = workflow(
       protocol(`${form}-job`, { run: ask<string, string>() }),
       (run, input) => run.step('work', stepBody(environment, form, input, faults[input]), noRetry),
-      { strict: true, batched },
+      { batched },
     );
     return workflows(cluster, job, { shards: 2 });
   }

@@ -16,16 +16,12 @@ const Visit = protocol('visit', { run: ask<Input, string>(), approve: tell() });
 const Planner = protocol('planner', { plan: ask<string>(), request: ask<Input>() });
 
 const visitWorkflow = (environment: Environment) =>
-  workflow(
-    Visit,
-    async (run, { site, task }) => {
-      const name = run.startedBy === undefined ? task : `${task} for ${run.startedBy}`;
-      await run.step('work', stepBody(environment, site, name, task === 'hanging' ? never : undefined));
-      if (task === 'waiting') await run.until('approve');
-      return task;
-    },
-    { strict: true },
-  );
+  workflow(Visit, async (run, { site, task }) => {
+    const name = run.startedBy === undefined ? task : `${task} for ${run.startedBy}`;
+    await run.step('work', stepBody(environment, site, name, task === 'hanging' ? never : undefined));
+    if (task === 'waiting') await run.until('approve');
+    return task;
+  });
 
 export function hostQueues(cluster: ClusterManager, environment: Environment) {
   const { version } = environment;

@@ -20,15 +20,12 @@ const keyOf = (runId: string): string => runId.replace(/-\d+$/, '');
 
 export function hostSemaphores(cluster: ClusterManager, environment: Environment) {
   const hosting = { shards: 2 };
-  const repair = workflow(
-    Repair,
-    (run, kind) =>
-      semaphores[kind].hold(run, 'slot', keyOf(run.id), async () => {
-        await run.step('enter', stepBody(environment, keyOf(run.id), run.id));
-        await run.until('approve');
-        return 'repaired';
-      }),
-    { strict: true },
+  const repair = workflow(Repair, (run, kind) =>
+    semaphores[kind].hold(run, 'slot', keyOf(run.id), async () => {
+      await run.step('enter', stepBody(environment, keyOf(run.id), run.id));
+      await run.until('approve');
+      return 'repaired';
+    }),
   );
   return {
     repairs: workflows(cluster, repair, hosting),
