@@ -21,8 +21,18 @@ function callDetached<C>(ctx: C, calls: NoInfer<Calls<Omit<C, 'local'>>>): Recor
   return errors;
 }
 
-const reads = { now: [], entities: [Witness], publish: [topic('news'), 1], collection: [Log] };
+const common = { now: [], entities: [Witness], publish: [topic('news'), 1] };
+const reads = { ...common, collection: [Log] };
 const add = message('add', 1);
+const ofHandlers = (ref: unknown) => ({
+  ...common,
+  after: [1, add],
+  every: [1, add],
+  spawn: [actor(protocol('child', {}), { on: {} })],
+  watch: [ref],
+  unwatch: [ref],
+  stop: [],
+});
 const writes = (ref: unknown) => ({
   ...reads,
   record: [1],
@@ -31,13 +41,8 @@ const writes = (ref: unknown) => ({
   forget: ['r'],
   reminders: [],
   expiresAt: [],
-  after: [1, add],
-  every: [1, add],
-  spawn: [actor(protocol('child', {}), { on: {} })],
-  watch: [ref],
-  unwatch: [ref],
   delete: [],
-  stop: [],
+  ...ofHandlers(ref),
 });
 
 test('a destructured outbox sends with the transaction of its own handler', async () => {
@@ -77,7 +82,7 @@ test('every method of an actor() works without its context', async () => {
   let errors: unknown;
   const definition = actor(protocol('plain', { add: ask<number>(), n: view<void, number>() }), {
     views: { n: () => 0 },
-    on: { add: (ctx) => void (errors ??= callDetached(ctx, { ...own, ...writes(witness) })) },
+    on: { add: (ctx) => void (errors ??= callDetached(ctx, { ...own, ...ofHandlers(witness) })) },
   });
   const plain = cluster.entities(definition).get('x');
   await simulation.settle(Promise.allSettled([plain.ask.add(1)]));

@@ -2,7 +2,7 @@
 // has both a stash and a store.
 
 import { actor, ask, durable, type HandlerContext, memoryStateStore, protocol, tell } from '@actor/core';
-import { takeOverQueuedMessage, withOwnWrites } from '@actor/core/internal';
+import { type OwnWritesContext, takeOverQueuedMessage, withOwnWrites } from '@actor/core/internal';
 import { expect, test } from 'vitest';
 import { World } from '../world.ts';
 
@@ -11,8 +11,8 @@ const Box = protocol('box', messages);
 const Sender = protocol('sender', { send: ask<string[]>() });
 type Context = HandlerContext<typeof messages, { notes: string[] }, void>;
 
-const save = (ctx: object, options: { deleteAfterMs?: number } = {}): Promise<void> =>
-  (ctx as { save(options: object): Promise<void> }).save(options);
+const save = (ctx: Context, options: { deleteAfterMs?: number } = {}): Promise<void> =>
+  (ctx as OwnWritesContext<typeof messages, { notes: string[] }, void>).save(options);
 
 async function open(passivateAfterMs = 5_000) {
   const world = new World();
@@ -41,7 +41,8 @@ async function open(passivateAfterMs = 5_000) {
   const cluster = await world.start('a', { joinAddresses: [] });
   const options = { store: memoryStateStore(), stateLoss: 'accepted', passivateAfterMs } as const;
   const ignore = (): undefined => undefined;
-  const to = cluster.entities(withOwnWrites(box, ignore, ignore), options).get('to');
+  const rules = { repeaterOf: ignore, onKilled: ignore, onStopRequested: ignore };
+  const to = cluster.entities(withOwnWrites(box, rules), options).get('to');
   const senders = cluster.entities(sender, options);
   const act = (body: typeof script.act): Promise<unknown> => {
     script.act = body;

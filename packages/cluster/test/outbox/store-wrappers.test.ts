@@ -3,7 +3,6 @@
 import { durable, memoryStateStore, protocol, reliable, type StateStoreFactory, tell } from '@actor/core';
 import type { ChangeOptions, NewMessage } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
-import { LogRecorder } from '../world.ts';
 import { Bank } from './bank.ts';
 
 const methods = [
@@ -52,6 +51,10 @@ function encrypting(...gaps: readonly Gap[]) {
       load: async (...all) => {
         const { fence, value, events } = await inner.load(...all);
         return { fence, value: value && flip(value), events: events.map(flip) };
+      },
+      read: async (key) => {
+        const stored = await inner.read(key);
+        return { ...stored, value: stored.value && flip(stored.value), events: stored.events.map(flip) };
       },
       save: write('save'),
       append: write('append'),
@@ -124,22 +127,23 @@ test('transfers, refunds and collections work through a wrapper that also encryp
   expect(await stored()).toEqual({ receivers: [], items: 2 });
 });
 
-test('if a wrapper encrypts only states, deduplication keys stay in the state, and one warning names the cause', async () => {
+test('if a wrapper encrypts only states, reliable calls fail with the cause, and no key is stored as an item', async () => {
   const { factory, stored } = encrypting(...methods);
   const Till = protocol('till', { add: tell() });
   const bank = new Bank();
-  const log = new LogRecorder();
-  const cluster = await bank.start('a', { joinAddresses: [], logger: log.logger });
+  const cluster = await bank.start('a', { joinAddresses: [] });
   const till = cluster
     .entities(durable(Till, { state: () => 0, on: { add: (ctx) => void (ctx.state += 1) } }), {
       store: factory,
       stateLoss: 'accepted',
     })
     .get('main');
-  for (let key = 0; key < 100; key += 1) {
-    await bank.simulation.settle(reliable(till).tell.add(undefined, { key: `key-${key}` }));
-    await bank.simulation.advance(500);
-  }
+  const sendMany = async (): Promise<void> => {
+    for (let key = 0; key < 100; key += 1) {
+      await bank.simulation.settle(reliable(till).tell.add(undefined, { key: `key-${key}` }));
+      await bank.simulation.advance(500);
+    }
+  };
+  await expect(sendMany()).rejects.toThrow("but its save() doesn't do the same");
   expect(await stored()).toEqual({ receivers: [], items: 0 });
-  expect(log.at('warn').filter((line) => line.includes('wrapper'))).toHaveLength(1);
 });

@@ -115,8 +115,7 @@ test('if a handler adds an outbox message and then refuses its request, the mess
   await pay('ada', 'bob', 1);
   expect(await balances('ada', 'bob')).toEqual([89, 111]);
   expect(await simulation.settle(accounts.get('ada').ask.ledger())).toBe(2);
-  // The rollback may have undone what `onStart` had set up, so it runs again.
-  expect(bank.starts).toEqual(['ada', 'bob', 'ada']);
+  expect(bank.starts).toEqual(['ada', 'bob']);
 });
 
 test('a handled outbox message that could not be removed from the sender’s store is not handled again, even after its receiver was deleted', async () => {

@@ -1,18 +1,12 @@
 // While an index or a state version changes, each list is either complete or rejects its queries, independently of the others.
 
-import {
-  durable,
-  memoryStateStore,
-  type Migrations,
-  type StateStore,
-  type StateStoreFactory,
-} from '@actor/core';
+import { memoryStateStore, type StateStore, type StateStoreFactory } from '@actor/core';
 import { type IndexRow, isRowStamp, type StateIndex, storageCorrupt, storageFull } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { AnyFields, FindableEntities, IndexOptions } from '../../src/index.ts';
 import { World } from '../world.ts';
-import { database, findAll, idsOf, Order, order, type OrderState } from './shop.ts';
+import { database, defineOrder, findAll, idsOf, type Order, order, type OrderState } from './shop.ts';
 
 type Orders = FindableEntities<typeof Order, AnyFields>;
 type Index = IndexOptions<OrderState, AnyFields>;
@@ -41,9 +35,7 @@ const withStatus: Index = {
   lists: [['total'], ['status']],
 };
 
-const migrated = (migrate: Migrations): typeof order =>
-  durable(Order, { ...order.definition, migrate } as never);
-const inCents = migrated({ 1: { state: (old: OrderState) => ({ ...old, total: old.total * 100 }) } });
+const inCents = defineOrder({ 1: { state: (old: OrderState) => ({ ...old, total: old.total * 100 }) } });
 
 const host = (name: string, index: Index | undefined, hosted = order): Orders =>
   world.node(name).entities(hosted, { store: factory, shards: 4, index });
@@ -343,7 +335,7 @@ describe('a migrate step', () => {
     await world.of('ab');
     const before = host('a', byTotal);
     await fill(before, many);
-    const after = host('b', byTotal, migrated({ 1: { additive: true } }));
+    const after = host('b', byTotal, defineOrder({ 1: { additive: true } }));
     await advance(1_000);
     const putRow = vi.spyOn(storeIndex, 'putRow');
     for (const orders of [before, after]) expect(await settle(orders.count(fromHundred))).toBe(200);
@@ -354,7 +346,7 @@ describe('a migrate step', () => {
   test('queries reject until the index is rebuilt, even if the migration changes only one state', async () => {
     await fill(await deploy(byTotal), many);
     stallBuild();
-    const last = migrated({
+    const last = defineOrder({
       1: { state: (old: OrderState) => (old.total === 99 ? { ...old, total: 100 } : old) },
     });
     await expect(settle((await deploy(byTotal, last)).count(fromHundred))).rejects.toThrow('being built');
@@ -364,7 +356,7 @@ describe('a migrate step', () => {
     'a corrected migrate step replaces the indexed values of %i entities',
     async (count) => {
       await fill(await deploy(byTotal), count);
-      await deploy(byTotal, migrated({ 1: { state: (old: OrderState) => ({ ...old, total: 0 }) } }));
+      await deploy(byTotal, defineOrder({ 1: { state: (old: OrderState) => ({ ...old, total: 0 }) } }));
       await advance(1_000);
       const orders = await deploy(byTotal, inCents);
       await advance(1_000);
@@ -388,7 +380,7 @@ describe('a migrate step', () => {
   test('a migrate step that throws is named in the warning, and allowIncomplete omits the affected entity', async () => {
     await fill(await deploy(byTotal), 3);
     const state = (old: OrderState): OrderState => (old.total === 1 ? expect.unreachable() : old);
-    const orders = await deploy(byTotal, migrated({ 1: { state } }));
+    const orders = await deploy(byTotal, defineOrder({ 1: { state } }));
     await advance(1_000);
     const where = { total: {} };
     await expect(settle(orders.count({ where }))).rejects.toMatchObject({ details: { id: '1' } });

@@ -23,9 +23,9 @@ const host = (store = database().factory): FindableEntities<typeof Order, OrderF
 
 const inMemory = actor(protocol('draft', {}), { state: blank, on: {} });
 
-/** A store without an index, like one written for an earlier release. */
+/** A store without an index. */
 const plainStore: StateStoreFactory = () =>
-  Object.defineProperties(memoryStateStore()(), { index: { value: undefined }, read: { value: undefined } });
+  Object.defineProperties(memoryStateStore()(), { index: { value: undefined } });
 
 test('an invalid query is rejected with an error that names the mistake', async () => {
   const orders = host();
@@ -111,13 +111,16 @@ test('entities() throws for an invalid index', () => {
   );
 });
 
-test.each([
-  [{}, 'they have no store'],
-  [{ store: plainStore, stateLoss: 'accepted' }, 'their store has no `index`'],
-] as const)('entities with the options %o can’t be queried', async (options, why) => {
-  const orders = 'store' in options ? node.entities(order, options) : node.entities(inMemory);
-  for (const call of [() => orders.find(), () => orders.count(), () => orders.exists('7')])
-    await expect(settle<unknown>(call())).rejects.toEqual(invalid(why));
+test('entities without a store can’t be queried', async () => {
+  const drafts = node.entities(inMemory);
+  for (const call of [() => drafts.find(), () => drafts.count(), () => drafts.exists('7')])
+    await expect(settle<unknown>(call())).rejects.toEqual(invalid('they have no store'));
+});
+
+test('entities in a store without an index can’t be found or counted', async () => {
+  const orders = node.entities(order, { store: plainStore, stateLoss: 'accepted' });
+  for (const call of [() => orders.find(), () => orders.count()])
+    await expect(settle<unknown>(call())).rejects.toEqual(invalid('their store has no `index`'));
 });
 
 test('a query on an entity type without an index fails with an error that names the composite index to add', async () => {

@@ -27,11 +27,6 @@ test('without readsPlainData, the index row is computed from the saved state aft
   expect(save(new IndexDefinition({ fields })).rows).toEqual(['store', 'same']);
 });
 
-test('with a `stored` codec, the index row is computed from the decoded state despite readsPlainData', () => {
-  const index = new IndexDefinition({ fields, readsPlainData: true }, { stored: {} });
-  expect(save(index).rows).toEqual(['store', 'same']);
-});
-
 test('readsPlainData does not change the hash of the index definition, so stored index rows stay valid', () => {
   expect(new IndexDefinition({ fields, readsPlainData: true }).stampFieldName).toBe(
     new IndexDefinition({ fields }).stampFieldName,

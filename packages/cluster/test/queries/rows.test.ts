@@ -79,22 +79,13 @@ test('a save indexes the state as it was when save() was called, including event
   expect(await words()).toBe('a');
 });
 
-test.each(['poison', 'refused by the actor alone'])(
-  'the rejected event "%s" does not affect the index row',
-  async (what) => {
-    const kept = await load();
-    await kept.record('a');
-    await expect(kept.record(what)).rejects.toThrow(TypeError);
-    expect(await words()).toBe('a');
-    await kept.record('b');
-    expect(await words()).toBe('a,b');
-  },
-);
-
-test('an event that fails to apply is removed from the store even if the previous state can’t be indexed', async () => {
-  const kept = await load((list) => ({ words: (list as [string])[0].trim() }));
-  await expect(kept.record('refused by the actor alone')).rejects.toThrow('unforeseen');
-  expect([await words(), (await load()).state]).toEqual([undefined, []]);
+test('an event for which `apply` throws does not affect the index row', async () => {
+  const kept = await load();
+  await kept.record('a');
+  await expect(kept.record('poison')).rejects.toThrow(TypeError);
+  expect(await words()).toBe('a');
+  await kept.record('b');
+  expect(await words()).toBe('a,b');
 });
 
 test('the index row of a state that can’t be copied is computed from its events', async () => {

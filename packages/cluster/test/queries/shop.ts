@@ -4,6 +4,7 @@ import {
   ask,
   durable,
   memoryStateStore,
+  type Migrations,
   protocol,
   type StateStore,
   type StateStoreFactory,
@@ -38,22 +39,27 @@ export const blank = (): OrderState => ({
   note: '',
 });
 
-export const order = durable(Order, {
-  state: blank,
-  apply(state, change: Change) {
-    Object.assign(state, change);
-  },
-  onStart: (ctx) => void activations.push(`${ctx.entityId}`),
-  on: {
-    save(ctx, change) {
-      // A write of several events is a snapshot.
-      ctx.record(change);
-      ctx.record({});
+/** Defines the order, for an application version that has these migration steps. */
+export const defineOrder = (migrate?: Migrations) =>
+  durable(Order, {
+    ...(migrate && { migrate: migrate as never }),
+    state: blank,
+    apply(state, change: Change) {
+      Object.assign(state, change);
     },
-    record: (ctx, change) => ctx.record(change),
-    state: (ctx) => ({ ...ctx.state }),
-  },
-});
+    onStart: (ctx) => void activations.push(`${ctx.entityId}`),
+    on: {
+      save(ctx, change) {
+        // A write of several events is a snapshot.
+        ctx.record(change);
+        ctx.record({});
+      },
+      record: (ctx, change) => ctx.record(change),
+      state: (ctx) => ({ ...ctx.state }),
+    },
+  });
+
+export const order = defineOrder();
 
 export type OrderFields = Omit<OrderState, 'note'>;
 
