@@ -32,11 +32,3 @@ export const stateStoreOptions: OptionTable<StateStoreOptions> = new OptionTable
   // able to pass the same options to an in-memory store.
   { others: ['group', 'storage'] },
 );
-
-/**
- * Validates and returns the limits from a store's options, ignoring any other options.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the invalid limit.
- */
-export function stateLimits({ valueMaxBytes, totalMaxBytes }: StateStoreOptions): StateLimits {
-  return stateStoreOptions.read({ valueMaxBytes, totalMaxBytes });
-}

@@ -82,17 +82,6 @@ export class EntityDeleter {
     }
   }
 
-  /** Deletes the entity. @throws {@link DeletionDeclinedError} if `condition` is false at the write. */
-  delete(
-    activation: Activation,
-    handled: readonly string[],
-    deletion: DeletionWrites,
-    condition?: () => boolean,
-  ): Promise<void> {
-    const write = (): Promise<void> => this.#writeDeletion(activation, handled, deletion, condition);
-    return activation.reminders?.deletionGuard.delete(write) ?? write();
-  }
-
   /**
    * Completes a deletion that was interrupted, after a load has found the entity's tombstone. Resolves with
    * the tombstone once the cleanup is done.
@@ -111,11 +100,12 @@ export class EntityDeleter {
     return tombstone;
   }
 
-  async #writeDeletion(
+  /** Deletes the entity. @throws {@link DeletionDeclinedError} if `condition` is false at the write. */
+  async delete(
     activation: Activation,
     handled: readonly string[],
     deletion: DeletionWrites,
-    condition: (() => boolean) | undefined,
+    condition?: () => boolean,
   ): Promise<void> {
     const { entityId: entity, shard } = activation;
     const { remembered, reminders: all, logger } = this.#options;

@@ -66,11 +66,6 @@ export interface RowContributor<Fields = unknown> {
   /** Returns the index row for an encoded snapshot. */
   rowForSnapshot(value: Uint8Array, hint?: Fields): IndexRow | 'same';
   /**
-   * Returns the index row for an encoded snapshot like `rowForSnapshot`, but returns undefined instead of
-   * throwing.
-   */
-  tryRowForSnapshot(value: Uint8Array): RowOption;
-  /**
    * Returns the index row for the state that results from appending `event` to the stored snapshot and
    * events.
    */

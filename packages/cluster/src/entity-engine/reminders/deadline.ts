@@ -1,4 +1,4 @@
-// Validates the save options `deleteAt` and `deleteAfterMs`, and converts them to a deadline. A deletion
+// Validates the argument of `ctx.deleteAt` or `ctx.deleteAfter`, and converts it to a deadline. A deletion
 // cannot be undone, so a value that is probably a mistake is rejected.
 
 import { types } from 'node:util';
@@ -24,8 +24,6 @@ export function readDeadline(
 ): number | null | undefined {
   if (deleteAfterMs === undefined)
     return deleteAt === undefined || deleteAt === null ? deleteAt : readDeleteAt(deleteAt, now());
-  if (deleteAt !== undefined)
-    throw invalidTimeError('deleteAfterMs', deleteAfterMs, 'give either this or deleteAt, not both');
   if (deleteAfterMs === null) return null;
   // Zero is rejected, because callers often use it to mean "never".
   const deadlineMs = typeof deleteAfterMs === 'number' && deleteAfterMs > 0 ? now() + deleteAfterMs : NaN;
@@ -48,7 +46,7 @@ function readDeleteAt(deleteAt: unknown, nowMs: number): number {
   // simulated clock may really be near 1970.
   if (atMs < nowMs - yearMs && (atMs < plausibleTimestampMinMs || isWholeYears)) {
     const year = 1970 + Math.floor(atMs / yearMs);
-    const why = `${atMs} is a time around ${year}. Give milliseconds since 1970, not seconds; for a duration, use deleteAfterMs`;
+    const why = `${atMs} is a time around ${year}. Give milliseconds since 1970, not seconds; for a duration, use deleteAfter()`;
     throw invalidTimeError('deleteAt', deleteAt, why);
   }
   return Math.ceil(readTime(atMs, nowMs, 'deleteAt'));

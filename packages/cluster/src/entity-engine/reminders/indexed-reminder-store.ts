@@ -136,8 +136,8 @@ export class IndexedReminderStore implements ReminderStore {
     };
   }
 
-  change(change: ReminderChange, fence?: number): Promise<void> {
-    return this.#withRecord(change.id, (record) => record.change(change, fence));
+  change(change: ReminderChange): Promise<void> {
+    return this.#withRecord(change.id, (record) => record.change(change));
   }
 
   /**

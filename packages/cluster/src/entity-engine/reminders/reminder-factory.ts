@@ -58,7 +58,7 @@ export class ReminderFactory {
    * Returns the change that sets a reminder of this node's application.
    * @throws {@link ActorError} naming the invalid argument.
    */
-  createSetChange(
+  #createSetChange(
     id: string,
     request: ReminderRequest,
     headers: Headers | undefined,
@@ -98,14 +98,14 @@ export class ReminderFactory {
   }
 
   /**
-   * Returns the reminder changes in the options of a save.
+   * Returns the reminder changes in the options of a write.
    * @throws {@link ActorError} naming the invalid option.
    */
   changesFromSaveOptions(id: string, options: KeepOptions, isStarting: boolean): readonly ReminderChange[] {
     const { remind, headers } = options;
     const changes = [remind ?? []].flat().map((saved): ReminderChange => {
       savedReminderOptions.check(saved);
-      if (saved.time !== null) return this.createSetChange(id, saved, headers, isStarting);
+      if (saved.time !== null) return this.#createSetChange(id, saved, headers, isStarting);
       requireText('name', saved.name);
       return { id, name: saved.name };
     });

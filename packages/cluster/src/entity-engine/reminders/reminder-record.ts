@@ -69,7 +69,6 @@ export interface ReminderSnapshot {
 interface ChangeBatch {
   readonly changes: ReminderChange[];
   bytes: number;
-  readonly fence: number | undefined;
   readonly written: Promise<void>;
 }
 
@@ -153,14 +152,13 @@ export class ReminderRecord implements EntityLocation {
   }
 
   /** Stores a change in a separate write. See {@link ReminderStore.change}. */
-  change(change: ReminderChange, fence?: number): Promise<void> {
+  change(change: ReminderChange): Promise<void> {
     const bytes = change.set?.bytes ?? 0;
     const last = this.#nextBatch;
     // Batch the change only while the entity's reminders are far below their size limit. A change that
     // exceeded the limit would fail the whole batch.
     if (
       last !== undefined &&
-      last.fence === fence &&
       this.#storedBytes + last.bytes + bytes <= this.#maxBytes * spaceFractionPerReminderMax
     ) {
       last.bytes += bytes;
@@ -171,17 +169,17 @@ export class ReminderRecord implements EntityLocation {
     const written = this.#enqueue(async () => {
       if (this.#nextBatch?.changes === changes) this.#nextBatch = undefined;
       try {
-        await this.#writeSeparately(changes, fence);
+        await this.#writeSeparately(changes);
       } catch (error) {
         // The write was rejected, but the store may merely have forgotten that this node owns the key, as it
         // can for a key without data. Load the key again to renew the ownership, and retry. That load fails
         // if this node has really lost the shard.
-        if (!isActorError(error, 'ACTOR_LEASE_LOST') || fence !== undefined) throw error;
+        if (!isActorError(error, 'ACTOR_LEASE_LOST')) throw error;
         this.#claimEpoch = undefined;
         await this.#writeSeparately(changes);
       }
     });
-    this.#nextBatch = { changes, bytes, fence, written };
+    this.#nextBatch = { changes, bytes, written };
     return written;
   }
 
@@ -235,14 +233,14 @@ export class ReminderRecord implements EntityLocation {
     return this.#storedSnapshot.wake?.notes.length ?? 0;
   }
 
-  async #writeSeparately(changes: readonly ReminderChange[], fence?: number): Promise<void> {
+  async #writeSeparately(changes: readonly ReminderChange[]): Promise<void> {
     const { store, runtime } = this.#host;
     if (this.#claimEpoch === undefined) {
       const claim = await retryStoreCall(runtime, () => store.claim(this));
       this.#claimEpoch = claim.epoch;
       this.#adoptStoredReminders(claim.times, true);
     } else if (!this.#isInSync) await this.#reload();
-    const epoch = fence ?? this.#claimEpoch;
+    const epoch = this.#claimEpoch;
     await this.#write(changes, async (times) => {
       if (times !== undefined)
         await retryStoreCall(

@@ -46,12 +46,10 @@ export interface ReminderStore {
   ): Promise<{ entities: readonly (readonly [string, RemindersByName])[]; last?: string | undefined }>;
   /**
    * Stores a reminder change, and resolves when it is written.
-   * @param fence - the epoch with which the entity was loaded. Pass it if the change must fail after another
-   * node has loaded the entity.
    * @throws {@link ActorError} ACTOR_STORAGE_FULL if a new reminder does not fit; also any error of the state
    * store.
    */
-  change(change: ReminderChange, fence?: number): Promise<void>;
+  change(change: ReminderChange): Promise<void>;
   /**
    * Resolves with tokens that identify the entity's current reminders, so that the caller can pass them to
    * `drop` after it has deleted the entity. The result is empty if the write that deletes the entity also

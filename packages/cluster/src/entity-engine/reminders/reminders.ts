@@ -12,13 +12,7 @@ import { Dispatcher, type DispatcherOptions } from './dispatcher.ts';
 import { ExpiryChecker, type ExpiryCheckerOptions } from './expiry-checker.ts';
 import { deadlineOf } from './expiry-rule.ts';
 import { EntityReminders, type EntityRemindersContext, type RemindedEntity } from './entity-reminders.ts';
-import { remindersAfter } from './occurrence.ts';
-import {
-  type ReminderChange,
-  type RemindersByName,
-  type ReminderCounts,
-  expiryReminder,
-} from './reminder.ts';
+import { type RemindersByName, type ReminderCounts, expiryReminder } from './reminder.ts';
 import { ReminderStores, type ReminderStoresOptions } from './reminder-stores.ts';
 import { ReminderFactory, type ReminderFactoryOptions, type SetReminderAttempt } from './reminder-factory.ts';
 import { toCurrentMessage, whyUndeliverable } from './reminder-message.ts';
@@ -131,16 +125,9 @@ export class Reminders implements EntityRemindersContext {
     await this.stores.change(shard, { id, name });
   }
 
-  /**
-   * Resolves with the entity's reminders, earliest first, as they are after the `staged` changes. Their messages are as
-   * stored, and the caller migrates them.
-   */
-  async list(
-    { id, shard }: EntityLocation,
-    staged: readonly ReminderChange[] = [],
-  ): Promise<readonly Reminder[]> {
-    const stored = await (await this.stores.open(shard)).read(id);
-    return this.#toPublicReminders(remindersAfter(stored, staged));
+  /** Resolves with the entity's reminders, earliest first. Their messages are as stored, and the caller migrates them. */
+  async list({ id, shard }: EntityLocation): Promise<readonly Reminder[]> {
+    return this.#toPublicReminders(await (await this.stores.open(shard)).read(id));
   }
 
   /** Resolves with the entity's `deleteAt`, or undefined if it has none. */
