@@ -35,10 +35,13 @@ async function open(address: string): Promise<Page> {
 const card = (page: Page, name: string) => page.getByRole('region', { name, exact: true });
 const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
 const order7 = '#/entity?kind=order&id=7';
+/** A second line. An order's first event is stored as a snapshot, so its history starts with the second. */
+const pad = { sku: 'pad', qty: 1, ship: 'post' } as const;
 
 describe.runIf(hasChromium)('the console', () => {
   test('the console opens an entity by id, calls it through a form, and shows the resulting changes', async () => {
     const { url, orders } = await startShopNode('dev');
+    await orders.get('7').ask.add(pad);
     const page = await open(`${url}/#key=${key}`);
     await page.getByRole('link', { name: 'Find' }).click();
     await page.getByLabel('Id', { exact: true }).fill('7');
@@ -54,10 +57,10 @@ describe.runIf(hasChromium)('the console', () => {
     await press(page, 'Send');
     await card(page, 'Call').getByText('operator: "developer"').waitFor();
     await card(page, 'History')
-      .getByText('lines[1] added { sku: "ink", qty: 3, by: 2026-01-31T09:00:00.000Z, ship: "courier" }')
+      .getByText('lines[2] added { sku: "ink", qty: 3, by: 2026-01-31T09:00:00.000Z, ship: "courier" }')
       .waitFor();
     await page.getByRole('button', { name: 'Show state after this event' }).last().click();
-    expect(await card(page, 'History').locator('pre').innerText()).toMatch(/^(?!.*ink).*secret pen/s);
+    expect(await card(page, 'History').locator('pre').innerText()).toMatch(/^(?!.*ink).*secret pen.*pad/s);
 
     await page.getByLabel('When').selectOption({ index: 1 });
     await page.getByLabel('Seconds', { exact: true }).fill('3600');
@@ -193,6 +196,7 @@ describe.runIf(hasChromium)('the console', () => {
   test('every view shows user-supplied HTML as plain text', async () => {
     const markup = '<img src=x onerror=alert(1)>#?&/%';
     const { url, orders } = await startShopNode('dev');
+    await orders.get(markup).ask.add(pad);
     await orders.get(markup).ask.add({ sku: markup, qty: 1, ship: 'post' });
     await orders.remind(markup, markup, { afterMs: 1e9 }, { name: 'fail', payload: { [markup]: markup } });
     await orders
@@ -241,7 +245,8 @@ describe.runIf(hasChromium)('the console', () => {
 
   test('in production, the entity page requires the `read` permission, and a typed confirmation before a call', async () => {
     const token = 'a token of sixteen bytes or more';
-    const { url, lines, writes } = await startShopNode({ token, authenticate });
+    const { url, orders, lines, writes } = await startShopNode({ token, authenticate });
+    await orders.get('7').ask.add(pad);
     const page = await open(`${url}/${order7}`);
     const signIn = async (given: string): Promise<void> => {
       await page.getByLabel('token').fill(given);
@@ -271,7 +276,7 @@ describe.runIf(hasChromium)('the console', () => {
     await page.keyboard.type('7');
     await press(page, 'Send');
     await card(page, 'Call').getByText('operator: "ann"').waitFor();
-    expect(await writes()).toBe(2);
+    expect(await writes()).toBe(3);
 
     let sent = 0;
     await page.route('**/console/call', (route) => ((sent += 1), route.abort()));

@@ -34,7 +34,9 @@ const order = durable(Order, {
       ctx.record(line);
       return { line, headers: ctx.headers };
     },
-    fail: (_, why) => Promise.reject(new Error(why)),
+    fail(_, why) {
+      throw new Error(why);
+    },
   },
 });
 

@@ -146,7 +146,7 @@ async function receiversOfSender({ cluster }: Shop): Promise<string[]> {
   return lines.flatMap((line) => (JSON.parse(line) as { receiver?: string }).receiver ?? []).sort();
 }
 
-/** Stores one of everything. A store without an index has no expiry, queries or workflows. */
+/** Stores one of everything. A store without an index has no reminders, expiry, queries or workflows. */
 export async function fillShop(shop: Shop, hasIndex = true): Promise<void> {
   const { carts, approvals } = shop;
   for (let number = 0; number < 40; number += 1) await addWithKey(shop, oddId, number);
@@ -155,12 +155,12 @@ export async function fillShop(shop: Shop, hasIndex = true): Promise<void> {
   await carts.get(oddId).ask.note(['one', 'two']);
   // The first event is stored as a snapshot, and the second is appended.
   for (const number of [0, 1]) await addWithKey(shop, 'events', number);
-  await carts.remind(oddId, 'weekly', { cron: '0 9 1 1 *' }, message('add', 5));
-  await carts.remind('stateless', 'later', { afterMs: dayMs }, message('add', 7));
   await addWithKey(shop, 'deleted', 0);
   await reliable(carts.get('deleted')).tell.close();
   await carts.get('sender').ask.send();
   if (hasIndex) {
+    await carts.remind(oddId, 'weekly', { cron: '0 9 1 1 *' }, message('add', 5));
+    await carts.remind('stateless', 'later', { afterMs: dayMs }, message('add', 7));
     await carts.get('sender').ask.expire();
     await approvals.get('run-1').start('the order');
     await expect
@@ -186,12 +186,12 @@ export async function expectShop(shop: Shop, hasIndex = true): Promise<void> {
   });
   expect(await carts.get('events').ask.read()).toMatchObject({ total: 2 });
   expect(await carts.get('deleted').ask.read()).toMatchObject({ total: 0 });
+  expect(await receiversOfSender(shop)).toEqual(['$dead', 'absent/x']);
+  if (!hasIndex) return;
   expect(await carts.reminders(oddId)).toMatchObject([
     { name: 'weekly', cron: '0 9 1 1 *', message: { payload: 5 } },
   ]);
   expect(await carts.reminders('stateless')).toMatchObject([{ name: 'later' }]);
-  expect(await receiversOfSender(shop)).toEqual(['$dead', 'absent/x']);
-  if (!hasIndex) return;
   expect(await carts.expiresAt('sender')).toBeGreaterThan(Date.now());
   expect(await carts.count({ where: { total: 41 } })).toBe(1);
   await approvals.get('run-1').tell.approve('bob');

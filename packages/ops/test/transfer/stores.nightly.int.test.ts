@@ -2,7 +2,14 @@
 
 import { join } from 'node:path';
 import { type ClusterConfig, replicatedState } from '@actor/cluster';
-import { ActorError, memoryStateStore, reliable, type StateStore, type StateStoreFactory } from '@actor/core';
+import {
+  ActorError,
+  memoryStateStore,
+  message,
+  reliable,
+  type StateStore,
+  type StateStoreFactory,
+} from '@actor/core';
 import { postgres } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
 import { lmdbReplica, lmdbStateStore } from '@actor/storage-lmdb';
@@ -175,8 +182,12 @@ const wrap =
 /** Deletes cart/ann, which has handled the key "once", while the store can't write the lists of the shards. */
 async function interruptDeletion(store: StateStoreFactory): Promise<Shop> {
   let areListsDown = false;
-  const failForLists = (key: string) =>
-    areListsDown && key.startsWith('cart:') ? Promise.reject(new Error('unavailable')) : undefined;
+  let hasFailed = false;
+  const failForLists = (key: string) => {
+    if (!areListsDown || !key.startsWith('cart:')) return undefined;
+    hasFailed = true;
+    return Promise.reject(new Error('unavailable'));
+  };
   const failing = wrap(store, (inner) => ({
     save: (key, ...rest) => failForLists(key) ?? inner.save(key, ...rest),
     append: (key, ...rest) => failForLists(key) ?? inner.append(key, ...rest),
@@ -185,6 +196,7 @@ async function interruptDeletion(store: StateStoreFactory): Promise<Shop> {
   await reliable(shop.carts.get('ann')).tell.add(1, { key: 'once' });
   areListsDown = true;
   await reliable(shop.carts.get('ann')).tell.close();
+  await expect.poll(() => hasFailed, { timeout: 30_000 }).toBe(true);
   return shop;
 }
 
@@ -223,7 +235,7 @@ test.each([
   await expectDeletedAfterImport(file);
 });
 
-test('a store whose wrapper hides the index is exported and imported, with its reminders in lists', async () => {
+test('a store whose wrapper hides the index is exported and imported', async () => {
   const folder = createFolder();
   const hidden =
     (name: string): Backend =>
@@ -238,6 +250,21 @@ test('a store whose wrapper hides the index is exported and imported, with its r
   await expectWorkingShop(onLmdb(join(folder, 'plain')), false);
 });
 
+test('a store without an index rejects the import of a reminder', async () => {
+  const file = join(createFolder(), 'shop.jsonl');
+  const source = await startShop(memoryStateStore(), {}, false);
+  await source.carts.remind('ann', 'later', { afterMs: 3_600_000 }, message('add', 1));
+  await source.ops(['export', file]);
+  const { ops } = await startShop(
+    wrap(memoryStateStore(), () => ({ index: undefined })),
+    { maintenance: true },
+    false,
+  );
+  expect((await ops(['import', file, '--allow-inconsistent'])).stderr).toMatch(
+    /Nothing was imported.\nLine 2: .*need a store with an index/,
+  );
+});
+
 test('a store that encrypts values exports them in plain text, and one without a queue rejects the line of an item', async () => {
   const folder = createFolder();
   const decrypt = <S extends { value: Uint8Array | undefined; events: readonly Uint8Array[] }>(
@@ -249,7 +276,7 @@ test('a store that encrypts values exports them in plain text, and one without a
       queue: undefined,
       items: undefined,
       load: async (...all) => decrypt(await inner.load(...all)),
-      read: async (key) => decrypt(await (inner.read as NonNullable<StateStore['read']>).call(inner, key)),
+      read: async (key) => decrypt(await inner.read(key)),
       save: (key, value, ...rest) => inner.save(key, flip(value), ...rest),
       append: (key, event, ...rest) => inner.append(key, flip(event), ...rest),
     }));
@@ -279,7 +306,7 @@ test('an import and an export read a key again if an overloaded store has reject
     read: (key) =>
       key === 'cart/ann' && (reads += 1) % 2 === 1
         ? Promise.reject(new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'No connection is free.'))
-        : (inner.read as NonNullable<StateStore['read']>).call(inner, key),
+        : inner.read(key),
   }));
   const { ops } = await startShop(overloaded, { maintenance: true }, false);
   expect(await ops(['import', join(folder, 'first.jsonl'), '--allow-inconsistent'])).toMatchObject({
@@ -296,7 +323,6 @@ test('a store that could hide entities is not exported', async () => {
     await carts.get('ann').ask.put(1);
     return (await ops(['export', file])).stderr;
   };
-  expect(await exportError(() => ({ read: undefined }))).toContain('has no "read" method');
   expect(
     await exportError((inner) => ({
       index: undefined,
