@@ -4,10 +4,13 @@ import type { Call } from './row.ts';
 
 export type Bounds = readonly [min: number, max: number];
 
-/** Returns how often the call's own entity has its change. */
-export function timesStored({ outcome, isRepeatedLate }: Call): Bounds {
+/**
+ * Returns how often the call's own entity has its change. A late repeat adds none, because no user makes 1,000 calls,
+ * and an entity remembers its last 1,000 keys at any age.
+ */
+export function timesStored({ outcome }: Call): Bounds {
   if (outcome === 'lost') return [0, 0];
-  return [outcome === 'stored' ? 1 : 0, isRepeatedLate ? 2 : 1];
+  return [outcome === 'stored' ? 1 : 0, 1];
 }
 
 /** Returns how often another entity has the call's change. Only a backup and an erasure reset that entity too. */

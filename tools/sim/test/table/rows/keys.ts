@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { ask, durable, protocol, reliable } from '@actor/core';
 import { hostWithoutFeature } from '../earlier-code.ts';
-import { assertOrder, assertTexts, describeCall, timesStored } from '../model.ts';
+import { assertOrder, assertTexts, describeCall } from '../model.ts';
 import type { Call, Row } from '../row.ts';
 
 const state = () => ({ texts: [] as string[] });
@@ -25,9 +25,7 @@ export const keys: Row = {
         erase: (user) => registers.delete(user),
         async check(user, calls) {
           const texts = await registers.get(user).ask.read();
-          assertTexts('the register', texts, calls, (call) =>
-            timesStored({ ...call, isRepeatedLate: false }),
-          );
+          assertTexts('the register', texts, calls);
           assertOrder('the register', texts, calls);
           for (const call of calls.filter(({ text }) => texts.includes(text)))
             assert.equal(

@@ -9,7 +9,7 @@ import {
 } from '../../../../../examples/documents/src/sockets/index.ts';
 import { FakeSocket } from '../../../../../examples/documents/test/fake-socket.ts';
 import { hostWithoutFeature } from '../earlier-code.ts';
-import { assertOrder, assertTexts, timesStored } from '../model.ts';
+import { assertOrder, assertTexts } from '../model.ts';
 import type { Row, User } from '../row.ts';
 
 const state = () => ({ texts: [] as string[] });
@@ -76,9 +76,7 @@ export const sockets: Row = {
           erase: (user) => channels.delete(user),
           async check(user, calls) {
             const { texts, socketCount } = await channels.get(user).ask.read();
-            assertTexts('the channel', texts, calls, (call) =>
-              timesStored({ ...call, isRepeatedLate: false }),
-            );
+            assertTexts('the channel', texts, calls);
             assertOrder('the channel', texts, calls);
             const isOpen = open.has(user) && open.get(user)?.closeCode === undefined;
             assert.equal(socketCount, Number(isOpen), 'the channel has the wrong number of sockets');

@@ -25,8 +25,7 @@ const payout = workflow(
 );
 
 /** A stuck run is never deleted, so a late start finds it. */
-const timesPaid = (call: Call): Bounds =>
-  call.reset?.by === 'removal' ? [0, 1] : timesStored({ ...call, isRepeatedLate: false });
+const timesPaid = (call: Call): Bounds => (call.reset?.by === 'removal' ? [0, 1] : timesStored(call));
 
 export const stuckRuns: Row = {
   feature: 'stuck-runs',
