@@ -1,0 +1,34 @@
+// Tells a promise whether `Promise.race` or `Promise.any` is subscribing to it. The arguments of its `then` method look
+// the same as for `Promise.all`, so this module wraps the two functions. The wrappers change no result.
+
+let entrant: unknown;
+let isWrapped = false;
+
+/** Wraps `Promise.race` and `Promise.any` once. Call it before a workflow function runs. */
+export function watchRaces(): void {
+  if (isWrapped) return;
+  isWrapped = true;
+  for (const name of ['race', 'any'] as const) {
+    // oxlint-disable-next-line typescript/unbound-method -- the proxy passes `this` on
+    const wrapper = new Proxy(Promise[name], {
+      apply: (builtIn, self, [values]: [Iterable<unknown>]): unknown =>
+        Reflect.apply(builtIn, self, [announceEach(values)]),
+    });
+    Reflect.set(Promise, name, wrapper);
+  }
+}
+
+/** The built-in function subscribes to each value before it requests the next. */
+function* announceEach(values: Iterable<unknown>): Iterable<unknown> {
+  for (const value of values) {
+    entrant = value;
+    try {
+      yield value;
+    } finally {
+      entrant = undefined;
+    }
+  }
+}
+
+/** Returns true while `Promise.race` or `Promise.any` subscribes to this promise. */
+export const isEnteringRace = (promise: object): boolean => promise === entrant;
