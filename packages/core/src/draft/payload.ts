@@ -1,5 +1,5 @@
-// Isolates a handler from the caller's objects. Within a node, a message carries those objects themselves, so their
-// data is copied, as if it had come from another node. An object with methods or getters may have private data that a
+// Isolates a handler from objects that other code holds. A timer's message and a schema's output bypass the serializer, so
+// their data is copied, as if it had come from another node. An object with methods or getters may have private data that a
 // copy would lack. It is borrowed instead: the handler gets the original, and the state gets its plain data.
 
 import { prototypesOf } from '../values/hidden-content.ts';
