@@ -67,12 +67,12 @@ test('a run whose inbox is full still receives the result of its child and the m
 });
 
 test.each([
-  ['no step is', [], 'WORKFLOW_CHANGED', ['b', 'c']],
-  ['only the second step is', ['ship'], 'WORKFLOW_CHANGED', ['b', 'c', 'a']],
-  ['every step is', ['check', 'ship'], 'done', ['b', 'c', 'a']],
+  ['no step is', []],
+  ['only the second step is', ['ship']],
+  ['every step is', ['check', 'ship']],
 ])(
   "after retry(), a step in a loop never gets a later iteration's result (%s named after its item)",
-  async (_, named: string[], end, all) => {
+  async (_, named: string[]) => {
     const nameOf = (step: string, item: string) => (named.includes(step) ? `${step} ${item}` : step);
     const [world, shipped, stock] = [new World(), [] as string[], new Set('bc')];
     const code = workflow(Job, async (run) => {
@@ -99,7 +99,7 @@ test.each([
       await world.settle(one.retry());
       await world.pass(100);
       const { state, error } = await world.settle(one.status());
-      expect([error?.code ?? state, shipped]).toEqual([end, all]);
+      expect([error?.code ?? state, shipped]).toEqual(['done', ['a', 'b', 'c']]);
     }
   },
 );

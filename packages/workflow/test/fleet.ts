@@ -44,7 +44,7 @@ const bill = workflow(protocol('bill', { run: ask<string, void>() }), async (run
 });
 
 export const host = (cluster: ClusterManager, store: StateStoreFactory) => ({
-  devices: cluster.entities(device, { store, deduplicateBy: 'time' }),
-  tenants: cluster.entities(tenant, { store, deduplicateBy: 'time' }),
+  devices: cluster.entities(device, { store }),
+  tenants: cluster.entities(tenant, { store }),
   bills: workflows(cluster, bill, { store }),
 });

@@ -256,7 +256,6 @@ test.each(seeds({ first: 1, count: 10 }))(
     const host = hostOf(
       thenMail((step) => credit(step)),
       () => expect(isMailDown, 'mail service').toBe(false),
-      true,
     );
     await testCluster({ host, seed, expectedErrors: [/stuck|mail service/] }, async (cluster) => {
       const ids: string[] = [];
