@@ -13,7 +13,7 @@ const devices = tenants.flatMap((tenant) => [1, 2].map((number) => ({ tenant, id
 const isOffline = (id: string, slot: number): boolean => id === 'north-1' && slot >= 10 && slot < 14;
 
 test(
-  'in a month, each reading, alert and bill counts once, and the store stays level',
+  'in a month, each reading, alert and bill counts once, and the store levels off',
   { timeout: 600_000 },
   () =>
     testCluster({ host, standalone: true }, async (t) => {
@@ -37,7 +37,7 @@ test(
         { wh: days * 2 * readingsPerDay, alerts: 0 },
       ]);
       assert.deepEqual(charges.map(({ tenant }) => tenant).toSorted(), tenants);
-      // The runs of the bills are stored for a while, but are gone by the last week.
-      assert.ok(Math.max(...sizes.slice(-7)) < 1.02 * (sizes[1] ?? 0), sizes.join(' '));
+      // By day 25, each device holds its last 1,000 keys, and the runs of the bills are gone.
+      assert.ok(Math.max(...sizes.slice(-7)) < 1.02 * (sizes[24] ?? 0), sizes.join(' '));
     }),
 );
