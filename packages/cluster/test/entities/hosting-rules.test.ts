@@ -110,7 +110,6 @@ test.each([
 });
 
 test('defineApp() accepts { edition: 2027 } before its function', async () => {
-  // oxlint-disable-next-line typescript/no-deprecated -- the deprecated form is what this test checks
   const app = defineApp({ edition: 2027 }, (cluster) => cluster.entities(probes.durable));
   expect(await settle(app(node, storage).get('one').ask.sleep(0))).toBe('awake');
 });

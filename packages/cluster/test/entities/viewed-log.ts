@@ -60,7 +60,7 @@ export class LogWorld extends World {
       on: { act: async (ctx, index) => void (await this.#bodies[index]?.(ctx as never)), deliver() {} },
     });
     const rules = { repeaterOf: () => undefined, onKilled() {}, onStopRequested() {} };
-    return withOwnWrites(definition, { ...rules, apply: common.apply as never });
+    return withOwnWrites(definition, { ...rules, apply: common.apply });
   }
 
   /** Runs `body` as a handler of the entity. Resolves with its error, if any. */

@@ -76,7 +76,6 @@ export class TestEntity implements KeptState {
 
   record = (what: string, { receipt, note = '' }: { receipt?: string; note?: string } = {}): Promise<void> =>
     this.#stored.record({ event: { what, note }, receipt }, this, () => {
-      if (what === 'refused by the actor alone') throw new TypeError('unforeseen');
       TestEntity.apply(this.state, { what });
       if (receipt !== undefined) this.receipts.push(receipt);
     });
