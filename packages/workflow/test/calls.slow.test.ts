@@ -2,7 +2,7 @@
 
 import { actor, ask, durable, isRefusal, protocol, refuse } from '@actor/core';
 import { describe, expect, test, vi } from 'vitest';
-import { fits, workflow } from '../src/index.ts';
+import { fits } from '../src/index.ts';
 import { testWorkflow } from '../src/testkit/index.ts';
 import { createWallet, jobOf, type JobRun, pay, Wallet, WalletWorld } from './wallet-world.ts';
 import { day, ids, Job, World } from './world.ts';

@@ -44,7 +44,7 @@ test('runs with neither are not in these indexes, and any number of them leaves 
   await world.settle(Promise.all(ids(300).map((id) => runs.get(id).start(''))));
   await world.settle(runs.get('own').start('', { subject: 'ann' }));
   expect(await world.settle(runs.count({ where: { startedBy: 'ann' } }))).toBe(1);
-  const { row } = await world.settle(world.store('a')().read!('job/1'));
+  const { row } = await world.settle(world.store('a')().read('job/1'));
   expect(Object.keys(row!.places).sort()).toEqual(['id', 'limit,turn', 'state,since']);
 });
 

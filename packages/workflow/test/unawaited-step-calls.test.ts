@@ -2,9 +2,9 @@
 
 import { ask, durable, protocol, silentLogger } from '@actor/core';
 import { expect, test, vi } from 'vitest';
-import { type RunStepContext, workflow } from '../src/index.ts';
+import type { RunStepContext } from '../src/index.ts';
 import { jobOf, Wallet, WalletWorld } from './wallet-world.ts';
-import { ids, Job } from './world.ts';
+import { ids } from './world.ts';
 
 const ann = ({ entities }: RunStepContext) => entities(Wallet).get('ann').ask;
 const oneStep = (body: (context: RunStepContext) => unknown) => jobOf((run) => run.step('write', body));

@@ -128,7 +128,7 @@ export class ScenarioRun {
     const { world, id } = this;
     const states: Record<string, StoredRun['states'][string]> = {};
     for (const key of new Set(world.writes)) {
-      const { value, events } = await world.settle(world.store('a')().read!(key));
+      const { value, events } = await world.settle(world.store('a')().read(key));
       states[key] = { ...(value && { value: toText(value) }), events: events.map(toText) };
     }
     return { id, atMs: world.nowMs, version: this.#version, states };

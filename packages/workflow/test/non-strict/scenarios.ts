@@ -128,7 +128,7 @@ export const scenarios = {
     effects: ['!ship', 'mail'],
   },
   'a finally block with two steps': {
-    body: (context) => shipAndRelease(context).finally(() => context.step('log')),
+    body: (context) => shipAndRelease(context).finally((): unknown => context.step('log')),
     confirms: ['release', 'log'],
     effects: ['!ship'],
   },
@@ -152,7 +152,7 @@ export const scenarios = {
   'a finally block in a loop': {
     async body({ step }) {
       for (const item of ['a', '!b', 'c'])
-        await step('work', item).finally(() => step('clean', `clean ${item}`));
+        await step('work', item).finally((): unknown => step('clean', `clean ${item}`));
     },
     confirms: ['clean #2'],
     effects: ['!b', 'c', 'clean c'],
@@ -226,8 +226,8 @@ export const scenarios = {
   'a second loop over the successful items': {
     async body({ step }) {
       const shipped: string[] = [];
-      await forEach(['!ann', 'bob'], (name) => step(name).then(() => shipped.push(name))).finally(() =>
-        forEach(shipped, (name) => step('pay', `pay ${name}`)),
+      await forEach(['!ann', 'bob'], (name) => step(name).then(() => shipped.push(name))).finally(
+        (): unknown => forEach(shipped, (name) => step('pay', `pay ${name}`)),
       );
     },
     confirms: ['bob'],
