@@ -1,6 +1,6 @@
 // Builders for the events and histories that the tests of the guarantee checks use.
 
-import type { Observation, Recorded, Violation } from '../src/index.ts';
+import type { Observation, Recorded, Violation } from '../src/plugin/index.ts';
 
 /** Builds a history with one observation per millisecond. */
 export const history = (...observations: readonly Observation[]): readonly Recorded[] =>
