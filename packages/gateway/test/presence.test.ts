@@ -2,7 +2,7 @@
 import { ClusterManager } from '@actor/cluster';
 import { live as liveInPage } from '@actor/client/live';
 import { type Presence, presence } from '@actor/client/presence';
-import { live, memoryStateStore, presenceProtocol, withHeaders, withProfile } from '@actor/core';
+import { actor, live, presenceProtocol, withHeaders, withProfile } from '@actor/core';
 import { basicConsensus } from '@actor/core/plugin';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, expectTypeOf, test } from 'vitest';
@@ -16,9 +16,19 @@ const People = presenceProtocol('people', z.object({ doing: z.string() }));
 
 async function start(names = 'a', options: PresenceOptions = {}, hosting = {}, gateway = {}) {
   const world = new World(gateway);
+  const { definition } = presenceEntity(People, options);
+  /** Stops the list that has started last, so that its next message starts it again. */
+  let stopList = (): void => {};
+  const list = actor(People, {
+    ...definition,
+    onStart(ctx) {
+      stopList = () => ctx.stop();
+      return definition.onStart?.(ctx);
+    },
+  });
   const startNode = async (name: string): Promise<void> => {
     await world.start(name);
-    const people = world.node(name).entities(presenceEntity(People, options), hosting);
+    const people = world.node(name).entities(list, hosting);
     const to = async (access: Access) => (await world.allows(access)) === true && people.get(access.key);
     world.internet.gateways.get(name)?.exposures.add(People, { messages: ['join', 'list'], to });
   };
@@ -41,7 +51,7 @@ async function start(names = 'a', options: PresenceOptions = {}, hosting = {}, g
     return { client, ref, people, seen, leave, wire, set, close: () => wire.socket.close(1_001) };
   }
   const lobbyOn = (name: string) => world.node(name).entities(People).get('lobby');
-  return { world, open, startNode, lobbyOn };
+  return { world, open, startNode, lobbyOn, stopList: () => stopList() };
 }
 
 test('users see each other and their states, under the subjects that the gateway assigned', async () => {
@@ -157,12 +167,11 @@ test.each(['stops', 'crashes'])(
 );
 
 test("after a move, a user's tabs keep their order, and an absent user is shown for refillMs", async () => {
-  // The store only allows `delete`, which restarts the entity at a known time.
-  const { world, open, lobbyOn } = await start('a', {}, { store: memoryStateStore(), stateLoss: 'accepted' });
+  const { world, open, lobbyOn, stopList } = await start();
   const [older, newer] = [await open('ada', 'older'), await open('ada', 'newer')];
   const [bob, cy] = [await open('bob'), await open('cy')];
   for (const { wire } of [older, cy]) wire.stall();
-  await world.settle(world.node('a').entities(People).delete('lobby'));
+  stopList();
   await world.pass(2_000);
   older.wire.flow();
   await world.pass(7_000);
