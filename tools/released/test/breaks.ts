@@ -17,7 +17,10 @@ const breaksByRelease: Readonly<Record<string, Readonly<Record<string, Break>>>>
   '4187d223': {
     'Store state with durable()': {
       compile: { 'docs-reference-explicit-saves/block-1': "no exported member named 'entity'" },
-      run: { 'docs-reference-explicit-saves/block-1': "does not provide an export named 'entity'" },
+      run: {
+        'docs-reference-explicit-saves/block-1': "does not provide an export named 'entity'",
+        'examples/chat/test/chat.slow.test.ts': 'entity is not a function',
+      },
     },
   },
 };

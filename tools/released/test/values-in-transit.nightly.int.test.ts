@@ -5,7 +5,17 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterManager, replicatedState } from '@actor/cluster';
-import { actor, ask, durable, FeedSource, memoryStateStore, pool, protocol, silentLogger } from '@actor/core';
+import {
+  actor,
+  ask,
+  collection,
+  durable,
+  FeedSource,
+  memoryStateStore,
+  pool,
+  protocol,
+  silentLogger,
+} from '@actor/core';
 import { postgres } from '@actor/postgres';
 import { memoryStorage, raft } from '@actor/raft';
 import { lmdbStateStore } from '@actor/storage-lmdb';
@@ -14,7 +24,14 @@ import { memory, memoryFabric } from '@actor/transport-memory';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
-import { toComparable, inOtherRealm, inThisRealm, overwriteBytes, valueSource } from './values.ts';
+import {
+  toComparable,
+  inOtherRealm,
+  inThisRealm,
+  overwriteBytes,
+  stateSource,
+  valueSource,
+} from './values.ts';
 
 const Echo = protocol('echo', { echo: ask<unknown, unknown>() });
 const echoUrl = new URL('echo-actor.mjs', import.meta.url).href;
@@ -24,44 +41,60 @@ const echo = actor(Echo, { module: echoUrl, on: { echo: (_ctx, value) => value }
 type RoundTrip = (value: unknown, onSent: () => void) => Promise<unknown>;
 
 const stores = ['memory', 'Raft', 'LMDB', 'fake PostgreSQL', 'PostgreSQL'] as const;
-const paths = ['one node', 'another node', 'a thread', ...stores] as const;
-const roundTrips = new Map<(typeof paths)[number], RoundTrip>();
+const places = ['a state', 'an item'] as const;
+const paths = [
+  'one node',
+  'another node',
+  'a thread',
+  ...stores.flatMap((store) => places.map((place) => `${place} in ${store}`)),
+];
+const roundTrips = new Map<string, RoundTrip>();
+/** Makes the entity of a store save a value that its handler has created, and that has therefore not been converted as a payload. */
+const savers = new Map<string, (value: unknown) => Promise<void>>();
+const Items = collection<{ value: unknown }>('items');
 const folder = mkdtempSync(join(tmpdir(), 'values-'));
 const nodes: ClusterManager[] = [];
 let server: PostgresServer | undefined;
 
 type StoreOptions = Parameters<ClusterManager['entities']>[1];
 
-/** Returns a round trip through a store. The entity stops after saving, so the next read loads the value from the store. */
-function throughStore(node: ClusterManager, kind: string, options: StoreOptions): RoundTrip {
-  const Box = protocol(kind, {
-    put: ask<{ value: unknown }>(),
-    get: ask<void, unknown>(),
+/** Adds the round trips through a store. The entity stops after its commit, so the next read loads the value from the store. */
+function addStore(node: ClusterManager, store: (typeof stores)[number], options: StoreOptions): void {
+  const Box = protocol(store.replace(' ', '-').toLowerCase(), {
+    put: ask<{ value: unknown; isItem: boolean }>(),
+    putCreated: ask(),
+    get: ask<boolean, unknown>(),
   });
   let starts = 0;
+  let created: unknown;
   const box = durable(Box, {
     state: (): { value?: unknown } => ({}),
     onStart: () => void (starts += 1),
     on: {
-      put(ctx, { value }) {
-        ctx.state.value = value;
+      put(ctx, { value, isItem }) {
+        if (isItem) ctx.collection(Items).put('last', { value });
+        else ctx.state.value = value;
         // The store has its own copy of the bytes.
         ctx.afterCommit(() => overwriteBytes(value));
         ctx.stop();
       },
-      get: (ctx) => ctx.state.value,
+      putCreated: (ctx) => void (ctx.state.value = created),
+      get: async (ctx, isItem) =>
+        isItem ? (await ctx.collection(Items).get('last'))?.value : ctx.state.value,
     },
   });
   const one = node.entities(box, { ...options, shards: 1 }).get('one');
-  return async (value, onSent) => {
-    const put = one.ask.put({ value });
-    onSent();
-    await put;
-    const before = starts;
-    const loaded = await one.ask.get();
-    expect(starts).toBe(before + 1);
-    return loaded;
-  };
+  savers.set(store, (value) => ((created = value), one.ask.putCreated()));
+  for (const place of places)
+    roundTrips.set(`${place} in ${store}`, async (value, onSent) => {
+      const put = one.ask.put({ value, isItem: place === 'an item' });
+      onSent();
+      await put;
+      const before = starts;
+      const loaded = await one.ask.get(place === 'an item');
+      expect(starts).toBe(before + 1);
+      return loaded;
+    });
 }
 
 beforeAll(async () => {
@@ -95,18 +128,15 @@ beforeAll(async () => {
   }
   const singleNode = await start('stores', 'one', { consensus: raft({ storage: memoryStorage() }) });
   const local = { stateLoss: 'accepted' } as const;
-  roundTrips.set('memory', throughStore(singleNode, 'memory', { store: memoryStateStore(), ...local }));
-  roundTrips.set('Raft', throughStore(singleNode, 'raft', { store: replicatedState() }));
-  roundTrips.set(
-    'LMDB',
-    throughStore(singleNode, 'lmdb', { store: lmdbStateStore({ dir: folder }), ...local }),
-  );
-  roundTrips.set('fake PostgreSQL', throughStore(singleNode, 'fake', { store: fakePostgres().state }));
+  addStore(singleNode, 'memory', { store: memoryStateStore(), ...local });
+  addStore(singleNode, 'Raft', { store: replicatedState() });
+  addStore(singleNode, 'LMDB', { store: lmdbStateStore({ dir: folder }), ...local });
+  addStore(singleNode, 'fake PostgreSQL', { store: fakePostgres().state });
   if (!hasPostgres) return;
   server = new PostgresServer();
   await server.start();
   const { state } = postgres({ connectionString: server.connectionString });
-  roundTrips.set('PostgreSQL', throughStore(singleNode, 'postgres', { store: state }));
+  addStore(singleNode, 'PostgreSQL', { store: state });
 });
 
 afterAll(async () => {
@@ -115,15 +145,15 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const roundTripThrough = (path: (typeof paths)[number]): RoundTrip =>
-  roundTrips.get(path) ?? expect.unreachable();
-const isUnavailable = (path: string): boolean => path === 'PostgreSQL' && !hasPostgres;
+const roundTripThrough = (path: string): RoundTrip => roundTrips.get(path) ?? expect.unreachable();
+const isUnavailable = (path: string): boolean => /(^|in )PostgreSQL/.test(path) && !hasPostgres;
 
 describe.for(paths)('through %s', (path) => {
   test.skipIf(isUnavailable(path))(
     'any supported value arrives unchanged, whichever realm created it',
     async () => {
-      const property = fc.asyncProperty(valueSource, fc.boolean(), async (source, isForeign) => {
+      const sources = path.startsWith('a state') ? stateSource : valueSource;
+      const property = fc.asyncProperty(sources, fc.boolean(), async (source, isForeign) => {
         const value = isForeign ? inOtherRealm(source) : inThisRealm(source);
         const arrived = await roundTripThrough(path)(value, () => overwriteBytes(value));
         deepStrictEqual(toComparable(arrived), toComparable(inThisRealm(source)));
@@ -148,13 +178,14 @@ describe.for(stores)('%s', (store) => {
       const loop: unknown[] = [];
       loop.push(loop);
       const cases: readonly (readonly [value: unknown, path: string, why: RegExp])[] = [
-        [{ lines: [new Money()] }, 'state.value.lines[0]', /this Money keeps its content private.*`local`/],
-        [{ changes: new FeedSource() }, 'state.value.changes', /this FeedSource .*`local`/],
+        [{ lines: [new Money()] }, 'state.value.lines[0]', /an instance of Money.*`local`/],
+        [{ changes: new FeedSource() }, 'state.value.changes', /an instance of FeedSource.*`local`/],
         [new Map([['done', () => {}]]), 'state.value.get("done")', /it is a function.*`local`/],
+        [/a+/, 'state.value', /an instance of RegExp/],
         [loop, 'state.value[0]', /it contains itself/],
       ];
       for (const [value, path, why] of cases) {
-        await expect(roundTripThrough(store)(value, () => {})).rejects.toMatchObject({
+        await expect(savers.get(store)?.(value)).rejects.toMatchObject({
           cause: {
             code: 'ACTOR_NOT_SERIALIZABLE',
             details: { path },

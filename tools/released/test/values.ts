@@ -48,7 +48,7 @@ const bytes = fc
   )
   .map(([length, first, wrap]) => wrap(`new Uint8Array(${length}).map((_, at) => at + ${first})`));
 
-const leaf = fc.oneof(
+const plainLeaf = fc.oneof(
   text,
   bytes,
   fc
@@ -56,34 +56,42 @@ const leaf = fc.oneof(
     .map((value) => (Object.is(value, -0) ? '-0' : `${value}`)),
   fc.bigInt().map((value) => `${value}n`),
   fc.date({ noInvalidDate: true }).map((date) => `new Date(${date.getTime()})`),
-  fc.constantFrom('null', 'true', '-0', '2n ** 63n', '/a+/gi', 'new Date(1.7e12)', 'new Date(1.7e12 + 1)'),
-  fc.constantFrom(
-    `Object.assign(new TypeError('half \\ud83d', { cause: new Error('why') }), { code: 'E_CUT', limit: 5 })`,
-    `new Error('failed', { cause: { status: 503 } })`,
-    `new AggregateError([new RangeError('one'), 'two'], 'all failed')`,
-  ),
+  fc.constantFrom('null', 'true', '-0', '2n ** 63n', 'new Date(1.7e12)', 'new Date(1.7e12 + 1)'),
+);
+const instance = fc.constantFrom(
+  '/a+/gi',
+  `Object.assign(new TypeError('half \\ud83d', { cause: new Error('why') }), { code: 'E_CUT', limit: 5 })`,
+  `new Error('failed', { cause: { status: 503 } })`,
+  `new AggregateError([new RangeError('one'), 'two'], 'all failed')`,
 );
 
-/** The source code of a value. No field of an object is `undefined`, because a JSON store omits such a field. */
-export const valueSource: fc.Arbitrary<string> = fc.letrec<{ value: string }>((tie) => {
-  const item = fc.oneof(
-    { weight: 9, arbitrary: tie('value') },
-    { weight: 1, arbitrary: fc.constant('undefined') },
-  );
-  const list = <T>(each: fc.Arbitrary<T>): fc.Arbitrary<T[]> => fc.array(each, { maxLength: 4 });
-  const pairs = (all: readonly (readonly [string, string])[]): string =>
-    `[${all.map(([name, part]) => `[${name}, ${part}]`).join()}]`;
-  return {
-    value: fc.oneof(
-      { maxDepth: 3 },
-      leaf,
-      list(item).map((items) => `[${items.join()}]`),
-      list(fc.tuple(key, tie('value'))).map((all) => `Object.fromEntries(${pairs(all)})`),
-      list(fc.tuple(key, item)).map((all) => `new Map(${pairs(all)})`),
-      list(leaf).map((items) => `new Set([${items.join()}])`),
-    ),
-  };
-}).value;
+/** Returns the source code of a value. No field of an object is `undefined`, because a JSON store omits such a field. */
+const sourceOf = (leaf: fc.Arbitrary<string>): fc.Arbitrary<string> =>
+  fc.letrec<{ value: string }>((tie) => {
+    const item = fc.oneof(
+      { weight: 9, arbitrary: tie('value') },
+      { weight: 1, arbitrary: fc.constant('undefined') },
+    );
+    const list = <T>(each: fc.Arbitrary<T>): fc.Arbitrary<T[]> => fc.array(each, { maxLength: 4 });
+    const pairs = (all: readonly (readonly [string, string])[]): string =>
+      `[${all.map(([name, part]) => `[${name}, ${part}]`).join()}]`;
+    return {
+      value: fc.oneof(
+        { maxDepth: 3 },
+        leaf,
+        list(item).map((items) => `[${items.join()}]`),
+        list(fc.tuple(key, tie('value'))).map((all) => `Object.fromEntries(${pairs(all)})`),
+        list(fc.tuple(key, item)).map((all) => `new Map(${pairs(all)})`),
+        list(leaf).map((items) => `new Set([${items.join()}])`),
+      ),
+    };
+  }).value;
+
+export const valueSource = sourceOf(
+  fc.oneof({ weight: 5, arbitrary: plainLeaf }, { weight: 1, arbitrary: instance }),
+);
+/** The state of an entity can't hold a regular expression or an error. */
+export const stateSource = sourceOf(plainLeaf);
 
 /** Returns a form of the value that `deepStrictEqual` compares by type and content, and not by realm. */
 export function toComparable(value: unknown): unknown {
