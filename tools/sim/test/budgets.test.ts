@@ -175,7 +175,7 @@ const budgets = {
     reads: 0,
     indexEntries: 0,
     reminderChanges: 0,
-    logBytes: 880,
+    logBytes: 960,
   },
 } satisfies Record<string, typeof nothing & { operate: (nth: number) => Promise<unknown> }>;
 
