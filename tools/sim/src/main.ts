@@ -114,12 +114,10 @@ async function main(): Promise<boolean> {
     throw new TypeError("--fresh and --first-seed can't be used together.");
   if (values.without !== undefined && simulation !== 'ledger')
     throw new TypeError('--without applies only to "pnpm sim ledger".');
-  if (
-    values.release !== undefined &&
-    (simulation !== 'ledger' || !deployableReleases().includes(values.release))
-  )
+  const releases = simulation === 'ledger' ? deployableReleases() : [];
+  if (values.release !== undefined && !releases.includes(values.release))
     throw new TypeError(
-      `--release applies only to "pnpm sim ledger", and must be one of ${deployableReleases().join(', ')}.`,
+      '--release applies only to "pnpm sim ledger", and needs 4187d223 or a later release.',
     );
   if (values.transport !== undefined && simulation !== 'cluster')
     throw new TypeError('--transport applies only to "pnpm sim cluster".');

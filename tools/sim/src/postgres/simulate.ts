@@ -20,6 +20,7 @@ import { Invariants } from './invariants.ts';
 import { describeViolations, until, waitForAllKinds } from './verdict.ts';
 import { clockErrorsOf, withOneWrongClock } from './wrong-clock.ts';
 
+const writtenSql = 'select value from sim.written';
 const startMaxMs = 60_000;
 /**
  * The time allowed for recovery. An unresponsive connection is abandoned after 8 s, and a lease expires after
@@ -39,7 +40,8 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   if (size.duplicates === true) return simulateDuplicates(job);
   const { nodes = 3, clients: count = 6, faultsMs = 12_000, pgbouncer: hasPooler = false } = size;
   const names = Array.from({ length: nodes }, (_, at) => `node-${at + 1}`);
-  const { hasSubscriptions, hasTransfers, fastShare, isRolling, schedule } = planOf(job, names, faultsMs);
+  const plan = planOf(job, names, faultsMs);
+  const { hasSubscriptions, hasTransfers, fastShare, schedule, kinds } = plan;
   const errors = clockErrorsOf(schedule, names);
   const story: string[] = [];
   const startedMs = performance.now();
@@ -53,19 +55,9 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   const transfers = new TransferClients({ nowMs: Date.now, broken, readRows });
   const buyers = new BuyerClients(broken);
   const observe = (observation: Observation): void => transfers.observe(observation);
-  const workload = { subscriptions: expiry, hasTransfers, fastShare, hasPooler, observe };
-  const group: Group = new Group({
-    names,
-    random,
-    invariants,
-    tell,
-    hasTicketEvents: hasTicketEvents(seed),
-    ...workload,
-  });
+  const workload = { subscriptions: expiry, hasTransfers, hasTicketEvents: hasTicketEvents(seed), fastShare };
+  const group: Group = new Group({ names, random, invariants, tell, hasPooler, observe, ...workload });
   let calls = 0;
-  let expected: readonly string[] = hasTransfers
-    ? [...expectedOfTransfers, ...Object.keys(buyers.counts)]
-    : [];
   try {
     await group.start();
     // A slow start indicates a busy machine, so allow recovery to take as long.
@@ -73,8 +65,6 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     tell('all nodes have started');
     const tickets = new TicketClients({ areKept: true, broken });
     const subscriptions = new SubscriptionClients({ ...errors, nowMs: Date.now, broken });
-    const kinds = size.tickets === true ? ticketKinds : drawKinds(random);
-    if (!hasSubscriptions && !hasTransfers && kinds.includes('put')) expected = [failedStatements];
     const clients = new Clients({
       count,
       random,
@@ -83,16 +73,11 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
       tickets,
       subscriptions,
       transfers,
-      kinds: hasSubscriptions ? ['subscription'] : hasTransfers ? ['transfer', 'buy'] : kinds,
+      kinds,
       largeShare: random.chance(0.2) ? 0.2 : 0,
       nodes: () => group.nodes,
     });
-    await runClients(
-      clients,
-      () => injectFaults(group, schedule, { hasTransfers, isRolling }),
-      withinMs,
-      tell,
-    );
+    await runClients(clients, () => injectFaults(group, plan), withinMs, tell);
     ({ calls } = clients);
     await until(() => invariants.areAllRead, withinMs, 'the followers have not read all recorded events');
     // Reset the clocks, because a node with a wrong clock deletes nothing.
@@ -101,23 +86,20 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     if (hasSubscriptions) await subscriptions.finish(group.nodes, pause);
     if (hasTransfers) await transfers.finish(group.nodes, pause);
     await buyers.finish(random.pick(group.nodes), (text) => group.server.query(text));
-    const written = await group.server.query('select value from sim.written');
-    invariants.check(written.map(({ value }) => Number(value)));
+    invariants.check((await group.server.query(writtenSql)).map(({ value }) => Number(value)));
   } catch (error) {
     invariants.broken(error instanceof Error ? error.message : String(error));
   } finally {
     await group.end();
   }
-  const { violations } = invariants;
-  const { length: faults } = schedule.faults;
+  const [{ violations }, faults] = [invariants, schedule.faults.length];
   const virtualMs = Math.round(performance.now() - startedMs);
-  const stats = { virtualMs, events: calls, messages: calls, faults };
   return {
     job: { ...job, size: { ...size, nodes, clients: count, faultsMs }, schedule },
     traceHash: '',
-    stats,
+    stats: { virtualMs, events: calls, messages: calls, faults },
     counts: { ...transfers.counts, ...buyers.counts, ...group.counts },
-    expected,
+    expected: expectedOf(plan, buyers),
     failure: violations.length === 0 ? undefined : describeViolations(job, violations, faults),
     ...(isTold === true ? { story } : {}),
   };
@@ -143,8 +125,8 @@ async function runClients(
 /**
  * Picks the kinds of call for a run. Half of the runs use only consensus, because a save flushes earlier commits too and would hide their loss in a crash.
  */
-function drawKinds(random: RandomStream): typeof allKinds {
-  return random.chance(0.5) ? consensusKinds : allKinds;
+function drawKinds(seed: number): typeof allKinds {
+  return new RandomStream(seed).fork('kinds').chance(0.5) ? consensusKinds : allKinds;
 }
 
 /** Returns the workload and faults of a run. The seed decides whatever the job leaves open. */
@@ -157,7 +139,14 @@ function planOf({ seed, size, schedule }: Job, nodes: readonly string[], faultsM
   // A rolling deploy does its own restarts.
   const mild = { faults: drawn.faults.filter(({ kind }) => kind === 'mishaps' || kind === 'node-clock') };
   const own = hasSubscriptions ? withOneWrongClock(drawn, seed, nodes) : isRolling ? mild : drawn;
+  const mixed = size?.tickets === true ? ticketKinds : drawKinds(seed);
+  const kinds: typeof allKinds = hasSubscriptions
+    ? ['subscription']
+    : hasTransfers
+      ? ['transfer', 'buy']
+      : mixed;
   return {
+    kinds,
     hasSubscriptions,
     hasTransfers,
     fastShare: size?.fastFailover !== true ? 0 : seed % 4 === 0 ? 0.7 : 1,
@@ -166,14 +155,18 @@ function planOf({ seed, size, schedule }: Job, nodes: readonly string[], faultsM
   };
 }
 
+type Plan = ReturnType<typeof planOf>;
+
+/** Returns the counts that runs with this workload must raise. */
+function expectedOf({ hasTransfers, kinds }: Plan, buyers: BuyerClients): readonly string[] {
+  if (hasTransfers) return [...expectedOfTransfers, ...Object.keys(buyers.counts)];
+  return kinds.includes('put') ? [failedStatements] : [];
+}
+
 /** Injects the faults on schedule, and resolves when they have ended and all nodes are running again. */
-async function injectFaults(
-  group: Group,
-  { faults }: FaultSchedule<DatabaseFault>,
-  { hasTransfers, isRolling }: Pick<ReturnType<typeof planOf>, 'hasTransfers' | 'isRolling'>,
-): Promise<void> {
+async function injectFaults(group: Group, { schedule, hasTransfers, isRolling }: Plan): Promise<void> {
   if (hasTransfers) await group.server.rejectItems(rejectedItemRate);
-  const injected = faults.map(async (fault) => {
+  const injected = schedule.faults.map(async (fault) => {
     await pause(fault.atMs);
     await group.injectFault(fault);
   });

@@ -90,11 +90,11 @@ export class Database {
 
   /** Returns each entity, item and message as a string with one character for each byte. Events accumulate only until a snapshot. */
   async readRecords(scope?: 'without events'): Promise<readonly string[]> {
-    const { read, queue, items } = this.#store;
+    const { queue, items } = this.#store;
     const records: string[] = [];
     const keys = this.#writes.filter(({ method }) => method === 'load').map(({ args }) => args[0] as string);
     for (const key of new Set(keys)) {
-      const { value, events, row, times } = await read!(key);
+      const { value, events, row, times } = await this.#store.read(key);
       const content = [value, ...(scope === undefined ? events : []), times?.wake?.notes]
         .map(toText)
         .join('');
