@@ -130,7 +130,7 @@ describe('runs have the same effects, results and histories, also if the plain b
   });
 
   test('under the permission model of Node.js', async () => {
-    const file = await bundleProgram({});
+    const file = await bundleProgram({ target: 'node20' });
     const flag = process.allowedNodeEnvironmentFlags.has('--permission')
       ? '--permission'
       : '--experimental-permission';
