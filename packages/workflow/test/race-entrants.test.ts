@@ -1,3 +1,5 @@
+/* oxlint-disable unicorn/no-single-promise-in-promise-methods, typescript/await-thenable -- the subject of these tests */
+
 import { expect, test } from 'vitest';
 import { isEnteringRace, watchRaces } from '../src/replay/race-entrants.ts';
 

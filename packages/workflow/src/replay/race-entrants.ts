@@ -9,7 +9,6 @@ export function watchRaces(): void {
   if (isWrapped) return;
   isWrapped = true;
   for (const name of ['race', 'any'] as const) {
-    // oxlint-disable-next-line typescript/unbound-method -- the proxy passes `this` on
     const wrapper = new Proxy(Promise[name], {
       apply: (builtIn, self, [values]: [Iterable<unknown>]): unknown =>
         Reflect.apply(builtIn, self, [announceEach(values)]),
