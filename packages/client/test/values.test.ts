@@ -1,7 +1,7 @@
+import { fromWire, toWire } from '@actor/core/internal';
 import { TaggedJson } from '@actor/core/plugin';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { fromWire, toWire } from '../src/wire/index.ts';
 
 const numbers = fc.double().filter((number) => !Object.is(number, -0));
 const values = fc.anything({

@@ -21,6 +21,7 @@ async function start(names = 'a', options: PresenceOptions = {}, hosting = {}, g
   let stopList = (): void => {};
   const list = actor(People, {
     ...definition,
+    views: definition.views!,
     onStart(ctx) {
       stopList = () => ctx.stop();
       return definition.onStart?.(ctx);
