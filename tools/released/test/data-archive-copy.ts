@@ -70,7 +70,7 @@ export function openArchive(fixture: Fixture<ObservedArchive>, backend: Backend,
         .filter(isFirstAttempt)
         .flatMap(({ name }) => (name.startsWith(`${id} `) ? name.slice(id.length + 1) : [])),
     /** Checks that each effect of a run has had one idempotency key, in the release and today. */
-    expectOneKeyEach(id: string): void {
+    expectOneKeyEach: (id: string): void => {
       const own = [...observed.calls, ...calls].filter(({ name }) => name.startsWith(`${id} `));
       for (const { name, key } of own) expect(key, name).toBe(own.find((call) => call.name === name)?.key);
     },

@@ -25,12 +25,6 @@ export function testChats({ node }: ArchiveCopy, release: string): void {
   }
   const findChats = async (user: string) =>
     (await node().chats.find({ where: { user } }, longTimeout)).items.map(({ id }) => id).toSorted();
-  const isComplete = release !== 'df220638';
-
-  if (isComplete)
-    test('chats that have not been opened are found by their user', async () => {
-      expect(await findChats('ada')).toEqual(['ada/one', 'ada/two']);
-    });
 
   test('a chat keeps its messages, answers again, and is then found by its user', async () => {
     await sendQuestion(node().chats, 'bob/one', 'Again');
@@ -47,7 +41,11 @@ export function testChats({ node }: ArchiveCopy, release: string): void {
     expect(await read('bob/locating')).toEqual(['Locate', 'Re: Locate,approval-requested']);
   });
 
-  if (!isComplete) return;
+  if (release === 'df220638') return;
+
+  test('a chat that has not been opened is found by its user', async () => {
+    expect(await findChats('cy')).toEqual(['cy/long']);
+  });
 
   test("an answer continues with the output of a page's tool", async () => {
     const { revision: seen } = await transcript('bob/locating');
@@ -55,7 +53,7 @@ export function testChats({ node }: ArchiveCopy, release: string): void {
       toolCallId: 'call',
       state: 'output-available',
       output: 'Oslo',
-      approval: { approved: true },
+      approval: {},
     } as const;
     await node()
       .chats.get('bob/locating')

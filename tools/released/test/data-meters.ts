@@ -47,21 +47,17 @@ export function testMeters(copy: OpenCopy, { backoff }: ObservedTravel): void {
 }
 
 export function testMetersThreeDaysLater(copy: OpenCopy, { backoff, hasCountedKeys }: ObservedTravel): void {
-  if (hasCountedKeys)
-    test.each(Object.entries(keyCounts))(
-      'the last keys outlast their time, but replies expire (%s)',
-      async (id, count) => {
-        expect(await repeatTells(copy, 'meters', id, count)).toBe(1);
-        expect(await repeatTells(copy, 'counters', id, count)).toBe(1);
-        await expect(repeatAsks(copy, id, count)).rejects.toMatchObject({ code: 'ACTOR_REPLY_EXPIRED' });
-      },
-    );
-  else
-    test.each(Object.entries(keyCounts))('keys and replies expire (%s)', async (id, count) => {
-      expect(await repeatTells(copy, 'meters', id, count)).toBe(3);
-      expect(await repeatTells(copy, 'counters', id, count)).toBe(3);
-      expect(await repeatAsks(copy, id, count)).toEqual([count + 1, count + 2, count + 3]);
-    });
+  test.each(Object.entries(keyCounts))(
+    'replies expire, and so do keys that last only for their time (%s)',
+    async (id, count) => {
+      const applied = hasCountedKeys ? 1 : 3;
+      expect(await repeatTells(copy, 'meters', id, count)).toBe(applied);
+      expect(await repeatTells(copy, 'counters', id, count)).toBe(applied);
+      expect(await repeatAsks(copy, id, count).catch((error: unknown) => error)).toMatchObject(
+        hasCountedKeys ? { code: 'ACTOR_REPLY_EXPIRED' } : [count + 1, count + 2, count + 3],
+      );
+    },
+  );
 
   test('an outbox message and a reminder are delivered once after a long backoff', async () => {
     expect(backoff.reminders[0]?.failures).toBe(longBackoffFailures);

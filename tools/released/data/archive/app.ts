@@ -9,15 +9,9 @@ import { Nodes, type NodesOptions } from '../nodes.ts';
 import { hostChats } from './chats.ts';
 import { hostCheckouts } from './checkouts.ts';
 import { hostCounters, hostRegisters, hostSavedForms } from './entities.ts';
+import type { ArchiveEnvironment } from './environment.ts';
 import { hostMeters } from './meters.ts';
 import { hostRuns } from './runs.ts';
-
-export interface ArchiveEnvironment {
-  /** The version of the code of the runs. The data was last written by version 2, which the tests run too. */
-  readonly version: number;
-  /** Performs a side effect. When the data was written, some of these hung or threw. */
-  readonly perform: (call: Call) => unknown;
-}
 
 export interface ObservedArchive {
   /** The parts of the application that the release could run. */
@@ -34,7 +28,7 @@ export interface ObservedArchive {
   readonly meterExportFile?: string;
 }
 
-export const parts = {
+const parts = {
   registers: hostRegisters,
   savedForms: hostSavedForms,
   counters: hostCounters,

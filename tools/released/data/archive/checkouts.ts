@@ -3,9 +3,9 @@
 import type { ClusterManager } from '@actor/cluster';
 import { ask, durable, protocol, tell } from '@actor/core';
 import { type Run, workflow, workflows } from '@actor/workflow';
-import type { ArchiveEnvironment } from './app.ts';
+import type { ArchiveEnvironment } from './environment.ts';
 
-export const Till = protocol('till', {
+const Till = protocol('till', {
   /** Replies with the number of entries. */
   add: ask<number, number, { closed: void }>(),
   entries: ask<void, number[]>(),

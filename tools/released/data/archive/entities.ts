@@ -3,7 +3,7 @@
 import type { ClusterManager } from '@actor/cluster';
 import { ask, durable, message, protocol, tell } from '@actor/core';
 import { dayMs } from '../application.ts';
-import type { ArchiveEnvironment } from './app.ts';
+import type { ArchiveEnvironment } from './environment.ts';
 
 const shards = 2;
 
@@ -12,15 +12,15 @@ interface RegisterState {
   sum: number;
 }
 
-export const Register = protocol('register', {
+const Register = protocol('register', {
   rename: tell<string>(),
   add: tell<number>(),
   addLater: ask<number>(),
   read: ask<void, RegisterState>(),
   epoch: ask<void, number>(),
 });
-export const Sensor = protocol('sensor', { ping: ask() });
-export const Clock = protocol('clock', { tick: ask<void, number>() });
+const Sensor = protocol('sensor', { ping: ask() });
+const Clock = protocol('clock', { tick: ask<void, number>() });
 
 export function hostRegisters(cluster: ClusterManager, { perform }: ArchiveEnvironment) {
   const register = durable(Register, {
@@ -56,8 +56,8 @@ export function hostRegisters(cluster: ClusterManager, { perform }: ArchiveEnvir
   };
 }
 
-export const Box = protocol('box', { open: ask<void, { opened: number; value: unknown }>() });
-export const Purse = protocol('purse', { add: ask<number, number>() });
+const Box = protocol('box', { open: ask<void, { opened: number; value: unknown }>() });
+const Purse = protocol('purse', { add: ask<number, number>() });
 
 export function hostSavedForms(cluster: ClusterManager) {
   const box = durable(Box, {
@@ -79,7 +79,7 @@ export function hostSavedForms(cluster: ClusterManager) {
 }
 
 /** Each counter is named after the rule under which its keys were stored. */
-export const counterProtocol = (rule: string) =>
+const counterProtocol = (rule: string) =>
   protocol(`counter-by-${rule}`, { add: tell(), next: ask<void, number>() });
 
 export function hostCounters(cluster: ClusterManager) {

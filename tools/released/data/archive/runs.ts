@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterManager } from '@actor/cluster';
 import { ask, protocol, tell } from '@actor/core';
 import { type Run, workflow, workflows } from '@actor/workflow';
-import type { ArchiveEnvironment } from './app.ts';
+import type { ArchiveEnvironment } from './environment.ts';
 
 const jobMessages = { run: ask<string, unknown>(), go: tell() };
 const Job = protocol('job', jobMessages);
@@ -168,7 +168,7 @@ const functions = {
 
 export type FunctionName = keyof typeof functions;
 
-export const feeLimit = { name: 'bank', atOnce: 1 };
+const feeLimit = { name: 'bank', atOnce: 1 };
 
 export function hostRuns(cluster: ClusterManager, environment: ArchiveEnvironment) {
   const { version } = environment;
@@ -180,7 +180,6 @@ export function hostRuns(cluster: ClusterManager, environment: ArchiveEnvironmen
       const { step } = toolsOf(run, environment);
       const tick = run.sleep('tick', 500);
       await step('charge');
-      // oxlint-disable-next-line typescript/no-deprecated -- the stored runs have read it
       if (version > 1 && run.version > 1) await run.step('fee', () => {}, { limit: feeLimit });
       await tick;
       await step('ship');
