@@ -22,6 +22,14 @@ const breaksByRelease: Readonly<Record<string, Readonly<Record<string, Break>>>>
         'examples/chat/test/chat.slow.test.ts': 'entity is not a function',
       },
     },
+    'List the errors that a test expects': {
+      run: {
+        'examples/documents/test/blobs.slow.test.ts > after a crash at any write, the entity has the whole old or new value, and soon no other part':
+          'testCrashes',
+        'examples/documents/test/sockets.slow.test.ts > a frame whose write is rejected reaches no socket':
+          'list them in expectedErrors',
+      },
+    },
   },
 };
 

@@ -22,7 +22,7 @@ import { lmdbStateStore } from '@actor/storage-lmdb';
 import { fakePostgres } from '@actor/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
 import {
   toComparable,
@@ -127,6 +127,7 @@ beforeAll(async () => {
     });
   }
   const singleNode = await start('stores', 'one', { consensus: raft({ storage: memoryStorage() }) });
+  await vi.waitUntil(() => singleNode.health().ready, { timeout: 120_000 });
   const local = { stateLoss: 'accepted' } as const;
   addStore(singleNode, 'memory', { store: memoryStateStore(), ...local });
   addStore(singleNode, 'Raft', { store: replicatedState() });
