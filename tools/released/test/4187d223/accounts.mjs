@@ -3,9 +3,11 @@
 
 /**
  * Returns the account as an `entity()` that saves its whole state, or that records events.
+ * @param {any} packages
  * @returns {any}
  */
-export function releasedAccount({ core: { collection, entity, message } }, Account, hasEvents, onCall) {
+export function releasedAccount(packages, Account, hasEvents, onCall) {
+  const { collection, entity, message } = packages.core;
   const Receipts = collection('receipts');
   const apply = (state, line) => void state.lines.push(line);
   const write = (ctx, line, options) => {
