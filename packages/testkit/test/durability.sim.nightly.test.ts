@@ -1,9 +1,10 @@
 // Checks that writes acknowledged by a Raft cluster survive crashes and node replacements.
 import { replicatedState } from '@actor/cluster';
 import { ask, durable, protocol } from '@actor/core';
+import type { Fault } from '@actor/core/testkit';
 import { fileStorage, raft } from '@actor/raft';
 import { expect, test } from 'vitest';
-import { type Fault, simulate, type SimulateOptions } from '../src/index.ts';
+import { simulate, type SimulateOptions } from '../src/index.ts';
 
 const config = { consensus: raft({ storage: fileStorage({ dir: 'data', segmentBytes: 65_536 }) }) };
 

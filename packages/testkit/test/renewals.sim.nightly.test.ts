@@ -1,9 +1,10 @@
 // Simulates rolling deploys under the mixed workload. Random faults rarely replace a node, because it must
 // leave and return while all others are ready.
 import { type Logger, silentLogger } from '@actor/core';
+import type { Fault } from '@actor/core/testkit';
 import { fileStorage, raft } from '@actor/raft';
 import { expect, test } from 'vitest';
-import { type Fault, simulate } from '../src/index.ts';
+import { simulate } from '../src/index.ts';
 import { seeds } from './seeds.ts';
 
 const consensus = raft({ storage: fileStorage({ dir: 'data', segmentBytes: 65_536 }) });

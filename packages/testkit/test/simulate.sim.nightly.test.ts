@@ -1,5 +1,6 @@
+import type { FaultSchedule } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
-import { type FaultSchedule, simulate } from '../src/index.ts';
+import { simulate } from '../src/index.ts';
 const config = { discoveryIntervalMs: 500, heartbeatIntervalMs: 100 };
 
 describe('simulate', () => {

@@ -1,7 +1,8 @@
 import { actor, type ActorRef, ask, isActorError, protocol, tell } from '@actor/core';
 import { basicConsensus } from '@actor/core/plugin';
+import type { FaultSchedule } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
-import { type FaultSchedule, simulate, type SimulateOptions, type Workload } from '../src/index.ts';
+import { simulate, type SimulateOptions, type Workload } from '../src/index.ts';
 
 const Counter = protocol('counter', { add: tell<number>(), total: ask<void, number>() });
 const counter = actor(Counter, {
