@@ -15,7 +15,7 @@ export function generate(scratch: string, name: string, enabled: readonly Featur
 }
 
 /** Packs all packages and unpacks the command, but installs nothing. Returns the paths of the tarballs. */
-export function packTarballs(scratch: string): readonly string[] {
+function packTarballs(scratch: string): readonly string[] {
   const tarballs = pack(join(scratch, 'tarballs'));
   run(scratch, 'tar', '-xf', tarballs.find((path) => path.includes('actor-create-')) ?? '');
   return tarballs;

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { mixedWorkload, simulate, type SimulateOptions } from '../src/plugin/index.ts';
+import { mixedWorkload } from '../src/plugin/index.ts';
+import { simulate, type SimulateOptions } from '../src/index.ts';
 
 const config = { discoveryIntervalMs: 500, heartbeatIntervalMs: 100 };
 const base = { seed: 1, nodes: 2, durationMs: 16_000, faults: [], config } satisfies Partial<SimulateOptions>;

@@ -1,6 +1,7 @@
 // Tests the check that a busy node is not declared dead.
 import { describe, expect, test } from 'vitest';
-import { checkSuspicion, type Fault } from '../src/plugin/index.ts';
+import { checkSuspicion } from '../src/plugin/index.ts';
+import { type Fault } from '@actor/core/testkit';
 import { history, process, texts } from './history-builders.ts';
 
 describe('checkSuspicion', () => {

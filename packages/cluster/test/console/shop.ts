@@ -49,7 +49,7 @@ const Order = protocol('order', {
 const Helper = protocol('helper', { fail: tell<string>() });
 const helper = actor(Helper, { on: { fail: (_, why) => Promise.reject(new Error(why)) } });
 
-export const order = durable(Order, {
+const order = durable(Order, {
   state: (): OrderState => ({ card: '', items: [] }),
   apply(state, event: OrderEvent) {
     if (event.type === 'added') state.items.push(event.sku);

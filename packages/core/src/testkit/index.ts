@@ -22,6 +22,7 @@ export {
   type Operation,
   OperationRecorder,
   type OperationType,
+  readOperations,
   writeOperations,
 } from './operations.ts';
 export * from './time-control.ts';

@@ -3,14 +3,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
-import {
-  type Call,
-  callsOf,
-  checkLinearizability,
-  kvRegister,
-  type Operation,
-  RandomStream,
-} from '../../src/testkit/index.ts';
+import { checkLinearizability, kvRegister, type Operation, RandomStream } from '../../src/testkit/index.ts';
+import { type Call, callsOf } from '../../src/testkit/operations.ts';
 import { registerHistory } from './register-history.ts';
 
 /** A minimal register. Returns the state after the call, or undefined if its response is impossible. */

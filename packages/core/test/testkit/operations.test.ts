@@ -1,14 +1,8 @@
 import { describe, expect, test } from 'vitest';
 
 import { ActorError } from '../../src/index.ts';
-import {
-  callsOf,
-  type Operation,
-  OperationRecorder,
-  readOperations,
-  Simulation,
-  writeOperations,
-} from '../../src/testkit/index.ts';
+import { type Operation, OperationRecorder, readOperations, Simulation, writeOperations } from '../../src/testkit/index.ts';
+import { callsOf } from '../../src/testkit/operations.ts';
 
 const put = { process: 1, f: 'put', key: 'x', value: 5 };
 const get = { process: 2, f: 'get', key: 'x' };

@@ -1,4 +1,5 @@
-import { applyPatch, diff, fromWire, type Patch, PatchSource, toWire } from '@actor/core/internal';
+import { applyPatch, fromWire, type Patch, PatchSource, toWire } from '@actor/core/internal';
+import { diff } from '../../src/values/patch-diff.ts';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 

@@ -4,12 +4,12 @@ import type { NodeAddress, NodeId } from '@actor/core';
 import type { Rumour } from './rumour.ts';
 
 /** A direct probe. The receiver replies with an ack. */
-export interface Ping {
+interface Ping {
   readonly kind: 'ping';
   readonly sequence: number;
 }
 
-export interface Ack {
+interface Ack {
   readonly kind: 'ack';
   /** The sequence number of the ping or ping request being acknowledged. */
   readonly sequence: number;
@@ -29,13 +29,13 @@ export interface PingRequest {
  * it reports a roll call without a majority, and the message's `suspect` updates name the members that it found
  * dead.
  */
-export interface Nack {
+interface Nack {
   readonly kind: 'nack';
   readonly sequence: number;
 }
 
 /** A message without a body of its own. It exists only to carry piggybacked gossip updates. */
-export interface News {
+interface News {
   readonly kind: 'news';
 }
 

@@ -19,7 +19,7 @@ export interface Command extends Position {
  * The empty entry that a new leader appends so that it can commit the entries of earlier terms (Raft §5.4.2,
  * §8).
  */
-export interface NoOp extends Position {
+interface NoOp extends Position {
   readonly kind: 'no-op';
 }
 
@@ -28,7 +28,7 @@ export interface NoOp extends Position {
  * *appended*, not when it is committed. The active configuration is therefore always the last one in the log,
  * also after a truncation.
  */
-export interface ConfigEntry extends Position {
+interface ConfigEntry extends Position {
   readonly kind: 'config';
   readonly configuration: Configuration;
 }

@@ -4,7 +4,6 @@ export * from './confchange.ts';
 export * from './entry.ts';
 export type * from './message.ts';
 export * from './peer.ts';
-export type { ProgressState, ProgressView } from './progress.ts';
 export * from './quorum.ts';
 export * from './raft.ts';
 export * from './ready.ts';

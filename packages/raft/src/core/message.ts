@@ -103,7 +103,7 @@ export interface InstallSnapshot extends Led {
 }
 
 /** Tells the target of a leadership transfer to start an election immediately (thesis §3.10). */
-export interface TimeoutNow extends Addressed {
+interface TimeoutNow extends Addressed {
   readonly kind: 'timeout-now';
 }
 

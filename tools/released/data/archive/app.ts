@@ -39,7 +39,7 @@ const parts = {
 };
 
 /** A part that the data lacks is absent. */
-export type Archive = { [Name in keyof typeof parts]: ReturnType<(typeof parts)[Name]> };
+type Archive = { [Name in keyof typeof parts]: ReturnType<(typeof parts)[Name]> };
 
 export function deployArchive(
   options: Omit<NodesOptions, 'segmentBytes'>,

@@ -47,7 +47,7 @@ export interface JoinMessage {
 }
 
 /** Announces a graceful leave. It is resent until the peer acknowledges it or `leaveTimeoutMs` expires. */
-export interface LeaveMessage {
+interface LeaveMessage {
   readonly type: 'leave';
   readonly isAcknowledgement: boolean;
 }

@@ -49,7 +49,7 @@ export async function readHistory(
   const caveat =
     fault ??
     (divergesFromSavedState
-      ? 'Replaying the events does not produce the saved state. The entity also called save(), or existed before keepEvents was enabled.'
+      ? 'Replaying the events does not produce the saved state. The state was also changed without an event, or existed before keepEvents was enabled.'
       : retained === 'too-many'
         ? 'The entity has too many events to replay, so the history starts at its last snapshot.'
         : undefined);
