@@ -1,7 +1,23 @@
 // Tests each guarantee check with histories that satisfy it and histories that violate it, to prove that the
 // check can fail.
 import { describe, expect, test } from 'vitest';
-import { checkAccounted, checkAnswers, checkAtMostOnce, checkCounters, checkDeathWatch, checkHeals, checkHistory, checkLocksEnd, checkMinorityStops, checkOneOwner, checkOrder, checkReliable, checkSettles, type Observation, type Recorded } from '../src/plugin/index.ts';
+import {
+  checkAccounted,
+  checkAnswers,
+  checkAtMostOnce,
+  checkCounters,
+  checkDeathWatch,
+  checkHeals,
+  checkHistory,
+  checkLocksEnd,
+  checkMinorityStops,
+  checkOneOwner,
+  checkOrder,
+  checkReliable,
+  checkSettles,
+  type Observation,
+  type Recorded,
+} from '../src/plugin/index.ts';
 import { type Fault } from '@actor/core/testkit';
 import {
   asked,

@@ -11,7 +11,6 @@ export const contents = {
     'client/client.ts SubscribeOptions': '`client.subscribe()`',
     'client/react/use-view.ts UseViewOptions': '`useView()`',
 
-    'cluster/app.ts appOptions': '`defineApp()`',
     'cluster/config/config-check.ts configOptions': '`new ClusterManager()`',
     'cluster/config/config-check.ts remotingLimitOptions': '`remoting` of `new ClusterManager()`',
     'cluster/entity-engine/context/entity-options.ts entityOptions': '`cluster.entities()`',
@@ -165,6 +164,7 @@ export const contents = {
     'workflow/handle/call-options.ts enqueueOptions': '`enqueue()`',
     'workflow/batches/start-all.ts startAllOptions': '`startAll()`',
     'workflow/handle/call-options.ts sendOptions': 'A message to a run',
+    'workflow/handle/call-options.ts retryRunOptions': '`retry()`',
     'workflow/handle/call-options.ts cancelOptions': '`cancel()`',
     'workflow/handle/call-options.ts deleteOptions': '`delete()`',
     'workflow/handle/call-options.ts waitOptions': '`result()`, `status()` and other calls to a run',
@@ -175,6 +175,7 @@ export const contents = {
   },
   omitted: [
     // These tables validate positional arguments.
+    'cluster/app.ts editionOptions',
     'cluster/app.ts storageArguments',
     'cluster/config/config-check.ts table',
     'postgres/once.ts keyRules',
@@ -182,14 +183,15 @@ export const contents = {
     'workflow/testkit/test-node.ts sleepOptions',
     'testkit/sleep-on.ts sleepArguments',
     'testkit/test-handle.ts deployArguments',
-    // These tables are parts of others.
-    'core/contract/call-options.ts runTagOptions',
+    // No application passes these options.
     'cluster/entity-engine/reminders/reminder-factory.ts savedReminderOptions',
     'gossip/core/gossip.ts gossipCoreOptions',
     'gossip/core/gossip.ts swimOptions',
     'gossip/core/state/entries.ts entriesOptions',
     'gossip/core/state/user-events.ts eventsOptions',
     'raft/core/settings.ts coreOptions',
+    // These tables are parts of others.
+    'core/contract/call-options.ts runTagOptions',
     'cluster/config/config-check.ts presetOption',
     'core/system/system.ts reconfigureOptions',
     'workflow/handle/call-options.ts delayOptions',

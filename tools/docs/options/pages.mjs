@@ -29,7 +29,10 @@ export function generate(sources, { sections, omitted, defaultsOutsideTables }) 
     ...omitted.filter((key) => !tables.has(key)).map((key) => `${key}: remove this table from contents.mjs`),
   ];
   const options = new Map(
-    Object.keys(sections).map((key) => [key, tables.get(key) ?? readType(declarations, key)]),
+    Object.keys(sections).map((key) => [
+      key,
+      (tables.get(key) ?? readType(declarations, key)).filter(({ tags }) => !tags.has('deprecated')),
+    ]),
   );
   /** @type {Map<string, string[]>} */
   const blocksByPackage = new Map();

@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
 
 import { ActorError } from '../../src/index.ts';
-import { type Operation, OperationRecorder, readOperations, Simulation, writeOperations } from '../../src/testkit/index.ts';
+import {
+  type Operation,
+  OperationRecorder,
+  readOperations,
+  Simulation,
+  writeOperations,
+} from '../../src/testkit/index.ts';
 import { callsOf } from '../../src/testkit/operations.ts';
 
 const put = { process: 1, f: 'put', key: 'x', value: 5 };

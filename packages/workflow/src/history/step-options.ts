@@ -13,7 +13,7 @@ import type {
 
 export const priorityMax = 1_000;
 
-export const retryOptions: OptionTable<RetryOptions, 'when' | 'delayMs' | 'exhausted'> = new OptionTable({
+export const retryOptions: OptionTable<RetryOptions, 'when' | 'delayMs'> = new OptionTable({
   max: {
     rule: rules.that(
       (value) => value === Infinity || (Number.isInteger(value) && (value as number) >= 0),
@@ -25,7 +25,7 @@ export const retryOptions: OptionTable<RetryOptions, 'when' | 'delayMs' | 'exhau
   maxMs: { rule: rules.duration(1), default: 60_000 },
   when: { rule: rules.callable },
   delayMs: { rule: rules.callable },
-  exhausted: { rule: rules.oneOf('stuck', 'throw') },
+  exhausted: { rule: rules.oneOf('stuck', 'throw'), default: 'stuck' },
 });
 
 export const limitOptions: OptionTable<Limit, 'atOnce' | 'perSecond'> = new OptionTable(
