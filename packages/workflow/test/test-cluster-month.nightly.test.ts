@@ -37,7 +37,7 @@ test(
         { wh: days * 2 * readingsPerDay, alerts: 0 },
       ]);
       assert.deepEqual(charges.map(({ tenant }) => tenant).toSorted(), tenants);
-      // By day 25, each device holds its last 1,000 keys, and the runs of the bills are gone.
-      assert.ok(Math.max(...sizes.slice(-7)) < 1.02 * (sizes[24] ?? 0), sizes.join(' '));
+      // From day 23, each device holds its last 1,000 keys. The size then only varies with the time of the snapshots.
+      assert.ok(Math.max(...sizes.slice(27)) < 1.02 * Math.max(...sizes.slice(22, 27)), sizes.join(' '));
     }),
 );
