@@ -22,7 +22,7 @@ function createApplication() {
           const isList = key.endsWith(':deleted');
           if (isList) observed.calls.push(name);
           if (isList && name === 'read' && observed.isReadFailing) throw new Error('The store is down.');
-          const result: unknown = await Reflect.apply(inner[name]!, inner, [key, ...rest]);
+          const result: unknown = await Reflect.apply(inner[name], inner, [key, ...rest]);
           if (isList && (name === 'save' || name === 'append')) observed.lists.add(key);
           if (name === 'delete') observed.lists.delete(key);
           return result;

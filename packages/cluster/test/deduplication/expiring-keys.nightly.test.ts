@@ -197,8 +197,8 @@ describe.each<Way>(['ask', 'tell', 'tell with events'])('%s', (way) => {
     await skip(59 * minuteMs);
     await sendAll(40, 'key');
     await skip(48 * hourMs);
-    const repeats = sendAll(40, 'key');
-    await (way === 'ask' ? expect(repeats).rejects.toMatchObject({ code: 'ACTOR_REPLY_EXPIRED' }) : repeats);
+    const outcome = await sendAll(40, 'key').catch(({ code }: ActorError) => code);
+    expect(outcome).toBe(way === 'ask' ? 'ACTOR_REPLY_EXPIRED' : undefined);
     expect(await total()).toBe(40);
   });
 

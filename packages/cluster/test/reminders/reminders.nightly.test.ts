@@ -2,6 +2,7 @@ import {
   actor,
   ActorError,
   durable,
+  memoryStateStore,
   message,
   protocol,
   tell,
@@ -88,13 +89,6 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     expect((fired[1]?.atMs ?? 0) - dueMs).toBeLessThan(second);
   });
 
-  if (way === 'next to the states')
-    test('a reminder in the past fires immediately, and its handler can set it again', async () => {
-      await set('again', { at: 0 });
-      await advance(second);
-      expect(firedPayloads()).toEqual(['again', 'again', 'again', 'again']);
-    });
-
   test('a reminder replaces one with the same name, and does not fire after forget()', async () => {
     await set('a', { afterMs: minute }, 'first');
     await set('a', { afterMs: 2 * minute }, 'second');
@@ -114,14 +108,6 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     await advance(minute);
     expect(fired).toEqual([]);
   });
-
-  if (way === 'next to the states')
-    test('a recurring reminder ends when its handler forgets it, and that handler’s change is stored', async () => {
-      await set('enough', { cron: '*/10 * * * *' });
-      await advance(hour);
-      expect(firedPayloads()).toEqual(['enough']);
-      expect(await settle(bells.get('7').ask.count())).toBe(1);
-    });
 
   test('a cron reminder follows its timezone, and fires once when daylight saving starts or ends', async () => {
     const { runtime } = world.seat('a');
@@ -405,6 +391,34 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     await advance(hour);
     expect(fired).toHaveLength(kept);
     expect((await setAll()).filter(({ status }) => status === 'fulfilled')).toHaveLength(kept);
+  });
+});
+
+describe('a reminder that its own handler changes', () => {
+  let bells: EntitiesOf<typeof Bell>;
+  beforeEach(async () => {
+    const node = await world.start('a', { joinAddresses: [], heartbeatIntervalMs: minute });
+    bells = node.entities(bell, {
+      shards: 4,
+      passivateAfterMs: second,
+      store: memoryStateStore(),
+      stateLoss: 'accepted',
+    });
+  });
+  const set = (name: string, time: ReminderTime): Promise<void> =>
+    settle(bells.get('7').ask.set({ name, time }));
+
+  test('a reminder in the past fires immediately, and its handler can set it again', async () => {
+    await set('again', { at: 0 });
+    await advance(second);
+    expect(firedPayloads()).toEqual(['again', 'again', 'again', 'again']);
+  });
+
+  test('a recurring reminder ends when its handler forgets it, and that handler’s change is stored', async () => {
+    await set('enough', { cron: '*/10 * * * *' });
+    await advance(hour);
+    expect(firedPayloads()).toEqual(['enough']);
+    expect(await settle(bells.get('7').ask.count())).toBe(1);
   });
 });
 

@@ -2,7 +2,6 @@
 // reads may have changed: the stored state at each write, and data in memory whenever the actor's code runs.
 
 import { toBase64 } from '../values/base64.ts';
-import { configError } from '../errors.ts';
 import type { ProtocolCounts } from '../kernel/counts.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { CommittedState, Tenure } from '../kernel/tenure.ts';

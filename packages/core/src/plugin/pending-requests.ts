@@ -44,7 +44,7 @@ export class PendingRequests {
     return new PendingRequest(this.#deadlines, this.#runtime.monotonicMs() + timeoutMs, options);
   }
 
-  /** Cancels the shared timer if no request is pending. See {@link Deadlines.disarmIfIdle}. */
+  /** Cancels the shared timer if no request is pending. */
   disarmIfIdle(): void {
     this.#deadlines.disarmIfIdle();
   }

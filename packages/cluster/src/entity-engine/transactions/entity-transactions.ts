@@ -13,7 +13,6 @@ import {
   type TransactionStore,
   type WakeOptions,
 } from '@actor/core/internal';
-import { assert } from '@actor/core/plugin';
 import type { EncodedReply } from '../deduplication/stored-replies.ts';
 import { stateTooLargeError } from '../persistence/state-sizes.ts';
 import { GroupWrite, mustAppendEvents, type WriteTarget } from './group-write.ts';

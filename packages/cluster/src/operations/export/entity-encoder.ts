@@ -15,11 +15,7 @@ import { ItemNames, requireItemKey } from '../../entity-engine/collections/item-
 import { encodeOutboxMarker, type HandledMessage } from '../../entity-engine/persistence/outbox-marker.ts';
 import { StoredParts } from '../../entity-engine/persistence/stored-parts.ts';
 import { summarizeReminders } from '../../entity-engine/reminders/due-summary.ts';
-import {
-  expiryReminder,
-  type RemindersByName,
-  type StoredReminder,
-} from '../../entity-engine/reminders/reminder.ts';
+import { type RemindersByName, type StoredReminder } from '../../entity-engine/reminders/reminder.ts';
 import {
   type EntityRecord,
   type ExportedPart,

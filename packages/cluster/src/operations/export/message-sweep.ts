@@ -8,7 +8,6 @@ import { deadLetterReceiver } from '../../entity-engine/outbox/message-codec.ts'
 import { isNonEntityKey, parseEntityKey } from '../../entity-engine/persistence/entity-key.ts';
 import { isRestoredBy } from './entity-restore.ts';
 import { type ImportTally, runConcurrently } from './import-lines.ts';
-import { KeyWriter } from './key-writer.ts';
 import { MessageOwners, queueOf } from './message-owners.ts';
 import type { MessageRecord } from './records.ts';
 import type { ImportRequest, TransferScope } from './requests.ts';

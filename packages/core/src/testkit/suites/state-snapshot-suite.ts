@@ -38,7 +38,7 @@ const save = (writer: ChangeWriter, key: string, value: string, options?: RowOpt
 const startReads = (reads: Reads): readonly Promise<unknown>[] =>
   [
     ...['k/1', 'k/2', 'k/3', 'k/4'].map(async (key) => {
-      const { value, events = [], times } = await reads.read(key);
+      const { value, events, times } = await reads.read(key);
       return [value && decodeUtf8(value), events.map(decodeUtf8), times?.wake?.dueMs];
     }),
     reads.index?.keys('k', { limit: 100 }),
