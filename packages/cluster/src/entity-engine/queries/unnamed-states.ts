@@ -80,21 +80,20 @@ export class UnnamedStates {
   /** Asks the store how many states have unknown keys, and resolves with the updated `count`. */
   async updateCount(): Promise<number> {
     if (this.#isFinished) return 0;
-    const isUpgraded = await this.#options.store.isUpgraded();
-    let count = await this.#countInStore(isUpgraded);
-    if (isUpgraded && count > 0) {
+    let count = await this.#countInStore();
+    if (count > 0) {
       await this.#registerInternalKeysOnce();
-      count = await this.#countInStore(isUpgraded);
+      count = await this.#countInStore();
     }
-    this.#isFinished ||= isUpgraded && count === 0;
+    this.#isFinished ||= count === 0;
     this.#count = this.#isFinished ? 0 : count;
     return this.#count;
   }
 
-  async #countInStore(isUpgraded: boolean): Promise<number> {
+  async #countInStore(): Promise<number> {
     const { store } = this.#options;
     if (store.countUnnamed !== undefined) return store.countUnnamed();
-    return isUpgraded ? (await store.upgrade()).unnamed : 0;
+    return (await store.upgrade()).unnamed;
   }
 
   #registerInternalKeysOnce(): Promise<void> {

@@ -32,7 +32,7 @@ export class ReminderMigration {
    */
   async mayHaveList(key: string, index: ReminderIndex): Promise<boolean> {
     const { hasAnyKey } = index.store.index;
-    if (hasAnyKey === undefined || this.#hasFoundList || !(await index.isUpgraded())) return true;
+    if (hasAnyKey === undefined || this.#hasFoundList) return true;
     if (await this.#keysToLookUp.add(index.runtime, key, hasAnyKey)) this.#hasFoundList = true;
     return this.#hasFoundList;
   }
@@ -43,7 +43,6 @@ export class ReminderMigration {
    * the list lets the application delete entities to free space.
    */
   async run(shard: Shard, list: ReminderList, index: ReminderIndex): Promise<ReminderStore> {
-    if (!(await index.isUpgraded())) return list;
     list.markMigrationStarted();
     const { ids } = list;
     try {
