@@ -3,17 +3,16 @@
 // persisted votes and log. The context's channels forward to those of the current incarnation.
 
 import { ActorError, isActorError, type NodeAddress, type NodeId, type Unsubscribe } from '@actor/core';
-import type { AddressBook, Channel, Features, Lane, PeerIdentity, PluginContext } from '@actor/core/plugin';
+import type { AddressBook, Channel, Lane, PeerIdentity, PluginContext } from '@actor/core/plugin';
 
 /**
- * Wraps the plugin context of the first incarnation. The signal, addresses, features and channels are
+ * Wraps the plugin context of the first incarnation. The signal, addresses and channels are
  * replaced with versions that work across incarnations.
  */
 export class CrossIncarnationContext {
   readonly context: PluginContext;
   readonly #channels = new Map<string, ForwardingChannel>();
   readonly #learnedAddresses = new Map<NodeId, NodeAddress>();
-  readonly #offeredFeatures = new Set<string>();
   #currentContext: PluginContext | undefined;
   /** The advertised address of the current or most recent incarnation. */
   #address: NodeAddress | undefined;
@@ -50,18 +49,10 @@ export class CrossIncarnationContext {
         this.#currentContext?.addresses.forget(nodeId);
       },
     };
-    const features: Features = {
-      offer: (name) => {
-        first.features?.offer(name);
-        this.#offeredFeatures.add(name);
-      },
-      isKnownBy: (nodeId, name) => this.#currentContext?.features?.isKnownBy(nodeId, name) === true,
-    };
     this.context = {
       ...first,
       signal,
       addresses,
-      features,
       channel: (name, lane) => this.#getOrCreateChannel(name, lane),
     };
   }
@@ -69,7 +60,6 @@ export class CrossIncarnationContext {
   /** Connects the context to a new incarnation. */
   attach(context: PluginContext): void {
     this.#currentContext = context;
-    for (const name of this.#offeredFeatures) context.features?.offer(name);
     for (const [nodeId, address] of this.#learnedAddresses) context.addresses.learn(nodeId, address);
     for (const channel of this.#channels.values()) channel.attach(context);
   }

@@ -17,6 +17,7 @@ import { memory, memoryFabric } from '@actor/transport-memory';
 import { limitsForTransport, type RemotingLimits } from '../../src/codec/limits.ts';
 import { msgpack } from '../../src/codec/msgpack.ts';
 import type { PeerEnd } from '../../src/clustering/remoting/peer.ts';
+import { Handshakes } from '../../src/clustering/remoting/handshakes.ts';
 import { Remoting } from '../../src/clustering/remoting/remoting.ts';
 
 export interface TestNode {
@@ -102,7 +103,7 @@ export class World {
       logger,
       metrics: noMetrics,
       serializer: options.serializer ?? msgpack(),
-      features: options.isFirstRelease === true ? undefined : host.features,
+      handshakes: new Handshakes(),
       limits: limitsForTransport(host.transport.supports.frameMaxBytes, {
         ...this.#limits,
         ...options.limits,

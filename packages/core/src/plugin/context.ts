@@ -5,7 +5,6 @@
 import type { DatagramNetwork } from '../runtime/datagram.ts';
 import type { FileSystem } from '../runtime/file-system.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { Features } from './features.ts';
 import type { Logger } from '../runtime/logger.ts';
 import type { Metrics } from '../runtime/metrics.ts';
 import type { NodeAddress, NodeId, PeerIdentity } from '../runtime/node.ts';
@@ -87,8 +86,6 @@ export interface PluginContext {
   /** A signal that aborts when this incarnation ends. */
   readonly signal: AbortSignal;
   readonly addresses: AddressBook;
-  /** The protocol features of this node and its peers. Without a cluster, peers announce no features. */
-  readonly features?: Features;
   /**
    * Returns the channel with this name, and creates it on the first call, which also fixes its lane. Names
    * are 1 to 32 bytes long.

@@ -16,7 +16,6 @@ import { timingOptions } from './timing-options.ts';
 import { NodeAddressBook } from './address-book.ts';
 import { Channels } from './channels.ts';
 import type { AddressBook, PluginContext, Timing } from './context.ts';
-import { PeerFeatures } from './features.ts';
 import { checkPlugin } from './plugin-check.ts';
 import { silentLogger, type Logger } from '../runtime/logger.ts';
 import { noMetrics, type Metrics } from '../runtime/metrics.ts';
@@ -102,11 +101,6 @@ export interface PluginHost extends Startable {
    */
   readonly context: PluginContext;
   readonly addresses: AddressBook;
-  /**
-   * The protocol features of this node and its peers. The host doesn't exchange them itself: its owner, such
-   * as a cluster node, announces this node's features and records those of the peers.
-   */
-  readonly features: PeerFeatures;
   /** The underlying transport, for components that need direct access to links. */
   readonly transport: Transport;
   /**
@@ -172,7 +166,6 @@ export function pluginHost(options: PluginHostOptions): PluginHost {
 class DefaultPluginHost implements PluginHost {
   readonly context: PluginContext;
   readonly transport: Transport;
-  readonly features = new PeerFeatures();
   readonly addresses: NodeAddressBook;
   readonly #stopController = new AbortController();
   #startPromise: Promise<void> | undefined;
@@ -207,7 +200,6 @@ class DefaultPluginHost implements PluginHost {
     this.context = {
       ...environment,
       addresses: this.addresses,
-      features: this.features,
       channel: (name, lane) => channels.open(name, lane),
     };
   }

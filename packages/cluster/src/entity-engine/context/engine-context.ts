@@ -3,7 +3,8 @@
 
 import type { Logger, Member, NodeId, Runtime } from '@actor/core';
 import type { BridgePort } from '@actor/core/internal';
-import type { PeerFeatures, Serializer } from '@actor/core/plugin';
+import type { Serializer } from '@actor/core/plugin';
+import type { Handshakes } from '../../clustering/remoting/handshakes.ts';
 import type { OwnershipSelector } from '../../clustering/ownership/ownership-selector.ts';
 import type { WorkGate } from '../../primitives/work-gate.ts';
 
@@ -15,7 +16,7 @@ export interface EngineContext {
   readonly serializer: Serializer;
   readonly localSystem: BridgePort;
   readonly ownerships: OwnershipSelector;
-  readonly features: PeerFeatures;
+  readonly handshakes: Handshakes;
   readonly members: () => readonly Member[];
   /** Returns the ids of the other nodes in the cluster. */
   readonly peers: () => readonly NodeId[];

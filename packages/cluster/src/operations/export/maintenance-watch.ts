@@ -3,9 +3,9 @@
 
 import type { Runtime } from '@actor/core';
 import { newMessageId } from '@actor/core/internal';
-import type { PeerFeatures } from '@actor/core/plugin';
+import type { Handshakes } from '../../clustering/remoting/handshakes.ts';
 
-const maintenanceFeature = 'maintenance';
+const maintenanceState = 'maintenance';
 
 /** Describes the time that an incarnation has spent in maintenance mode. Nodes exchange it, so keep it compatible. */
 export interface MaintenancePeriod {
@@ -19,11 +19,11 @@ export class MaintenanceWatch {
   readonly #id: string;
   #interruptions = 0;
 
-  constructor(features: PeerFeatures, runtime: Runtime) {
+  constructor(handshakes: Handshakes, runtime: Runtime) {
     this.#id = newMessageId(runtime);
-    features.offer(maintenanceFeature);
-    features.onIntroduced((_, names) => {
-      if (!names.includes(maintenanceFeature)) this.#interruptions += 1;
+    handshakes.announce(maintenanceState);
+    handshakes.onIntroduced((_, states) => {
+      if (!states.includes(maintenanceState)) this.#interruptions += 1;
     });
   }
 

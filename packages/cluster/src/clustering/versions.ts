@@ -1,0 +1,11 @@
+// The versions of this release and of the previous one, which are the only two that can share a cluster.
+//
+// One number gates every format. A new stored format is written only if `ShardTable.isActive(N)`, and a new form of a
+// message is sent only if `Handshakes.linkVersion(nodeId) >= N`. Readers accept both forms without a check. Write N as a
+// literal, so that `tools/checks/gates.test.ts` finds the gate once the previous release has that version too.
+
+/** The version of this release. A new cluster starts at it, and `cluster.upgrade()` commits it. */
+export const releaseVersion = 9;
+
+/** The version of the previous release, 4187d223. A starting node raises its cluster to it. */
+export const previousReleaseVersion = 8;
