@@ -40,3 +40,15 @@ test('a load evicts no stored key, also if the state has more than 1,000', () =>
   add(0, 1_000);
   expect([...keys].slice(0, 5_000)).toEqual(stored);
 });
+
+test('the keys of plain asks neither grow with each load nor evict the stored keys of reliable messages', () => {
+  const asks = (from: number): string[] => Array.from({ length: 1_100 }, (_, key) => `$ask ${from + key}`);
+  expect([...create(['pay 0', ...asks(0)]).keys]).toEqual(['pay 0', ...asks(0).slice(100)]);
+  let stored: string[] = [];
+  for (let load = 0; load < 5; load += 1) {
+    const { keys } = create(stored);
+    for (const key of asks(load * 10_000)) keys.add(key, true);
+    stored = [...keys, `$ask of an event ${load}`];
+  }
+  expect(stored).toHaveLength(1_001);
+});
