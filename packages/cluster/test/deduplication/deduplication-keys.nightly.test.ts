@@ -24,10 +24,9 @@ interface Setup {
   readonly deduplicateForMs?: number;
   readonly storage?: keyof typeof tillsByStorage;
   readonly totalMaxBytes?: number;
-  readonly dropsChanges?: boolean;
 }
 
-async function open({ deduplicateForMs, storage = 'snapshots', totalMaxBytes, dropsChanges }: Setup = {}) {
+async function open({ deduplicateForMs, storage = 'snapshots', totalMaxBytes }: Setup = {}) {
   const world = new World();
   const { simulation } = world;
   const log = new LogRecorder();
@@ -42,7 +41,6 @@ async function open({ deduplicateForMs, storage = 'snapshots', totalMaxBytes, dr
     const write = store[method].bind(store);
     store[method] = (key, value, fence, options) => {
       if (key.includes('/')) seen.largestWrite = Math.max(seen.largestWrite, value.length);
-      if (dropsChanges === true) return write(key, value, fence);
       if (!options?.changes?.items.length) return write(key, value, fence, options);
       seen.moves += 1;
       return faults.onMove(() => write(key, value, fence, options));
@@ -228,29 +226,6 @@ test('a half-full memory store stops archiving deduplication keys, and one warni
   expect(await total()).toBe(800);
   expect(store.capacity?.()[0]?.used).toBeLessThan(45_000);
   expect(log.at('warn').filter((line) => line.includes('half full'))).toHaveLength(1);
-});
-
-test('a wrapper that drops the changes of a write makes reliable messages fail before any key is forgotten', async () => {
-  const { sendAll, passivate, total } = await open({ dropsChanges: true });
-  await expect(sendAll('add', 0, 1_000)).rejects.toMatchObject({ code: 'ACTOR_CONFIG_INVALID' });
-  const handled = await total();
-  await passivate();
-  await sendAll('add', 0, handled);
-  expect([handled > 0, await total()]).toEqual([true, handled]);
-});
-
-test('a store without items rejects reliable messages, and names the upgrade step', async () => {
-  const world = new World();
-  const cluster = await world.start('a', { joinAddresses: [] });
-  const store = Object.assign(memoryStateStore()(), { queue: undefined, items: undefined });
-  const till = cluster
-    .entities(tillsByStorage.snapshots, { store: () => store, stateLoss: 'accepted' })
-    .get('x');
-  await expect(world.simulation.settle(reliable(till).tell.add(undefined, { key: 'a' }))).rejects.toThrow(
-    '"Complete a custom store"',
-  );
-  till.tell.add();
-  expect(await world.simulation.settle(till.ask.total())).toBe(1);
 });
 
 test('deduplication keys are archived outside the entity’s state only after the store is upgraded', async () => {

@@ -101,13 +101,12 @@ export class KeyArchive implements MovedKeys {
   }
 
   planMove(
-    { state, changes, isInTransaction }: KeyArchivingWrite,
+    { state, changes }: KeyArchivingWrite,
     keptCount: number,
     expiries: KeyExpiries | undefined,
   ): KeyMove | undefined {
     const { runtime, policy } = this.#options;
     if (this.#isMoving || runtime.monotonicMs() < this.#pausedUntilMs) return undefined;
-    if (isInTransaction === true && !policy.allowsTransactions) return undefined;
     if (!this.#recent.isLoaded) {
       // A later write moves the keys. If this read fails, that write starts another.
       this.#loadRecent().catch(() => {});
@@ -213,7 +212,7 @@ export class KeyArchive implements MovedKeys {
     const keys = moved
       // The key of a reliable ask needs no item, because its stored reply already detects a duplicate. It still gets
       // one if the store is wrapped, because the wrapper's `saveWithin` may have dropped the reply.
-      .filter(({ receipt }) => !(isOfReliableAsk(receipt) && policy.allowsTransactions))
+      .filter(({ receipt }) => !isOfReliableAsk(receipt) || policy.isStoreWrapped)
       .map(({ receipt, hash }) => ({ hash, dueMs: expiries?.times.get(receipt) ?? currentMs }));
     for (const { hash, dueMs } of keys) this.#windows.add(dueMs, hash);
     const windows = keys.map(({ dueMs }) => dueMs);
