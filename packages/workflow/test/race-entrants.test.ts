@@ -1,9 +1,9 @@
 /* oxlint-disable unicorn/no-single-promise-in-promise-methods, typescript/await-thenable -- the subject of these tests */
 
 import { expect, test } from 'vitest';
-import { isEnteringRace, watchRaces } from '../src/replay/race-entrants.ts';
+import { isEnteringRace } from '../src/replay/race-entrants.ts';
 
-watchRaces();
+const capturedRace = Promise.race.bind(Promise);
 
 /** Returns whether a promise was entering a race when `subscribe` called its `then`. */
 async function isEntering(subscribe: (promise: Promise<number>) => Promise<unknown>): Promise<boolean[]> {
@@ -18,6 +18,7 @@ async function isEntering(subscribe: (promise: Promise<number>) => Promise<unkno
 
 test('a promise enters a race only if it is passed directly to Promise.race or Promise.any', async () => {
   expect(await isEntering((one) => Promise.race([one]))).toEqual([true, false]);
+  expect(await isEntering((one) => capturedRace([one]))).toEqual([true, false]);
   expect(await isEntering((one) => Promise.any(new Set([one])))).toEqual([true, false]);
   expect(await isEntering((one) => Promise.all([one]))).toEqual([false, false]);
   expect(await isEntering((one) => Promise.race([Promise.all([one])]))).toEqual([false, false]);

@@ -2,19 +2,14 @@
 // the same as for `Promise.all`, so this module wraps the two functions. The wrappers change no result.
 
 let entrant: unknown;
-let isWrapped = false;
 
-/** Wraps `Promise.race` and `Promise.any` once. Call it before a workflow function runs. */
-export function watchRaces(): void {
-  if (isWrapped) return;
-  isWrapped = true;
-  for (const name of ['race', 'any'] as const) {
-    const wrapper = new Proxy(Promise[name], {
-      apply: (builtIn, self, [values]: [Iterable<unknown>]): unknown =>
-        Reflect.apply(builtIn, self, [announceEach(values)]),
-    });
-    Reflect.set(Promise, name, wrapper);
-  }
+// This runs on import, because an application may keep a reference to either function before its first run starts.
+for (const name of ['race', 'any'] as const) {
+  const wrapper = new Proxy(Promise[name], {
+    apply: (builtIn, self, [values]: [Iterable<unknown>]): unknown =>
+      Reflect.apply(builtIn, self, [announceEach(values)]),
+  });
+  Object.assign(Promise, { [name]: wrapper });
 }
 
 /** The built-in function subscribes to each value before it requests the next. */
