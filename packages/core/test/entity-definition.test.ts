@@ -114,6 +114,12 @@ test.each(['stored', 'receiptsMax'])('durable() rejects the removed option %s', 
   expect(() => durable(Task, { on: { run() {} }, [name]: 1 })).toThrow(configError('in UPGRADING.md'));
 });
 
+test('durable() rejects deduplicateForMs, and says where it belongs', () => {
+  expect(() => durable(Task, { on: { run() {} }, deduplicateForMs: 1 } as never)).toThrow(
+    configError('cluster.entities()'),
+  );
+});
+
 test('ctx.entities and ctx.publish throw in a system without a cluster', async () => {
   expect(await runInHandler((ctx) => ctx.entities(User))).toEqual(
     configError('ctx.entities() needs a cluster'),

@@ -29,7 +29,7 @@ export interface StagingContext {
   readonly headers: Headers | undefined;
   /** Returns the entity's stager for a read. It throws if the context is stale or the entity has no store. */
   readonly forReading: () => ChangeStager;
-  /** Calls `body` with the entity's stager. The running handler is all-or-nothing from then on, even if `body` throws. */
+  /** Calls `body` with the entity's stager. */
   readonly stage: <T>(body: (stager: ChangeStager) => T) => T;
   /** Converts a payload or an item that may contain parts of a draft to ordinary data. */
   readonly unwrap?: (<T>(value: T) => T) | undefined;

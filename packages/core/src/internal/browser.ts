@@ -8,4 +8,4 @@ export { fromWire, toWire } from '../values/wire-value.ts';
 export { Method } from '../contract/method.ts';
 export { Asking } from '../exchange/asking.ts';
 export { Watching } from '../exchange/watching.ts';
-export { upgradeHint } from '../options/upgrade-steps.ts';
+export { alwaysOn, upgradeHint } from '../options/upgrade-steps.ts';

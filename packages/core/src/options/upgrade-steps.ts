@@ -1,5 +1,7 @@
 // The steps of UPGRADING.md that errors refer to. A test checks that the page has a heading for each of them.
 
+import type { OptionRule } from './option-rule.ts';
+
 export const upgradeSteps = {
   durable: 'Store state with durable()',
   workflows: 'Make workflows strict',
@@ -15,3 +17,9 @@ export type UpgradeStep = keyof typeof upgradeSteps;
 
 /** Returns the hint of an error about something that a program has to change in an upgrade. */
 export const upgradeHint = (step: UpgradeStep): string => `see "${upgradeSteps[step]}" in UPGRADING.md`;
+
+/** Returns the rule of a flag that programs may still pass as `true`, and that selects nothing. */
+export const alwaysOn =
+  (step: UpgradeStep): OptionRule =>
+  (value) =>
+    value === true ? undefined : [{ path: '', message: "can't be turned off", hint: upgradeHint(step) }];

@@ -54,8 +54,7 @@ export type LinearizabilityResult =
  * @example
  * const result = checkLinearizability(recorder.operations, kvRegister);
  * if (result.verdict === 'illegal') throw new Error(result.explanation);
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID if an option is invalid or `callsOf` rejects the
- * history.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID if an option is invalid or the history is malformed.
  */
 export function checkLinearizability<State>(
   history: readonly Operation[],

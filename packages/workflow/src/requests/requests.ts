@@ -250,8 +250,8 @@ export function handleRetryRequest(runner: Runner, request: RetryRequest): Promi
   const isValid = reuse === undefined || reuse === reusableStep;
   if (admitOnce(runner, '$retry', request, isStuck && isValid) && isStuck) {
     if (!isValid) {
-      const awaited = reusableStep === undefined ? 'no step' : `"${reusableStep}"`;
-      const why = `${describeRun(runner)} was not retried, because it needs a confirmation for ${awaited}, and "${reuse}" was given. Read the error in its status.`;
+      const awaited = reusableStep === undefined ? 'no confirmation' : `a confirmation for "${reusableStep}"`;
+      const why = `${describeRun(runner)} was not retried, because it needs ${awaited}, and "${reuse}" was given. Read the error in its status.`;
       throw new ActorError('ACTOR_CONFIG_INVALID', why);
     }
     runner.retry(reuse === undefined ? undefined : reuseKey);
