@@ -18,7 +18,6 @@ import {
   createTransactionOutbox,
   optionRules as rules,
   OptionTable,
-  queueNotEnabled,
   systemCode,
   taggedJsonSize,
 } from '@actor/core/plugin';
@@ -173,7 +172,10 @@ async function insertMessage(
   }
   if (clusters.length !== 1) throw unknownClusterError(schema, clusterName, clusters.length);
   // An ORM may convert the names of columns to camel case.
-  if ((clusters[0]?.['is_enabled'] ?? clusters[0]?.['isEnabled']) !== true) throw queueNotEnabled();
+  if ((clusters[0]?.['is_enabled'] ?? clusters[0]?.['isEnabled']) !== true) {
+    const message = `The cluster's data in the schema "${schema}" has a format without a message queue. Start one node of this release with db.state, which converts it.`;
+    throw new ActorError('ACTOR_PROTOCOL_MISMATCH', message, { outcome: 'none' });
+  }
 }
 
 /**

@@ -101,8 +101,6 @@ export class SimulatedStoreServer {
         countKeys: (...all) => read(({ index }) => index.countKeys(...all)),
         due: (...all) => read(({ index }) => index.due(...all)),
         tally: (...all) => read(({ index }) => index.tally(...all)),
-        isUpgraded: () => read(({ index }) => index.isUpgraded()),
-        upgrade: () => read(({ index }) => index.upgrade()),
         putRow: (...all) => change(({ index }) => index.putRow(...all)),
         putTimes: (...all) => change(({ index }) => index.putTimes(...all)),
       },
@@ -110,8 +108,6 @@ export class SimulatedStoreServer {
         read: (...all) => read(({ queue }) => queue.read(...all)),
         heads: (...all) => read(({ queue }) => queue.heads(...all)),
         count: (...all) => read(({ queue }) => queue.count(...all)),
-        isEnabled: () => read(({ queue }) => queue.isEnabled()),
-        enable: () => read(({ queue }) => queue.enable()),
         update: (...all) => change(({ queue }) => queue.update(...all)),
       },
       items: {

@@ -59,11 +59,11 @@ export class UnknownKeyCounter {
   async estimate(): Promise<number> {
     if (this.#unknownKeyCountBaseline > this.#learnedKeyCount)
       return this.#unknownKeyCountBaseline - this.#learnedKeyCount;
-    this.#scanPromise ??= this.scan().finally(() => (this.#scanPromise = undefined));
+    this.#scanPromise ??= this.#scan().finally(() => (this.#scanPromise = undefined));
     return this.#scanPromise;
   }
 
-  async scan(): Promise<number> {
+  async #scan(): Promise<number> {
     if (this.#areAllKeysKnown) return 0;
     const { records, markAllNamed, runtime } = this.#options;
     const namedBefore = this.#learnedKeyCount;

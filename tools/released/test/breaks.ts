@@ -22,6 +22,9 @@ const breaksByRelease: Readonly<Record<string, Readonly<Record<string, Break>>>>
         'examples/chat/test/chat.slow.test.ts': 'entity is not a function',
       },
     },
+    'Remove the upgrade methods from a custom store': {
+      compile: { 'docs-reference-custom-stores/encrypted': "'isEnabled'" },
+    },
     'List the errors that a test expects': {
       run: {
         'examples/documents/test/blobs.slow.test.ts > after a crash at any write, the entity has the whole old or new value, and soon no other part':

@@ -62,8 +62,6 @@ function encrypting(...gaps: readonly Gap[]) {
       queue: {
         heads: (...all) => queue.heads(...all),
         count: (receiver) => queue.count(receiver),
-        isEnabled: () => queue.isEnabled(),
-        enable: () => queue.enable(),
         read: async (...all) =>
           (await queue.read(...all)).map((one) => (covers('queue.read()') ? flipMessage(one) : one)),
         update: (receiver, updates) =>

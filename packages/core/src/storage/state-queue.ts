@@ -2,8 +2,6 @@
 // inserts messages, the receiver reads them, and its fenced write deletes them. `stateQueueSuite` in
 // `@actor/core/testkit` tests an implementation.
 
-import { ActorError } from '../errors.ts';
-
 /** A message to insert into a queue. */
 export interface NewMessage {
   /** A random id that is unique across all stores: at most 32 ASCII letters, digits, "-" and "_". */
@@ -98,10 +96,6 @@ export type QueueUpdate = MessageRef &
 /**
  * The queued messages of a state store, by receiver. Messages are inserted by {@link WriteChanges.send}. They are
  * independent of the states: deleting or evicting the key of a sender or a receiver doesn't affect them.
- *
- * Earlier releases would ignore or misread messages and items. A store that such a release has written to is
- * therefore not enabled until `enable()` is called. Until then its reads find nothing, and a write with
- * {@link WriteChanges} rejects with {@link queueNotEnabled}.
  */
 export interface StateQueue {
   /** Returns a receiver's messages in the order of their sequence numbers. The result reflects every acknowledged write. */
@@ -120,14 +114,4 @@ export interface StateQueue {
    * be repeated, and succeeds even if the store is full.
    */
   update(receiver: string, updates: readonly QueueUpdate[]): Promise<void>;
-  /** Resolves with true for a new store, and permanently after `enable()` on any node that shares the store. */
-  isEnabled(): Promise<boolean>;
-  /** Permanently enables the queue and the items. `cluster.upgrade()` calls it once all nodes support them. */
-  enable(): Promise<void>;
-}
-
-/** Creates the error for a write with messages or items to a store that has not been enabled for them. */
-export function queueNotEnabled(): ActorError {
-  const why = `The store can't hold outbox messages or collections yet, because an earlier release has used it. When all nodes run this release and you won't roll back, call cluster.upgrade() or run the CLI command "upgrade".`;
-  return new ActorError('ACTOR_PROTOCOL_MISMATCH', why, { outcome: 'none' });
 }

@@ -21,18 +21,7 @@ const storeTimeoutMs = 8_000;
 const statementTimeoutMs = 7_000;
 const lockPollMs = 250;
 /** The calls that a read-only database rejects. A load writes the owner's epoch. */
-const writes = new Set([
-  'load',
-  'save',
-  'append',
-  'delete',
-  'putRow',
-  'putTimes',
-  'upgrade',
-  'update',
-  'enable',
-  'clear',
-]);
+const writes = new Set(['load', 'save', 'append', 'delete', 'putRow', 'putTimes', 'update', 'clear']);
 
 export class LinkedDatabase {
   readonly consensus: ConsensusFactory;

@@ -60,8 +60,6 @@ export class Database {
           heads: remote(queue.heads.bind(queue)),
           count: remote(queue.count.bind(queue)),
           update: remote(queue.update.bind(queue), true),
-          isEnabled: remote(queue.isEnabled.bind(queue)),
-          enable: remote(queue.enable.bind(queue)),
         },
         items,
       }),
@@ -74,8 +72,6 @@ export class Database {
         putTimes: remote(index.putTimes.bind(index)),
         due: remote(index.due.bind(index)),
         tally: remote(index.tally.bind(index)),
-        isUpgraded: remote(index.isUpgraded.bind(index)),
-        upgrade: remote(index.upgrade.bind(index)),
       },
     };
   }

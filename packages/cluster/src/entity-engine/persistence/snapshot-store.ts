@@ -56,7 +56,8 @@ function toStore(snapshot: StateSnapshot, live: Pick<StateStore, 'index' | 'even
         verify: index.verify?.bind(index),
       },
     queue: queue && {
-      ...{ count: unsupported, update: unsupported, isEnabled: unsupported, enable: unsupported },
+      count: unsupported,
+      update: unsupported,
       read: queue.read.bind(queue),
       heads: queue.heads.bind(queue),
     },

@@ -1,5 +1,5 @@
-// Tracks "unnamed" states, which a store can't list because it doesn't know their keys. Releases without
-// entity queries stored only a hash of each key, and the store learns a key when its entity is next loaded.
+// Tracks "unnamed" states, which a store can't list because it doesn't know their keys. An older
+// format stored only a hash of each key, and the store learns a key when its entity is next loaded.
 // Until all of them have been loaded, any query may miss entities. The store can't tell which entity type
 // such a state belongs to.
 
@@ -28,10 +28,7 @@ export class UnnamedStates {
   readonly #options: UnnamedStatesOptions;
   readonly #stopping = new AbortController();
   #count = 0;
-  /**
-   * True once the store is upgraded and knows the keys of all states. No further checks are needed then,
-   * because an upgraded store records every new key.
-   */
+  /** True once the store knows the keys of all states. It records every new key, so no further check is needed. */
   #isFinished = false;
   #internalKeyRegistration: Promise<void> | undefined;
 
@@ -44,7 +41,7 @@ export class UnnamedStates {
     return this.#count;
   }
 
-  /** Polls the store in the background to update `count`, until the store is upgraded and knows all keys. */
+  /** Polls the store in the background to update `count`, until the store knows all keys. */
   start(): void {
     const { runtime, logger } = this.#options;
     const { signal } = this.#stopping;
@@ -91,9 +88,7 @@ export class UnnamedStates {
   }
 
   async #countInStore(): Promise<number> {
-    const { store } = this.#options;
-    if (store.countUnnamed !== undefined) return store.countUnnamed();
-    return (await store.upgrade()).unnamed;
+    return (await this.#options.store.countUnnamed?.()) ?? 0;
   }
 
   #registerInternalKeysOnce(): Promise<void> {

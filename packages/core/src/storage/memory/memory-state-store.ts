@@ -89,10 +89,6 @@ export class MemoryStateStore implements StateStore {
       this.#throwIfRejected(
         this.#lifecycle.store.putTimes(digestOf(key), encodeTimes(times), epoch, this.#limits, key),
       ),
-    // A memory store never holds data in an older format, so it always counts as upgraded. These methods
-    // access the table anyway, because that makes them reject while the store isn't running.
-    isUpgraded: async () => this.#lifecycle.store.unnamed === 0,
-    upgrade: async () => ({ unnamed: this.#lifecycle.store.unnamed }),
   };
 
   readonly queue: StateQueue = {
@@ -100,10 +96,6 @@ export class MemoryStateStore implements StateStore {
     heads: async (after, limit) => this.#lifecycle.store.queue.heads(after, limit),
     count: async (receiver) => this.#lifecycle.store.queue.count(receiver),
     update: async (receiver, updates) => this.#lifecycle.store.queue.update(receiver, updates),
-    // The queue must be enabled explicitly only in a store that an earlier release has written to. A memory
-    // store always starts empty, so its queue is enabled from the start.
-    isEnabled: () => Promise.resolve(true),
-    enable: () => Promise.resolve(),
   };
 
   readonly items: StateItems = {

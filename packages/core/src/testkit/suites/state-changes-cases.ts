@@ -204,37 +204,19 @@ export const atomicityCases: readonly ChangesCase[] = [
     }),
   },
   {
-    name: 'a store from an earlier release finds nothing and rejects changes until it is enabled',
+    name: 'a store with data in an older format accepts messages and items once it has started',
     requires: 'earlier',
     run: async (harness) => {
       const { fixture } = harness;
       assert.ok(fixture.writeAsEarlier !== undefined, 'the fixture must implement writeAsEarlier');
       await fixture.settle(fixture.writeAsEarlier('k/old', encodeUtf8('value')));
       const writer = await harness.startStoreWithWriter(2);
-      const { store, queue, items } = writer;
-      const changes = createWriteChanges({ send: [newMessage('in')], items: [itemChange('a', '1')] });
-      const assertNotEnabled = async (): Promise<void> => {
-        for (const method of ['save', 'append'] as const)
-          await assertRejected(writer.commit('k/old', changes, method), 'ACTOR_PROTOCOL_MISMATCH');
-        await queue.update('k/1', [{ kind: 'delete', sequence: 1, id: 'in' }]);
-        assert.deepEqual(
-          [await formatQueuesAndItems(writer), await queue.heads('', 1), await queue.count('k/1')],
-          [' |  | ', [], 0],
-        );
-        assert.deepEqual(
-          [await items.get([encodeUtf8('a')]), await items.clear(fullItemRange, 1)],
-          [[undefined], true],
-        );
-        assert.deepEqual([await queue.isEnabled(), await writer.load('k/old')], [false, 1]);
-      };
-      await assertNotEnabled();
-      // Upgrading the index must not enable the queue. `cluster.upgrade()` upgrades only the index if some
-      // nodes don't support the queue yet.
-      if (store.index !== undefined) await fixture.settle(store.index.upgrade());
-      await assertNotEnabled();
-      await queue.enable();
-      await writer.commit('k/old', changes);
-      assert.deepEqual([await queue.isEnabled(), await formatQueuesAndItems(writer)], [true, 'in |  | a=1']);
+      assert.deepEqual([await formatQueuesAndItems(writer), await writer.load('k/old')], [' |  | ', 1]);
+      await writer.commit(
+        'k/old',
+        createWriteChanges({ send: [newMessage('in')], items: [itemChange('a', '1')] }),
+      );
+      assert.equal(await formatQueuesAndItems(writer), 'in |  | a=1');
     },
   },
 ];

@@ -63,8 +63,6 @@ export class ChangeWriter {
       heads: (...args) => fixture.settle(queue.heads(...args)),
       count: (...args) => fixture.settle(queue.count(...args)),
       update: (...args) => fixture.settle(queue.update(...args)),
-      isEnabled: () => fixture.settle(queue.isEnabled()),
-      enable: () => fixture.settle(queue.enable()),
     };
     this.items = {
       get: (...args) => fixture.settle(items.get(...args)),

@@ -182,7 +182,6 @@ export const modelCases = (subject: string, createModel: () => ReferenceModel): 
       const model = createModel();
       for (let epoch = 1; epoch <= 3; epoch += 1) {
         const writer = await harness.startStoreWithWriter(epoch);
-        assert.equal(await writer.queue.isEnabled(), true);
         await model.assertMatchesStore(writer);
         await changeAndCompare(model, writer, 2);
         await harness.settle(writer.store.stop());
@@ -202,7 +201,6 @@ export const modelCases = (subject: string, createModel: () => ReferenceModel): 
       for (const writer of writers) {
         for (let step = 0; step < 5; step += 1) await model.applyRandomChange(writer);
         for (const other of writers) if (other !== writer) await model.assertMatchesStore(other);
-        assert.equal(await writer.queue.isEnabled(), true);
       }
     },
   },

@@ -42,7 +42,7 @@ const lifecycleCases: readonly IndexCase[] = [
     },
   },
   {
-    name: 'index calls reject before start and after stop, and a new store counts as upgraded',
+    name: 'index calls reject before start and after stop, and a new store knows all its keys',
     run: async (harness) => {
       const { store, index } = new FencedStoreWriter(harness.make());
       const calls = [
@@ -57,9 +57,8 @@ const lifecycleCases: readonly IndexCase[] = [
       ];
       for (const call of calls) await assertRejected(call(), 'ACTOR_NODE_NOT_STARTED');
       await store.start();
-      assert.equal(await index.isUpgraded(), true);
       await new FencedStoreWriter(store).save('k/1');
-      assert.deepEqual([await index.upgrade(), await index.isUpgraded()], [{ unnamed: 0 }, true]);
+      assert.equal((await index.countUnnamed?.()) ?? 0, 0);
       await store.stop();
       for (const call of calls) await assertRejected(call(), 'ACTOR_NODE_STOPPED');
     },
@@ -139,7 +138,6 @@ const lifecycleCases: readonly IndexCase[] = [
       const model = new IndexModel(2);
       for (let epoch = 1; epoch <= 3; epoch += 1) {
         const owner = await harness.startOwner(epoch);
-        assert.equal(await owner.index.isUpgraded(), true);
         await model.assertMatchesStore(owner);
         for (let round = 0; round < 2; round += 1) await model.applyRandomWrites(owner);
         await model.assertMatchesStore(owner);
@@ -156,7 +154,6 @@ const lifecycleCases: readonly IndexCase[] = [
       for (const owner of owners) {
         await model.applyRandomWrites(owner);
         await Promise.all(owners.map((other) => model.assertMatchesStore(other)));
-        assert.equal(await owner.index.isUpgraded(), true);
       }
     },
   },
@@ -192,33 +189,22 @@ const lifecycleCases: readonly IndexCase[] = [
     }),
   },
   {
-    name: 'a store from an earlier release may omit index rows, and rejects reminder times until it is upgraded',
+    name: 'a state in an older format is either listed or counted as unnamed, and its next load lists it',
     requires: 'earlier',
     run: async (harness) => {
       assert.ok(harness.fixture.writeAsEarlier !== undefined, 'the fixture must implement writeAsEarlier');
       await harness.fixture.writeAsEarlier('k/old', encodeUtf8('value'));
       const before = await harness.startOwner(2);
       const { index } = before;
-      const fence = await before.save('k/new', { row: createTestRow('a') });
-      assert.equal(await index.isUpgraded(), false);
-      await assertRejected(before.putTimes('k/new', createReminderRecord(1, 10)), 'ACTOR_CONFIG_INVALID');
-      await assertRejected(
-        before.save('k/new', { times: createReminderRecord(1, 10) }),
-        'ACTOR_CONFIG_INVALID',
-      );
-      assert.deepEqual((await before.read('k/new')).fence, fence);
-      const { unnamed } = await index.upgrade();
-      assert.equal(await index.isUpgraded(), true);
-      assert.equal((await before.keys()).length + unnamed, 2);
-      assert.equal((await index.countUnnamed?.()) ?? unnamed, unnamed);
-      // Loading a key must make it visible to queries, whoever loads it. The existing owner loads
-      // `k/new`, and a new owner with a higher epoch loads `k/old`.
-      await before.load('k/new');
+      await before.save('k/new', { row: createTestRow('a') });
+      assert.equal((await before.keys()).length + ((await index.countUnnamed?.()) ?? 0), 2);
       const after = new FencedStoreWriter(before.store, 3);
       const old = await after.load('k/old');
       assert.equal((await index.countUnnamed?.()) ?? 0, 0);
-      assert.deepEqual([await after.keys(), await index.upgrade()], [['k/new', 'k/old'], { unnamed: 0 }]);
-      assert.match(await after.findAndFormat(), /^(k\/new@a \||\| k\/new) k\/old$/);
+      assert.deepEqual(
+        [await after.keys(), await after.findAndFormat()],
+        [['k/new', 'k/old'], 'k/new@a | k/old'],
+      );
       await index.putRow('k/old', createTestRow('b'), old.fence);
       await after.save('k/new', { row: createTestRow('c'), times: createReminderRecord(1, 10) });
       assert.deepEqual(

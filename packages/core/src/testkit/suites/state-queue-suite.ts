@@ -35,16 +35,9 @@ const readCases: readonly ChangesCase[] = [
       ];
       for (const call of calls) await assertRejected(call(), 'ACTOR_NODE_NOT_STARTED');
       await harness.settle(store.start());
-      assert.equal(await queue.isEnabled(), true);
-      await queue.enable();
       assert.deepEqual(
-        [
-          await queue.isEnabled(),
-          await writer.readQueuedMessages(),
-          await queue.heads('', 1),
-          await queue.count('k/1'),
-        ],
-        [true, [], [], 0],
+        [await writer.readQueuedMessages(), await queue.heads('', 1), await queue.count('k/1')],
+        [[], [], 0],
       );
       await harness.settle(store.stop());
       for (const call of calls) await assertRejected(call(), 'ACTOR_NODE_STOPPED');
