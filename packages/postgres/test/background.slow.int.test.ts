@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { Database, type Statement } from '../src/connection/database.ts';
 import { postgres } from '../src/index.ts';
 import { once } from '../src/once.ts';
-import { backgroundMigrationSql, slotsPerSweep, sweepSlotMs } from '../src/schema/schema-background.ts';
+import { backgroundMigrationSql, slotsPerSweep } from '../src/schema/schema-background.ts';
 import { EmptyRowSweeper } from '../src/store/empty-row-sweeper.ts';
 import { readRetainedEvents } from '../src/store/past-events.ts';
 import { pruneRetainedEventBatch } from '../src/store/retained-events.ts';
@@ -122,30 +122,6 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('background work in PostgreSQL'
     expect(await store.items.clear(allItems, 9)).toBe(true);
   });
 
-  test('a node that may not migrate the schema still scans, reads and clears', async () => {
-    await (await open('older')).store.stop();
-    await sql(`drop function older.scan_message_ranges, older.confirm_commit, older.claim_sweep_slot;
-      delete from older.schema_step where version > 19;
-      create role clerk login; grant usage on schema older to clerk; grant all on all tables in schema older to clerk`);
-    const db = postgres({
-      connectionString: server.connectionString.replace('user=shop', 'user=clerk'),
-      schema: 'older',
-    });
-    const store = db.state({ runtime, clusterName: 'test', logger: silentLogger } as never) as Store;
-    onTestFinished(() => store.stop());
-    await store.start();
-    await save(
-      store,
-      'k/1',
-      changesOf({ send: [messageTo('k/to', 'a')], items: [{ name: bytes('b'), value: bytes('') }] }),
-    );
-    expect(await store.queue.heads('', 9, { countMax: 1, ranges: [{ from: '' }] })).toMatchObject([
-      { id: 'a' },
-    ]);
-    expect([await idsOf(store), await store.items.clear(allItems, 9)]).toEqual([['a'], true]);
-    expect(await countOf('older.entity_item')).toBe(0);
-  });
-
   /** Stores entities of which every hundredth has left an expired empty row. */
   async function fill(schema: string, count: number): Promise<void> {
     await open(schema);
@@ -167,12 +143,7 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('background work in PostgreSQL'
       };
       return {
         buffers,
-        sweeper: new EmptyRowSweeper({
-          database: { query },
-          schema: 'divided',
-          runtime,
-          canClaimSlots: true,
-        }),
+        sweeper: new EmptyRowSweeper({ database: { query }, schema: 'divided' }),
       };
     });
     await sql(dayLaterSql('divided'));
@@ -211,21 +182,14 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('background work in PostgreSQL'
     expect(await countOf('locked.entity')).toBe(198);
   });
 
-  test('a node sweeps by its own clock on an older schema, and by ranges of ids on PostgreSQL 13', async () => {
+  test('a node sweeps by ranges of ids on PostgreSQL 13', async () => {
     await fill('alone', 10_000);
-    let nowMs = 0;
     const query = (operation: string, { text, values }: Statement) =>
       database.query(operation, {
         text: text.replace("current_setting('server_version_num')", "'130000'"),
         values: values ?? [],
       });
-    const sweeper = new EmptyRowSweeper({
-      database: { query },
-      schema: 'alone',
-      runtime: { wallMs: () => nowMs } as never,
-      canClaimSlots: false,
-    });
-    for (; nowMs < slotsPerSweep * sweepSlotMs; nowMs += sweepSlotMs) while (await sweeper.step());
+    await sweepWholeTable({ query }, 'alone');
     expect(await countOf('alone.entity')).toBe(9_900);
   });
 

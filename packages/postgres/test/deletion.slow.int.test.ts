@@ -200,7 +200,7 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
     await client.query(`analyze ${schema}.entity_event`);
     const fence = { id, epoch: Number(rows[0].owner), version: 5001 };
     const content = { bytes: 3, sentBytes: 3, program: 1, json: '[1]', content: null, extras: undefined };
-    const { text, values = [] } = new EntityStatements(schema, { indexWriteMode: 'all' }).write(
+    const { text, values = [] } = new EntityStatements(schema).write(
       [{ kind: 'save', ...fence, ...content, isMarked: false, hasEvents: true, listing: 1 }],
       100,
     );

@@ -1,11 +1,7 @@
-// Emulates the schema and writes of a release without index tables. `tools/released` tests the real release.
+// Recreates the schemas and rows of earlier releases. `conversion.slow.int.test.ts` opens the real data of each.
 
-import type { Fence } from '@actor/core/plugin';
 import type { Pool } from 'pg';
 
-import { toContentColumns, emptyContent } from '../src/store/content.ts';
-import type { Statement } from '../src/connection/database.ts';
-import { EntityStatements } from '../src/store/entity-statements.ts';
 import { IndexNames, keyColumns } from '../src/store/index-names.ts';
 
 const functions = `listed_as list_earlier entity_changed entity_dropped put_row put_wake put_rows put_wakes read_beside load_beside
@@ -30,10 +26,6 @@ export function withoutRows(schema: string): string {
     delete from ${schema}.schema_step where version >= 8`;
 }
 
-/** Returns SQL that reverts schema step 10, which adds the batch write functions. */
-export const withoutBatches = (schema: string): string =>
-  `drop function ${schema}.put_rows, ${schema}.put_wakes; delete from ${schema}.schema_step where version >= 10`;
-
 /** SQL that reverts step 11, so that `restored()` sets no pause and counts from the time in milliseconds. */
 export const withEarlierRestore = `
   create or replace function actor.restored() returns void language sql set search_path to actor as $$
@@ -47,47 +39,47 @@ export const withEarlierRestore = `
   $$;
   delete from actor.schema_step where version >= 11`;
 
+/** Returns SQL that gives all clusters the flags that they have until their store is converted. */
+export const withoutFlags = (schema: string): string =>
+  `update ${schema}.entity_cluster set is_upgraded = false;
+    update ${schema}.queue_cluster set is_enabled = false, rejects_earlier = false`;
+
+const assignments = {
+  save: `bytes = 5, events = 0, state = '["a"]'`,
+  append: 'bytes = bytes + 5, events = events + 1',
+  delete: 'bytes = 0, events = 0, state = null, key = null',
+};
+
+/** Writes entities without the columns and tables of schema step 8. */
 export class EarlierReleaseStore {
   readonly #pool: Pool;
-  readonly #statements: EntityStatements;
+  readonly #schema: string;
   readonly #names: IndexNames;
 
   constructor(pool: Pool, schema: string, clusterName = 'test') {
     this.#pool = pool;
-    this.#statements = new EntityStatements(schema, { indexWriteMode: 'none' });
+    this.#schema = schema;
     this.#names = new IndexNames(clusterName);
   }
 
-  async load(key: string, epoch = 1): Promise<Fence> {
-    const claim = { id: this.#names.rowIdForKey(key), ...keyColumns(key), epoch };
-    const [row] = await this.#run(this.#statements.claim(this.#names.clusterName, [claim]));
-    return { epoch, version: Number(row.version) };
+  async load(key: string): Promise<void> {
+    await this.#pool.query(
+      `insert into ${this.#schema}.entity (id, cluster, key, owner) values ($1, $2, $3, 1)
+        on conflict (id) do update set owner = 1, key = excluded.key`,
+      [this.#names.rowIdForKey(key), this.#names.clusterName, keyColumns(key).key],
+    );
   }
 
   /** Loads the key, then performs the given writes in order. */
-  async write(key: string, kinds: readonly ('save' | 'append' | 'delete')[], epoch = 1): Promise<void> {
-    const { version } = await this.load(key, epoch);
-    for (const [at, kind] of kinds.entries()) {
-      const content = kind === 'delete' ? emptyContent : toContentColumns(new TextEncoder().encode('value'));
-      const write = {
-        kind,
-        id: this.#names.rowIdForKey(key),
-        epoch,
-        version: version + at + 1,
-        bytes: 5,
-        sentBytes: 5,
-        ...content,
-        isMarked: false,
-        hasEvents: true,
-        listing: 0 as const,
-        extras: undefined,
-      };
-      const taken = await this.#run(this.#statements.write([write], 1_000));
-      if (taken.length !== 1) throw new Error(`The ${kind} of ${key} was refused.`);
-    }
-  }
-
-  async #run({ text, values = [] }: Statement) {
-    return (await this.#pool.query(text, [...values])).rows;
+  async write(key: string, kinds: readonly (keyof typeof assignments)[]): Promise<void> {
+    await this.load(key);
+    const events = `${this.#schema}.entity_event`;
+    for (const kind of kinds)
+      await this.#pool.query(
+        `with written as (
+          update ${this.#schema}.entity set epoch = 1, version = version + 1, ${assignments[kind]} where id = $1 returning id, version
+        ) ${kind === 'append' ? `insert into ${events} (id, version, event) select id, version, '["a"]' from written` : `delete from ${events} where id = $1`}`,
+        [this.#names.rowIdForKey(key)],
+      );
   }
 }

@@ -10,7 +10,7 @@ import { LeaseRows } from '../src/lease/lease-rows.ts';
 import { ClusterTables } from '../src/log/cluster-tables.ts';
 import { encodeEntries } from '../src/log/entries.ts';
 import type { SnapshotInfo } from '../src/log/head.ts';
-import { openSchema } from '../src/schema/schema.ts';
+import { SchemaMigrator } from '../src/schema/schema-migrator.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 
 const log = '';
@@ -42,7 +42,7 @@ describe.skipIf(!hasPostgres)('the SQL statements of the consensus', () => {
   async function begin() {
     const open = async () => {
       const database = new Database({ pool, runtime: systemRuntime(), timeoutMs: 5_000 });
-      await openSchema(database, 'actor', silentLogger);
+      await new SchemaMigrator('actor').open(database, systemRuntime(), silentLogger);
       return database;
     };
     const clusterName = `late ${(made += 1)}`;
@@ -242,8 +242,6 @@ describe.skipIf(!hasPostgres)('the SQL statements of the consensus', () => {
         grant select, update on all tables in schema actor to narrow;
         revoke execute on function pg_control_system() from public; set local role narrow`);
       // The server is identified with the privileges of the schema's owner.
-      expect(await checkSupport()).toMatchObject({ hasTable: false, detectsFailover: true });
-      await client.query('rollback; begin; drop table actor.cluster_lease');
       expect(await checkSupport()).toMatchObject({ hasTable: false, detectsFailover: true });
     } finally {
       client.release(true);

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { Database } from '../src/connection/database.ts';
 import { postgres, type PostgresOptions } from '../src/index.ts';
 import { ClusterTables } from '../src/log/cluster-tables.ts';
-import { openSchema } from '../src/schema/schema.ts';
+import { SchemaMigrator } from '../src/schema/schema-migrator.ts';
 import { hasBouncer, isBouncerWanted } from './bouncer.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 
@@ -25,7 +25,8 @@ function connect(connectionString: string, clusterName: string) {
   pool.on('error', () => {});
   onTestFinished(() => pool.end());
   const database = new Database({ pool, runtime: systemRuntime(), timeoutMs: 5_000 });
-  const open = () => openSchema(database, 'actor', silentLogger).then(() => database);
+  const open = () =>
+    new SchemaMigrator('actor').open(database, systemRuntime(), silentLogger).then(() => database);
   const tables = new ClusterTables({ open, close: async () => {}, schema: 'actor', clusterName });
   return { tables, sql: async (text: string) => (await pool.query(text)).rows };
 }

@@ -8,7 +8,6 @@ export type Store = StateStore & { readonly queue: StateQueue; readonly items: S
 export const bytes = (text: string) => new TextEncoder().encode(text);
 export const page = { limit: 100, maxBytes: 1_000_000 };
 export const allItems = { from: bytes('a'), to: bytes('z') };
-export const notEnabled = { code: 'ACTOR_PROTOCOL_MISMATCH', outcome: 'none' };
 
 export const messageTo = (receiver: string, id: string, content = bytes('{}')): NewMessage => ({
   ...{ id, receiver, content },

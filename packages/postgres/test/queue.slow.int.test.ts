@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test,
 
 import { postgres } from '../src/index.ts';
 import { isBouncerWanted } from './bouncer.int.ts';
-import { EarlierReleaseStore, withoutQueue } from './earlier.int.ts';
+import { EarlierReleaseStore, withoutFlags, withoutQueue } from './earlier.int.ts';
 import { commitWith } from './entity-transaction.int.ts';
 import {
   allItems,
@@ -18,7 +18,6 @@ import {
   Mail,
   messageAndItem,
   messageTo,
-  notEnabled,
   page,
   save,
   type Store,
@@ -225,49 +224,28 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     expect(await read()).toMatchObject([{ id: 'late' }]);
   });
 
-  test('a scan counts in full while the schema lacks the function that stops early', async () => {
-    await (await open('older')).stop();
-    await sql(`drop function older.scan_messages; delete from older.schema_step where version > 16;
-      create role reader; grant usage on schema older to reader; grant all on all tables in schema older to reader`);
-    const { db, client } = await watched('older');
-    await client.query('set role reader');
-    const store = await open('older', { db });
-    await save(store, 'k/1', changesOf({ send: [messageTo('k/to', 'a'), messageTo('k/to', 'b')] }));
-    expect(await store.queue.heads('', 9, { countMax: 1 })).toMatchObject([{ id: 'a', count: 2 }]);
+  test('a single save sends and consumes one message only if it is accepted', async () => {
+    const { db, statements } = await watched('single');
+    const store = await open('single', { db });
+    const receiver = 'k/\\x41\0é';
+    // An entity's first save also stores its key, and so uses the statement for batches.
+    for (const key of ['k/1', receiver]) await save(store, key);
+    await save(store, 'k/1', changesOf({ send: [messageTo(receiver, 'a')] }));
+    const consume = await store.queue.read(receiver, page);
+    expect(consume).toMatchObject([messageTo(receiver, 'a')]);
+    const changes = changesOf({ consume, send: [messageTo('k/to', 'reply')] });
+    const queued = async () => [await idsOf(store, receiver), await idsOf(store)];
+
+    await store.load(receiver, 2);
+    const saveAs = (epoch: number) =>
+      store.save(receiver, bytes('[2]'), { epoch, version: 2 }, { changes, events: 0 });
+    await expect(saveAs(1)).rejects.toMatchObject({ outcome: 'none' });
+    expect(await queued()).toEqual([['a'], []]);
+    await saveAs(2);
+    expect(await queued()).toEqual([[], ['reply']]);
+    for (const name of ['read_receiver', 'consume_message('])
+      expect(statements.some((text) => text.includes(name))).toBe(true);
   });
-
-  test.each(['with', 'without'])(
-    'a single save sends and consumes one message only if it is accepted, %s the functions for one message',
-    async (schema) => {
-      await (await open(schema)).stop();
-      if (schema === 'without')
-        await sql(`drop function without.read_receiver, without.consume_message;
-          delete from without.schema_step where version > 17`);
-      await sql(`create role ${schema}_guest; grant usage on schema "${schema}" to ${schema}_guest;
-        grant all on all tables in schema "${schema}" to ${schema}_guest`);
-      const { db, client, statements } = await watched(schema);
-      await client.query(`set role ${schema}_guest`);
-      const store = await open(schema, { db });
-      const receiver = 'k/\\x41\0é';
-      // An entity's first save also stores its key, and so uses the statement for batches.
-      for (const key of ['k/1', receiver]) await save(store, key);
-      await save(store, 'k/1', changesOf({ send: [messageTo(receiver, 'a')] }));
-      const consume = await store.queue.read(receiver, page);
-      expect(consume).toMatchObject([messageTo(receiver, 'a')]);
-      const changes = changesOf({ consume, send: [messageTo('k/to', 'reply')] });
-      const queued = async () => [await idsOf(store, receiver), await idsOf(store)];
-
-      await store.load(receiver, 2);
-      const saveAs = (epoch: number) =>
-        store.save(receiver, bytes('[2]'), { epoch, version: 2 }, { changes, events: 0 });
-      await expect(saveAs(1)).rejects.toMatchObject({ outcome: 'none' });
-      expect(await queued()).toEqual([['a'], []]);
-      await saveAs(2);
-      expect(await queued()).toEqual([[], ['reply']]);
-      for (const name of ['read_receiver', 'consume_message('])
-        expect(statements.some((text) => text.includes(name))).toBe(schema === 'with');
-    },
-  );
 
   test('db.onCommit commits the messages and items with the transaction, or not at all', async () => {
     const db = postgres({ pool, schema: 'within' });
@@ -284,29 +262,23 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     expect([await idsOf(store), await store.items.get([bytes('item')])]).toEqual([['kept'], [bytes('kept')]]);
   });
 
-  test('an upgraded cluster accepts outbox messages only after queue.enable(), which locks out nodes of the older release', async () => {
+  test("a start enables the queue and locks out nodes without one, but only for the store's own cluster", async () => {
     await earlier('mixed');
-    const [store, peer, fresh] = [
-      await open('mixed'),
-      await open('mixed'),
-      await open('mixed', { clusterName: 'new' }),
+    const [old, neighbour] = [
+      new EarlierReleaseStore(pool, 'mixed'),
+      new EarlierReleaseStore(pool, 'mixed', 'other'),
     ];
-    const old = new EarlierReleaseStore(pool, 'mixed');
-    expect([await store.queue.isEnabled(), await fresh.queue.isEnabled()]).toEqual([false, true]);
-    await expect(save(store, 'k/1', messageAndItem('early'))).rejects.toMatchObject(notEnabled);
+    await neighbour.write('k/1', ['save']);
+    await open('mixed', { clusterName: 'new' });
     await old.write('k/1', ['save']);
-    await peer.queue.enable();
+    const store = await open('mixed');
     await save(store, 'k/1', messageAndItem('late'));
-    expect([await store.queue.isEnabled(), await idsOf(store)]).toEqual([true, ['late']]);
+    expect(await idsOf(store)).toEqual(['late']);
     for (const key of ['k/1', 'k/2']) await expect(old.load(key)).rejects.toThrow('Upgrade this node');
-    await new EarlierReleaseStore(pool, 'mixed', 'other').write('k/1', ['save']);
-    expect(await (await open('mixed', { clusterName: 'other' })).queue.isEnabled()).toBe(false);
-  });
-
-  test('the message queue starts disabled for a cluster that was created before the queue tables existed', async () => {
-    await earlier('found');
-    await sql(`insert into found.node values ('other', 'a', 1, 'localhost', 1, '{}', 'writer')`);
-    expect(await (await open('found', { clusterName: 'other' })).queue.isEnabled()).toBe(false);
+    await neighbour.write('k/1', ['save']);
+    expect(await sql(`select is_upgraded from mixed.entity_cluster where cluster = 'other'`)).toEqual([
+      { is_upgraded: false },
+    ]);
   });
 
   // PgBouncer would give this test's other clients the server connection that has the role.
@@ -318,22 +290,10 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
       grant select, insert, update, delete on all tables in schema guarded to guest`);
       const { db, client, statements } = await watched('guarded');
       await client.query('set role guest');
-      const warn = vi.fn();
-      const store = await open('guarded', { db, logger: { ...silentLogger, warn } });
-      await save(store, 'k/1');
-      warn.mockClear();
-      statements.length = 0;
-      expect([await store.queue.heads('', 9), statements.length, warn.mock.calls]).toEqual([[], 1, []]);
-      expect([await idsOf(store), await store.queue.count('k/to')]).toEqual([[], 0]);
-      expect(await store.items.get([bytes('item')])).toEqual([undefined]);
-      expect(await store.items.range(allItems, page)).toEqual({ items: [], hasMore: false });
-      await expect(save(store, 'k/1', messageAndItem('early'))).rejects.toMatchObject(notEnabled);
-      await expect(store.queue.enable()).rejects.toThrow('has not been migrated');
-
       await sql('alter default privileges revoke execute on functions from public');
-      await open('guarded');
+      await open('guarded', { clusterName: 'other' });
       await sql('alter default privileges grant execute on functions to public');
-      await store.queue.enable();
+      const store = await open('guarded', { db });
       await save(store, 'k/1', messageAndItem('late'));
       statements.length = 0;
       expect([await store.queue.heads('', 9), statements.length]).toMatchObject([[{ id: 'late' }], 1]);
@@ -411,7 +371,8 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
       await earlier('late');
       await expect(send()).rejects.toThrow('has no message queue');
       const old = await open('late');
-      await expect(send()).rejects.toMatchObject(notEnabled);
+      await sql(withoutFlags('late'));
+      await expect(send()).rejects.toMatchObject({ code: 'ACTOR_PROTOCOL_MISMATCH', outcome: 'none' });
       await expect(send('new')).rejects.toThrow('no cluster named "new"');
       const fresh = await open('late', { clusterName: 'new' });
       await expect(send()).rejects.toThrow('several clusters');

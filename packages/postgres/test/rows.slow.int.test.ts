@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test,
 
 import type { Statement } from '../src/connection/database.ts';
 import { postgres } from '../src/index.ts';
-import { EarlierReleaseStore, withoutBatches, withoutRows } from './earlier.int.ts';
+import { EarlierReleaseStore, withoutFlags, withoutRows } from './earlier.int.ts';
 import { commitWith } from './entity-transaction.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 import { sweepWholeTable } from './sweep.int.ts';
@@ -77,9 +77,10 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
     return [...hits.map(({ key }) => key), '|', ...behind.toSorted()].join(' ');
   };
 
-  test('the index detects entities that an older release has saved or deleted', async () => {
+  test('the index detects entities that an older release has saved or deleted before the conversion', async () => {
     const [store, old] = [await open('beside'), new EarlierReleaseStore(pool, 'beside')];
     for (const id of 'abcde') await save(store, `k/${id}`, { row: rowAt(id) });
+    await sql(withoutFlags('beside'));
     await old.write('k/a', ['save']);
     await old.write('k/b', ['append']);
     await old.write('k/c', ['delete']);
@@ -102,11 +103,10 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
     await old.write('k/c', ['save']);
     await old.write('k/d', ['save', 'delete']);
     const store = await open('lost');
-    expect([await found(store), await store.index.upgrade()]).toEqual(['| k/c', { unnamed: 2 }]);
+    expect([await found(store), await store.index.countUnnamed?.()]).toEqual(['| k/c', 2]);
     await store.load('k/a\0', 1);
-    await old.load('k/b');
-    await old.write('k/a\0', ['save']);
-    expect([await found(store), await store.index.upgrade()]).toEqual(['| k/a\0 k/b k/c', { unnamed: 0 }]);
+    await store.load('k/b', 1);
+    expect([await found(store), await store.index.countUnnamed?.()]).toEqual(['| k/a\0 k/b k/c', 0]);
   });
 
   test('an entity that is deleted and then saved again is listed, even if different processes did the two writes', async () => {
@@ -119,43 +119,14 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
     expect(await found(first)).toBe('| k/a k/b\0');
   });
 
-  test('a large table is backfilled while the node serves writes, and queries never return partial results', async () => {
-    await earlier('large');
-    await sql(`insert into large.entity (id, cluster, key, owner, epoch, version, state)
-      select sha256(n::text::bytea), 'test', 'k/' || n, 1, 1, 1, '[1]' from generate_series(1, 5000) as n`);
-    const blocker = await pool.connect();
-    await blocker.query('begin');
-    const store = await open('large');
-    await blocker.query('select from large.entity_listing for update');
-    await expect(store.index.countKeys('k')).rejects.toMatchObject({
-      code: 'ACTOR_STORAGE_UNAVAILABLE',
-      retryable: true,
-      message: expect.stringMatching(/\d+% done/),
-    });
-    await save(store, 'k/new');
-    await blocker.query('commit');
-    blocker.release();
-    const isDone = async () =>
-      expect(await sql('select after from large.entity_listing')).toEqual([{ after: null }]);
-    await vi.waitFor(isDone, { timeout: 20_000 });
-    expect([await store.index.countKeys('k'), await store.index.isUpgraded()]).toEqual([5_001, false]);
-    expect(await (await open('large', { clusterName: 'other' })).index.isUpgraded()).toBe(true);
-  });
-
-  test('a role that cannot migrate the schema can use it both before and after the migration, without new grants', async () => {
-    await earlier('roles');
+  test('a role that cannot migrate the schema can use it after the migration, without new grants', async () => {
+    await (await earlier('roles')).write('k/b', ['save']);
     const rights = `grant usage on schema roles to clerk; grant select, insert, update, delete on all tables in schema roles to clerk`;
     await sql(
       `create role clerk login; ${rights}; create role reader; grant select on roles.entity to reader`,
     );
+    await open('roles', { clusterName: 'other' });
     const clerk = await open('roles', { user: 'clerk' });
-    await save(clerk, 'k/a', { row: rowAt('a') });
-    await expect(found(clerk)).rejects.toThrow('has not been migrated from an earlier release');
-    expect(await clerk.index.isUpgraded()).toBe(false);
-    const owner = await open('roles');
-    await save(clerk, 'k/b', { row: rowAt('b') });
-    expect(await found(owner)).toBe('| k/a k/b');
-    await owner.index.upgrade();
     await save(clerk, 'k/a', { row: rowAt('a'), times: timesAt(1) });
     expect(await found(clerk)).toBe('k/a | k/b');
     expect(
@@ -173,33 +144,25 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
     expect(await found(keeper)).toBe('k/a |');
   });
 
-  test.for(['at_once', 'one_by_one'])(
-    'only the accepted writes of a batch store their index rows and reminders: %s',
-    async (schema) => {
-      const owner = await open(schema);
-      // This role lacks the privileges to apply the missing schema step.
-      const guest = `create role guest login; grant usage on schema ${schema} to guest;
-        grant select, insert, update, delete on all tables in schema ${schema} to guest`;
-      if (schema === 'one_by_one') await sql(`${guest}; ${withoutBatches(schema)}`);
-      const store = await open(schema, { user: schema === 'one_by_one' ? 'guest' : 'shop' });
-      const keys = ['k/a', 'k/b', 'k/c', 'k/"\\é', 'k/taken', 'k/plain', 'k/drops'];
-      await Promise.all(keys.map((key) => save(store, key, { row: rowAt('old'), times: timesAt(1) })));
-      await owner.load('k/taken', 2);
-      const written = (key: string): RowOptions => {
-        if (key === 'k/plain') return { row: 'same' };
-        return { row: rowAt(key), times: { ...(key !== 'k/drops' && timesAt(2)), revision: 2 } };
-      };
-      await Promise.allSettled(
-        keys.map((key) => store.save(key, bytes('[2]'), { epoch: 1, version: 2 }, written(key))),
-      );
-      for (const key of keys) {
-        const isOld = key === 'k/taken' || key === 'k/plain';
-        const { row, times } = await owner.load(key, 2);
-        expect({ row, times }, key).toEqual(isOld ? { row: rowAt('old'), times: timesAt(1) } : written(key));
-      }
-      expect(await owner.index.count(range)).toMatchObject({ count: keys.length });
-    },
-  );
+  test('only the accepted writes of a batch store their index rows and reminders', async () => {
+    const [owner, store] = [await open('at_once'), await open('at_once')];
+    const keys = ['k/a', 'k/b', 'k/c', 'k/"\\é', 'k/taken', 'k/plain', 'k/drops'];
+    await Promise.all(keys.map((key) => save(store, key, { row: rowAt('old'), times: timesAt(1) })));
+    await owner.load('k/taken', 2);
+    const written = (key: string): RowOptions => {
+      if (key === 'k/plain') return { row: 'same' };
+      return { row: rowAt(key), times: { ...(key !== 'k/drops' && timesAt(2)), revision: 2 } };
+    };
+    await Promise.allSettled(
+      keys.map((key) => store.save(key, bytes('[2]'), { epoch: 1, version: 2 }, written(key))),
+    );
+    for (const key of keys) {
+      const isOld = key === 'k/taken' || key === 'k/plain';
+      const { row, times } = await owner.load(key, 2);
+      expect({ row, times }, key).toEqual(isOld ? { row: rowAt('old'), times: timesAt(1) } : written(key));
+    }
+    expect(await owner.index.count(range)).toMatchObject({ count: keys.length });
+  });
 
   const uncovered = (at: string): IndexRow => ({
     fields: { at },
@@ -251,16 +214,6 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
       }),
     );
     expect(await found(store)).toBe('k/a k/b k/c k/d k/e |');
-  });
-
-  test('a schema that lacks the function for non-covering rows stores them as covering', async () => {
-    await open('covered');
-    await sql(`drop function covered.put_uncovered_rows; delete from covered.schema_step where version >= 15;
-      create role visitor login; grant usage on schema covered to visitor;
-      grant select, insert, update, delete on all tables in schema covered to visitor`);
-    const store = await open('covered', { user: 'visitor' });
-    await save(store, 'k/a', { row: uncovered('a') });
-    expect([await found(store), await entries('covered')]).toEqual(['k/a |', [{ entries: 2, copies: 2 }]]);
   });
 
   test('a role that can save entities can call the SQL functions that a migration adds, even if they are not executable by PUBLIC', async () => {

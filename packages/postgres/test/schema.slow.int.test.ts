@@ -196,35 +196,6 @@ describe.skipIf(!hasPostgres)('the database schema', () => {
     await store.stop();
   });
 
-  test('a node can use an older schema that it cannot migrate yet', async () => {
-    await sql('create database upgraded');
-    const steps = async () => (await sql('select count(*)::int from actor.schema_step', 'upgraded'))[0].count;
-    await (await open(at('upgraded'))).stop();
-    const all = await steps();
-    await sql(`${withoutRows('actor')}; delete from actor.schema_step where version > 3`, 'upgraded');
-    await sql(
-      `create role guest login; grant usage on schema actor to guest;
-        grant select, insert, update, delete on all tables in schema actor to guest`,
-      'upgraded',
-    );
-    const guest = await open(at('upgraded', 'guest'));
-    await guest.load('cart/7', 1);
-    await guest.stop();
-    expect(await steps()).toBe(3);
-    // Hold a table lock, as pg_dump does while it runs.
-    const backup = new Client({ connectionString: at('upgraded') });
-    await backup.connect();
-    await backup.query('begin; lock table actor.event_head in access share mode');
-    const store = await open(at('upgraded'));
-    await store.load('cart/7', 2);
-    await store.stop();
-    // The steps before the blocked one have committed and released their locks.
-    expect(await steps()).toBe(6);
-    await backup.end();
-    await (await open(at('upgraded'))).stop();
-    expect(await steps()).toBe(all);
-  });
-
   test('a store has the same identity for a role with few privileges, in another time zone and date style', async () => {
     await sql('create database identified');
     const identify = async (user: string) => {

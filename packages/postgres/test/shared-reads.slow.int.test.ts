@@ -16,7 +16,6 @@ test.skipIf(!hasPostgres)(
     const context = { runtime: systemRuntime(), clusterName: 'test', logger: silentLogger };
     await using store = postgres({ pool }).state(context as never) as Store;
     await store.start();
-    await store.queue.enable();
     const items = ['a1', 'a2', 'b1'].map((name) => ({ name: bytes(name), value: bytes(`of ${name}`) }));
     await save(store, 'k/a', changesOf({ items }));
     const [a1, a2, b1] = items;

@@ -40,35 +40,6 @@ test('a leader on the smaller side of a partition is replaced by a node of the l
   expect(await measure(() => larger.includes(followers[1]!.cluster.leader() ?? ''))).toBeLessThan(5_000);
 });
 
-test('a node of a release that knows no steady state hears from all nodes every second', async () => {
-  const heard = new Set<string>();
-  const withKinds = (bytes: Uint8Array, kind: number): Uint8Array =>
-    bytes[0]! < 2 ? bytes : Uint8Array.of(kind, ...bytes.subarray(1));
-  /** Such a node sends `grown` periodically, and takes any unknown kind as a sign of life. */
-  const asEarlierRelease = (context: ConsensusContext): ConsensusContext => ({
-    ...context,
-    channel(...given) {
-      const channel = context.channel(...given);
-      return Object.assign(Object.create(channel) as typeof channel, {
-        onLink: channel.onLink.bind(channel),
-        send: (to: string, bytes: Uint8Array) => channel.send(to, withKinds(bytes, 0)),
-        receive: (listener: Parameters<typeof channel.receive>[0]) =>
-          channel.receive((from, bytes) => {
-            heard.add(from.nodeId);
-            listener(from, withKinds(bytes, 255));
-          }),
-      });
-    },
-  });
-  const { simulation, leader } = await startLargeCluster(5, (database, name) =>
-    name === 'n3' ? { consensus: (context) => database.consensus(asEarlierRelease(context)) } : {},
-  );
-  expect(leader.name).not.toBe('n3');
-  heard.clear();
-  await simulation.advance(1_100);
-  expect([...heard].sort()).toEqual(['n0', 'n1', 'n2', 'n4']);
-});
-
 test.each([10_000, 3_000].flatMap((leaseMs) => [0, 250, 500, 750].map((delayMs) => ({ leaseMs, delayMs }))))(
   'with a lease of $leaseMs ms, the leader stays when a follower is killed $delayMs ms later',
   async ({ leaseMs, delayMs }) => {

@@ -1,7 +1,5 @@
 // Runs the sweep of empty rows without waiting for its slots.
 
-import { systemRuntime } from '@actor/core';
-
 import type { Database } from '../src/connection/database.ts';
 import { slotsPerSweep } from '../src/schema/schema-background.ts';
 import { EmptyRowSweeper } from '../src/store/empty-row-sweeper.ts';
@@ -12,6 +10,6 @@ export const dayLaterSql = (schema: string): string =>
 
 export async function sweepWholeTable(database: Pick<Database, 'query'>, schema: string): Promise<void> {
   await database.query('skipping a day', { text: dayLaterSql(schema) });
-  const sweeper = new EmptyRowSweeper({ database, schema, runtime: systemRuntime(), canClaimSlots: true });
+  const sweeper = new EmptyRowSweeper({ database, schema });
   while (await sweeper.step());
 }

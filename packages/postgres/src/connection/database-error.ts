@@ -95,6 +95,12 @@ export const isTransactionConflict = (error: unknown): boolean =>
  */
 export const isTransactionAborted = (error: unknown): boolean => underlyingSqlState(error) === '25P02';
 
+/** Returns whether the error is lock_not_available, which `lock_timeout` causes. */
+export const isLockTimeout = (error: unknown): boolean => underlyingSqlState(error) === '55P03';
+
+/** Returns whether the error is query_canceled, which `statement_timeout` causes. */
+export const isStatementTimeout = (error: unknown): boolean => underlyingSqlState(error) === '57014';
+
 const readOnlySqlState = '25006';
 
 export const isReadOnly = (error: unknown): boolean => underlyingSqlState(error) === readOnlySqlState;

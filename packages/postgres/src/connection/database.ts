@@ -97,7 +97,7 @@ type ServerDefaults = 'usable' | 'other-isolation' | 'hidden-warnings';
 
 export class Database {
   readonly #options: DatabaseOptions;
-  /** `openSchema` reads it from the server. */
+  /** `SchemaMigrator` reads it from the server. */
   serverDefaults: ServerDefaults = 'usable';
 
   constructor(options: DatabaseOptions) {

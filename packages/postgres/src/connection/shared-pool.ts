@@ -7,7 +7,7 @@ import { Database } from './database.ts';
 import { ReservedConnection } from './reserved-connection.ts';
 import { InternalPool } from './internal-pool.ts';
 import type { Pool } from './pool.ts';
-import { openSchema } from '../schema/schema.ts';
+import type { SchemaMigrator } from '../schema/schema-migrator.ts';
 
 export interface SharedPoolOptions {
   readonly connectionString: string | undefined;
@@ -19,10 +19,10 @@ export interface SharedPoolOptions {
    */
   readonly reservesConnection: boolean;
   readonly max: number;
-  readonly schema: string;
+  readonly migrator: SchemaMigrator;
 }
 
-/** The minimum timeout for logging in and for migrating the schema, which take longer than a statement. */
+/** The minimum timeout for logging in and for checking the schema, which take longer than a statement. */
 const setupTimeoutMinMs = 3_000;
 
 export class SharedPool {
@@ -46,7 +46,7 @@ export class SharedPool {
    * @param timeoutMs - The time after which an unresponsive connection is abandoned.
    */
   async open(runtime: Runtime, logger: Logger, timeoutMs: number): Promise<Database> {
-    const { pool: given, schema } = this.#options;
+    const { pool: given, migrator } = this.#options;
     const setupTimeoutMs = Math.max(timeoutMs, setupTimeoutMinMs);
     this.#refCount += 1;
     const pool =
@@ -56,7 +56,7 @@ export class SharedPool {
     const setup = new Database({ pool, runtime, logger, timeoutMs: setupTimeoutMs });
     const database = new Database({ pool, runtime, logger, timeoutMs });
     try {
-      await openSchema(setup, schema, logger);
+      await migrator.open(setup, runtime, logger);
       database.serverDefaults = setup.serverDefaults;
       this.#database = database;
       return database;

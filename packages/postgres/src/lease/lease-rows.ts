@@ -114,7 +114,6 @@ export class LeaseRows {
    */
   async renew(request: RenewalRequest): Promise<RenewalResult | undefined> {
     const { process } = request;
-    // Without a process, the statement also works on a schema that lacks the column.
     const [column, value, change] =
       process === undefined
         ? ['', '', '']

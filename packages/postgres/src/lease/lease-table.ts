@@ -1,8 +1,8 @@
 // Implements `LeaseTable` on the table `cluster_lease`. The protocol is described in
 // docs/internals/ownership.md, and modelled in tools/model/lease.pml.
 //
-// A process decides once whether it uses the table. One that doesn't behaves like a release without the table:
-// it has no row, the leader grants its lease, and while it leads, every node needs a grant from it.
+// A process decides once whether it uses the table. It can't if its role lacks the privileges, or if the server hides
+// its identity. It then has no row, the leader grants its lease, and while it leads, every node needs a grant from it.
 
 import { isActorError } from '@actor/core';
 import { type LeaseRenewal, type LeaseTable, momentOf, type PluginContext } from '@actor/core/plugin';
@@ -132,8 +132,9 @@ export class PostgresLeaseTable implements LeaseTable {
       leadership.markKey(leaseTableMark);
       return true;
     }
-    const calls = hiddenFunctions.length > 0 ? ` and let its owner call ${hiddenFunctions.join(' or ')}` : '';
-    const remedy = `migrate the schema${hasTable ? calls : ' and grant access to the table cluster_lease'}`;
+    const remedy = hasTable
+      ? `let the schema's owner call ${hiddenFunctions.join(' or ')}`
+      : "grant this node's role access to the table cluster_lease";
     logger.warn(
       {},
       `the leader has to renew this node's lease, which fails sooner if event loops are busy; ${remedy}, and restart the node`,

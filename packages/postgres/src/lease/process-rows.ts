@@ -68,7 +68,7 @@ export class ProcessRows {
 
   /**
    * Returns whether the connection leads directly to the server.
-   * @throws {@link ActorError} if the schema or the server lacks something that these statements use.
+   * @throws {@link ActorError} if the server lacks something that these statements use.
    */
   async isDirect(): Promise<boolean> {
     const text = `select pg_backend_pid() = $2::integer as is_direct, ${serverStartSql},
@@ -109,7 +109,7 @@ export class ProcessRows {
 
   /**
    * Ends the lease, the leadership and the membership of a process, unless it has renewed since `list`. A
-   * lease of 0 ms counts as expired in every release. A successor with the same node id has another key, and
+   * lease of 0 ms counts as expired. A successor with the same node id has another key, and
    * its heartbeat changes the member row, so it loses neither. Returns true if this call has ended the lease.
    */
   async end({ host, beat, seenAt }: RecordedLease, at: NodeAddress): Promise<boolean> {

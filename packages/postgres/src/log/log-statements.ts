@@ -20,8 +20,7 @@ export const forceDurableCommitSql = `set_config('synchronous_commit',
 
 /**
  * A SQL condition that is true if the log accepts writes. Writes are paused for a while after the database
- * has lost entries. The column `paused_until` is used as a flag: any time after 1970 means paused. It is a
- * timestamp because older versions of this package read it as the end of the pause.
+ * has lost entries. The column `paused_until` is used as a flag: any time after 1970 means paused.
  */
 export const isNotPausedSql = 'paused_until <= to_timestamp(0)';
 

@@ -40,9 +40,8 @@ export interface NewBatch {
 export type AppendPosition = Omit<Batch, 'id' | 'entries'>;
 
 /**
- * The minimum time for which a batch stays in the log table, even if a snapshot covers it. This protects
- * nodes that run an older version of this package. Such a node resends a batch if the response was lost, and
- * the database can recognize the duplicate only while the first copy is still in the table.
+ * The minimum time for which a batch stays in the log table, even if a snapshot covers it. A node that has
+ * lost the response to an append can confirm the batch only while its row is in the table.
  */
 const batchRetentionMs = 120_000;
 

@@ -1,5 +1,4 @@
-// The migration step that lets nodes do background work without reading or locking each other's rows. It changes no
-// table, so older versions of this package keep working.
+// The migration step that lets nodes do background work without reading or locking each other's rows.
 //
 // The functions that use a sequence run with their owner's privileges, because `usage` doesn't allow `setval`.
 
@@ -9,7 +8,7 @@ import { forceIndexScanSettingsSql, grantToWriters, searchTempSchemaLastSql } fr
  * The length of one time slot of the daily sweep for empty rows. The schema stores a slot's number, which counts from
  * the Unix epoch.
  */
-export const sweepSlotMs = 600_000;
+const sweepSlotMs = 600_000;
 /** The number of slots in which the sweep covers the table `entity`. They add up to a day. */
 export const slotsPerSweep = 144;
 

@@ -1,5 +1,5 @@
 // Migration step 10: SQL functions that write the secondary index rows and reminders of many entities in one
-// call. The single-entity functions of `schema-rows.ts` remain for older versions of this package. As with
+// call. They replace the single-entity functions of `schema-rows.ts`. As with
 // those, the caller must hold the lock on each entity's row.
 //
 // Each function serves a batch of entity writes, and takes one array per column. Two further arrays hold

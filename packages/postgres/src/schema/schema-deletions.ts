@@ -2,8 +2,7 @@
 // can still receive them.
 //
 // The events stay in `entity_event`. A row of `entity_deletion` records that the events below its version
-// belong to a deleted entity, and also reports the deletion to readers. Earlier releases ignore the new
-// tables. The step locks no table that is in use.
+// belong to a deleted entity, and also reports the deletion to readers. The step locks no table that is in use.
 
 import { forceIndexScanSettingsSql, searchTempSchemaLastSql } from './schema-rows.ts';
 

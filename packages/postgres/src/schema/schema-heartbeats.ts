@@ -1,4 +1,4 @@
-// Schema step 14: a table that only nodes of an earlier release use.
+// Schema step 14: a table that no supported release uses.
 
 export const heartbeatsMigrationSql = `
   create table if not exists cluster_heartbeat (

@@ -1,4 +1,4 @@
-// The schema step for `fastFailover`. Earlier releases leave the column alone.
+// The schema step for `fastFailover`.
 
 export const leaseProcessesMigrationSql = `
   alter table cluster_lease add column if not exists process jsonb;

@@ -1,6 +1,5 @@
 // Migration step 13: adds the tables for the message queue of the transactional outbox, and for the items of
-// entity collections. Older versions of this package ignore both tables. A cluster stores nothing in them
-// until it is marked as enabled in the table `queue_cluster`.
+// entity collections. `store-conversion.ts` sets a cluster's flags in the table `queue_cluster`.
 //
 // The queue is often empty when PostgreSQL collects its statistics, and long a moment later. The planner
 // would then choose a full table scan. To prevent that, every statement is in a SQL function that forces

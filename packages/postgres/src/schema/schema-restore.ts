@@ -8,9 +8,8 @@ import { indexAfterDataLossSql, indexJumpAfterDataLossMin } from '../log/floor.t
  * Returns the SQL that prepares the matching clusters to continue after a backup was restored. It advances
  * their logs beyond every index that may have been lost, and pauses writes so that old leases can expire.
  *
- * The pause is stored in the column `paused_until`. Current nodes read it only as a flag, and pause for 1.2
- * times their own lease. Nodes whose code predates migration step 4 wait until the stored time instead. For
- * them it is set 12 seconds ahead, which is 1.2 times the default lease.
+ * The pause is stored in the column `paused_until`. Nodes read it only as a flag, and pause for 1.2
+ * times their own lease.
  */
 const skipIndexesAndPauseSql = (clusters: string): string => `
   update cluster_head head set floor = next.floor, last_index = next.floor, term = term + ${indexJumpAfterDataLossMin}, server = server_history(),

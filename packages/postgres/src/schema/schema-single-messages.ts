@@ -1,6 +1,5 @@
 // Migration step 18: functions for one receiver and one message. They do what `read_messages` and `consume_messages`
-// do for a batch of one, without the cost of arrays. The rows don't change, so older versions of this package keep
-// working.
+// do for a batch of one, without the cost of arrays.
 
 import { grantToWriters } from './schema-rows.ts';
 

@@ -1,6 +1,6 @@
 // Migration step 15: writes the rows of a non-covering secondary index. Its entries in `entity_place` hold
-// only a sort key, and a query reads the fields from `entity_key`. Older versions of this package can query
-// such entries, because they do the same for fields that are too large for `entity_place`.
+// only a sort key, and a query reads the fields from `entity_key`. It does the same for fields that are too
+// large for `entity_place`.
 
 import { forceIndexScanSettingsSql, grantToWriters, searchTempSchemaLastSql } from './schema-rows.ts';
 

@@ -1,7 +1,7 @@
 // Builds the binary keys under which one cluster's entities and secondary index entries are stored. Each key
 // starts with a short hash of its entity type or index, so that all keys of that type or index are adjacent.
-// The SQL function `listed_as` must build the same keys, because it indexes the entities that older versions
-// of this package write.
+// The SQL function `listed_as` must build the same keys, because it indexes the entities that were stored
+// before the index tables existed.
 
 import { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
