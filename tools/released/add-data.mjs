@@ -19,6 +19,8 @@ await build({
   platform: 'node',
   external: [/^@actor\//, /^ai($|\/)/, 'zod'],
   plugins: [keepUrls],
+  // Node.js 20 can't parse `await using`.
+  transform: { target: 'node20' },
   output: { file },
 });
 // Runs store the stacks of their errors, which must not name the folder of this checkout.

@@ -1,13 +1,14 @@
-// Adds the compatibility fixtures of a release to `releases/`, built from the current checkout: single-file bundles of complete nodes,
-// which preserve the release's wire and storage formats, its manual, its examples and its generated projects.
-// `pnpm run version` runs this script for each minor or major release. Existing fixtures never change, because users still run those releases.
-import { appendFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+// Adds the code of a release to `releases/`, built from the current checkout: single-file bundles of complete nodes, which
+// preserve the release's wire and storage formats, its manual, its examples and its generated projects. It deletes the code of
+// the previous release, and keeps its data. `pnpm run version` runs this script for each minor or major release.
+import { appendFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { rolldown } from 'rolldown';
 import { collectSources } from './collect-sources.mjs';
 import { generateProjects } from './generate-projects.mjs';
+import { latestRelease } from './programs.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const name = process.argv[2];
@@ -44,17 +45,23 @@ async function bundleProgram(program) {
   return output[0].code;
 }
 
-mkdirSync(folder, { recursive: true });
-for (const [file, program] of [
+const programs = [
   ['node.mjs.br', 'packages/cluster/test/processes/entity-node.mjs'],
   ['gossip-node.mjs.br', 'packages/gossip/test/child-node.mjs'],
   ['store-node.mjs.br', 'tools/released/store-node.mjs'],
   ['lmdb-store.mjs.br', 'tools/released/lmdb-store.mjs'],
   ['gateway.mjs.br', 'tools/released/gateway.mjs'],
   ['packages.mjs.br', 'tools/released/packages.mjs'],
-])
-  writeFileSync(join(folder, file), compress(await bundleProgram(program)));
-writeFileSync(join(folder, 'sources.json.br'), compress(JSON.stringify(collectSources(root))));
-writeFileSync(join(folder, 'projects.json.br'), compress(JSON.stringify(await generateProjects())));
+];
+const files = new Map();
+for (const [file, program] of programs) files.set(file, await bundleProgram(program));
+files.set('sources.json.br', JSON.stringify(collectSources(root)));
+files.set('projects.json.br', JSON.stringify(await generateProjects()));
+
+mkdirSync(folder, { recursive: true });
+for (const [file, text] of files) {
+  writeFileSync(join(folder, file), compress(text));
+  rmSync(join(folder, '..', latestRelease(), file), { force: true });
+}
 appendFileSync(new URL('releases.txt', import.meta.url), `${name}\n`);
 console.log(`Added the fixtures for release ${name}.`);

@@ -1,4 +1,4 @@
-// Exports the LMDB state store for tests. Each release has a bundle of this file, so the name and signature of the export must not change.
+// Exports the LMDB state store for tests. The latest release has a bundle of this file, so the name and signature of the export must not change.
 
 import { systemRuntime } from '@actor/core';
 import { systemFiles } from '@actor/core/plugin';

@@ -1,5 +1,5 @@
-// The public packages that a node needs, one namespace for each. A release has a bundle of this file, so that a test can run any
-// application on that release. `releasedPackages` in `programs.mjs` loads it. Existing names must not change.
+// The public packages that a node needs, one namespace for each. The latest release has a bundle of this file, so that a test can
+// run any application on that release. `releasedPackages` in `programs.mjs` loads it. Existing names must not change.
 export * as ai from '@actor/ai';
 export * as aiClient from '@actor/ai/client';
 export * as client from '@actor/client';

@@ -1,5 +1,5 @@
-// A node process that stores its entities in PostgreSQL and uses PostgreSQL or Raft for consensus. Each release has a bundle of this
-// file, and tests send the same IPC requests to all of them, so existing requests must not change.
+// A node process that stores its entities in PostgreSQL and uses PostgreSQL or Raft for consensus. The latest release has a bundle
+// of this file, and tests send the same IPC requests to both versions, so existing requests must not change.
 
 import { ClusterManager } from '@actor/cluster';
 import { ask, durable, message, protocol, silentLogger, tell } from '@actor/core';

@@ -5,8 +5,8 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 const longFiles = [
   /\/(sim\/test\/table\/[^/]+|released\/test\/(data|data-fleet|latest-release)|readme|serve)\.slow\./,
   /\/(nemesis|mutations|bench|seeds|ledger|variants|existing-app|outbox\/guarantees)\.nightly\./,
-  /\/(cluster\.sim|lasting|impaired-node|parity-crashes|reminders\/reminders|stalled-disk)\.nightly\./,
-  /\/released\/test\/(latest-release|stores|upgrade|programs|outbox-on-stores)\.nightly\./,
+  /\/(cluster\.sim|lasting|impaired-node|parity-crashes|reminders\/reminders|stalled-disk|outbox-on-stores)\.nightly\./,
+  /\/released\/test\/(latest-release|stores|upgrade|programs)\.nightly\./,
   /\/patterns\/test\/([^/]+\.sim|large-group)\.nightly\./,
 ];
 

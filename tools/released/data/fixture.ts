@@ -79,9 +79,18 @@ export interface Fixture<O = Observed> extends StoredData {
 
 /**
  * Each application has its own data: `bank` from release 7561df54 on, `fleet` from df220638 on, and `archive` up to
- * 4187d223. In `archive-from-RELEASE`, that release has created the cluster, which has never been upgraded.
+ * 4187d223. In `archive-from-RELEASE`, that release has created the cluster, which has never been upgraded. The others
+ * each have one form that only early releases wrote, which their tests describe.
  */
-export type AppName = 'bank' | 'fleet' | 'archive' | `archive-from-${string}`;
+export type AppName =
+  | 'bank'
+  | 'fleet'
+  | 'archive'
+  | `archive-from-${string}`
+  | 'unnamed-states'
+  | 'tombstones'
+  | 'unnamed-tombstones'
+  | 'unversioned-messages';
 
 export const fileNameOf = (backend: Backend, app: AppName): string =>
   app === 'bank' ? `data-${backend}.json.br` : `data-${app}-${backend}.json.br`;

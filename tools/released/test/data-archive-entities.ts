@@ -64,8 +64,7 @@ export function testCluster({ node, observed, callsOf }: ArchiveCopy): void {
     expect(await register('saved').ask.epoch(undefined, longTimeout)).toBeGreaterThan(observed.epoch);
   });
 
-  test('after upgrade(), a handler can set a reminder, and the stored states and reminders remain', async () => {
-    await eventually(() => node().cluster.upgrade(longTimeout));
+  test('a handler can set a reminder, and the stored states and reminders remain', async () => {
     await register('saved').ask.addLater(5, longTimeout);
     await eventually(() => expect(callsOf('saved')).toEqual(['add 5']));
     expect(await register('saved').ask.read(undefined, longTimeout)).toEqual({ owner: 'ada', sum: 5 });

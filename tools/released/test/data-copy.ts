@@ -31,13 +31,16 @@ let databases = 0;
 /** Declares a suite for each fixture of each release, and runs PostgreSQL for them. Call it once in a test file. */
 export function describeFixtures<O>(
   title: string,
-  tests: (fixture: Fixture<O>, backend: Backend, release: string) => void,
+  tests: (fixture: Fixture<O>, backend: Backend, release: string, app: AppName) => void,
   {
     apps = ['bank'],
     isWanted = () => true,
+    isConcurrent = true,
   }: {
     apps?: readonly AppName[];
     isWanted?: (release: string, backend: Backend, app: AppName) => boolean;
+    /** Pass false if the tests use the global `onTestFinished`. */
+    isConcurrent?: boolean;
   } = {},
 ): void {
   beforeAll(async () => {
@@ -51,12 +54,12 @@ export function describeFixtures<O>(
   });
   for (const backend of backends) {
     // The copies run at the same time, because most of their time is spent waiting for leases and elections.
-    const options = { concurrent: true, skip: backend === 'postgres' && !hasPostgres };
+    const options = { concurrent: isConcurrent, skip: backend === 'postgres' && !hasPostgres };
     for (const app of apps)
       for (const release of releasesWithData(backend, app).filter((one) => isWanted(one, backend, app)))
         describe(`${app} of release ${release} on ${backend}`, options, () => {
           describe(title, { concurrent: false }, () => {
-            tests(readFixture(release, backend, app), backend, release);
+            tests(readFixture(release, backend, app), backend, release, app);
           });
         });
   }
