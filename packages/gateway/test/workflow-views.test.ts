@@ -1,11 +1,8 @@
 import { live } from '@actor/client/live';
 import { ask, type LiveView, memoryStateStore, protocol, tell, view } from '@actor/core';
-import { conform } from '@actor/core/plugin';
 import { runProtocol, type RunView, workflow, workflows } from '@actor/workflow';
 import { expect, expectTypeOf, test } from 'vitest';
 import { z } from 'zod';
-import { createRunViewSchema } from '../../workflow/src/handle/run-view-schema.ts';
-import { createRunViewDecoder } from '../../workflow/src/handle/run-view.ts';
 import type { Access } from '../src/index.ts';
 import { record } from './list-world.ts';
 import { ink, openShop, Order, type OrderRun } from './orders.ts';
@@ -72,16 +69,6 @@ test.each([
   const expected = { state: 'done', steps: [], progress, result: { points: 100 } };
   expect([status.last.value, await world.settle(live(ref).status().get())]).toEqual([expected, expected]);
   expect(world.wire.down.join()).not.toContain('hidden');
-});
-
-test('a gateway strips the view of a run on an older release, and repeats no transform', () => {
-  const cents = z.number().transform((euros) => euros * 100);
-  const Older = protocol('order', { run: ask(undefined, z.object({ points: cents })) });
-  const decoder = createRunViewDecoder(createRunViewSchema(Older, 'client'), undefined as never);
-  const parsedByOwner = { state: 'done', steps: [], progress: 1, result: { points: 100, secret: 'hidden' } };
-  expect(conform(decoder, parsedByOwner)).toEqual({
-    value: { state: 'done', steps: [], result: { points: 100 } },
-  });
 });
 
 test('the view of a stuck or cancelled run has no error text', async () => {

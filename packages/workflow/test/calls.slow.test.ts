@@ -1,7 +1,7 @@
 // Tests the calls that a run makes to entities with `run.entities`.
 
 import { actor, ask, durable, isRefusal, protocol, refuse } from '@actor/core';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { fits } from '../src/index.ts';
 import { testWorkflow } from '../src/testkit/index.ts';
 import { createWallet, jobOf, type JobRun, pay, Wallet, WalletWorld } from './wallet-world.ts';
@@ -293,17 +293,6 @@ test('a run whose store has no queue is stuck with the reason', async () => {
   const world = new World();
   const runs = await world.node('a', payOnce);
   await expect(world.settle(runs.get('1').run(''))).rejects.toThrow(/needs a store with "queue"/);
-});
-
-test("no call is sent while a member runs a release that can't read it", async () => {
-  const world = new WalletWorld();
-  const runs = await world.boot(payOnce);
-  const support = vi.spyOn(world.cluster('a'), 'allMembersSupport').mockReturnValue(false);
-  await expect(world.settle(runs.get('1').run(''))).rejects.toThrow(/Upgrade all nodes/);
-  expect(await world.log()).toEqual([]);
-  support.mockRestore();
-  await world.settle(runs.get('1').retry());
-  expect(await world.settle(runs.get('1').result())).toBe(90);
 });
 
 test('jobs of startAll call entities once, before or after a step', async () => {

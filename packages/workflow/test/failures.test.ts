@@ -269,7 +269,7 @@ describe('a final failure', () => {
   });
 });
 
-test('a run captures a stack only to recognize Promise.race', async () => {
+test('a run captures no call stack', async () => {
   const errors: Record<string, unknown> = { ship: new Error('down') };
   const world = new World();
   const body = async (run: JobRun) => {
@@ -283,17 +283,15 @@ test('a run captures a stack only to recognize Promise.race', async () => {
     return done;
   };
   const one = (await world.node('a', workflow(Job, traced))).get('1');
-  const limits: number[] = [];
-  const capture = vi.spyOn(Error, 'captureStackTrace').mockImplementation((_, from) => {
-    if (from?.name === 'captureCallSites') limits.push(Error.stackTraceLimit);
-  });
+  const capture = vi.spyOn(Error, 'captureStackTrace');
   await world.settle(one.run('')).catch(() => {});
   delete errors['ship'];
   await world.settle(one.retry());
   await world.settle(one.tell.note('hello'));
   await world.pass(100);
+  const captures = capture.mock.calls.length;
   capture.mockRestore();
-  expect(limits).toEqual([3]);
+  expect(captures).toBe(0);
   expect(await world.settle(one.status())).toEqual({
     state: 'done',
     result: 'hello 1',

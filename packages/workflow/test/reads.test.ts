@@ -222,6 +222,9 @@ test('while the entity is down, a run starts, is found and can be cancelled, and
     code: 'WORKFLOW_CANCELLED',
   });
   await world.pass(150_000);
+  // The run is `running` during an attempt, and the jitter of its backoff decides when those are.
+  const isBackingOff = async () => (await world.settle(runs.get('1').status())).state === 'sleeping';
+  for (let seconds = 0; seconds < 60 && !(await isBackingOff()); seconds += 1) await world.pass(1_000);
   const { items } = await world.settle(runs.find({ where: { state: 'sleeping' } }));
   expect(items).toMatchObject([{ id: '1', step: 'shop.price main' }]);
   world.hostShop();

@@ -67,9 +67,9 @@ test("the retry of a user's start never gets the result of another user's delete
     const request = { input: 'x', key: `a call of ${subject}`, subject, waits: true, ageMs: 5_000 };
     const { ask } = world
       .cluster('a')
-      .entities(protocol('job', { 'workflow-start-as': askSpec<object, object>() }))
+      .entities(protocol('job', { 'workflow-start': askSpec<object, object>() }))
       .get('7');
-    return world.settle(ask['workflow-start-as'](request));
+    return world.settle(ask['workflow-start'](request));
   };
   await expect(retry('bob')).rejects.toMatchObject({ refusal: { name: 'WORKFLOW_ID_TAKEN' } });
   expect(await retry('ada')).toMatchObject({ started: false, result: 'secret of ada' });

@@ -70,9 +70,14 @@ export async function startRun(
   const { messages } = await describeType(kind, endpoint);
   if (!messages.some(({ name }) => name === 'workflow-start'))
     throw new CliError(`${kind} is not a workflow. Use "entities call".`, exitCode.usageError);
-  const message = label === undefined ? 'workflow-start' : 'workflow-start-labelled';
   const outcome = await requireSuccess(
-    endpoint.askConsole('call', { kind, id, confirm: id, message, payload: { input, label } }),
+    endpoint.askConsole('call', {
+      kind,
+      id,
+      confirm: id,
+      message: 'workflow-start',
+      payload: { input, label },
+    }),
     'The run may have started. It is safe to repeat the command with the same id and input.',
   );
   const { token: _, ...status } = replyOf(outcome) as Readonly<Record<string, unknown>>;

@@ -159,8 +159,7 @@ export function buildTimeline({
     });
   }
   const orderedSteps = [...steps.values()];
-  // Older releases of the workflow engine store a step only when it finishes. If a running workflow has no
-  // running step on record, add a placeholder for that step.
+  // If a running workflow has no running step on record, as between two steps, add a placeholder for that step.
   return summary.state === 'running' && !orderedSteps.some(({ is }) => is === 'running')
     ? [...orderedSteps, { title: summary.step ?? 'the next step', is: 'running' }]
     : orderedSteps;

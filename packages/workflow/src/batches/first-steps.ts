@@ -26,19 +26,16 @@ export const withoutRun = (steps: readonly FirstStep[], at: number): readonly Fi
     .map((step) => ({ ...step, seats: step.seats.filter((seat) => seat !== at) }))
     .filter(({ seats }) => seats.length > 0);
 
-/**
- * Returns the changes that tell a run of a reloaded batch that its step may have started. The list is empty
- * if the step has not started, or if the run's stored changes already describe the attempt.
- */
-export function buildInterruptedStepChanges(
-  { batch, firstSteps, untried }: History,
+/** Returns the stored changes of a run of a reloaded batch, with a change that says if its step may have started. */
+export function withInterruptedStep(
+  { batch, firstSteps, untried, untracked }: History,
   at: number,
   stored: readonly Change[],
 ): readonly Change[] {
-  // An older release of this package has started the batch, and recorded no steps.
-  if (batch?.version === undefined) return [{ is: 'life' }];
-  if (untried?.includes(at) === true || !stored.every(precedesStep)) return [];
+  if (untracked !== undefined) return [...stored, { is: 'track' }];
+  if (untried?.includes(at) === true || !stored.every(precedesStep)) return stored;
   const step = firstSteps?.find(({ seats }) => seats.includes(at));
-  const start = { version: batch.version, askedAt: 0, crashes: 1, hasNoUndo: step?.hasNoUndo };
-  return step === undefined ? [] : [{ is: 'wait', step: step.id, wait: { tries: 0, start } }];
+  if (step === undefined || batch?.version === undefined) return stored;
+  const start = { version: batch.version, askedAt: 0, crashes: 1, hasNoUndo: step.hasNoUndo };
+  return [{ is: 'wait', step: step.id, wait: { tries: 0, start } }, ...stored];
 }

@@ -44,11 +44,8 @@ export type EnqueueOptions = Omit<StartOptions, 'replace'>;
 
 /** The result of `start`: the status of the run, and whether this call started it. */
 export interface StartResult<R = unknown> extends RunStatus<R> {
-  /**
-   * True if this call started the run, and false if the id already had a run, even a cancelled one. Undefined
-   * if the run's node has an older release.
-   */
-  readonly started: boolean | undefined;
+  /** True if this call started the run, and false if the id already had a run, even a cancelled one. */
+  readonly started: boolean;
 }
 
 export interface SendOptions extends WaitOptions {
@@ -68,7 +65,7 @@ export interface SendOptions extends WaitOptions {
 export interface RetryRunOptions extends WaitOptions {
   /**
    * Confirms that the step in `status().reusableStep` is the one that has already run after the failure, so that the run
-   * reuses its outcome or its key. Only a run that an earlier release has started as non-strict asks for this. The call
+   * reuses its outcome or its key. Only a non-strict run asks for this. The call
    * rejects with ACTOR_CONFIG_INVALID if the run is stuck for another reason or at another step.
    */
   readonly reuse?: string | undefined;

@@ -61,7 +61,7 @@ export interface RunStatus<R = unknown> {
   /** The last value that the function has passed to `run.progress`. */
   readonly progress?: unknown;
   /**
-   * For a stuck run that an earlier release has started as non-strict, the steps that completed after its failure, such
+   * For a stuck non-strict run, the steps that completed after its failure, such
    * as a refund in a `catch`. Check them before `retry()`. Absent if none.
    */
   readonly stepsAfterFailure?: readonly string[] | undefined;
@@ -210,7 +210,7 @@ export interface RunHistory {
   readonly input?: string | undefined;
   /** The time at which the round started, in milliseconds since 1970. */
   readonly beganMs: number;
-  /** True unless an earlier release has started the round as non-strict. */
+  /** True unless the round is non-strict. */
   readonly strict?: boolean | undefined;
   /** The highest `run.version` that the run has read in this round. Absent if that is 1. */
   readonly versionRead?: number | undefined;
@@ -238,7 +238,7 @@ export interface RunHistory {
   readonly cancelledAfter?: number | undefined;
   /**
    * The limits from which the run's node computes `run.usage`. `inlineMaxBytes` follows from the store's value limit.
-   * Absent if the run has not started, or its node has an older release.
+   * Absent if the run has not started.
    */
   readonly limits?:
     | { readonly historyMaxBytes: number; readonly historyMaxSteps: number; readonly inlineMaxBytes: number }

@@ -9,7 +9,7 @@ export interface BatchPosition {
 
 export const batchId = (key: string, number: number): string => `${key}/batch-${number}`;
 
-/** Returns the id of a batch of `enqueue`. Every release reads it as a batch's id, but no key of `startAll` yields it. */
+/** Returns the id of a batch of `enqueue`. No key of `startAll` yields it. */
 export const enqueuedBatchId = (token: string): string => `${token}/batch-00`;
 
 /** Returns the id of a job that `enqueue` starts outside a batch. */

@@ -53,7 +53,7 @@ const startRecheckMs = 250;
 const lateAttemptMaxMs = 180_000;
 
 const codesWithoutEffect = ['WORKFLOW_ID_TAKEN', 'WORKFLOW_NOT_STARTED', 'WORKFLOW_TOO_LARGE'];
-const sendAsTell = new Method('workflow-send-as', 'tell');
+const sendAsTell = new Method('workflow-send', 'tell');
 
 export const createClientRef = (target: ClientCallTarget): ActorRef =>
   withDelivery(target.ref, target.clientProtocol, (envelope) => deliver(target, envelope));

@@ -15,7 +15,7 @@ const isTombstone = ({ state, step }: FoundEntity<RunFields>): boolean =>
 function explainMissingList(error: unknown): never {
   if (!isActorError(error, 'ACTOR_CONFIG_INVALID') || error.details['list'] === undefined) throw error;
   const why =
-    'Runs have no index for this query. Filter by limit, or by state, or by one of startedBy and label with an optional state. A range or order of since needs a state. Workers of an older release have no index of startedBy or label.';
+    'Runs have no index for this query. Filter by limit, or by state, or by one of startedBy and label with an optional state. A range or order of since needs a state.';
   throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: error.details });
 }
 

@@ -1,5 +1,5 @@
 // The messages that every run accepts in addition to the tells of its protocol. Tools send them without this
-// package, and so do nodes of other releases, so their payloads may only gain optional fields.
+// package, and so do nodes of the previous release, so their payloads may only gain optional fields.
 
 import {
   ActorError,
@@ -19,13 +19,13 @@ import { type QueuedReply, runTagOptions } from '@actor/core/internal';
 import { conform, optionRules as rules, type OptionRule, shown } from '@actor/core/plugin';
 import {
   type BatchStartRecord,
-  type Change,
   type ParentRunAddress,
   type WorkflowRunRound,
   batchSizeMax,
 } from '../history/history.ts';
 import type { Child } from '../replay/run-services.ts';
 import { timeMaxMs } from '../history/step-options.ts';
+import type { StoredChange } from '../history/stored-history.ts';
 import { restoreError } from '../history/values.ts';
 import type { ChildAddress, RunHistory, RunStatus, RunView } from '../contract/status.ts';
 import { WorkflowError, type WorkflowErrorCode } from '../contract/workflow-error.ts';
@@ -70,11 +70,8 @@ export interface StartRequest extends StartTime, CallIdentity {
   readonly poll?: Poll | undefined;
 }
 
-/**
- * The reply to a start request. An older release of this package replies with only the fields of `RunStatus`.
- */
 export interface StartReply extends RunStatus {
-  readonly started?: boolean | undefined;
+  readonly started: boolean;
   /** Tells a parent that its child has ended and was deleted, so that no report will follow. */
   readonly isDeleted?: boolean;
   /** A token that distinguishes this run from other runs that have had the same id. */
@@ -109,7 +106,7 @@ export const isPendingReply = (reply: unknown, id: string): reply is PendingPoll
   (reply as Partial<PendingPollReply> | null | undefined)?.['workflow-pending'] === id;
 
 export interface ResultRequest {
-  /** True to get the status at once if the id has no run. An older release waits anyway. */
+  /** True to get the status at once if the id has no run. */
   readonly repliesIfNew?: boolean | undefined;
   /** Restricts the request to the run with this token. */
   readonly token?: string | undefined;
@@ -152,7 +149,7 @@ export interface SendRequest extends CallIdentity {
 }
 
 export interface RetryRequest extends CallIdentity {
-  /** The step whose reuse an operator confirms. An older release ignores it, and decides by itself. */
+  /** The step whose reuse an operator confirms. Release 4187d223 ignores it, and decides by itself. */
   readonly reuse?: string | undefined;
 }
 
@@ -199,7 +196,7 @@ export interface BatchRunRequest {
 export interface BatchRunReply extends RunStatus {
   /** The run's view, if the request has `withView`. */
   readonly view?: RunView | undefined;
-  /** What the run was started with, if the request has `withStart`. An older release omits it. */
+  /** What the run was started with, if the request has `withStart`. */
   readonly start?:
     | (Pick<WorkflowRunRound, 'token' | 'input'> & Pick<AdoptBatchRunRequest, 'digest'>)
     | undefined;
@@ -212,17 +209,13 @@ export interface AdoptBatchRunRequest {
    * still in the future by this node's clock.
    */
   readonly isDelayed: boolean;
-  readonly changes: readonly Change[];
+  readonly changes: readonly StoredChange[];
   /** A hash of the input as the caller passed it, if the batch has stored one. */
   readonly digest?: string | undefined;
 }
 
 export type RunMessages = {
   readonly 'workflow-start': AskSpec<StartRequest, StartReply>;
-  /**
-   * Replaces a run. This is a separate message rather than an option of `workflow-start`, because an older
-   * release of this package would silently ignore the option.
-   */
   readonly 'workflow-replace': AskSpec<StartRequest, StartReply>;
   readonly 'workflow-delete': AskSpec<void, void>;
   readonly 'workflow-status': AskSpec<StatusRequest | undefined, RunStatus>;
@@ -235,22 +228,9 @@ export type RunMessages = {
    * reply.
    */
   readonly 'workflow-send': AskSpec<SendRequest, unknown>;
-  /**
-   * The forms of `workflow-start` and `workflow-send` for requests with a `subject`. An older release of this
-   * package rejects these names, whereas it would silently drop the field.
-   */
-  readonly 'workflow-start-as': AskSpec<StartRequest, StartReply>;
-  readonly 'workflow-send-as': AskSpec<SendRequest, unknown>;
-  /** The forms for requests with a `label`, for the same reason. */
-  readonly 'workflow-start-labelled': AskSpec<StartRequest, StartReply>;
-  readonly 'workflow-replace-labelled': AskSpec<StartRequest, StartReply>;
-  /** The form for a job of `enqueue` whose batch may not be stored. An older release would report that its id is taken. */
-  readonly 'workflow-start-enqueued': AskSpec<StartRequest, StartReply>;
   readonly 'workflow-retry': AskSpec<RetryRequest | undefined, RunStatus>;
   readonly 'workflow-cancel': AskSpec<CancelRequest | undefined, CancelReply>;
   readonly 'workflow-schedule': AskSpec<ScheduleRequest, RunStatus>;
-  /** The form for a schedule with a `subject` or a `label`, which an older release would drop. */
-  readonly 'workflow-schedule-tagged': AskSpec<ScheduleRequest, RunStatus>;
   /**
    * Sent by a limit to offer a slot to a queued step. Replies with the node that accepts the slot, if any.
    */
@@ -263,7 +243,7 @@ export type RunMessages = {
   readonly 'workflow-seat': AskSpec<BatchRunRequest, BatchRunReply | undefined>;
   /**
    * The form of `workflow-seat` for a run that is about to start by itself. If the batch is not stored, it is sealed first,
-   * so that it can't start that run later. An older release of this package rejects this name.
+   * so that it can't start that run later.
    */
   readonly 'workflow-seal': AskSpec<BatchRunRequest, BatchRunReply | undefined>;
   /** Sent by a batch to hand a run over to the run's own entity. */
@@ -409,11 +389,6 @@ export const runMessages: RunMessages = {
   ),
   'workflow-history': ask<void, RunHistory>(),
   'workflow-send': sendMessageSpec,
-  'workflow-start-as': startMessageSpec,
-  'workflow-send-as': sendMessageSpec,
-  'workflow-start-labelled': startMessageSpec,
-  'workflow-replace-labelled': startMessageSpec,
-  'workflow-start-enqueued': startMessageSpec,
   'workflow-retry': ask<RetryRequest | undefined, RunStatus>(
     objectSchema({ ...identityRules, reuse: optional(rules.string) }),
   ),
@@ -426,7 +401,6 @@ export const runMessages: RunMessages = {
     }),
   ),
   'workflow-schedule': scheduleMessageSpec,
-  'workflow-schedule-tagged': scheduleMessageSpec,
   'workflow-turn': ask<{ readonly limit: string; readonly turn: string }, string | undefined>(
     objectSchema({ limit: rules.string, turn: rules.string }),
   ),
@@ -452,6 +426,16 @@ export const runMessages: RunMessages = {
   'workflow-reply': tell<QueuedReply>(),
   'workflow-deadline': tell<number>(),
   'workflow-tick': tell(),
+};
+
+/** The other names under which the nodes and the CLI of release 4187d223 send these messages. This release only accepts them. */
+export const messageAliases: Readonly<Record<string, keyof RunMessages>> = {
+  'workflow-start-as': 'workflow-start',
+  'workflow-send-as': 'workflow-send',
+  'workflow-start-labelled': 'workflow-start',
+  'workflow-start-enqueued': 'workflow-start',
+  'workflow-replace-labelled': 'workflow-replace',
+  'workflow-schedule-tagged': 'workflow-schedule',
 };
 
 /**

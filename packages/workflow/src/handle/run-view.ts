@@ -2,7 +2,6 @@
 // results and messages stay out of it, because they are written for the application and its operators.
 
 import type { StandardSchema } from '@actor/core';
-import { stripFields } from '@actor/core/internal';
 import type { History } from '../history/history.ts';
 import { allEntriesInOrder } from '../history/retry.ts';
 import { deletedRunStepMarker } from '../history/starts.ts';
@@ -31,8 +30,8 @@ export function buildDeletedRunView(history: Readonly<History>, values: ValueCod
 
 /** The view that a run sends to a gateway. */
 export interface GatewayRunView extends RunView {
-  /** The values before any schema. A run on an older release sends only the parsed values. */
-  readonly stored?: { readonly progress: Serialized; readonly result: Serialized } | undefined;
+  /** The values before any schema, if the request has `withStored`. */
+  readonly stored?: { readonly progress: Serialized; readonly result: Serialized };
 }
 
 /**
@@ -42,8 +41,7 @@ export interface GatewayRunView extends RunView {
 export function createRunViewDecoder(schema: StandardSchema, values: ValueCodec): StandardSchema {
   const standard = schema['~standard'];
   const validate: typeof standard.validate = (given) => {
-    const { stored, ...view } = given as GatewayRunView;
-    if (stored === undefined) return { value: stripFields(schema, view) };
+    const { stored, ...view } = given as Required<GatewayRunView>;
     return standard.validate({
       ...view,
       progress: values.read(stored.progress),

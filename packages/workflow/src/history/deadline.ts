@@ -1,5 +1,4 @@
-// The deadline of a run, which is stored with its first round. It has a reminder of its own, so that it survives a
-// rollback: an earlier release clears the usual reminder of a waiting run, but only logs an unknown one.
+// The deadline of a run, which is stored with its first round. It has a reminder of its own.
 
 import { FinalError } from '../contract/final-error.ts';
 import type { Workflow } from '../contract/workflow.ts';

@@ -5,7 +5,7 @@
 // - children that are done but have unfinished descendants.
 //
 // A child leaves the list when it reports that it and all its descendants have ended. This is a stored format.
-// An older release of this package doesn't update the list, so an element may refer to a run that has ended.
+// An element may refer to a run that has ended.
 
 import type { ChildAddress } from '../contract/status.ts';
 import { serializedByteLength } from './values.ts';

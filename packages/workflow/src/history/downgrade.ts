@@ -4,7 +4,7 @@
 // step and runs the next one. When version 2 is deployed again, it no longer matches the history, unless it reads
 // `run.version` as 1 on that line. So the older code leaves a note in the history, and if the newer code then doesn't
 // match, the recorded versions are lowered. Each entry retains its original version for its `undo`. Only a non-strict
-// round is lowered, because an earlier release didn't record which version it had read.
+// round is lowered, because its history may not record which version it has read.
 
 import { isMarker } from './keys.ts';
 import type { StepState } from './records.ts';
@@ -30,7 +30,6 @@ export function applyDowngradeChange(history: History, change: DowngradeChange):
 }
 
 function lowerVersions({ entries, waits }: History, version: number): void {
-  // A marker keeps its version, which makes a run that an older release left stuck resume after the upgrade.
   for (const [at, entry] of entries.entries())
     if ((entry.version ?? 1) > version && !isMarker(entry))
       entries[at] = {

@@ -28,8 +28,7 @@ export const inlineBytesOf = ({ bytes, pagedBytes = 0 }: Readonly<History>): num
 
 /**
  * Failures move like results, except in a non-strict round, where `retry()` replaces them.
- * `run.usage` still counts them as
- * part of the state, because it must be the same in every release.
+ * `run.usage` still counts them as part of the state, because a replay must compute the value that the function has read.
  */
 const canMoveToPage = (history: Readonly<History>, entry: LoggedEntry): boolean =>
   entry.isPaged !== true && bytesMovableToPage(entry, isStrict(history)) > 0;

@@ -15,7 +15,7 @@ export interface Receipt {
   readonly isOpen?: boolean | undefined;
   /** True if the ask was answered but the reply has been evicted. */
   readonly isAnswerDropped?: boolean | undefined;
-  /** The time at which the call arrived. An older release of this package doesn't store it. */
+  /** The time at which the call arrived, if that is known. */
   readonly atMs?: number | undefined;
   /** The time until which the call may be repeated. The receipt outlives its run until then. */
   readonly untilMs?: number | undefined;

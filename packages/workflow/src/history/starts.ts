@@ -1,5 +1,5 @@
 // The record of the calls that started runs under one id, which ensures that a retried call never starts a
-// second run. This is a stored format. An older release of this package preserves it without reading it.
+// second run. This is a stored format.
 
 import { shortHash, toSortedJson } from '@actor/core/internal';
 import { serializedByteLength, type Serialized } from './values.ts';
@@ -60,7 +60,7 @@ export interface StartCallLog {
 
 /**
  * The value of the summary's `step` field that marks an id whose run was deleted. The state of such an id is
- * `new`, because an older release of this package would not understand a separate `deleted` state.
+ * `new`.
  */
 export const deletedRunStepMarker = 'deleted';
 

@@ -103,8 +103,8 @@ export function restoreError(data: unknown): Error | undefined {
 }
 
 /**
- * Normalizes a value for comparison. An earlier release stored a Buffer as a Uint8Array and -0 as 0, and a
- * repeated start must still match such an input.
+ * Normalizes a value for comparison. A stored input may hold a Buffer as a Uint8Array and -0 as 0, and a
+ * repeated start must still match it.
  */
 function normalize(serialized: Serialized): Serialized {
   const plainBytes = (key: string, value: unknown): unknown =>

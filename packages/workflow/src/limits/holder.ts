@@ -1,5 +1,5 @@
 // The protocol with which a concurrency or rate limit asks a node which of the limit's slots the node's steps
-// hold. Nodes of all releases support the `held` message.
+// hold.
 
 import { ask, type AskSpec, protocol, type Protocol } from '@actor/core';
 import type { WorkflowStore } from './pause-durability.ts';
@@ -7,10 +7,7 @@ import type { WorkflowStore } from './pause-durability.ts';
 type HolderMessages = {
   /** Receives the name of a limit, and returns the node's slots in the format of `encodeHeldSlots`. */
   readonly held: AskSpec<string, readonly string[]>;
-  /**
-   * Returns the stores of the node's workflows, in the order of their registration. Older releases of this
-   * package, which can't pause limits, don't support this message.
-   */
+  /** Returns the stores of the node's workflows, in the order of their registration. */
   readonly stores: AskSpec<void, readonly WorkflowStore[]>;
 };
 
@@ -35,11 +32,7 @@ interface HeldSlots {
 
 /**
  * The prefix with which a node reports a step that holds a slot of a limit but can't start, because the node
- * is already running its maximum number of steps.
- *
- * The report lists such a step twice, with and without the prefix, for compatibility with an older release of
- * this package. That release doesn't know the prefix. At worst it counts the step twice, which never exceeds
- * the limit.
+ * is already running its maximum number of steps. The report lists such a step twice, with and without the prefix.
  */
 const waitingStepReportPrefix = '?';
 

@@ -297,7 +297,7 @@ class LimitDriver {
     try {
       const runs = WorkflowDirectory.of(this.#cluster).getWorkflowRuns(workflow);
       const where = { limit: this.#name, turn: { from } };
-      // `allowIncomplete` keeps the query from failing if the store holds states that an old release stored
+      // `allowIncomplete` keeps the query from failing if the store holds states that were stored
       // without their ids. Such states may belong to any entity type, and must not block this queue.
       const query = { where, limit: queuePageSize, allowIncomplete: true };
       const { items } = await this.#retries.send(workflow, (options) => runs.find(query, options));

@@ -1,4 +1,4 @@
-// Continues a round that an earlier release has stored without the strict marker. Its function may have received failures
+// Continues a round that was stored without the strict marker. Its function may have received failures
 // that were not final, so `retry()` rewinds it and sets the later entries aside: see history/retry.ts.
 //
 // A step is identified only by its name and number, and after a retry the function can take another path, on which the
@@ -9,7 +9,7 @@ import { isError } from '@actor/core/plugin';
 import type { HistoryEntry } from '../contract/status.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
 import type { History } from '../history/history.ts';
-import { allEntriesInOrder, buildRetryPositionFields, entriesOfPath } from '../history/retry.ts';
+import { allEntriesInOrder, entriesOfPath } from '../history/retry.ts';
 import {
   describeStep,
   hasSideEffects,
@@ -140,7 +140,7 @@ export class NonStrictRound {
     return {
       error,
       step,
-      ...buildRetryPositionFields(entries, retryFrom),
+      retryFrom,
       ...(handledFailures.length > 0 && { handledFailures }),
     };
   }
@@ -174,7 +174,7 @@ export class NonStrictRound {
     return execution.replay.steps.get(step.id)?.cause?.id === step.cause?.id;
   }
 
-  /** The oldest supported release stores only the names of the retried steps, and no abandoned execution. */
+  /** Decides from the names of the retried steps alone, for an abandoned execution that the history doesn't hold. */
   #followsRetriedStep({ askedAt }: Step): boolean {
     const { entries, retried = [] } = this.#options.history;
     return entries.slice(0, askedAt).some(({ name }) => retried.includes(name));
@@ -186,7 +186,7 @@ export class NonStrictRound {
     return before.some((id) => !this.#replay.steps.has(id)) && this.#followsRetriedStep(step);
   }
 
-  /** A node of an earlier release retains a confirmation when it rewinds the round or starts the next, so the key excludes both. */
+  /** The previous release retains a confirmation when it rewinds the round or starts the next, so the key excludes both. */
   #buildReuseKey({ id }: Step): string {
     const { round, history } = this.#options;
     return `${round.token} ${history.failures?.length ?? 0} ${id}`;

@@ -1,5 +1,5 @@
 // Compares what a run has sent with what a replay of its history would send: calls to entities, starts of children and
-// replies to asks. The history has only hashes of most of these. Whatever an earlier release didn't record is accepted.
+// replies to asks. The history has only hashes of most of these. Whatever has no hash is accepted.
 
 import type { HistoryEntry, RunHistory, StartedStep } from '../contract/status.ts';
 import type { Call } from '../history/calls.ts';
@@ -14,7 +14,6 @@ type CallHashes = Pick<CallRecord, 'payloadHash' | 'receiverHash'>;
 
 export const hashValue = (value: Serialized): string => hashInputs([value]).slice(0, 11);
 
-/** The receiver has a hash of its own, because the `fits` of an earlier release compares `payloadHash` with the payload alone. */
 export const hashCall = ({ to, method, payload }: Call): CallHashes => ({
   payloadHash: hashValue(payload),
   receiverHash: hashValue(JSON.stringify([to.type, to.id, method])),

@@ -260,9 +260,9 @@ export class UndoAttempt {
    * lacks.
    */
   #replacesEarlierCall({ call, record }: UnsentCall, records: readonly CallRecord[]): boolean {
-    return records
-      .filter((one) => this.#nameOf(one) === call.name)
-      .some((one, at) => (one.nth ?? at + 1) === record.nth && this.#isUnrepeated(one));
+    return records.some(
+      (one) => this.#nameOf(one) === call.name && one.nth === record.nth && this.#isUnrepeated(one),
+    );
   }
 
   #isUnrepeated(record: CallRecord): boolean {

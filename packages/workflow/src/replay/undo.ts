@@ -92,7 +92,7 @@ export const hasStepSucceeded = (history: History, key: string): boolean =>
  * first.
  *
  * The undos of the step "child ticket" and of the child "ticket" would have the same name. The newer one keeps
- * that name, under which an older release of this package records it too.
+ * that name, under which stored histories record it.
  */
 function claimUndoIdentity({ kind, name, nth }: StepIdentity, taken: Set<string>): StepIdentity {
   let undo: StepIdentity = { kind: 'undo', name: kind === 'child' ? `child ${name}` : name, nth };

@@ -16,8 +16,6 @@ type Ask = Omit<History['inbox'][number], 'atMs'>;
  * with one name can't block an ask with another.
  */
 const sharedFraction = 0.9;
-/** The limits of a round in the older release. A round within them accepts every ask, as it did there. */
-const olderReleaseLimits = { asks: 1_000, bytes: 500_000 };
 
 /**
  * Rejects an ask that would exceed the round's budget for asks. The history's pages must be loaded.
@@ -26,7 +24,7 @@ const olderReleaseLimits = { asks: 1_000, bytes: 500_000 };
  */
 export function rejectExcessivePolling(history: History, bounds: HistoryBounds, ask: Ask): void {
   const { entries, inbox, bytes } = history;
-  const { askNames, historyMaxBytes } = bounds;
+  const { askNames } = bounds;
   // The whole history is an upper bound for its asks, so a small history needs no scan.
   const pending = measureAsks([...inbox, ask].map(toEntry), askNames);
   const most = { total: bytes + pending.total, inline: inlineBytesOf(history) + pending.inline };
@@ -39,11 +37,7 @@ export function rejectExcessivePolling(history: History, bounds: HistoryBounds, 
       message && askNames.includes(message.name) ? message.name : [],
     );
     const isFirst = names.indexOf(ask.name) === names.length - 1;
-    const fitsOlderRelease =
-      names.length <= olderReleaseLimits.asks &&
-      bytes <= olderReleaseLimits.bytes &&
-      historyMaxBytes > olderReleaseLimits.bytes;
-    return !isFirst && !fitsOlderRelease && usage([ask.name]) > (1 - sharedFraction) / askNames.length;
+    return !isFirst && usage([ask.name]) > (1 - sharedFraction) / askNames.length;
   };
   if (!exceedsBudget(withAsks([...inbox, ask]))) return;
   if (!exceedsBudget(withAsks([ask])))

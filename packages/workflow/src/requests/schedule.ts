@@ -5,7 +5,6 @@ import { message } from '@actor/core';
 import { hasEnded, type History } from '../history/history.ts';
 import { truncate, toRunError } from '../history/values.ts';
 import type { RunRef, ScheduleRequest } from '../handle/messages.ts';
-import { startWithInheritedTags } from '../handle/retry-ask.ts';
 import type { RunStatus } from '../contract/status.ts';
 import { newToken } from '../handle/token.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
@@ -63,12 +62,9 @@ export async function readScheduleStatus(
   return { ...status, ...(input !== undefined && { input }), ...(dueMs !== undefined && { dueMs }) };
 }
 
-/**
- * Returns true if the id is a schedule that has failed to start a run. Such a schedule is normally
- * `stuck`, but it is `running` if an older release of this package has handled a `retry()` for it.
- */
+/** Returns true if the id is a schedule that has failed to start a run. */
 export const isBehindSchedule = ({ schedule: stored, summary }: History): boolean =>
-  stored !== undefined && summary.state !== 'scheduled' && !hasEnded(summary);
+  stored !== undefined && summary.state === 'stuck';
 
 /** Returns true if the schedule might still send a start request with this deduplication key. */
 export const mayStillStartRun = ({ schedule: stored }: History, key: string | undefined): boolean =>
@@ -134,7 +130,7 @@ async function startRun(
     label: stored.label,
   };
   try {
-    await node.send((options) => startWithInheritedTags(ask, request, options));
+    await node.send((options) => ask['workflow-start'](request, options));
   } catch (error) {
     // Ignore WORKFLOW_ID_TAKEN. It means that an earlier attempt has already started this run, with the input
     // that the schedule had at that time.

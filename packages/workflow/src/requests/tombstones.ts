@@ -56,11 +56,11 @@ export function statusOfTombstone(
  */
 export function outcomeOfTombstone(runner: Runner, tombstone: Tombstone | undefined): RunStatus {
   if (tombstone !== undefined && tombstone.isErased !== true) return statusOfTombstone(runner, tombstone);
-  throw new WorkflowError(
-    'WORKFLOW_DELETED',
-    `${describeRun(runner)} has ended, and its result was deleted.`,
-  );
+  throw outcomeDeletedError(runner);
 }
+
+export const outcomeDeletedError = (runner: Runner): WorkflowError =>
+  new WorkflowError('WORKFLOW_DELETED', `${describeRun(runner)} has ended, and its result was deleted.`);
 
 /** Empties the history, except for `retained`. By default the unfinished calls stay with the id, and are still retried. */
 export function resetHistory({ journal }: Runner, retained: Partial<History>): void {

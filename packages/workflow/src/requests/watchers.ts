@@ -6,6 +6,7 @@ import { preparedView, type ViewCall } from '@actor/core/internal';
 import { conform, pause } from '@actor/core/plugin';
 import { type BatchPosition, batchPositionOf } from '../handle/batch-ids.ts';
 import { hasEnded, type History } from '../history/history.ts';
+import { readHistory, type StoredHistory } from '../history/stored-history.ts';
 import type { ViewParams } from '../handle/messages.ts';
 import { retryAsk } from '../handle/retry-ask.ts';
 import { createRunViewSchema } from '../handle/run-view-schema.ts';
@@ -45,9 +46,9 @@ export function createViewFunction({ node, workflow, keepMs }: WorkflowHost): Vi
     progress: node.values.write(progress, 'The progress', Infinity),
     result: node.values.write(result, 'The result', Infinity),
   });
-  return preparedView<ViewFunction, History, { runner: Runner; watchers?: Watchers }, ViewMemory>(
+  return preparedView<ViewFunction, StoredHistory, { runner: Runner; watchers?: Watchers }, ViewMemory>(
     (ctx, params) => {
-      const view = findView(ctx.state as History, ctx.local);
+      const view = findView(readHistory(ctx.state as StoredHistory), ctx.local);
       const stored = params?.withStored === true ? serialize(view) : undefined;
       const checked = conform(params?.isForClient === true ? clientSchema : nodeSchema, view);
       if (checked.why === undefined) return { ...(checked.value as RunView), ...(stored && { stored }) };
@@ -130,12 +131,10 @@ export class Watchers {
   ): Promise<RunView | undefined> {
     const { node, workflow } = this.#runner.host;
     const { ask } = node.getRunRef(workflow.protocol.name, batch);
-    const status = await retryAsk(node.runtime, { timeoutMs: Infinity, signal }, (options) =>
+    const reply = await retryAsk(node.runtime, { timeoutMs: Infinity, signal }, (options) =>
       ask['workflow-seat']({ at, leaves, withView: true }, options),
     );
-    // An older release replies without a view, and the progress in its status may not be stored.
-    const view = status && (status.view ?? { state: status.state, steps: [], result: status.result });
-    this.#showBatchedRun(view);
-    return view;
+    this.#showBatchedRun(reply?.view);
+    return reply?.view;
   }
 }

@@ -1,8 +1,7 @@
 // Sends the `onEnd` message to the entity that started a run. The write that ends the run also queues the message and
 // removes the entity's address, so the message is sent exactly once.
 //
-// The address is stored as the run's parent, under a name that no workflow can have. An earlier release can therefore
-// execute the run, but fails to report its end. It logs that, and retains and wakes the run until it is upgraded.
+// The address is stored as the run's parent, under a name that no workflow can have.
 
 import type { RunEnded } from '@actor/core';
 import { stageQueuedMessage, type TakenMessage } from '@actor/core/internal';

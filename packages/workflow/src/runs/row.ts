@@ -3,16 +3,18 @@
 // step's result doesn't update any index.
 //
 // The same holds from one call to the next, because the row names a call only once the run's reminder has fired during
-// the wait. An earlier release sets no such reminder, so a row without a reminder always names the call.
+// the wait. A row without a reminder always names the call.
+//
+// The cluster identifies an index by the source text of `fields`. Any edit of that function rebuilds the row of every run.
 
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
 import type { IndexOptions } from '@actor/cluster';
-import type { History } from '../history/history.ts';
+import type { StoredHistory } from '../history/stored-history.ts';
 import { truncate } from '../history/values.ts';
 import type { RunFields } from '../contract/status.ts';
 
-export const runIndex: IndexOptions<History, RunFields> = {
+export const runIndex: IndexOptions<StoredHistory, RunFields> = {
   fields: ({
     summary: { state, step, isRecentCall, error, dueMs, limit, turn },
     sinceMs,

@@ -56,8 +56,8 @@ export class Worker {
   }
 
   /**
-   * Asks a node for its load. Returns undefined if the node doesn't run the workflow, is leaving, runs an
-   * earlier release or doesn't reply. Never rejects.
+   * Asks a node for its load. Returns undefined if the node doesn't run the workflow, is leaving or
+   * doesn't reply. Never rejects.
    */
   async fetchNodeLoad(node: string, workflow: string): Promise<WorkerLoad | undefined> {
     try {
