@@ -3,7 +3,7 @@
 //
 // A lone surrogate is written as 0xF1 and two continuation bytes that hold its offset from U+D800. That is a
 // four-byte sequence without its last byte, so valid UTF-8 never contains it. A standard decoder reads it as
-// exactly one replacement character (U+FFFD), which is also what older releases turn a lone surrogate into.
+// exactly one replacement character (U+FFFD).
 // The usual extension, WTF-8, would be read as three replacement characters.
 
 import type { Buffer } from 'node:buffer';

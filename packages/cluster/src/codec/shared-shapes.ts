@@ -30,8 +30,8 @@ export class SharedShapes {
     if (known !== -1 || this.keyListsById.length >= sharedShapesMax || keys.length > shapeMaxKeys)
       return known;
     const joined = keys.join('\n');
-    // Don't assign an id to a key list that contains a lone surrogate. Such a key would be escaped in the
-    // list's definition, and a peer with an older release would not unescape it.
+    // Don't assign an id to a key list that contains a lone surrogate. Such a key is rare, and the list's
+    // definition would have to escape it.
     if (joined.length > shapeMaxCharacters || !joined.isWellFormed()) return -1;
     const sightings = (this.#useCounts.get(joined) ?? 0) + 1;
     if (sightings >= usesBeforeSharing) {

@@ -4,7 +4,7 @@
 import { ActorError, type MembershipEvent, type NodeId, type StopOptions, type Timer } from '@actor/core';
 import { type BasicConsensus, messageOf, type PluginContext, shown, withTimeout } from '@actor/core/plugin';
 import type { ClusterEvent, NodeRole } from '../operations/monitoring/cluster-event.ts';
-import { CrossIncarnationContext } from './cross-incarnation-context.ts';
+import { CrossIncarnationContext, type NodeContext } from './cross-incarnation-context.ts';
 import { nodeStoppedError } from './errors.ts';
 import { MemberNotifier } from './member-notifier.ts';
 
@@ -30,8 +30,8 @@ export class BasicConsensusDriver {
   #reportedLeader: NodeId | undefined;
 
   constructor(
-    create: (context: PluginContext) => BasicConsensus,
-    firstContext: PluginContext,
+    create: (context: NodeContext) => BasicConsensus,
+    firstContext: NodeContext,
     report: (event: ClusterEvent) => void,
   ) {
     this.#report = report;
@@ -48,7 +48,7 @@ export class BasicConsensusDriver {
   }
 
   /** Connects the plugin's context to a new incarnation. */
-  attach(context: PluginContext): void {
+  attach(context: NodeContext): void {
     this.#sharedContext.detach();
     this.#sharedContext.attach(context);
   }

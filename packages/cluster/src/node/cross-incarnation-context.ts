@@ -4,21 +4,25 @@
 
 import { ActorError, isActorError, type NodeAddress, type NodeId, type Unsubscribe } from '@actor/core';
 import type { AddressBook, Channel, Lane, PeerIdentity, PluginContext } from '@actor/core/plugin';
+import type { ChannelContext } from '../clustering/remoting/node-channel.ts';
+
+/** The plugin context of a cluster node, which also knows the version of each link. */
+export type NodeContext = PluginContext & ChannelContext;
 
 /**
  * Wraps the plugin context of the first incarnation. The signal, addresses and channels are
  * replaced with versions that work across incarnations.
  */
 export class CrossIncarnationContext {
-  readonly context: PluginContext;
+  readonly context: NodeContext;
   readonly #channels = new Map<string, ForwardingChannel>();
   readonly #learnedAddresses = new Map<NodeId, NodeAddress>();
-  #currentContext: PluginContext | undefined;
+  #currentContext: NodeContext | undefined;
   /** The advertised address of the current or most recent incarnation. */
   #address: NodeAddress | undefined;
 
   /** @param signal - aborts when the node stops permanently */
-  constructor(first: PluginContext, signal: AbortSignal) {
+  constructor(first: NodeContext, signal: AbortSignal) {
     const currentAddresses = (): AddressBook => {
       if (this.#currentContext !== undefined) return this.#currentContext.addresses;
       throw new ActorError(
@@ -53,12 +57,13 @@ export class CrossIncarnationContext {
       ...first,
       signal,
       addresses,
+      handshakes: { linkVersion: (nodeId) => (this.#currentContext ?? first).handshakes.linkVersion(nodeId) },
       channel: (name, lane) => this.#getOrCreateChannel(name, lane),
     };
   }
 
   /** Connects the context to a new incarnation. */
-  attach(context: PluginContext): void {
+  attach(context: NodeContext): void {
     this.#currentContext = context;
     for (const [nodeId, address] of this.#learnedAddresses) context.addresses.learn(nodeId, address);
     for (const channel of this.#channels.values()) channel.attach(context);

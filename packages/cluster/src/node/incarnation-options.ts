@@ -5,6 +5,7 @@ import type { PluginContext, Timing } from '@actor/core/plugin';
 import type { CompleteConfig } from '../config/config.ts';
 import type { EntitiesOptions } from '../entity-engine/entities/entities.ts';
 import type { Services } from '../clustering/services/services.ts';
+import type { NodeContext } from './cross-incarnation-context.ts';
 import type { ConsoleChannelOptions } from './console-channel.ts';
 import type { Coordination } from './coordination.ts';
 import type { ForeignNodes } from './foreign-nodes.ts';
@@ -26,7 +27,7 @@ export interface IncarnationOptions {
    */
   readonly signal: AbortSignal;
   /** Attaches the node's consensus, which outlives incarnations, to this incarnation. Returns undefined if no consensus is configured. */
-  readonly attachCoordination: (context: PluginContext) => Coordination | undefined;
+  readonly attachCoordination: (context: NodeContext) => Coordination | undefined;
   /** Returns the entity types that this node hosts. */
   readonly types: () => Iterable<EntityTypeConfig>;
   readonly protocolOf: EntitiesOptions['protocolOf'];

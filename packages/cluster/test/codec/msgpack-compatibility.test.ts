@@ -1,4 +1,4 @@
-// Earlier releases read and write payloads and states with msgpackr, so it is the reference for the format.
+// msgpackr has written the stored states of earlier releases, so it is the reference for the format.
 
 import { deepStrictEqual } from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
@@ -7,7 +7,7 @@ import { addExtension, pack, Packr } from 'msgpackr';
 import { expect, test } from 'vitest';
 import { msgpack } from '../../src/index.ts';
 
-const released = (): Packr =>
+const reference = (): Packr =>
   new Packr({ structures: [], moreTypes: true, shouldShareStructure: () => false });
 
 const value = fc.anything({
@@ -27,26 +27,26 @@ const value = fc.anything({
   maxDepth: 2,
 });
 
-test('msgpack() and the encoder of earlier releases can decode each other’s output', () => {
+test('msgpack() and msgpackr can decode each other’s output', () => {
   const serializer = msgpack();
   fc.assert(
     fc.property(value, (one) => {
-      deepStrictEqual(released().unpack(Buffer.from(serializer.encode(one))), one);
-      deepStrictEqual(serializer.decode(released().pack(one)), one);
+      deepStrictEqual(reference().unpack(Buffer.from(serializer.encode(one))), one);
+      deepStrictEqual(serializer.decode(reference().pack(one)), one);
     }),
   );
 });
 
-test('payloads with many different object shapes are compatible with older releases in both directions', () => {
+test('payloads with many different object shapes are compatible with msgpackr in both directions', () => {
   const rows = Array.from({ length: 100 }, (_, at) => ({ [`key${at % 40}`]: { [`inner${at}`]: at }, at }));
-  expect(released().unpack(Buffer.from(msgpack().encode(rows)))).toEqual(rows);
-  expect(msgpack().decode(released().pack(rows))).toEqual(rows);
+  expect(reference().unpack(Buffer.from(msgpack().encode(rows)))).toEqual(rows);
+  expect(msgpack().decode(reference().pack(rows))).toEqual(rows);
 });
 
-test('an older release decodes a lone surrogate as one replacement character (U+FFFD)', () => {
+test('msgpackr decodes a lone surrogate as one replacement character (U+FFFD)', () => {
   for (const text of ['\ud83d', 'a\udfffé', '\ude00\ud83d😀', `${'long '.repeat(40)}\ud800`]) {
     const bytes = Buffer.from(msgpack().encode([text, 'next']));
-    expect(released().unpack(bytes)).toEqual([text.toWellFormed(), 'next']);
+    expect(reference().unpack(bytes)).toEqual([text.toWellFormed(), 'next']);
     expect(msgpack().decode(bytes)).toEqual([text, 'next']);
   }
 });

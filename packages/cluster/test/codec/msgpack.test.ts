@@ -5,38 +5,21 @@ import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { msgpack, PayloadDecoder, PayloadEncoder } from '../../src/codec/msgpack.ts';
-import { storageSerializer } from '../../src/clustering/remoting/payload-codec.ts';
 import { encoded, failure, limits, made, pair, ref } from './msgpack-helpers.ts';
 
 describe('an object with more than 65,535 keys', () => {
   const large = Object.fromEntries(Array.from({ length: 70_000 }, (_, at) => [`user-${at}`, at]));
   const generousLimits = { ...limits, elementsMax: 1_000_000 };
 
-  test('an object with more than 65,535 keys can be sent and stored if all readers support it', () => {
+  test('an object with more than 65,535 keys can be sent and stored', () => {
     const encoder = new PayloadEncoder({
       limits: generousLimits,
       sharesShapes: true,
-      isLargeRead: () => true,
     });
     const decoder = new PayloadDecoder({ limits: generousLimits, ref });
     deepStrictEqual(decoder.decode(...encoded(encoder, decoder, large)), large);
-    const store = storageSerializer(msgpack(), () => true);
+    const store = msgpack();
     deepStrictEqual(store.decode(store.encode([large])), [large]);
-  });
-
-  test('by default, the encoder rejects an object with more than 65,535 keys, but accepts a Map of that size', () => {
-    const encoder = new PayloadEncoder({ limits: generousLimits, sharesShapes: true });
-    for (const encode of [
-      (value: unknown) => encoder.encode(value),
-      (value: unknown) => msgpack().encode(value),
-    ]) {
-      const { code, message } = failure(() => encode(large));
-      expect([code, message]).toEqual([
-        'ACTOR_NOT_SERIALIZABLE',
-        expect.stringContaining('more than 65535 keys'),
-      ]);
-      encode(new Map(Object.entries(large)));
-    }
   });
 });
 

@@ -1,8 +1,14 @@
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
-import { decodeReport, encodeReport, computeShardLoads } from '../../src/clustering/load/load-report.ts';
+import { NodeChannel } from '../../src/clustering/remoting/node-channel.ts';
+import {
+  computeShardLoads,
+  loadReportProtocol,
+  shortenedReports,
+} from '../../src/clustering/load/load-report.ts';
 import { NodeLoad } from '../../src/clustering/load/node-load.ts';
 import { ShardWorkMeter } from '../../src/clustering/load/shard-work.ts';
+import { fakeChannel } from '../fake-channel.ts';
 
 function measureTurns(count: number, msOf: (turn: number) => number): { timedMs: number; readings: number } {
   let [busyMs, readings] = [0, 0];
@@ -68,10 +74,15 @@ test('a busy start without entities does not count towards the intervals that ma
 test('an oversized load report drops its lightest shards, and a corrupt one is rejected', () => {
   const shards = Array.from({ length: 100 }, (_, shard) => ['cart', shard, 0.001, 1] as const);
   const report = { host: 1, number: 1, sinceMs: 5, load: 0.5, busyKinds: [], shards };
-  expect(decodeReport(encodeReport(report, 700))).toEqual({ ...report, shards: shards.slice(0, 25) });
+  const { context, sent } = fakeChannel(loadReportProtocol, 700);
+  new NodeChannel(context, loadReportProtocol).sendFirstThatFits('leader', shortenedReports(report));
+  expect(sent.map(({ message }) => message)).toEqual([{ ...report, shards: shards.slice(0, 25) }]);
   for (const change of [{ load: 2 }, { host: 'a' }, { shards: [null] }, { shards: 3 }, { busyKinds: 1 }])
-    expect(decodeReport(Buffer.from(JSON.stringify({ ...report, ...change })))).toBeUndefined();
-  expect(decodeReport(Buffer.from('null'))).toBeUndefined();
+    for (const form of ['current', 'previous'] as const) {
+      const frame = loadReportProtocol.encode({ ...report, ...change } as never, form);
+      expect(() => loadReportProtocol.decode(frame, 'a')).toThrow('malformed');
+    }
+  expect(() => loadReportProtocol.decode(Buffer.from('null'), 'a')).toThrow('malformed');
 });
 
 test('a node stops counting as busy once its load has stayed below minLoad for a while', async () => {

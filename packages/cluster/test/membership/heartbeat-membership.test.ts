@@ -6,15 +6,11 @@ import {
   type HeartbeatMembership,
 } from '../../src/clustering/membership/heartbeat-membership.ts';
 import type { HeartbeatOptions } from '../../src/clustering/membership/heartbeat-options.ts';
-import {
-  decodeMessage,
-  encodeMessage,
-  type MembershipMessage,
-} from '../../src/clustering/membership/messages.ts';
+import { membershipProtocol, type MembershipMessage } from '../../src/clustering/membership/messages.ts';
 import { LogRecorder } from '../world.ts';
 
 const b: PeerIdentity = { nodeId: 'b', incarnation: 1, address: { host: 'b', port: 1 } };
-const limits = { membersMax: 100, metadataMaxBytes: 4_096 };
+const protocol = membershipProtocol({ membersMax: 100, metadataMaxBytes: 4_096 });
 
 /** A heartbeat membership with a fake clock and channel, which the test advances one event at a time. */
 class Harness {
@@ -49,7 +45,7 @@ class Harness {
       frameMaxBytes: 65_536,
       headBytes: 0,
       ownFrames: false,
-      send: (to, bytes) => this.sent.push({ to, message: decodeMessage(bytes, limits) }) > 0,
+      send: (to, bytes) => this.sent.push({ to, message: protocol.decode(bytes, 'a') }) > 0,
       sendInPlace: (to, frame) => channel.send(to, frame),
       receive: (listener) => {
         this.#receive = listener;
@@ -90,7 +86,7 @@ class Harness {
   }
 
   receive(message: MembershipMessage): void {
-    this.#receive(b, encodeMessage(message));
+    this.#receive(b, protocol.encode(message, 'current'));
   }
 
   receiveGarbage(): void {

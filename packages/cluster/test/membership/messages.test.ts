@@ -2,13 +2,10 @@ import fc from 'fast-check';
 import { crc32 } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { isActorError, type Member } from '@actor/core';
-import {
-  decodeMessage,
-  encodeMessage,
-  type MembershipMessage,
-} from '../../src/clustering/membership/messages.ts';
+import { membershipProtocol, type MembershipMessage } from '../../src/clustering/membership/messages.ts';
 
-const limits = { membersMax: 20, metadataMaxBytes: 512 };
+const protocol = membershipProtocol({ membersMax: 20, metadataMaxBytes: 512 });
+const decodeMessage = (bytes: Uint8Array): MembershipMessage => protocol.decode(bytes, 'a');
 
 const member: Member = {
   nodeId: 'node-1',
@@ -56,21 +53,24 @@ const messages: fc.Arbitrary<MembershipMessage> = fc.oneof(
   fc.record({ type: fc.constant('leave' as const), isAcknowledgement: fc.boolean() }),
 );
 
-/** Prefixes the body with a valid checksum, so that the decoder goes on to parse it. */
-function withChecksum(...body: number[]): Uint8Array {
-  const bytes = Uint8Array.from([0, 0, 0, 0, ...body]);
-  new DataView(bytes.buffer).setUint32(0, crc32(bytes.subarray(4)));
-  return bytes;
-}
+describe.each(['current', 'previous'] as const)('the %s form of membership messages', (form) => {
+  const encodeMessage = (message: MembershipMessage): Uint8Array => protocol.encode(message, form);
+  const encodeJoin = (records: readonly Member[]): Uint8Array =>
+    encodeMessage({ type: 'join', phase: 'request', heard: [], members: records });
+  const bodyOf = (frame: Uint8Array): Uint8Array =>
+    form === 'current' ? frame.subarray(0, -4) : frame.subarray(4);
 
-const encodeJoin = (records: readonly Member[]): Uint8Array =>
-  encodeMessage({ type: 'join', phase: 'request', heard: [], members: records });
+  /** Adds a valid checksum to the body, so that the decoder goes on to parse it. */
+  function withChecksum(...body: number[]): Uint8Array {
+    const checksum = Buffer.alloc(4);
+    checksum.writeUInt32BE(crc32(Uint8Array.from(body)));
+    return Uint8Array.from(form === 'current' ? [...body, ...checksum] : [...checksum, ...body]);
+  }
 
-describe('the membership message codec', () => {
   test('any membership message survives an encode and decode round trip', () => {
     fc.assert(
       fc.property(messages, (message) => {
-        expect(decodeMessage(encodeMessage(message), limits)).toEqual(message);
+        expect(decodeMessage(encodeMessage(message))).toEqual(message);
       }),
     );
   });
@@ -78,9 +78,9 @@ describe('the membership message codec', () => {
   test('decoding random bytes throws only ACTOR_BAD_FRAME', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), fc.boolean(), (body, isSealed) => {
-        const bytes = isSealed ? withChecksum(...body) : body;
+        const bytes = isSealed ? withChecksum(form === 'current' ? 0xc1 : 1, ...body) : body;
         try {
-          decodeMessage(bytes, limits);
+          decodeMessage(bytes);
         } catch (error) {
           expect(isActorError(error, 'ACTOR_BAD_FRAME')).toBe(true);
         }
@@ -89,18 +89,17 @@ describe('the membership message codec', () => {
   });
 
   test('a membership message that is truncated at any offset is rejected', () => {
-    const bytes = encodeJoin([member]);
-    for (let length = 4; length < bytes.length; length += 1) {
-      expect(() => decodeMessage(withChecksum(...bytes.subarray(4, length)), limits)).toThrow(
+    const bytes = bodyOf(encodeJoin([member]));
+    for (let length = 0; length < bytes.length; length += 1) {
+      expect(() => decodeMessage(withChecksum(...bytes.subarray(0, length)))).toThrow(
         expect.objectContaining({ code: 'ACTOR_BAD_FRAME' }),
       );
     }
   });
 
-  test('extra trailing fields from a later version are ignored', () => {
-    const bytes = encodeJoin([member]);
-    const later = withChecksum(2, ...bytes.subarray(5), 1, 2, 3);
-    expect(decodeMessage(later, limits)).toEqual(decodeMessage(bytes, limits));
+  test('fields from a later version are ignored', () => {
+    const later = { ...member, weight: 3 };
+    expect(decodeMessage(encodeJoin([later]))).toEqual(decodeMessage(encodeJoin([member])));
   });
 
   test('a membership message with any single bit flipped is rejected', () => {
@@ -108,15 +107,16 @@ describe('the membership message codec', () => {
     for (let bit = 0; bit < bytes.length * 8; bit += 1) {
       const flipped = Uint8Array.from(bytes);
       flipped[bit >> 3] = (flipped[bit >> 3] ?? 0) ^ (1 << (bit & 7));
-      expect(() => decodeMessage(flipped, limits)).toThrow(
-        expect.objectContaining({ code: 'ACTOR_BAD_FRAME' }),
-      );
+      expect(() => decodeMessage(flipped)).toThrow(expect.objectContaining({ code: 'ACTOR_BAD_FRAME' }));
     }
   });
 
   test.each([
     ['no bytes', () => new Uint8Array(0)],
-    ['an unknown type', () => withChecksum(1, 9)],
+    [
+      'an unknown type',
+      () => encodeMessage({ type: 'other', intervalMs: 1, heard: [], members: [] } as never),
+    ],
     ['version 0', () => withChecksum(0, 2, 0)],
     ['too many members', () => encodeJoin(Array.from({ length: 41 }, () => member))],
     ['metadata above the limit', () => encodeJoin([{ ...member, metadata: { x: 'x'.repeat(600) } }])],
@@ -126,15 +126,21 @@ describe('the membership message codec', () => {
     ],
     ['an invalid port', () => encodeJoin([{ ...member, address: { host: 'a', port: 70_000 } }])],
     ['an empty node id', () => encodeJoin([{ ...member, nodeId: '' }])],
-    ['a heartbeat interval of zero', () => withChecksum(1, 0, 0, 0, 0, 0)],
-    ['a huge list length', () => withChecksum(1, 1, 0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f)],
+    [
+      'a heartbeat interval of zero',
+      () => encodeMessage({ type: 'heartbeat', intervalMs: 0, heard: [], digest: '', members: [] }),
+    ],
+    [
+      'a huge list length',
+      () => withChecksum(...(form === 'current' ? [0xc1, 0xdd] : [1, 1, 0]), 0xff, 0xff, 0xff, 0xff, 0x7f),
+    ],
   ])('a membership message with %s is rejected', (_, make) => {
-    expect(() => decodeMessage(make(), limits)).toThrow(expect.objectContaining({ code: 'ACTOR_BAD_FRAME' }));
+    expect(() => decodeMessage(make())).toThrow(expect.objectContaining({ code: 'ACTOR_BAD_FRAME' }));
   });
 
   test('a __proto__ key in member metadata does not change the prototype', () => {
     const metadata = JSON.parse('{"__proto__":"x"}') as Member['metadata'];
-    const decoded = decodeMessage(encodeJoin([{ ...member, metadata }]), limits);
+    const decoded = decodeMessage(encodeJoin([{ ...member, metadata }]));
     const read = decoded.type === 'join' ? decoded.members[0]?.metadata : undefined;
     expect(Object.keys(read ?? {})).toEqual(['__proto__']);
     expect(Object.getPrototypeOf(read)).toBe(Object.prototype);

@@ -1,9 +1,12 @@
 import { actor, ask, protocol } from '@actor/core';
-import { type Channel, PeerFeatures, type PeerIdentity } from '@actor/core/plugin';
+import type { PeerIdentity } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ClusterInspection, Inspection } from '../../src/index.ts';
-import { Inspector, inspectionsFeature } from '../../src/operations/monitoring/inspector.ts';
+import { encodeFrame } from '../../src/codec/message-frame.ts';
+import { Inspector } from '../../src/operations/monitoring/inspector.ts';
+import { inspectionProtocol } from '../../src/operations/monitoring/inspector-message.ts';
+import { fakeChannel } from '../fake-channel.ts';
 import { World } from '../world.ts';
 
 const Slow = protocol('slow', { wait: ask<void, void>() });
@@ -107,57 +110,45 @@ describe('Inspector', () => {
     frameMaxBytes = 1_000_000,
   ) {
     const simulation = new Simulation({ seed: 1 });
-    const sent: string[] = [];
-    const features = new PeerFeatures();
-    let receiveFrame: (text: string) => void = () => {};
-    const channel = {
-      frameMaxBytes,
-      send: (_to: string, bytes: Uint8Array) => sent.push(Buffer.from(bytes).toString()) > 0,
-      receive: (listener: Parameters<Channel['receive']>[0]) => {
-        receiveFrame = (text) => listener(peer, Buffer.from(text));
-        return () => {};
-      },
-    } as unknown as Channel;
+    const channel = fakeChannel(inspectionProtocol, frameMaxBytes);
     const runtime = simulation.runtime('a');
     const currentMembers = [member];
     const members = () => [...currentMembers];
-    const inspector = new Inspector({ nodeId: 'a', channel, features, runtime, members, inspect });
-    return {
-      inspector,
-      features,
-      sent,
-      simulation,
-      currentMembers,
-      receiveFrame: (text: string) => receiveFrame(text),
-    };
+    const inspector = new Inspector({ ...channel.context, nodeId: 'a', runtime, members, inspect });
+    return { ...channel, inspector, simulation, currentMembers };
   }
 
-  test('an inspector sends no request to a peer that is disconnected or does not support inspection', async () => {
-    const { inspector, features, sent, simulation } = createInspector();
+  test('an inspector sends no request to a peer that is disconnected', async () => {
+    const { inspector, sent, simulation } = createInspector();
     const { missing } = await simulation.settle(inspector.collect());
     expect(missing).toEqual([{ nodeId: 'b', kind: 'silent', why: 'not connected' }]);
-    features.introduced('b', []);
-    const why = 'its version of @actor/cluster is too old to be inspected';
-    expect(await inspector.collect()).toMatchObject({ nodes: [], missing: [{ nodeId: 'b', why }] });
     expect(sent).toEqual([]);
   });
 
-  test.each(['', '{', '7', 'null', '{"answers":1}', '{"answers":1,"node":{"nodeId":"b"}}', '{"ask":"1"}'])(
-    'an inspector ignores the malformed frame %s',
-    async (text) => {
-      const { inspector, features, sent, simulation, receiveFrame } = createInspector();
-      features.introduced('b', [inspectionsFeature]);
-      const collecting = inspector.collect();
-      const { ask } = JSON.parse(sent[0] ?? '') as { readonly ask: number };
-      receiveFrame(text.replace('1', `${ask}`));
-      expect(await simulation.settle(collecting)).toMatchObject({ nodes: [], missing: [{ nodeId: 'b' }] });
-      expect(sent).toHaveLength(1);
-    },
-  );
+  test('an inspector ignores malformed frames of both forms', async () => {
+    const { inspector, introduce, sent, simulation, receiveFrame } = createInspector();
+    introduce('b');
+    const collecting = inspector.collect();
+    const id = sent[0]?.message.id;
+    for (const text of [
+      '',
+      '{',
+      '7',
+      'null',
+      '{"answers":1}',
+      '{"answers":1,"node":{"nodeId":"b"}}',
+      '{"ask":"1"}',
+    ])
+      receiveFrame('b', Buffer.from(text.replace('1', `${id}`)));
+    for (const message of [{ id }, { id, reply: { nodeId: 'b' } }, { id: '1', request: 1 }])
+      receiveFrame('b', encodeFrame(message));
+    expect(await simulation.settle(collecting)).toMatchObject({ nodes: [], missing: [{ nodeId: 'b' }] });
+    expect(sent).toHaveLength(1);
+  });
 
   test('a member that leaves during an inspection is not reported as missing', async () => {
-    const { inspector, features, simulation, currentMembers } = createInspector();
-    features.introduced('b', [inspectionsFeature]);
+    const { inspector, introduce, simulation, currentMembers } = createInspector();
+    introduce('b');
     const collecting = inspector.collect();
     currentMembers.pop();
     expect(await simulation.settle(collecting)).toEqual({ nodes: [], missing: [] });
@@ -166,15 +157,15 @@ describe('Inspector', () => {
   test('an inspector reuses one local inspection for a burst of requests, and refreshes it later', async () => {
     let inspections = 0;
     const own = world.make('a').inspect();
-    const { sent, simulation, receiveFrame } = createInspector(() => ({
+    const { sent, simulation, receive } = createInspector(() => ({
       ...own,
       uptimeMs: (inspections += 1),
     }));
-    for (let ask = 1; ask <= 50; ask += 1) receiveFrame(`{"ask":${ask},"maxBytes":100000}`);
+    for (let id = 1; id <= 50; id += 1) receive('b', { id, request: 100_000 });
     expect(sent).toHaveLength(50);
     expect(inspections).toBe(1);
     await simulation.advance(1_000);
-    receiveFrame('{"ask":51,"maxBytes":100000}');
+    receive('b', { id: 51, request: 100_000 });
     expect(inspections).toBe(2);
   });
 
@@ -186,10 +177,11 @@ describe('Inspector', () => {
       [1_000_000, 20_000, 20_000],
       [0, 1_000_000, 4_096],
     ] as const) {
-      const { sent, receiveFrame } = createInspector(() => own, frameMaxBytes);
-      receiveFrame(`{"ask":1,"maxBytes":${maxBytes}}`);
-      expect(Buffer.byteLength(sent[0] ?? '')).toBeLessThanOrEqual(expected);
-      const { node } = JSON.parse(sent[0] ?? '') as { readonly node: Inspection };
+      const { sent, receive } = createInspector(() => own, frameMaxBytes);
+      receive('b', { id: 1, request: maxBytes });
+      const { frame, message } = sent[0] ?? expect.unreachable();
+      expect(frame.length).toBeLessThanOrEqual(expected);
+      const node = 'reply' in message ? message.reply : expect.unreachable();
       expect(node.isShortened).toBe(true);
       expect(node.longRuns.length).toBeGreaterThan(0);
     }

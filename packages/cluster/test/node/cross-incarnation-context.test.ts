@@ -3,6 +3,7 @@ import { pluginHost } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';
+import { Handshakes } from '../../src/clustering/remoting/handshakes.ts';
 import { CrossIncarnationContext } from '../../src/node/cross-incarnation-context.ts';
 
 const createPluginHost = (simulation: Simulation) =>
@@ -18,8 +19,9 @@ const createPluginHost = (simulation: Simulation) =>
 test('while a node is between two incarnations, a plugin sees the address of the previous incarnation', async () => {
   const simulation = new Simulation();
   const first = createPluginHost(simulation);
-  const crossIncarnation = new CrossIncarnationContext(first.context, new AbortController().signal);
-  crossIncarnation.attach(first.context);
+  const context = { ...first.context, handshakes: new Handshakes() };
+  const crossIncarnation = new CrossIncarnationContext(context, new AbortController().signal);
+  crossIncarnation.attach(context);
   expect(() => crossIncarnation.context.addresses.own()).toThrow('no address until it has started');
   await simulation.settle(first.start());
   const address = crossIncarnation.context.addresses.own();

@@ -3,7 +3,7 @@ import type { LeaseRenewal } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { Host } from '../../src/clustering/ownership/host.ts';
-import { decodeLease, type LeaseMessage } from '../../src/clustering/ownership/lease-message.ts';
+import type { LeaseMessage } from '../../src/clustering/ownership/lease-message.ts';
 import type { RegistrationResult } from '../../src/clustering/ownership/shard-table.ts';
 import type { EntityTypeSpec } from '../../src/clustering/ownership/entity-type-spec.ts';
 import { decode, encode, type TableCommand } from '../../src/clustering/ownership/table-command.ts';
@@ -52,7 +52,7 @@ class HostHarness {
       replaces: undefined,
       getAgreedSpec: (name: string) => this.agreed.get(name),
       registered: new Set<string>(),
-      channel: { send: (_, bytes) => this.requests.push(decodeLease(bytes)) > 0 },
+      channel: { send: (_, message) => this.requests.push(message) > 0 },
       agreement: () => this.agreement,
       get leaseMs() {
         return present();

@@ -1,7 +1,7 @@
-import { silentLogger } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
-import { PeerClocks } from '../../src/entity-engine/reminders/peer-clocks.ts';
+import { clockProtocol, PeerClocks } from '../../src/entity-engine/reminders/peer-clocks.ts';
+import { fakeChannel } from '../fake-channel.ts';
 import type { EngineContext } from '../../src/entity-engine/context/engine-context.ts';
 
 test('a node without peers trusts its clock only once the shard table lists no other node', () => {
@@ -9,12 +9,10 @@ test('a node without peers trusts its clock only once the shard table lists no o
   const clocks = new PeerClocks({
     ...({} as EngineContext),
     nodeId: 'a',
-    channel: { send: () => true, receive: () => () => {} },
-    features: { offer() {}, onIntroduced() {} } as never,
+    ...fakeChannel(clockProtocol).context,
     peers: () => [],
     hasOtherHosts: () => hasOtherHosts,
     runtime: new Simulation().runtime('a'),
-    logger: silentLogger,
   });
   clocks.markJoined();
   expect(clocks.view().status).toBe('unknown');

@@ -2,7 +2,8 @@ import { type ActorRef, type Member, protocol, silentLogger } from '@actor/core'
 import { type Channel, type PeerIdentity } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { decodeAnnouncement, encodeAnnouncement } from '../../src/clustering/services/announcement.ts';
+import { Handshakes } from '../../src/clustering/remoting/handshakes.ts';
+import { servicesProtocol } from '../../src/clustering/services/announcement.ts';
 import { Directory } from '../../src/clustering/services/directory.ts';
 import { DirectorySync } from '../../src/clustering/services/directory-sync.ts';
 import { Registrations } from '../../src/clustering/services/registrations.ts';
@@ -16,11 +17,10 @@ const member = (nodeId: string, incarnation = 1): Member => ({
   metadata: {},
   address: { host: nodeId, port: 1 },
 });
-const carts = encodeAnnouncement({
-  type: 'announcement',
-  number: 1,
-  changes: [{ number: 1, offer: { key: 'cart/carts', path: 'one', uid: 7 } }],
-});
+const changes = [{ number: 1, offer: { key: 'cart/carts', path: 'one', uid: 7 } }];
+const cartsFor = (incarnation: number): Uint8Array =>
+  servicesProtocol.encode({ type: 'announcement', number: 1, changes, incarnation }, 'current');
+const carts = cartsFor(1);
 
 let simulation: Simulation;
 let members: readonly Member[];
@@ -41,7 +41,7 @@ beforeEach(() => {
   registrations = new Registrations({ system, nodeId: 'a', directory, max: 3 });
   const channel: Partial<Channel> = {
     send(to, bytes) {
-      const { type, number } = decodeAnnouncement(bytes);
+      const { type, number } = servicesProtocol.decode(bytes, 'a');
       return sent.push({ atMs: Math.round(simulation.nowMs), to, type, number }) > 0;
     },
     onLink: () => () => {},
@@ -61,7 +61,8 @@ beforeEach(() => {
   sync = new DirectorySync({
     nodeId: 'a',
     scheme: 'tcp',
-    channel: channel as Channel,
+    channel: () => channel as Channel,
+    handshakes: new Handshakes(),
     directory,
     registrations,
     topics,
@@ -124,12 +125,9 @@ describe('incoming announcements', () => {
 
   test('a restarted node ignores an announcement that was addressed to its previous incarnation', () => {
     members = [member('a', 2), member('b')];
-    receive(
-      member('b'),
-      encodeAnnouncement({ type: 'announcement', number: 1, changes: [], incarnation: 1 }),
-    );
+    receive(member('b'), cartsFor(1));
     expect(sent).toEqual([]);
-    receive(member('b'), encodeAnnouncement({ ...decodeAnnouncement(carts), incarnation: 2 }));
+    receive(member('b'), cartsFor(2));
     expect(found()).toEqual(['tcp://b:1/one']);
   });
 

@@ -2,11 +2,15 @@ import { isActorError } from '@actor/core';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  decodeAnnouncement,
-  encodeAnnouncement,
+  type Announcement,
+  servicesProtocol,
   type RegistrationChange,
 } from '../../src/clustering/services/announcement.ts';
 import { PeerSync } from '../../src/clustering/services/peer-sync.ts';
+
+const encodeAnnouncement = (message: Announcement): Uint8Array =>
+  servicesProtocol.encode({ ...message, incarnation: 1 }, 'current');
+const decodeAnnouncement = (frame: Uint8Array) => servicesProtocol.decode(frame, 'a');
 
 const offerOf = (offer: NonNullable<RegistrationChange['offer']>) => ({
   ...offer,

@@ -1,11 +1,7 @@
 // Fuzzes the membership messages of a cluster without gossip.
-import { crc32 } from 'node:zlib';
 import type { Member } from '@actor/core';
-import {
-  decodeMessage,
-  encodeMessage,
-} from '../../../../packages/cluster/src/clustering/membership/messages.ts';
-import { roundTrip } from '../reading.ts';
+import { membershipProtocol } from '../../../../packages/cluster/src/clustering/membership/messages.ts';
+import { protocolTarget } from '../node-messages.ts';
 import type { FuzzTarget } from '../target.ts';
 
 const limits = { membersMax: 1_000, metadataMaxBytes: 1_024 };
@@ -19,22 +15,8 @@ const member = (nodeId: string, status: Member['status']): Member => ({
 });
 const members = [member('a', 'alive'), member('b', 'dead')];
 
-export const heartbeats: FuzzTarget = {
-  seeds: [
-    encodeMessage({
-      type: 'heartbeat',
-      intervalMs: 1_000,
-      heard: ['a', 'b'],
-      digest: '0123456789abcdef',
-      members,
-    }),
-    encodeMessage({ type: 'join', phase: 'accepted', heard: ['a'], members }),
-    encodeMessage({ type: 'leave', isAcknowledgement: true }),
-  ],
-  seal: (input) => {
-    const sealed = Buffer.concat([Buffer.alloc(Math.max(0, 4 - input.length)), input]);
-    sealed.writeUInt32BE(crc32(sealed.subarray(4)));
-    return sealed;
-  },
-  read: roundTrip((input) => decodeMessage(input, limits), encodeMessage),
-};
+export const heartbeats: FuzzTarget = protocolTarget(membershipProtocol(limits), [
+  { type: 'heartbeat', intervalMs: 1_000, heard: ['a', 'b'], digest: '0123456789abcdef', members },
+  { type: 'join', phase: 'accepted', heard: ['a'], members },
+  { type: 'leave', isAcknowledgement: true },
+]);

@@ -1,8 +1,8 @@
-// The load that a node has measured in one interval, and the JSON format in which it reports the load to the leader. Later releases may add
-// fields.
+// The load that a node has measured in one interval, and the message in which it reports the load to the leader.
 
-import { Buffer } from 'node:buffer';
 import type { WorkDone } from './shard-work.ts';
+import * as schema from '../../codec/schema.ts';
+import { type NodeProtocol, nodeProtocol } from '../remoting/node-protocol.ts';
 
 /** The load of one shard. `msEach` is the mean duration of a handler, or 0 if too few handlers have run to estimate it. */
 export type ShardLoad = readonly [type: string, shard: number, load: number, msEach: number];
@@ -64,30 +64,28 @@ export const roundLoad = (value: number): number => Math.round(value * 1e6) / 1e
 export const mean = (values: readonly number[]): number =>
   values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
 
-/** Encodes a report. Drops the shards with the lowest load until the report fits into `maxBytes`. */
-export function encodeReport(report: LoadReport, maxBytes: number): Uint8Array {
-  const bytes = Buffer.from(JSON.stringify(report));
-  const { shards } = report;
-  if (bytes.length <= maxBytes || shards.length === 0) return bytes;
-  return encodeReport({ ...report, shards: shards.slice(0, shards.length >> 1) }, maxBytes);
+/** Yields the report, and then ever shorter ones without the shards of the lowest load. */
+export function* shortenedReports(report: LoadReport): Iterable<LoadReport> {
+  for (let count = report.shards.length; count > 0; count >>= 1)
+    yield { ...report, shards: report.shards.slice(0, count) };
+  yield { ...report, shards: [] };
 }
 
-/** Decodes a report, and returns undefined if it is malformed. */
-export function decodeReport(bytes: Uint8Array): LoadReport | undefined {
-  try {
-    const report = JSON.parse(Buffer.from(bytes).toString()) as LoadReport;
-    const { host, number, sinceMs, load, busyKinds, shards } = report;
-    const isHeaderValid =
-      [host, number, sinceMs].every(isNonNegative) && isLoad(load) && Array.isArray(busyKinds);
-    return isHeaderValid && shards.length <= reportedShardsMax && shards.every(isShardLoad)
-      ? report
-      : undefined;
-  } catch {
-    return undefined;
-  }
-}
+const utilization = schema.numberIn(0, 1);
+const duration = schema.numberIn(0, Infinity);
 
-const isNonNegative = (value: number): boolean => Number.isFinite(value) && value >= 0;
-const isLoad = (value: number): boolean => isNonNegative(value) && value <= 1;
-const isShardLoad = ([type, shard, load, msEach]: ShardLoad): boolean =>
-  typeof type === 'string' && Number.isSafeInteger(shard) && isLoad(load) && isNonNegative(msEach);
+export const loadReportProtocol: NodeProtocol<LoadReport> = nodeProtocol(
+  'load-reports',
+  'control',
+  schema.object<LoadReport>({
+    host: schema.count,
+    number: schema.count,
+    sinceMs: duration,
+    load: utilization,
+    busyKinds: schema.list(schema.string),
+    shards: schema.list(
+      schema.tuple<ShardLoad>(schema.string, schema.count, utilization, duration),
+      reportedShardsMax,
+    ),
+  }),
+);

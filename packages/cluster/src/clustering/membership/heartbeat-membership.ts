@@ -18,7 +18,6 @@ import {
   type Unsubscribe,
 } from '@actor/core';
 import {
-  type Channel,
   type Membership,
   type MembershipContext,
   type PeerIdentity,
@@ -34,6 +33,8 @@ import {
   heartbeatTiming,
 } from './heartbeat-options.ts';
 import type { MembershipMessage } from './messages.ts';
+import { Handshakes } from '../remoting/handshakes.ts';
+import { NodeChannel } from '../remoting/node-channel.ts';
 import { CachingCodec } from './caching-codec.ts';
 
 /**
@@ -66,7 +67,7 @@ export class HeartbeatMembership implements Membership {
   /** The options from which `#timing` was derived. */
   #options: HeartbeatOptions;
   readonly #context: MembershipContext;
-  readonly #channel: Channel;
+  readonly #channel: NodeChannel<MembershipMessage>;
   readonly #protocol: HeartbeatProtocol;
   readonly #codec: CachingCodec;
   readonly #events = new FeedSource<MembershipEvent>();
@@ -88,7 +89,8 @@ export class HeartbeatMembership implements Membership {
     this.#options = options;
     this.#codec = new CachingCodec(timing);
     this.#context = context;
-    this.#channel = context.channel('membership', 'control');
+    // The context of a cluster node has `handshakes`. Any other plugin host has no sessions, and so gets no handshake.
+    this.#channel = new NodeChannel({ handshakes: new Handshakes(), ...context }, this.#codec);
     const { nodeId, incarnation, address, metadata } = context;
     checkMetadata(metadata, timing.metadataMaxBytes);
     const self: Member = { nodeId, incarnation, version: 0, address, status: 'alive', metadata };
@@ -108,7 +110,10 @@ export class HeartbeatMembership implements Membership {
     if (this.#stopReason !== undefined) return Promise.reject(this.#stopReason);
     if (this.#isStarted) return Promise.resolve();
     this.#subscriptions = [
-      this.#channel.receive((from, bytes) => this.#receive(from, bytes)),
+      this.#channel.receive(
+        (from, message) => this.#runEffects(this.#protocol.receive(this.#nowMs(), from, message)),
+        (from, error) => this.#reportInvalidMessage(from, error),
+      ),
       this.#channel.onLink((peer, up) => {
         this.#protocol.recordLinkChange(peer, up);
         if (up) this.#lostMembers.met(peer);
@@ -214,24 +219,13 @@ export class HeartbeatMembership implements Membership {
     });
   }
 
-  #receive(from: PeerIdentity, bytes: Uint8Array): void {
-    let message: MembershipMessage;
-    try {
-      message = this.#codec.decode(from.nodeId, bytes);
-    } catch (error) {
-      this.#context.metrics.counter('actor_membership_bad_messages_total').add();
-      const peer = `${from.nodeId}/${from.incarnation}`;
-      // Warn only once for consecutive bad messages from one peer, so that they can't flood the log.
-      if (this.#lastInvalidSender !== peer) {
-        this.#context.logger.warn(
-          { err: error, peer: from.nodeId },
-          'rejected an invalid membership message',
-        );
-      }
-      this.#lastInvalidSender = peer;
-      return;
-    }
-    this.#runEffects(this.#protocol.receive(this.#nowMs(), from, message));
+  #reportInvalidMessage({ nodeId, incarnation }: PeerIdentity, error: unknown): void {
+    this.#context.metrics.counter('actor_membership_bad_messages_total').add();
+    const sender = `${nodeId}/${incarnation}`;
+    // Warn only once for consecutive bad messages from one peer, so that they can't flood the log.
+    if (this.#lastInvalidSender !== sender)
+      this.#context.logger.warn({ err: error, peer: nodeId }, 'rejected an invalid membership message');
+    this.#lastInvalidSender = sender;
   }
 
   #runEffects(effects: readonly HeartbeatEffect[]): void {
@@ -257,7 +251,7 @@ export class HeartbeatMembership implements Membership {
   #send(to: NodeId, message: MembershipMessage): void {
     try {
       // If the channel drops the heartbeat, there is no need to retry: the next heartbeat replaces it.
-      this.#channel.send(to, this.#codec.encode(message));
+      this.#channel.send(to, message);
     } catch (error) {
       this.#context.logger.error(
         { err: error, peer: to },

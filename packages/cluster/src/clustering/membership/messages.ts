@@ -1,12 +1,10 @@
-// The membership messages and their wire format. Messages omit the sender's id and incarnation, because the
-// link has authenticated them. Later versions may append fields to a message or record, and older readers
-// skip them. Each message starts with a four-byte checksum, because one flipped bit in an incarnation could
-// get a node declared dead.
+// The membership messages. They omit the sender's id and incarnation, because the link has authenticated them.
 
-import { crc32 } from 'node:zlib';
-import type { Member, NodeId } from '@actor/core';
+import type { Member, Metadata, NodeAddress, NodeId } from '@actor/core';
+import { encodeMetadata } from '@actor/core/membership';
 import { heartbeatMaxMs } from '../../config/config-rule.ts';
-import { bad, ByteReader, ByteWriter, encodeMember, readMember, readNodeId } from '@actor/core/membership';
+import * as schema from '../../codec/schema.ts';
+import { type NodeProtocol, nodeProtocol } from '../remoting/node-protocol.ts';
 
 /**
  * Announces that the sender is alive, and lists the nodes whose heartbeats it receives. It is sent to every
@@ -59,80 +57,55 @@ export interface MessageLimits {
   readonly metadataMaxBytes: number;
 }
 
-const wireFormatVersion = 1;
-const checksumBytes = 4;
-const joinPhases = ['request', 'accepted', 'refused'] as const;
+const nameMaxBytes = 255;
+const digestMaxBytes = 64;
+const nodeId = schema.stringOf(1, nameMaxBytes);
+/** It excludes the largest safe integer, which could not be incremented. */
+const counter = schema.integerIn(0, Number.MAX_SAFE_INTEGER - 1);
+const metadataTypes = new Set(['string', 'number', 'boolean']);
 
-/** Caches encoded member records, because the same record is sent repeatedly to every peer. */
-const encodedMembers = new WeakMap<Member, Uint8Array>();
-
-function encodeMemberCached(member: Member): Uint8Array {
-  const known = encodedMembers.get(member);
-  if (known !== undefined) return known;
-  const record = encodeMember(member);
-  encodedMembers.set(member, record);
-  return record;
+function memberSchema(metadataMaxBytes: number): schema.Schema<Member> {
+  const metadata = schema.satisfying<Metadata>(
+    `metadata of at most ${metadataMaxBytes} bytes`,
+    (input) =>
+      Object.values(schema.fields(input)).every((value) => metadataTypes.has(typeof value)) &&
+      encodeMetadata(input as Metadata).length <= metadataMaxBytes,
+  );
+  return schema.object<Member>({
+    nodeId,
+    incarnation: counter,
+    version: counter,
+    address: schema.object<NodeAddress>({
+      host: schema.stringOf(0, nameMaxBytes),
+      port: schema.integerIn(0, 65_535),
+    }),
+    status: schema.oneOf('alive', 'suspect', 'left', 'dead'),
+    metadata: (input) => Object.freeze(metadata(input)),
+  });
 }
 
-export function encodeMessage(message: MembershipMessage): Uint8Array {
-  const out = new ByteWriter().byte(wireFormatVersion);
-  switch (message.type) {
-    case 'heartbeat':
-      out.byte(0).whole(message.intervalMs);
-      out.list(message.heard, (nodeId) => out.text(nodeId)).text(message.digest);
-      out.list(message.members, (member) => out.bytes(encodeMemberCached(member)));
-      break;
-    case 'join':
-      out.byte(1).byte(joinPhases.indexOf(message.phase));
-      out.list(message.heard, (nodeId) => out.text(nodeId));
-      out.list(message.members, (member) => out.bytes(encodeMemberCached(member)));
-      break;
-    case 'leave':
-      out.byte(2).byte(message.isAcknowledgement ? 1 : 0);
-      break;
-  }
-  const body = out.finish();
-  const bytes = new Uint8Array(checksumBytes + body.length);
-  new DataView(bytes.buffer).setUint32(0, crc32(body));
-  bytes.set(body, checksumBytes);
-  return bytes;
-}
-
-/**
- * Decodes a membership message.
- * @throws {@link ActorError} ACTOR_BAD_FRAME if the bytes are malformed or exceed the limits.
- */
-export function decodeMessage(bytes: Uint8Array, limits: MessageLimits): MembershipMessage {
-  if (bytes.length < checksumBytes) throw bad('it is truncated');
-  const body = bytes.subarray(checksumBytes);
-  if (new DataView(bytes.buffer, bytes.byteOffset).getUint32(0) !== crc32(body)) {
-    throw bad('its checksum does not match');
-  }
-  const input = new ByteReader(body);
-  if (input.byte() < wireFormatVersion) throw bad('its format version is not supported');
-  const type = input.byte();
-  const ids = (): readonly NodeId[] => input.list(limits.membersMax, () => readNodeId(input));
-  const members = (): readonly Member[] => {
-    // The table holds up to `membersMax` tombstones in addition to the live members.
-    return input.list(limits.membersMax * 2, () => readMember(input, limits.metadataMaxBytes));
-  };
-  switch (type) {
-    case 0: {
-      const intervalMs = input.whole();
-      if (intervalMs < 1 || intervalMs > heartbeatMaxMs) throw bad('its heartbeat interval is out of range');
-      return { type: 'heartbeat', intervalMs, heard: ids(), digest: input.text(64), members: members() };
-    }
-    case 1:
-      return { type: 'join', phase: readPhase(input), heard: ids(), members: members() };
-    case 2:
-      return { type: 'leave', isAcknowledgement: input.byte() === 1 };
-    default:
-      throw bad('its message type is unknown');
-  }
-}
-
-function readPhase(input: ByteReader): JoinMessage['phase'] {
-  const phase = joinPhases[input.byte()];
-  if (phase === undefined) throw bad('its join phase is unknown');
-  return phase;
+export function membershipProtocol({
+  membersMax,
+  metadataMaxBytes,
+}: MessageLimits): NodeProtocol<MembershipMessage> {
+  const heard = schema.list(nodeId, membersMax);
+  // The table holds up to `membersMax` tombstones in addition to the live members.
+  const members = schema.list(memberSchema(metadataMaxBytes), membersMax * 2);
+  const message = schema.byTag<MembershipMessage>('type', {
+    heartbeat: schema.object<HeartbeatMessage>({
+      type: schema.oneOf('heartbeat'),
+      intervalMs: schema.numberIn(1, heartbeatMaxMs),
+      heard,
+      digest: schema.stringOf(0, digestMaxBytes),
+      members,
+    }),
+    join: schema.object<JoinMessage>({
+      type: schema.oneOf('join'),
+      phase: schema.oneOf('request', 'accepted', 'refused'),
+      heard,
+      members,
+    }),
+    leave: schema.object<LeaveMessage>({ type: schema.oneOf('leave'), isAcknowledgement: schema.boolean }),
+  });
+  return nodeProtocol('membership', 'control', message);
 }

@@ -2,28 +2,23 @@
 // hosts whose lease has certainly expired, and assigns shards.
 
 import type { Consensus, Logger, NodeId, Runtime, Timer } from '@actor/core';
-import {
-  aboutPeer,
-  type Channel,
-  clockDriftMax,
-  type LeaseTable,
-  type PeerIdentity,
-} from '@actor/core/plugin';
+import { aboutPeer, clockDriftMax, type LeaseTable, type PeerIdentity } from '@actor/core/plugin';
 import type { Balancer } from './balancer.ts';
 import { PlacementQueue } from './placement-queue.ts';
 import { type ChangedTypes, noTypes } from './entity-type-spec.ts';
-import { encodeLease, type LeaseMessage } from './lease-message.ts';
+import type { LeaseMessage } from './lease-message.ts';
 import type { ShardTable } from './shard-table.ts';
 import type { StaleEpochs } from './stale-epochs.ts';
 import type { Host } from './host.ts';
 import { encode, splitIfTooLarge, type Move, type TableCommand } from './table-command.ts';
+import type { NodeChannel } from '../remoting/node-channel.ts';
 
 export interface CoordinatorOptions {
   readonly nodeId: NodeId;
   readonly consensus: Consensus;
   readonly leaseTable?: Omit<LeaseTable, 'renew'> | undefined;
   readonly table: ShardTable;
-  readonly channel: Pick<Channel, 'send'>;
+  readonly channel: Pick<NodeChannel<LeaseMessage>, 'send'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
   /** The longest lease that any host may hold. It is read on each use, because the cluster can change it. */
@@ -305,6 +300,6 @@ export class Coordinator {
   #reply(to: NodeId, message: LeaseMessage): void {
     const { nodeId, replyToSelf, channel } = this.#options;
     if (to === nodeId) replyToSelf(message);
-    else channel.send(to, encodeLease(message));
+    else channel.send(to, message);
   }
 }

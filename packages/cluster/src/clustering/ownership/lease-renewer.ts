@@ -2,14 +2,15 @@
 // otherwise from the leader. Either way, it is counted from the moment at which it was requested.
 
 import type { Consensus, Counter, Logger, NodeId, Runtime, Timer } from '@actor/core';
-import { type Channel, type LeaseTable, type Moment, momentOf } from '@actor/core/plugin';
+import { type LeaseTable, type Moment, momentOf } from '@actor/core/plugin';
 import type { Progress } from '../../primitives/progress.ts';
 import type { ClusterSettingsState } from './agreement.ts';
 import type { Host } from './host.ts';
-import { encodeLease, type LeaseMessage } from './lease-message.ts';
+import type { LeaseMessage } from './lease-message.ts';
 import { Lease } from './lease.ts';
 import type { Locks } from './locks.ts';
 import { commandRetryMs, encode, type TableCommand } from './table-command.ts';
+import type { NodeChannel } from '../remoting/node-channel.ts';
 
 export interface LeaseRenewerOptions {
   readonly host: { readonly nodeId: NodeId };
@@ -17,7 +18,7 @@ export interface LeaseRenewerOptions {
   readonly leaseTable?: Pick<LeaseTable, 'renew' | 'canEndEarly'> | undefined;
   /** The locks of this node. While it has one, the lease table must not end its lease early. */
   readonly locks?: Pick<Locks, 'isAnyGranted' | 'review'> | undefined;
-  readonly channel: Pick<Channel, 'send'>;
+  readonly channel: Pick<NodeChannel<LeaseMessage>, 'send'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly lostLeases?: Counter;
@@ -181,7 +182,7 @@ export class LeaseRenewer {
     const leader = consensus.leader();
     const message = { kind: 'renew', host, number } as const;
     if (leader === this.#options.host.nodeId) sendToSelf(message);
-    else if (leader !== undefined) channel.send(leader, encodeLease(message));
+    else if (leader !== undefined) channel.send(leader, message);
   }
 
   #renewIn(delayMs: number): void {

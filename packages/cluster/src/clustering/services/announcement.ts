@@ -1,22 +1,13 @@
-// The wire format of the messages by which members exchange their receptionist registrations. Messages omit
-// the sender, because the link has authenticated it. Later versions may append fields, and older readers skip
-// them.
+// The messages by which members exchange their receptionist registrations. They omit the sender, because the link has
+// authenticated it.
 
-import { bad, ByteReader, ByteWriter } from '@actor/core/membership';
 import { stringMaxBytes } from '../../codec/wire.ts';
 import type { RegisteredActor } from './offer.ts';
-
-interface AddressedToIncarnation {
-  /**
-   * The incarnation of the intended receiver. Channels address only a node id, so a queued message can reach
-   * the node's next incarnation, which would misread its sequence number. Earlier releases don't send this
-   * field.
-   */
-  readonly incarnation?: number;
-}
+import * as schema from '../../codec/schema.ts';
+import { type NodeProtocol, nodeProtocol } from '../remoting/node-protocol.ts';
 
 /** The registrations that were added or removed since the previous announcement. */
-export interface Announcement extends AddressedToIncarnation {
+export interface Announcement {
   readonly type: 'announcement';
   /** The sequence number, counted from 1 for each pair of node incarnations. */
   readonly number: number;
@@ -35,14 +26,11 @@ export interface Announcement extends AddressedToIncarnation {
 }
 
 /** Acknowledges an announcement. */
-export interface AnnouncementAck extends AddressedToIncarnation {
+export interface AnnouncementAck {
   readonly type: 'receipt';
   readonly number: number;
-  /**
-   * True if the sender has ever published on a topic. Earlier releases omit this field, so its absence also
-   * shows that the sender doesn't report lost values.
-   */
-  readonly hasPublished?: boolean;
+  /** True if the sender has ever published on a topic. */
+  readonly hasPublished: boolean;
 }
 
 export interface RegistrationChange {
@@ -56,69 +44,46 @@ export interface RegistrationChange {
 export const changesPerAnnouncementMax = 256;
 /** A wildcard that stands for every topic. No real topic has an empty name. */
 export const allTopics = '';
-const version = 1;
 
-export function encodeAnnouncement(message: Announcement | AnnouncementAck): Uint8Array {
-  const out = new ByteWriter().byte(version);
-  if (message.type === 'receipt') {
-    out.byte(1).whole(message.number);
-    if (message.hasPublished === undefined) return out.finish();
-    out.byte(Number(message.hasPublished));
-    if (message.incarnation !== undefined) out.whole(message.incarnation);
-    return out.finish();
-  }
-  out.byte(0).whole(message.number);
-  out.list(message.changes, ({ number, offer }) => {
-    out.whole(number).byte(offer === undefined ? 0 : 1);
-    if (offer !== undefined)
-      out
-        .text(offer.key)
-        .text(offer.path)
-        .whole(offer.uid === undefined ? 0 : offer.uid + 1);
-  });
-  if (message.lostTopics !== undefined || message.incarnation !== undefined)
-    out.list(message.lostTopics ?? [], (name) => void out.text(name));
-  if (message.incarnation === undefined) return out.finish();
-  out.whole(message.incarnation);
-  if (message.isFlushed !== undefined) out.byte(Number(message.isFlushed));
-  return out.finish();
-}
+type Addressed<Message> = Message & {
+  /**
+   * The incarnation of the intended receiver. Channels address only a node id, so a queued message can reach
+   * the node's next incarnation, which would misread its sequence number.
+   */
+  readonly incarnation: number;
+};
 
-/**
- * Decodes an announcement of registrations, or its acknowledgement.
- * @throws {@link ActorError} ACTOR_BAD_FRAME if the bytes are malformed.
- */
-export function decodeAnnouncement(bytes: Uint8Array): Announcement | AnnouncementAck {
-  const input = new ByteReader(bytes);
-  if (input.byte() < version) throw bad('its format version is not supported');
-  const type = input.byte();
-  const number = input.whole();
-  if (type === 1) {
-    if (input.isDone) return { type: 'receipt', number };
-    return { type: 'receipt', number, hasPublished: input.byte() !== 0, ...readReceiverIncarnation(input) };
-  }
-  if (type !== 0) throw bad('its message type is unknown');
-  const changes = input.list(changesPerAnnouncementMax, () => readChange(input));
-  if (input.isDone) return { type: 'announcement', number, changes };
-  const lostTopics = input.list(changesPerAnnouncementMax, () => input.text(stringMaxBytes));
-  const announcement = {
-    type: 'announcement',
-    number,
-    changes,
-    lostTopics,
-    ...readReceiverIncarnation(input),
-  } as const;
-  return input.isDone ? announcement : { ...announcement, isFlushed: input.byte() !== 0 };
-}
+export type ServicesMessage = Addressed<Announcement | AnnouncementAck>;
 
-const readReceiverIncarnation = (input: ByteReader): AddressedToIncarnation =>
-  input.isDone ? {} : { incarnation: input.whole() };
+const name = schema.stringOf(0, stringMaxBytes);
+const change = schema.object<RegistrationChange>({
+  number: schema.count,
+  offer: schema.optional(
+    schema.object<NonNullable<RegistrationChange['offer']>>({
+      key: name,
+      path: name,
+      uid: schema.optional(schema.count),
+    }),
+  ),
+});
 
-function readChange(input: ByteReader): RegistrationChange {
-  const number = input.whole();
-  if (input.byte() === 0) return { number, offer: undefined };
-  const key = input.text(stringMaxBytes);
-  const path = input.text(stringMaxBytes);
-  const uid = input.whole();
-  return { number, offer: { key, path, uid: uid === 0 ? undefined : uid - 1 } };
-}
+export const servicesProtocol: NodeProtocol<ServicesMessage> = nodeProtocol(
+  'services',
+  'user',
+  schema.byTag<ServicesMessage>('type', {
+    announcement: schema.object<Addressed<Announcement>>({
+      type: schema.oneOf('announcement'),
+      incarnation: schema.count,
+      number: schema.count,
+      changes: schema.list(change, changesPerAnnouncementMax),
+      lostTopics: schema.optional(schema.list(name, changesPerAnnouncementMax)),
+      isFlushed: schema.optional(schema.boolean),
+    }),
+    receipt: schema.object<Addressed<AnnouncementAck>>({
+      type: schema.oneOf('receipt'),
+      incarnation: schema.count,
+      number: schema.count,
+      hasPublished: schema.boolean,
+    }),
+  }),
+);

@@ -16,6 +16,8 @@ type ReceivedChanges = DirectoryChange & Pick<Announcement, 'lostTopics'>;
 
 /** The approximate maximum size of an announcement, chosen so that it fits in a frame of any transport. */
 const announcementMaxBytes = 16 * 1024;
+/** The size of a change without its key and path: the names of its fields, and two numbers. */
+const changeOverheadBytes = 48;
 /**
  * The maximum number of topics that one announcement lists as having lost values. Beyond it, the announcement
  * reports a loss on all topics, which bounds its size.
@@ -172,7 +174,7 @@ export class PeerSync {
     for (const change of this.#unsentChanges.values()) {
       if (changes.length === changesPerAnnouncementMax || bytes > announcementMaxBytes) break;
       // A UTF-16 code unit takes at most three bytes in UTF-8.
-      bytes += 3 * ((change.offer?.key.length ?? 0) + (change.offer?.path.length ?? 0)) + 16;
+      bytes += 3 * ((change.offer?.key.length ?? 0) + (change.offer?.path.length ?? 0)) + changeOverheadBytes;
       this.#unsentChanges.delete(change.number);
       changes.push(change);
     }

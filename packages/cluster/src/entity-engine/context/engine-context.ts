@@ -1,17 +1,17 @@
 // What all parts of the entity engine share during one incarnation of the node. The options of a part that serves all
 // entity types extend this context, and declare only what is new.
 
-import type { Logger, Member, NodeId, Runtime } from '@actor/core';
+import type { Member, NodeId, Runtime } from '@actor/core';
 import type { BridgePort } from '@actor/core/internal';
 import type { Serializer } from '@actor/core/plugin';
 import type { Handshakes } from '../../clustering/remoting/handshakes.ts';
 import type { OwnershipSelector } from '../../clustering/ownership/ownership-selector.ts';
 import type { WorkGate } from '../../primitives/work-gate.ts';
+import type { ChannelContext } from '../../clustering/remoting/node-channel.ts';
 
-export interface EngineContext {
+export interface EngineContext extends ChannelContext {
   readonly nodeId: NodeId;
   readonly runtime: Runtime;
-  readonly logger: Logger;
   /** The serializer of stored values. */
   readonly serializer: Serializer;
   readonly localSystem: BridgePort;
