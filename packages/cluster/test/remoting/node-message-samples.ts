@@ -87,7 +87,7 @@ export const samples: readonly Sample[] = [
     },
   ),
   sample(clockProtocol, { askedMs: 1.5 }, { askedMs: 1.5, wallMs: 1_763_942_400_000 }),
-  sample(handoverProtocol, { number: 2, type: 'cart' }, { number: 2, type: 'cart', shards: [0, 200] }),
+  sample(handoverProtocol, { number: 1, type: 'cart' }, { number: 1, type: 'cart', shards: [0, 200] }),
   sample(deadlockProtocol, {
     startedMs: 300,
     target: 'tcp://b:1/y',
