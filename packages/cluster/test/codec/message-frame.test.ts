@@ -22,11 +22,27 @@ test('a frame holds standard MessagePack', () => {
 
 test('every string, key and number arrives unchanged, including those that msgpackr alone would change', () => {
   const long = 'x'.repeat(100);
-  const awkward = ['\ud83d', `${long}\udc00`, `\uFEFF${long}`, '\uFFFF', '\uFFFF-0', '__proto__', 'constructor', 'toJSON'];
+  const awkward = [
+    '\ud83d',
+    `${long}\udc00`,
+    `\uFEFF${long}`,
+    '\uFFFF',
+    '\uFFFF-0',
+    '__proto__',
+    'constructor',
+    'toJSON',
+  ];
   const text = fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom(...awkward));
-  const values = [text, fc.double(), fc.maxSafeInteger(), fc.constantFrom<unknown>(-0, Number.NaN, Infinity, null, true)];
+  const values = [
+    text,
+    fc.double(),
+    fc.maxSafeInteger(),
+    fc.constantFrom<unknown>(-0, Number.NaN, Infinity, null, true),
+  ];
   fc.assert(
-    fc.property(fc.anything({ key: text, values }), (value) => deepStrictEqual(roundTrip({ value }), { value })),
+    fc.property(fc.anything({ key: text, values }), (value) =>
+      deepStrictEqual(roundTrip({ value }), { value }),
+    ),
     { numRuns: 500 },
   );
   const all = Object.fromEntries(awkward.map((one) => [one, one]));
@@ -34,7 +50,13 @@ test('every string, key and number arrives unchanged, including those that msgpa
 });
 
 test('other values are converted as JSON converts them', () => {
-  const message = { date: new Date(5), none: undefined, call: () => {}, list: [undefined], map: new Map([[1, 2]]) };
+  const message = {
+    date: new Date(5),
+    none: undefined,
+    call: () => {},
+    list: [undefined],
+    map: new Map([[1, 2]]),
+  };
   deepStrictEqual(roundTrip(message), JSON.parse(JSON.stringify(message)));
   expect(() => encodeFrame({ big: 1n })).toThrow('bigint');
 });

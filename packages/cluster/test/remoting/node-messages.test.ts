@@ -26,7 +26,9 @@ describe.each(samples)('the protocol $protocol.channel', ({ protocol, messages }
   });
 
   test('the previous form has the bytes that 4187d223 writes', () => {
-    const frames = recorded[protocol.channel]?.map((text) => Buffer.from(text, text[0] === '{' ? 'utf8' : 'hex'));
+    const frames = recorded[protocol.channel]?.map((text) =>
+      Buffer.from(text, text[0] === '{' ? 'utf8' : 'hex'),
+    );
     expect(messages.map((message) => Buffer.from(protocol.encode(message, 'previous')))).toEqual(frames);
   });
 });
@@ -34,9 +36,13 @@ describe.each(samples)('the protocol $protocol.channel', ({ protocol, messages }
 test('a membership frame of the previous release is recognized even if its checksum starts with the marker', () => {
   const protocol = membershipProtocol({ membersMax: 1, metadataMaxBytes: 1 });
   const message =
-    Array.from({ length: 2_000 }, (_, at) => ({ type: 'heartbeat' as const, intervalMs: at + 1, heard: [], digest: '', members: [] })).find(
-      (one) => protocol.encode(one, 'previous')[0] === frameMarker,
-    ) ?? expect.unreachable();
+    Array.from({ length: 2_000 }, (_, at) => ({
+      type: 'heartbeat' as const,
+      intervalMs: at + 1,
+      heard: [],
+      digest: '',
+      members: [],
+    })).find((one) => protocol.encode(one, 'previous')[0] === frameMarker) ?? expect.unreachable();
   expect(protocol.decode(protocol.encode(message, 'previous'), 'a')).toEqual(message);
 });
 
@@ -46,7 +52,8 @@ describe('the form in which a node sends', () => {
     const channel = new NodeChannel(fake.context, peerLoadProtocol);
     fake.introduce('new');
     fake.introduce('old', previousReleaseVersion);
-    const forms = (): string[] => fake.sent.splice(0).map(({ to, frame }) => `${to} ${formOf('peer-loads', frame)}`);
+    const forms = (): string[] =>
+      fake.sent.splice(0).map(({ to, frame }) => `${to} ${formOf('peer-loads', frame)}`);
     return { ...fake, channel, forms };
   }
 
