@@ -92,6 +92,12 @@ describe('synchronizing registrations with a peer', () => {
     expect(pathsOf(side)).toEqual([]);
   });
 
+  test('an announcement carries only the key, path and uid of a registration', () => {
+    const offer = { key: 'cart/carts', path: 'one', uid: 7 };
+    const side = new PeerSync([{ number: 1, offer: offerOf(offer) }], offerOf);
+    expect(side.nextAnnouncement()?.changes).toEqual([{ number: 1, offer }]);
+  });
+
   test('an announcement stays below 16 KiB however many changes are pending', () => {
     const side = new PeerSync(
       Array.from({ length: 1_000 }, (_, at) => added(at + 1)),

@@ -176,7 +176,9 @@ export class PeerSync {
       // A UTF-16 code unit takes at most three bytes in UTF-8.
       bytes += 3 * ((change.offer?.key.length ?? 0) + (change.offer?.path.length ?? 0)) + changeOverheadBytes;
       this.#unsentChanges.delete(change.number);
-      changes.push(change);
+      // A local registration has more fields than the peer needs.
+      const { number, offer } = change;
+      changes.push({ number, offer: offer && { key: offer.key, path: offer.path, uid: offer.uid } });
     }
     return changes;
   }
