@@ -19,8 +19,7 @@ export interface KeyMetadata extends StateMark {
   readonly slot?: number | undefined;
   /**
    * The entity version at which a write hid this entity from queries, if any. The entity is hidden only while
-   * this equals its current version. A boolean would not work: older versions of this package don't know the
-   * field and never clear it, so the entity would stay hidden after they write it again.
+   * this equals its current version. Older data can have a lower version here.
    */
   readonly unlisted?: number | undefined;
   /** A bit set of `metadataFlags`, which says which optional records the entity has. */

@@ -1,4 +1,4 @@
-// Counts the entities whose key is unknown ("unnamed" entities) in a file that was upgraded from format 1.
+// Counts the entities whose key is unknown ("unnamed" entities) in a file that began in format 1.
 // That format stores only a hash of each key, so queries can't find an entity until it is loaded again.
 //
 // An exact count needs a scan of all entities. Between scans, the count is estimated by subtracting the keys

@@ -8,9 +8,12 @@ import { brotliDecompressSync } from 'node:zlib';
 
 import { systemRuntime } from '@actor/core';
 import { systemFiles } from '@actor/core/plugin';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import { lmdbStateStore, lmdbStorage } from '../src/index.ts';
+import { type Identity, identityKey } from '../src/data-directory.ts';
+import { readJson } from '../src/record.ts';
+import { LmdbFile } from '../src/lmdb-file.ts';
 
 interface Released {
   /** The log contents as the release itself reported them, with data in latin1. */
@@ -121,14 +124,79 @@ test.each(names.filter((name) => name !== 'lmdb-1.json.br'))(
   },
 );
 
-test('an entity that was loaded before the upgrade stops counting as unnamed once its owner is stored', async () => {
+const openStates = () => lmdbStateStore({ dir: join(root, 'states') })(context);
+const noSpace = (): Error => Object.assign(new Error('ENOSPC'), { code: 'ENOSPC' });
+
+async function formatOfStates(): Promise<number> {
+  const file = await LmdbFile.open(context.files, join(root, 'states/states.mdb'));
+  const identity = readJson(identityKey, file.get(identityKey)!) as Identity;
+  await file.close();
+  return identity.format;
+}
+
+describe.each([1, 2])('a state file in format %i', (format) => {
+  beforeEach(async () => {
+    unpack(`lmdb-${format}.json.br`);
+    expect(await formatOfStates()).toBe(format);
+  });
+  afterEach(() => void vi.restoreAllMocks());
+
+  async function expectConverted(): Promise<void> {
+    const store = openStates();
+    await store.start();
+    const { value, events } = await store.load('with events', 8);
+    expect([value!, ...events].map(latin1)).toEqual(['a value', 'an event', 'another']);
+    const changes = { send: [], consume: [], items: [{ name: Buffer.of(1), value: Buffer.from('item') }] };
+    await store.append('with events', Buffer.of(1), { epoch: 8, version: 4 }, { changes });
+    expect((await store.items.get([Buffer.of(1)])).map((item) => latin1(item!))).toEqual(['item']);
+    await store.stop();
+    // The previous release reads no later format.
+    expect(await formatOfStates()).toBe(3);
+  }
+
+  test('is raised to format 3 when it opens', expectConverted);
+
+  test.each(['before', 'after'])('is converted by the next start if one ends %s its commit', async (when) => {
+    const commit = vi.spyOn(LmdbFile.prototype, 'commit').mockImplementationOnce(async function (
+      this: LmdbFile,
+      change,
+    ) {
+      if (when === 'after') await this.commit(change);
+      throw new Error('killed');
+    });
+    await expect(openStates().start()).rejects.toThrow('killed');
+    commit.mockRestore();
+    expect(await formatOfStates()).toBe(when === 'after' ? 3 : format);
+    await expectConverted();
+  });
+
+  test('stays as it is if the disk is too full to start', async () => {
+    vi.spyOn(LmdbFile.prototype, 'reserve').mockRejectedValueOnce(noSpace());
+    await expect(openStates().start()).rejects.toMatchObject({ code: 'ACTOR_STORAGE_FULL' });
+    expect(await formatOfStates()).toBe(format);
+    await expectConverted();
+  });
+});
+
+test('on a full disk, an entity whose key format 1 lacks can be loaded and deleted', async () => {
   unpack('lmdb-1.json.br');
-  await using store = lmdbStateStore({ dir: join(root, 'states') })(context);
+  await using store = openStates();
   await store.start();
-  await store.load('saved', 8);
-  const { unnamed } = await store.index.upgrade();
-  // These loads make the store commit the owners that it holds in memory.
-  for (let at = 0; at < 100; at += 1) await store.load(`other/${at}`, 8);
-  await store.save('other/0', Buffer.of(1), { epoch: 8, version: 1 });
-  expect(await store.index.countUnnamed?.()).toBe(unnamed - 1);
+  const unnamed = await store.index.countUnnamed!();
+  // Only the reserve for deletions is left.
+  const reserve = vi.spyOn(LmdbFile.prototype, 'reserve').mockImplementation(async (bytes) => {
+    if (bytes >= 1_048_576) throw noSpace();
+  });
+  onTestFinished(() => reserve.mockRestore());
+  expect(latin1((await store.load('saved', 8)).value!)).toBe('a value');
+  await store.load('with events', 8);
+  expect(await store.index.countUnnamed!()).toBe(unnamed);
+  await store.delete('saved', { epoch: 8, version: 2 });
+  expect(await store.index.countUnnamed!()).toBe(unnamed - 1);
+
+  reserve.mockRestore();
+  // These loads make the store commit the owners that it holds in memory, with their keys.
+  for (let at = 0; at < 100; at += 1) await store.load(`more/${at}`, 8);
+  await store.save('more/0', Buffer.of(1), { epoch: 8, version: 1 });
+  expect(await store.index.countUnnamed!()).toBe(unnamed - 2);
 });

@@ -179,7 +179,6 @@ test('the store evicts the metadata of empty entities to make room, but never of
     file,
     evictionRing: localEvictionRing(10),
     metadataFormat: jsonMetadata,
-    isUpgraded: true,
   });
   type Change = readonly [at: number, StateChange];
   const subject = (at: number) => ({ key: `k/${at}`, digest: digestOf(`k/${at}`) });
