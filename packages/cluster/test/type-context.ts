@@ -28,7 +28,7 @@ export function typeContext<A = unknown>(protocol: Protocol, given: Partial<Type
 /** The option `expiry` of `Reminders`, for a node that has no peers. */
 export const expiryWithoutPeers: ExpiryCheckerOptions['expiry'] = {
   clocks: { view: () => ownClockView, ownClockLagMs: 0 },
-  handovers: { nextRequestNumber: 1, hasOlderPeers: false, isDrained: () => true },
+  handovers: { nextRequestNumber: 1, isDrained: () => true },
   lastStoreFailureMs: () => -Infinity,
   hasUnqueuedMessages: () => false,
 };

@@ -228,18 +228,6 @@ test('a half-full memory store stops archiving deduplication keys, and one warni
   expect(log.at('warn').filter((line) => line.includes('half full'))).toHaveLength(1);
 });
 
-test('deduplication keys are archived outside the entity’s state only after the store is upgraded', async () => {
-  const { simulation, store, sendAll, seen } = await open();
-  let isEnabled = false;
-  store.queue.isEnabled = async () => isEnabled;
-  await sendAll('add', 0, 100);
-  expect(seen.moves).toBe(0);
-  isEnabled = true;
-  await simulation.advance(11_000);
-  await sendAll('add', 100, 200);
-  expect(seen.moves).toBeGreaterThan(0);
-});
-
 test('deduplicateForMs is rejected without a store', async () => {
   const cluster = await new World().start('a', { joinAddresses: [] });
   const inMemory = actor(protocol('bell', { ring: tell() }), { on: { ring() {} } });

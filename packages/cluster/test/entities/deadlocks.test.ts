@@ -1,6 +1,5 @@
 // Tests the detection of entities that wait for each other through separate call chains.
 import { actor, ask, durable, isActorError, memoryStateStore, protocol, reliable, tell } from '@actor/core';
-import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { World } from '../world.ts';
 
@@ -142,16 +141,4 @@ test('two entities that ask each other are not reported as deadlocked if one of 
   const { pay, credits } = await startAccounts('ab', 2);
   expect(await all([pay(0, 1, 'background'), pay(1, 0, 'ask')])).toEqual(['sent', 'paid']);
   expect(await credits()).toBe(2);
-});
-
-test('a call cycle across nodes that do not support deadlock probes ends in a timeout instead of ACTOR_CALL_CYCLE', async () => {
-  // oxlint-disable-next-line typescript/unbound-method -- it is called with an explicit `this`
-  const { offer } = PeerFeatures.prototype;
-  vi.spyOn(PeerFeatures.prototype, 'offer').mockImplementation(function (this: PeerFeatures, name) {
-    if (name !== 'deadlocks') offer.call(this, name);
-  });
-  const { pay } = await startAccounts('ab', 2);
-  const results = await all([pay(0, 1, 'ask'), pay(1, 0, 'ask')]);
-  expect(results.join()).toContain('ACTOR_ASK_TIMEOUT');
-  expect(results.join()).not.toContain('ACTOR_CALL_CYCLE');
 });

@@ -15,7 +15,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type EntitiesOf, replicatedState } from '../../src/index.ts';
-import { reminderStore, layouts } from '../reminders/reminder-stores.ts';
+import { reminderStore } from '../reminders/reminder-store.ts';
 import { World } from '../world.ts';
 
 let world: World;
@@ -230,12 +230,12 @@ test('an entity whose deletion failed stays in the list of remembered entities',
   expect(activations.length).toBeGreaterThan(activationCount);
 });
 
-describe.each(layouts)('deleting an entity during a store outage, with reminders %s', (way) => {
+describe('deleting an entity during a store outage', () => {
   const calls = ['load', 'save', 'append', 'delete'] as const;
 
   /** Returns a store that becomes unavailable for ten seconds at the `from`th call after `arm`. */
   function flakyStore() {
-    const { store } = reminderStore(way);
+    const { store } = reminderStore();
     const runtime = world.simulation.runtime('store');
     let [left, outageUntilMs] = [Infinity, -Infinity];
     let failedCalls = 0;
@@ -256,7 +256,7 @@ describe.each(layouts)('deleting an entity during a store outage, with reminders
   }
 
   /** Each call to the store that a deletion makes. */
-  const moments = Array.from({ length: way === 'in lists' ? 7 : 5 }, (_, number) => number + 1);
+  const moments = Array.from({ length: 5 }, (_, number) => number + 1);
   /** Retries an ask until it succeeds. */
   const retryUntilSuccess = <T>(ask: () => Promise<T>): Promise<T> =>
     settle(ask()).catch(() => retryUntilSuccess(ask));

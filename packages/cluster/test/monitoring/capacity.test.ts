@@ -18,7 +18,6 @@ import { gossip, GossipConsensus } from '@actor/gossip';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, type ClusterManager, replicatedState } from '../../src/index.ts';
-import { reminderStore } from '../reminders/reminder-stores.ts';
 import { World } from '../world.ts';
 
 let world: World;
@@ -104,16 +103,10 @@ test('a capacity warning names the entity type of a state that approaches valueM
   expect(warningsOf(node)).toEqual([]);
 });
 
-test.each([
-  ['an entity', memoryStateStore({ valueMaxBytes: 16_000 })],
-  [
-    'a shard, in a store that awaits an upgrade',
-    () => reminderStore('in lists', { valueMaxBytes: 16_000 }).store,
-  ],
-])('health() warns before the size limit is reached by the reminders of %s', async (_, store) => {
+test('health() warns before the size limit is reached by the reminders of an entity', async () => {
   const node = await startAlone();
-  const notes = notesOf(node, store);
-  const warnings = () => warningsOf(node).filter((line) => !line.includes('is not upgraded'));
+  const notes = notesOf(node, memoryStateStore({ valueMaxBytes: 16_000 }));
+  const warnings = () => warningsOf(node);
   for (let count = 0; warnings().length === 0; count += 1)
     await settle(notes.remind('1', `${count}`, { afterMs: 1e9 }, message('ring', 'x'.repeat(700))));
   expect(warnings()).toEqual([expect.stringContaining('reminders.bytes of "note"')]);

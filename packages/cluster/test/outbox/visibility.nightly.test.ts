@@ -1,7 +1,6 @@
 // Tests what operators see of the outbox: inspections, metrics, health warnings and console requests.
 
 import { durable, type Labels, memoryStateStore, type Metrics, protocol, tell } from '@actor/core';
-import { PeerFeatures } from '@actor/core/plugin';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { NodeConsole } from '../../src/operations/console/node-console.ts';
 import type { ClusterManager } from '../../src/index.ts';
@@ -190,22 +189,6 @@ test('health() warns about an overdue outbox message until its receiver is able 
   expect(cluster.health().warnings).toBeUndefined();
 });
 
-test('health() warns that a store is too old for the outbox only after the store has rejected an outbox message', async () => {
-  const { store, factory } = observedStore();
-  let isEnabled = false;
-  store.queue.isEnabled = async () => isEnabled;
-  store.queue.enable = async () => void (isEnabled = true);
-  const { simulation, cluster, pay } = await open({ store: factory });
-  await simulation.advance(scanMs);
-  expect(cluster.health().warnings).toBeUndefined();
-  await expect(pay('bob', 1)).rejects.toThrow('cluster.upgrade()');
-  expect(cluster.health().warnings).toContainEqual(
-    expect.stringContaining('"account" has rejected outbox messages'),
-  );
-  await simulation.settle(cluster.upgrade());
-  expect(cluster.health().warnings ?? []).not.toContainEqual(expect.stringContaining('has rejected outbox'));
-});
-
 test('each pending outbox message is counted by exactly one node, and every node can list the dead letters', async () => {
   const bank = new Bank();
   const { simulation } = bank;
@@ -228,22 +211,6 @@ test('each pending outbox message is counted by exactly one node, and every node
     ).toHaveLength(1);
     expect((await simulation.settle(node.askConsole('collection', ada))).items).toHaveLength(9);
   }
-
-  // An owner of an earlier release is not asked for collections: the node that got the request reads the store.
-  const owner = await simulation.settle(
-    bank.node('a').locate((first ?? expect.unreachable()).accounts.get('ada')),
-  );
-  const answer = vi.spyOn(NodeConsole.prototype, 'answer');
-  const ask = vi.spyOn(NodeConsole.prototype, 'ask');
-  const features = vi
-    .spyOn(PeerFeatures.prototype, 'isKnownBy')
-    .mockImplementation((_, name) => name !== 'outbox');
-  onTestFinished(() => void vi.restoreAllMocks());
-  const other = bank.node(names.find((name) => name !== owner)!);
-  expect((await simulation.settle(other.askConsole('collection', ada))).items).toHaveLength(9);
-  expect(features).toHaveBeenCalledWith(owner, 'outbox');
-  expect(answer).toHaveBeenCalledTimes(1);
-  expect(answer.mock.contexts[0]).toBe(ask.mock.contexts[0]);
 });
 
 test('a node lists the messages that wait for a retry in the store of another node', async () => {

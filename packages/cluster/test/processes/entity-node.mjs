@@ -49,7 +49,6 @@ const ofCluster = {
   'reconfigure-cluster': (changes) => cluster.reconfigureCluster(changes),
   upgrade: (options) => cluster.upgrade(options),
   keys: () => store.index.keys('register', { limit: 1_000 }),
-  'is-queue-enabled': () => store.queue.isEnabled(),
   async send(id) {
     const { fence } = await store.load('sender', 1);
     const send = [{ id, receiver: '$test', sender: 'sender', sentMs: 1, content: Buffer.from('{}') }];

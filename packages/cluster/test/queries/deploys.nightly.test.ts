@@ -1,7 +1,7 @@
 // Tests application versions with different indexes on one store, in sequence and side by side.
 
 import { type ActorError, memoryStateStore, type StateStore, type StateStoreFactory } from '@actor/core';
-import { PeerFeatures, type StateIndex, storageFull } from '@actor/core/plugin';
+import { type StateIndex, storageFull } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { AnyFields, FindableEntities, IndexOptions } from '../../src/index.ts';
@@ -143,29 +143,6 @@ test('if a composite index can’t be built because the store is full, a query t
   const orders = await deploy(byTotal);
   await advance(1_000);
   await expect(settle(orders.find({ orderBy: 'total' }))).rejects.toThrow(/being built.*no room for a row/);
-});
-
-test('a node with an earlier release is never queried, but its entities are found', async () => {
-  const offer = vi.spyOn(PeerFeatures.prototype, 'offer').mockImplementation(() => {});
-  await world.start('a', { joinAddresses: [] });
-  offer.mockRestore();
-  for (const name of 'bc') await world.start(name);
-  await world.agree('abc');
-  const remote = world.node('c').entities<typeof Order, AnyFields>(Order);
-  await fill(host('a'), 20);
-  await advance(2_000);
-  await expect(settle(remote.find())).rejects.toMatchObject({
-    code: 'ACTOR_SHARD_MOVING',
-    message: expect.stringContaining('release'),
-  });
-  host('b', byTotal);
-  await advance(2_000);
-  expect(await settle(remote.count({ where: { total: 1 } }))).toBe(2);
-  expect(await settle(Promise.all(numbers(21).map((id) => remote.exists(id))))).toEqual([
-    ...Array(20).fill(true),
-    false,
-  ]);
-  expect(await staleKeys('total')).toEqual([]);
 });
 
 const withStatus: Index = { ...byTotal, fields: ({ total, status }) => ({ total, status }) };

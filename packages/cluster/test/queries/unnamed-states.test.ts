@@ -1,9 +1,9 @@
-// An upgraded store can't list the states that an earlier release stored without ids. Its queries reject until it knows them all.
+// A store can't list the states that an older format stored without ids. Its queries reject until it knows them all.
 
-import { memoryStateStore, type Metrics, type StateStore, type StateStoreFactory } from '@actor/core';
+import { memoryStateStore, type Metrics, type StateStoreFactory } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
-import { replicatedState } from '../../src/index.ts';
+import { oldState, preparedReplicatedState, writeUnnamed } from '../older-formats.ts';
 import { World } from '../world.ts';
 import { idsOf, index, order } from './shop.ts';
 
@@ -34,25 +34,19 @@ function gauges(): { readonly metrics: Metrics; readonly read: (name: string) =>
 test('queries reject while the store holds states that an older release saved without their entity ids', async () => {
   const { metrics, read } = gauges();
   const node = world.make('a', { ...world.withRaft('a'), joinAddresses: [], bootstrapExpect: 1, metrics });
-  // A store that can't exclude earlier releases writes as they do, until the upgrade.
-  let opened: StateStore | undefined;
-  const store: StateStoreFactory = (context) =>
-    (opened = replicatedState()({ ...context, excludeEarlier: undefined }));
+  // No entity load would register the key of the internal record, so it must not be counted.
+  const records = [
+    oldState('order/1', { total: 5 }),
+    oldState('order/2', { total: 5 }),
+    oldState('order:shards', 2),
+  ];
+  const store = preparedReplicatedState((group) => writeUnnamed(group, records));
   const orders = node.entities(order, { store, index, shards: 2, passivateAfterMs: 1_000 });
   await settle(node.start());
-  for (const id of ['1', '2']) await settle(orders.get(id).ask.save({ total: 5 }));
-  // No entity load would register the key of this internal record, so it must not be counted.
-  const internal = opened ?? expect.unreachable();
-  await settle(internal.load('order:shards', 1));
-  await settle(internal.save('order:shards', Uint8Array.of(1), { epoch: 1, version: 1 }));
   await world.simulation.advance(15_000);
-  expect(node.health().warnings).toEqual([expect.stringContaining('CLI command "upgrade"')]);
-  expect(read('actor_store_needs_upgrade')).toBe(1);
-
-  expect(await settle(node.upgrade())).toMatchObject({ unnamed: 2 });
   await expect(settle(orders.count())).rejects.toMatchObject(refusal(2));
   expect(node.health().warnings).toEqual([expect.stringContaining('the ids of 2 states')]);
-  expect([read('actor_store_needs_upgrade'), read('actor_store_unnamed_states')]).toEqual([0, 2]);
+  expect(read('actor_store_unnamed_states')).toBe(2);
 
   await settle(orders.get('1').ask.state());
   const where = { total: 5 };
@@ -69,7 +63,7 @@ test('queries reject while the store holds states that an older release saved wi
 const withUnnamed: StateStoreFactory = () => {
   const store = memoryStateStore()();
   return Object.assign(store, {
-    index: { ...store.index, upgrade: () => Promise.resolve({ unnamed: 3 }) },
+    index: { ...store.index, countUnnamed: () => Promise.resolve(3) },
   });
 };
 
@@ -101,4 +95,16 @@ test('with ignoreUnnamedStates, queries succeed despite states with unknown ids,
   await settle(orders.get('1').ask.save({}));
   await world.simulation.advance(11_000);
   expect([await settle(orders.count()), world.node('a').health().warnings]).toEqual([1, undefined]);
+});
+
+test('a query rejects even if the index of a wrapper omits countUnnamed', async () => {
+  await world.of('a');
+  const store: StateStoreFactory = (context) => {
+    const inner = withUnnamed(context);
+    context.onCreated?.(inner);
+    const wrapper = memoryStateStore()();
+    return Object.assign(wrapper, { index: { ...wrapper.index, countUnnamed: undefined } });
+  };
+  const orders = world.node('a').entities(order, { stateLoss: 'accepted', shards: 1, store });
+  await expect(settle(orders.count())).rejects.toMatchObject(refusal(3));
 });

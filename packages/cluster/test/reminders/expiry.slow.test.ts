@@ -15,7 +15,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager, FindableEntities } from '../../src/index.ts';
-import { reminderStore } from './reminder-stores.ts';
+import { reminderStore } from './reminder-store.ts';
 import { LogRecorder, World } from '../world.ts';
 
 const [second, minute, day] = [1_000, 60_000, 86_400_000];
@@ -80,7 +80,7 @@ async function start(outageMs = 0): Promise<void> {
 
 beforeEach(() => {
   [world, log, fired, hooks] = [new World(), new LogRecorder(), [], {}];
-  ({ store } = reminderStore('next to the states'));
+  ({ store } = reminderStore());
 });
 afterEach(() => world.stop());
 

@@ -1,20 +1,10 @@
 // Tests that every reminder fires when more entities are due than a node holds in memory.
 import { deserialize, serialize } from 'node:v8';
 
-import {
-  ActorError,
-  memoryStateStore,
-  message,
-  protocol,
-  type ReminderTime,
-  silentLogger,
-  tell,
-} from '@actor/core';
+import { ActorError, memoryStateStore, message, protocol, type ReminderTime, tell } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { type ListRecord, ReminderList } from '../../src/entity-engine/reminders/reminder-list.ts';
-import { ReminderMigration } from '../../src/entity-engine/reminders/reminder-migration.ts';
 import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import type { ShardSet } from '../../src/entity-engine/shards/shard-set.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
@@ -32,8 +22,6 @@ beforeEach(async () => {
   const store = memoryStateStore()();
   await store.start();
   const { index, valueMaxBytes } = store;
-  const noList = { restore: () => ({ state: new Map() }) } as unknown as ListRecord;
-  const migration = new ReminderMigration(silentLogger);
   shards = ownedShards();
   reminders = new Reminders({
     ...typeContext(protocol('bell', { ring: tell() }), { runtime: simulation.runtime('a'), shards }),
@@ -42,7 +30,7 @@ beforeEach(async () => {
     onOutcomeStored: () => {},
     mayActivate: () => true,
     copy: (value) => ({ copy: value, bytes: 1 }),
-    open: (shard, _, reminderIndex) => migration.run(shard, new ReminderList(noList), reminderIndex),
+    open: (shard, _, reminderIndex) => reminderIndex.open(shard),
     store: {
       type: 'bell',
       valueMaxBytes,

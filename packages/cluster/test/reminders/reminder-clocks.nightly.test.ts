@@ -4,7 +4,7 @@ import { pause } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { EntitiesOf } from '../../src/index.ts';
-import { reminderStore, layouts } from './reminder-stores.ts';
+import { reminderStore } from './reminder-store.ts';
 import { World } from '../world.ts';
 
 let world: World;
@@ -28,9 +28,9 @@ const bell = durable(Bell, {
   },
 });
 
-describe.each(layouts)('%s', (way) => {
+describe('a reminder', () => {
   async function bells(): Promise<EntitiesOf<typeof Bell>> {
-    const fixture = reminderStore(way);
+    const fixture = reminderStore();
     fixture.onWrite = (write) =>
       isUnavailable
         ? Promise.reject(
@@ -89,7 +89,7 @@ describe.each(layouts)('%s', (way) => {
     let store: StateStore;
     let storesOutcomes = true;
     beforeEach(() => {
-      const fixture = reminderStore(way);
+      const fixture = reminderStore();
       ({ store } = fixture);
       fixture.onWrite = (write) => (storesOutcomes ? write() : new Promise(() => {}));
       [rings, ringMs, storesOutcomes] = [0, 0, true];

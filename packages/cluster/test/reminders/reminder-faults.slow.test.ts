@@ -10,7 +10,7 @@ import {
   type StateStore,
   tell,
 } from '@actor/core';
-import { type StateIndex, storageFull } from '@actor/core/plugin';
+import type { StateIndex } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -163,45 +163,10 @@ test('a retried change of reminders needs a write of its own, although the unack
   await cancel();
 });
 
-test('the migration of reminders to the new storage format ends when the node stops', async () => {
-  let [isUpgraded, writes] = [false, 0];
-  const putTimes = store.index.putTimes.bind(store.index);
-  store.index.isUpgraded = () => Promise.resolve(isUpgraded);
-  store.index.putTimes = (...all) => ((writes += 1), sleep(second).then(() => putTimes(...all)));
-  await start();
-  await settle(Promise.all(idsOf(100).map((id) => remind(id, day))));
-  isUpgraded = true;
-  await world.simulation.runUntil(() => writes > 0, { what: 'the first write', withinMs: 2 * minute });
-  await settle(world.node('a').stop());
-  await advance(minute);
-  expect(writes).toBe(20);
-});
-
 test('a warning is logged once when the store fails to report due reminders', async () => {
   await start();
   await settle(remind('7', minute));
   store.index.due = () => Promise.reject(new Error('permission denied'));
   await advance(2 * minute);
   expect(log.at('warn')).toEqual(['failed to read due reminders from the store; reminders may be late']);
-});
-
-test('a full store pauses the migration of reminders to the new storage format, and no reminder is lost', async () => {
-  let [isUpgraded, remainingWrites] = [false, 30];
-  const putTimes = store.index.putTimes.bind(store.index);
-  store.index.isUpgraded = () => Promise.resolve(isUpgraded);
-  store.index.putTimes = (key, times, epoch) =>
-    times.wake !== undefined && (remainingWrites -= 1) < 0
-      ? Promise.reject(storageFull('no room'))
-      : putTimes(key, times, epoch);
-  await start();
-  await settle(Promise.all(idsOf(50).map((id) => remind(id, id === '49' ? 2 * minute : 10 * minute))));
-  isUpgraded = true;
-  await advance(3 * minute);
-  await settle(bells.delete('0'));
-  expect([fired, log.at('warn')]).toEqual([['49'], [expect.stringContaining('too full to migrate')]]);
-  remainingWrites = Infinity;
-  await advance(2 * minute);
-  expect(await store.index.tally('bell', [0])).toMatchObject([{ count: 48 }]);
-  await advance(10 * minute);
-  expect(fired.toSorted()).toEqual(idsOf(50).slice(1).toSorted());
 });

@@ -1,32 +1,36 @@
-import { message, protocol, type ReminderTime, tell } from '@actor/core';
+import { deserialize, serialize } from 'node:v8';
+
+import { memoryStateStore, message, protocol, type ReminderTime, tell } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import type { Delivery } from '../../src/entity-engine/reminders/delivery.ts';
-import { ReminderList } from '../../src/entity-engine/reminders/reminder-list.ts';
 import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
 import { expiryWithoutPeers, typeContext } from '../type-context.ts';
 
-function setUp() {
+async function setUp() {
   const simulation = new Simulation({ seed: 1 });
-  const table = new Map();
-  const kept = {
-    valueMaxBytes: 100_000,
-    save: async () => {},
-    restore: () => ({ state: table, receipts: [] }),
-    record: async (_: unknown, __: unknown, happen: (event: unknown) => void) => happen(undefined),
-  };
+  const store = memoryStateStore()();
+  await store.start();
   const ownership = { isHeld: true, epoch: 1 };
   const shards = ownedShards(ownership);
   const sent: Delivery[] = [];
   const reminders = new Reminders({
     ...typeContext(protocol('bell', { ring: tell() }), { runtime: simulation.runtime('a'), shards }),
-    store: { index: { isUpgraded: async () => false } } as never,
+    store: {
+      type: 'bell',
+      index: store.index,
+      valueMaxBytes: store.valueMaxBytes,
+      encode: serialize,
+      decode: deserialize,
+      claim: async ({ id }) => ({ epoch: 1, times: (await store.load(`bell/${id}`, 1)).times }),
+      read: async (id) => (await store.read(`bell/${id}`)).times,
+    },
     expiry: expiryWithoutPeers,
     onOutcomeStored: () => {},
     mayActivate: () => ownership.isHeld,
     copy: (value) => ({ copy: value, bytes: 1 }),
-    open: async () => new ReminderList(kept),
+    open: (shard, _, index) => index.open(shard),
     send: (_, __, delivery) => void sent.push(delivery),
   });
   const remind = (time: ReminderTime) =>
@@ -37,11 +41,11 @@ function setUp() {
         undefined,
       ),
     );
-  return { simulation, table, ownership, sent, reminders, remind };
+  return { simulation, store, ownership, sent, reminders, remind };
 }
 
 test('a queued reminder delivery is aborted while its node has no lease, and is sent again afterwards', async () => {
-  const { simulation, ownership, sent, reminders, remind } = setUp();
+  const { simulation, ownership, sent, reminders, remind } = await setUp();
   await remind({ afterMs: 1 });
   await simulation.advance(100);
   for (ownership.isHeld of [false, true]) reminders.handleOwnerChange(0);
@@ -51,14 +55,17 @@ test('a queued reminder delivery is aborted while its node has no lease, and is 
 });
 
 test('the retry of an aborted delivery does not send the next occurrence early', async () => {
-  const { simulation, table, ownership, sent, reminders, remind } = setUp();
+  const { simulation, store, ownership, sent, reminders, remind } = await setUp();
   await remind({ cron: '* * * * *' });
   while (sent.length === 0) await simulation.advance(1_000);
   ownership.isHeld = false;
   reminders.handleOwnerChange(0);
   // Meanwhile, another owner handles the occurrence.
-  const { course, ...reminder } = table.get('7').get('a');
-  table.get('7').set('a', { ...reminder, course: { dueMs: course.dueMs + 60_000, lastMs: course.dueMs } });
+  const { revision, wake } = (await store.read('bell/7')).times!;
+  const [[name, { course, ...reminder }]] = deserialize(wake!.notes);
+  const dueMs = course.dueMs + 60_000;
+  const notes = serialize([[name, { ...reminder, course: { dueMs, lastMs: course.dueMs } }]]);
+  await store.index.putTimes('bell/7', { revision: revision + 1, wake: { ...wake!, dueMs, notes } }, 1);
   ownership.isHeld = true;
   reminders.handleOwnerChange(0);
   await simulation.advance(50_000);

@@ -21,6 +21,7 @@ test('an interrupted reminder delivery is retried even if the clock was set back
     all: () => (course === undefined ? [] : [['7', 'ring', reminder()]]),
     of: () => new Map([['ring', reminder()]]),
     subscribe() {},
+    async *remindersSetAfter() {},
     runMaintenance: async () => {},
     change: async (change: { course: ScheduleState }) => void (course = change.course),
   };

@@ -15,7 +15,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager, EntitiesOf } from '../../src/index.ts';
 import { Bell } from './bell-contract.ts';
-import { reminderStore, type ReminderStore, layouts } from './reminder-stores.ts';
+import { reminderStore, type ReminderStore } from './reminder-store.ts';
 import { LogRecorder, World } from '../world.ts';
 
 let world: World;
@@ -50,7 +50,7 @@ const bell = durable(Bell, {
   },
 });
 
-describe.each(layouts)('a reminder that is stored %s', (way) => {
+describe.each(['by its entity', 'through a handle'])('a reminder that is set %s', (way) => {
   let node: ClusterManager;
   let bells: EntitiesOf<typeof Bell>;
   let store: StateStore;
@@ -58,7 +58,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
   const log = new LogRecorder();
   beforeEach(async () => {
     log.lines.length = 0;
-    fixture = reminderStore(way, { valueMaxBytes: 100_000 });
+    fixture = reminderStore({ valueMaxBytes: 100_000 });
     ({ store } = fixture);
     // Rare heartbeats make the simulated hours pass faster.
     node = await world.start('a', { joinAddresses: [], heartbeatIntervalMs: minute, logger: log.logger });
@@ -67,12 +67,12 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
   });
   const set = (name: string, time: ReminderTime, what?: string): Promise<void> =>
     settle(
-      way === 'in lists'
+      way === 'through a handle'
         ? bells.remind('7', name, time, message('ring', what ?? name))
         : bells.get('7').ask.set({ name, time, what }),
     );
   const forget = (name: string): Promise<void> =>
-    settle(way === 'in lists' ? bells.forget('7', name) : bells.get('7').ask.forget(name));
+    settle(way === 'through a handle' ? bells.forget('7', name) : bells.get('7').ask.forget(name));
 
   const now = (): number => world.seat('a').runtime.wallMs();
 
@@ -372,14 +372,10 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
 
   test('remind() rejects at the size limit, and succeeds again after the other reminders have fired', async () => {
     const ids = Array.from({ length: 1_000 }, (_, number) => `${number}`);
-    // The limit applies per shard with lists, and per entity otherwise.
-    const idAndName = (id: string): [string, string] => (way === 'in lists' ? [id, 'a'] : ['7', id]);
     const setAll = (): Promise<PromiseSettledResult<void>[]> =>
       settle(
         Promise.allSettled(
-          ids.map((id) =>
-            bells.remind(...idAndName(id), { afterMs: minute }, message('ring', 'x'.repeat(100))),
-          ),
+          ids.map((id) => bells.remind('7', id, { afterMs: minute }, message('ring', 'x'.repeat(100)))),
         ),
       );
     const first = await setAll();

@@ -1,12 +1,14 @@
-// Where `replicatedState()` keeps the id of an entity that was deleted or only read, before and after `cluster.upgrade()`.
+// Where `replicatedState()` keeps the id of an entity that was deleted or only read.
 import { ask, durable, protocol, type StateStoreFactory } from '@actor/core';
-import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
 import { ShardTable } from '../../src/clustering/ownership/shard-table.ts';
 import { decode, encode } from '../../src/clustering/ownership/table-command.ts';
+import { encodeIndexedCommand } from '../../src/entity-engine/replicated-store/index-codec.ts';
+import { encodeCommand, hashKey } from '../../src/entity-engine/replicated-store/state-codec.ts';
 import { EntityStateMachine } from '../../src/entity-engine/replicated-store/state-machine.ts';
+import { preparedReplicatedState } from '../older-formats.ts';
 import { World } from '../world.ts';
 
 let world: World;
@@ -27,11 +29,7 @@ const ids = ['kept-id', 'deleted-id', 'read-id'];
 const idsIn = (bytes: Buffer): readonly string[] =>
   ids.filter((id) => bytes.includes(id) || bytes.includes(Buffer.from(id, 'utf16le')));
 
-/** Returns a store that never enables its queue automatically, like one that an earlier release has used. */
-const existingStore: StateStoreFactory = (context) =>
-  replicatedState()({ ...context, excludeNodesWithoutQueue: undefined });
-
-async function start(store = existingStore) {
+async function start(store: StateStoreFactory = replicatedState()) {
   const apply = vi.spyOn(EntityStateMachine.prototype, 'apply');
   const nodes = [...'abc'].map((name) => world.make(name, world.withRaft(name)));
   for (const node of nodes) node.entities(note, { shards: 4, store, passivateAfterMs: 1_000 });
@@ -65,13 +63,8 @@ async function use(node: ClusterManager): Promise<void> {
   await settle(notes.get('read-id').ask.read());
 }
 
-test('upgrade() permanently erases the ids of deleted entities from the replicated store', async () => {
+test('the replicated store drops the id of a deleted entity, and logs no id for a read or a deletion', async () => {
   const { a, stored, logged, logLength } = await start();
-  await use(a);
-  expect([await stored(), logged()]).toEqual([ids.slice(0, 2), ids.slice(0, 2)]);
-  expect(await settle(a.upgrade())).not.toHaveProperty('blockedBy');
-  expect(await stored()).toEqual(['kept-id']);
-
   await use(a);
   const [notes, since] = [a.entities(Note), logLength()];
   await settle(notes.get('deleted-id').ask.read());
@@ -82,51 +75,20 @@ test('upgrade() permanently erases the ids of deleted entities from the replicat
   expect((await settle(notes.find())).items).toEqual([{ id: 'deleted-id' }, { id: 'kept-id' }]);
 });
 
-test('a new cluster drops the ids of deleted entities without an upgrade', async () => {
-  const { a, stored } = await start(replicatedState());
-  await use(a);
-  expect(await stored()).toEqual(['kept-id']);
-});
-
-test('an upgrade reaches a store that the application has wrapped', async () => {
-  const { a, stored } = await start((context) => {
-    const inner = replicatedState()({ ...context, excludeNodesWithoutQueue: undefined });
-    const { scope, valueMaxBytes, index } = inner;
-    return {
-      scope,
-      valueMaxBytes,
-      index,
-      start: inner.start.bind(inner),
-      stop: inner.stop.bind(inner),
-      load: inner.load.bind(inner),
-      read: inner.read.bind(inner),
-      save: inner.save.bind(inner),
-      append: inner.append.bind(inner),
-      delete: inner.delete.bind(inner),
-      [Symbol.asyncDispose]: () => inner.stop(),
-    };
-  });
-  await use(a);
-  await settle(a.upgrade());
-  expect(await stored()).toEqual(['kept-id']);
-});
-
-test('upgrade() keeps the ids of deleted entities while a member is too old to erase them, and lists that member in blockedBy', async () => {
-  // oxlint-disable-next-line typescript/unbound-method -- the method is called with its receiver below
-  const { isKnownBy } = PeerFeatures.prototype;
-  const earlier = vi.spyOn(PeerFeatures.prototype, 'isKnownBy').mockImplementation(function (
-    this: PeerFeatures,
-    ...all
-  ) {
-    return (all[0] !== 'c' || all[1] !== 'state-queue') && isKnownBy.apply(this, all);
-  });
-  const { a, stored } = await start();
-  await use(a);
-  expect(await settle(a.upgrade())).toMatchObject({ unnamed: 0, blockedBy: ['c'] });
-  expect(await stored()).toContain('deleted-id');
-  earlier.mockRestore();
-  await settle(a.upgrade());
-  expect(await stored()).toEqual(['kept-id']);
+test('a store that starts erases the ids of deleted entities that an older format has kept', async () => {
+  const key = hashKey('note/deleted-id');
+  const claim = encodeIndexedCommand(
+    { name: 'note/deleted-id' },
+    encodeCommand({ kind: 'claim', key, epoch: 1 }),
+  );
+  let release = (): void => {};
+  const released = new Promise<void>((resolve) => (release = resolve));
+  const { stored } = await start(
+    preparedReplicatedState((group) => group.propose(claim).then(() => released)),
+  );
+  expect(await stored()).toEqual(['deleted-id']);
+  release();
+  expect(await stored()).toEqual([]);
 });
 
 test('the shard table rejects enabling the outbox while a node is too old to support it', async () => {

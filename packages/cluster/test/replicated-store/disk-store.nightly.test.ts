@@ -1,6 +1,5 @@
 // `replicatedState({ storage })` in whole clusters: restarts, capacity, and nodes that disagree about the option.
 import { ask, durable, protocol, type StateStoreFactory } from '@actor/core';
-import { PeerFeatures } from '@actor/core/plugin';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -92,16 +91,6 @@ test('a node without a replica warns, while the others use the store', async () 
   await settle(noteOn('c').write('kept', { timeoutMs: 30_000 }));
   await waitForProblem('c', 'this node has no replica');
   expect(JSON.stringify(world.node('a').health())).not.toContain('no replica');
-});
-
-test('the store does not start while a node runs an earlier release', async () => {
-  // oxlint-disable-next-line typescript/unbound-method -- the method is called with its receiver below
-  const { isKnownBy } = PeerFeatures.prototype;
-  vi.spyOn(PeerFeatures.prototype, 'isKnownBy').mockImplementation(function (this: PeerFeatures, ...all) {
-    return (all[0] !== 'c' || all[1] !== 'state-disk') && isKnownBy.apply(this, all);
-  });
-  await start({ a: onDisk, b: onDisk, c: undefined });
-  await waitForProblem('a', 'run an earlier release of @actor/cluster: c');
 });
 
 test('nodes without the option stop being ready when another node puts their empty store on disk', async () => {

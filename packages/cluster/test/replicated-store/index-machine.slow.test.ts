@@ -12,7 +12,6 @@ import {
   decodeIndexResult,
   encodeIndexQuery,
   encodeIndexedCommand,
-  encodeUpgrade,
   type IndexQuery,
 } from '../../src/entity-engine/replicated-store/index-codec.ts';
 import { encodeQueueCommand } from '../../src/entity-engine/replicated-store/queue-codec.ts';
@@ -25,6 +24,9 @@ import {
   type StateCommand,
 } from '../../src/entity-engine/replicated-store/state-codec.ts';
 import { EntityStateMachine } from '../../src/entity-engine/replicated-store/state-machine.ts';
+
+/** The command with which older logs enable the index. */
+const encodeUpgrade = (ifAllNamed: boolean): Uint8Array => Uint8Array.of(16, Number(ifAllNamed));
 
 const limits = { valueMaxBytes: 1_000, totalMaxBytes: 6_000 };
 const names = Array.from({ length: 30 }, (_, at) => `k/${at}${at % 3 === 0 ? '\ud800ü' : ''}`);

@@ -16,7 +16,7 @@ describe.each(['in memory', 'on disk'])('a replica %s', (where) => {
   async function open(totalMaxBytes = 1_000_000) {
     const simulation = new Simulation({ seed: 1 });
     const runtime = simulation.runtime('a');
-    const settings = { isUpgraded: true, lostReplies: 0, proposalMaxBytes: 8_000 as number | undefined };
+    const settings = { lostReplies: 0, proposalMaxBytes: 8_000 as number | undefined };
     const sizes: number[] = [];
     const machines: StateMachine[] = [];
     async function replicate(_: string, machine: StateMachine): Promise<ConsensusGroup> {
@@ -41,10 +41,8 @@ describe.each(['in memory', 'on disk'])('a replica %s', (where) => {
     const store = replicatedState({ storage, totalMaxBytes })({
       ...{ runtime, replicate, timing: defaultTiming, clusterName: 'test', nodeId: 'a' },
       files: new SimulatedFiles({ simulation, node: 'a' }).of(runtime),
-      mayWritePatches: () => settings.isUpgraded,
     });
     await simulation.settle(store.start());
-    await simulation.settle(store.queue.enable());
     await store.load(key, 1);
     await store.save(key, valueOf(0), { epoch: 1, version: 1 });
 
@@ -107,7 +105,6 @@ describe.each(['in memory', 'on disk'])('a replica %s', (where) => {
   });
 
   test.each([
-    ['before the upgrade', { isUpgraded: false }],
     ['from a consensus that does not count their work', { proposalMaxBytes: undefined }],
     ['for a value that could not be proposed whole', { proposalMaxBytes: 5_000 }],
   ])('gets no patch %s', async (_, changes) => {

@@ -1,5 +1,11 @@
 // A test harness of simulated nodes that run only Raft.
-import { formatAddress, type NodeAddress, silentLogger } from '@actor/core';
+import {
+  type ConsensusGroup,
+  formatAddress,
+  type NodeAddress,
+  silentLogger,
+  type StateMachine,
+} from '@actor/core';
 import { pluginHost, type PluginHost } from '@actor/core/plugin';
 import { SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { memoryStorage, raft, type RaftConsensus } from '@actor/raft';
@@ -10,6 +16,7 @@ interface RaftNode {
   readonly nodeId: string;
   readonly host: PluginHost;
   readonly raft: RaftConsensus;
+  readonly groups: Map<string, Promise<ConsensusGroup>>;
 }
 
 const addressOf = (nodeId: string): NodeAddress => ({ host: nodeId, port: 1 });
@@ -56,21 +63,25 @@ export class RaftNodes {
     return known()[0] ?? '';
   }
 
-  /**
-   * Creates a replicated state store on the node. @param isNew - Returns true if no node of an earlier
-   * release has been in the cluster.
-   */
-  store(nodeId: string, options?: ReplicatedStateOptions, isNew = (): boolean => true): ReplicatedState {
+  /** Creates a replicated state store on the node. */
+  store(nodeId: string, options?: ReplicatedStateOptions): ReplicatedState {
+    const replicate: RaftConsensus['replicate'] = (name, machine) => this.replicate(nodeId, name, machine);
+    return replicatedState(options)({ ...this.#node(nodeId).host.context, replicate });
+  }
+
+  /** Joins a group once on each node, as a cluster does for its stores. */
+  replicate(nodeId: string, name: string, machine: StateMachine): Promise<ConsensusGroup> {
+    const { raft, groups } = this.#node(nodeId);
+    const joining = groups.get(name) ?? raft.replicate(name, machine);
+    groups.set(name, joining);
+    joining.catch(() => groups.delete(name));
+    return joining;
+  }
+
+  #node(nodeId: string): RaftNode {
     const node = this.#nodes.find((one) => one.nodeId === nodeId);
     if (node === undefined) throw new Error(`${nodeId} is not running`);
-    const replicate: RaftConsensus['replicate'] = (name, machine) => node.raft.replicate(name, machine);
-    const excludeEarlier = (when: string): Promise<boolean> => Promise.resolve(when === 'now' || isNew());
-    return replicatedState(options)({
-      ...node.host.context,
-      replicate,
-      excludeEarlier,
-      excludeNodesWithoutQueue: excludeEarlier,
-    });
+    return node;
   }
 
   /** Kills the node without a graceful shutdown. */
@@ -104,6 +115,6 @@ export class RaftNodes {
       snapshot: async function* () {},
       restore: () => Promise.resolve(),
     };
-    return { nodeId, host, raft: plugin({ ...host.context, machine }) };
+    return { nodeId, host, raft: plugin({ ...host.context, machine }), groups: new Map() };
   }
 }

@@ -192,7 +192,6 @@ test('reloading and saving a state takes one log entry, and a new owner takes tw
     await store.save('cart/7', bytes('a book'), { epoch, version: fence.version + 1 });
     return propose.mock.calls.length;
   };
-  await store.index.upgrade();
   expect([await countEntries(1), await countEntries(1), await countEntries(2)]).toEqual([2, 1, 2]);
 });
 

@@ -4,8 +4,8 @@
 // deduplication keys and replies are removed in the same way, by requests that wait until they are due.
 //
 // The receiver is `$cleanup/<dueMs>.<list>`, with the time 0 for a deletion. This is a stored format. Each time has 16
-// lists, and a list is run by the node whose scan covers it. Earlier releases write `$cleanup` and `$cleanup/<dueMs>`.
-// They read the list's number as a fraction of a millisecond, and so run all of these lists too.
+// lists, and a list is run by the node whose scan covers it. Older data also has the receivers `$cleanup` and
+// `$cleanup/<dueMs>`.
 
 import type { Runtime } from '@actor/core';
 import { newMessageId, shortHash } from '@actor/core/internal';
@@ -23,7 +23,7 @@ export const isCleanupDue = (receiver: string, nowMs: number): boolean =>
     Math.floor(Number(receiver.slice(cleanupReceiver.length + 1))) <= nowMs);
 
 interface Cleanup extends ItemRange {
-  /** If set, the range is removed only if the value of the item `from` has this hash. Earlier releases ignore it. */
+  /** If set, the range is removed only if the value of the item `from` has this hash. */
   readonly ifHash?: string;
 }
 

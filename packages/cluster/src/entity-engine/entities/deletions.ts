@@ -43,7 +43,7 @@ export class Deletions {
   readonly #options: DeletionsOptions;
   /**
    * The loaded lists of deduplication keys that are periodically checked for expired keys, by shard number. A
-   * list stays here after its shard has moved away, because the next owner may run a release that doesn't look for it.
+   * list stays here after its shard has moved away, until its keys have expired or the next owner has loaded it.
    */
   readonly #keyListsByShard = new Map<number, DeletedKeyList>();
   readonly #resentDeleteCalls = new WeakSet<Envelope>();

@@ -117,7 +117,7 @@ export class EntityDeleter {
     ]);
     this.#options.unreadable.remove(entity);
     const dropping =
-      reminders.length === 0 ? await activation.reminders?.createDeletionWrapper(condition) : undefined;
+      reminders.length === 0 ? activation.reminders?.createDeletionWrapper(condition) : undefined;
     if (condition !== undefined && dropping === undefined) throw new DeletionDeclinedError();
     // The tombstone stores the deduplication keys of the messages that the entity has handled. Leave out the
     // keys of reminders if the same write deletes the reminders, because they can't be delivered again.

@@ -1,4 +1,4 @@
-// Maps the positions in a store's queue to the parts that a node scans. Nodes of all releases must divide a queue in
+// Maps the positions in a store's queue to the parts that a node scans. All nodes must divide a queue in
 // the same way, or a deploy would leave parts unscanned.
 
 import type { QueueHeadsOptions } from '@actor/core/plugin';

@@ -1,5 +1,5 @@
-// Sends a reply to a queued ask again if a release that doesn't know such replies has made it a dead letter, as happens
-// during a long rollback. Its receiver would otherwise wait for ever.
+// Sends a reply to a queued ask again if an earlier release, which didn't know such replies, has left it as a dead
+// letter. Its receiver would otherwise wait for ever.
 
 import type { Runtime } from '@actor/core';
 import { queuedReplyName } from '@actor/core/internal';

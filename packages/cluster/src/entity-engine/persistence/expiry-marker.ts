@@ -5,7 +5,7 @@
 // ```
 //
 // The times are in base 36, and belong to the keys before the marker, newest first, without those of reminders. A key
-// with no time doesn't expire. A release that doesn't know the marker drops it as a write token, and retains the keys.
+// with no time doesn't expire.
 
 import { isOfReminder } from '@actor/core/internal';
 import { isMarker, type StoredEntry, writeTokenPrefix } from './stored-entry.ts';

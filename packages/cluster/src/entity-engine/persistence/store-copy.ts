@@ -11,7 +11,7 @@ export const tellsCopiesApart = (store: StoreIdentity): boolean =>
 
 /**
  * Returns true if `bound` has the id of `own`, and matches each field by which `own` identifies its copy. A
- * binding of an earlier release has none of those fields.
+ * binding in older data has none of those fields.
  */
 export const namesCopy = (bound: StoreIdentity, own: StoreIdentity): boolean =>
   bound.id === own.id && copyFields.every((field) => own[field] === undefined || own[field] === bound[field]);

@@ -59,15 +59,12 @@ export class StoreMonitor {
   }
 
   recordSave(key: string, bytes: number): void {
-    // Skip the record that holds all reminders of a shard. That record has a lower size limit than other
-    // values, so `recordReminderBytes` tracks it instead.
-    if (bytes >= this.#valueSizes.trackedMinBytes && isShardList(key) && key.endsWith(':reminders')) return;
     this.#valueSizes.set(key, bytes);
   }
 
   /**
    * Adds the size of an appended event to the tracked size of a per-shard record, such as a shard's list of
-   * reminders. The events of such a record may take as much space as its snapshot. An entity's events are
+   * remembered entities. The events of such a record may take as much space as its snapshot. An entity's events are
    * ignored, because an entity writes snapshots often enough to keep its tracked size accurate.
    */
   recordAppend(key: string, bytes: number): void {
@@ -76,11 +73,7 @@ export class StoreMonitor {
   }
 
   recordReminderWrite(key: string, times: StateTimes | undefined): void {
-    if (times !== undefined) this.recordReminderBytes(key, times.wake?.notes.length ?? 0);
-  }
-
-  recordReminderBytes(key: string, bytes: number): void {
-    this.#reminderSizes.set(key, bytes);
+    if (times !== undefined) this.#reminderSizes.set(key, times.wake?.notes.length ?? 0);
   }
 
   loadObserver(key: string): CallObserver {

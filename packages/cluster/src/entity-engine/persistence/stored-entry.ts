@@ -1,5 +1,5 @@
 // The layout of a stored snapshot, event or item: an array of the content, its deduplication keys, and markers.
-// A marker is a string with a reserved prefix, which a release that doesn't know it treats as a deduplication key.
+// A marker is a string with a reserved prefix.
 
 /**
  * The array that is serialized for a snapshot or an event: the state or event itself, followed by
@@ -29,15 +29,13 @@ export const blankTombstone: Tombstone = { receipts: [], reminders: [] };
  * The string that marks a stored record as a tombstone (a deleted state). It takes the place of the record's
  * first deduplication key, and is followed by the tokens of the reminders to delete.
  *
- * An older release treats it as an ordinary deduplication key, and keeps it when it saves a new state. So a
- * record with this marker is a tombstone only if it also has no state.
+ * Older data can have this marker beside a state, so a record with it is a tombstone only if it has no state.
  */
 export const tombstoneMarker = '$deleted';
 
 /**
  * The string that marks stored data as readable by older application versions too. It takes the place of the
- * record's last deduplication key, in the form `$since OLDEST_READER_VERSION WRITER_VERSION`. An older
- * library release treats it as an ordinary deduplication key.
+ * record's last deduplication key, in the form `$since OLDEST_READER_VERSION WRITER_VERSION`.
  *
  * In a snapshot, a space and the fields of a newer application version may follow (see newer-fields.ts).
  */

@@ -44,10 +44,7 @@ export interface Query {
   readonly descending: boolean;
   readonly limit: number;
   readonly after: string | undefined;
-  /**
-   * Whether the result may omit entities that the store can't list or index. Absent in requests from earlier
-   * releases.
-   */
+  /** Whether the result may omit entities that the store can't list or index. */
   readonly allowIncomplete?: boolean | undefined;
 }
 

@@ -18,10 +18,7 @@ export function recordArrival(envelope: Envelope, atMs: number): void {
   arrivalTimes.set(envelope, Math.min(atMs, arrivalTimes.get(envelope) ?? Infinity));
 }
 
-/**
- * Returns a copy of the message with a header that says how long it has waited. Use it only for target nodes
- * whose release understands that header.
- */
+/** Returns a copy of the message with a header that says how long it has waited. */
 export function withAgeHeader(envelope: Envelope, ageMs: number): Envelope {
   const { method, payload, sender, reply, headers } = envelope;
   if (Object.keys(headers ?? {}).length >= headersMax) return envelope;

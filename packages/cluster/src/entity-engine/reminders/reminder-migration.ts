@@ -1,5 +1,4 @@
-// Moves a shard's reminders from the single per-shard list to the records of their entities, once the state
-// store has an index and is upgraded.
+// Moves a shard's reminders from its list, which is an older format, to the records of their entities.
 //
 // The list is emptied last, and no reminder is sent or changed before that. So after a crash, the next owner
 // can repeat the migration.
@@ -27,8 +26,8 @@ export class ReminderMigration {
   }
 
   /**
-   * Resolves with false if a shard's list has no reminders and can't get any. An owner adds to a list only if it has
-   * loaded the list before the store's upgrade, so the lookup must follow the check of the upgrade.
+   * Resolves with false if a shard's list has no reminders and can't get any. A node of the previous release adds
+   * to a list only if it has loaded the list before this node's store started.
    */
   async mayHaveList(key: string, index: ReminderIndex): Promise<boolean> {
     const { hasAnyKey } = index.store.index;
@@ -38,21 +37,20 @@ export class ReminderMigration {
   }
 
   /**
-   * Migrates a shard's reminders, and resolves with the reminder store that the shard should use from now on.
-   * Resolves with the old list if the state store is not upgraded, or is too full for the migration. Keeping
-   * the list lets the application delete entities to free space.
+   * Migrates a shard's reminders, and resolves with its reminder store. Resolves with the list instead if the state
+   * store is too full.
    */
-  async run(shard: Shard, list: ReminderList, index: ReminderIndex): Promise<ReminderStore> {
-    list.markMigrationStarted();
+  async run(shard: Shard, list: ReminderList, index: ReminderIndex): Promise<ReminderStore | ReminderList> {
     const { ids } = list;
     try {
-      await forEachEntity(index, shard, ids, (record) => record.replace(list.of(record.id)));
+      await forEachEntity(index, shard, ids, (record) => record.replace(list.read(record.id)));
     } catch (error) {
       if (!isActorError(error, 'ACTOR_STORAGE_FULL')) throw error;
-      // The store is full, so undo the migration by removing the reminders that were already copied.
-      // Otherwise a reminder that is later removed from the list would fire again from its copy.
+      // Remove the copies, to free their space. A reminder that a deletion removes from the list would also fire from
+      // its copy.
       await forEachEntity(index, shard, ids, (record) => record.change({ id: record.id }));
-      const message = 'the store is too full to migrate a shard’s reminder list to its entities';
+      const message =
+        'the store is too full to migrate a shard’s reminder list to its entities; these reminders wait until you free space';
       this.#logger[this.#hasWarned ? 'debug' : 'warn']({ err: error, shard: shard.number }, message);
       this.#hasWarned = true;
       return list;

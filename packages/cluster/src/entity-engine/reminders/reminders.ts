@@ -12,7 +12,8 @@ import { Dispatcher, type DispatcherOptions } from './dispatcher.ts';
 import { ExpiryChecker, type ExpiryCheckerOptions } from './expiry-checker.ts';
 import { deadlineOf } from './expiry-rule.ts';
 import { EntityReminders, type EntityRemindersContext, type RemindedEntity } from './entity-reminders.ts';
-import { type RemindersByName, type ReminderCounts, expiryReminder } from './reminder.ts';
+import { type RemindersByName, type ReminderCounts, expiryReminder, renewalTokenOf } from './reminder.ts';
+import { ReminderList } from './reminder-list.ts';
 import { ReminderStores, type ReminderStoresOptions } from './reminder-stores.ts';
 import { ReminderFactory, type ReminderFactoryOptions, type SetReminderAttempt } from './reminder-factory.ts';
 import { toCurrentMessage, whyUndeliverable } from './reminder-message.ts';
@@ -98,16 +99,17 @@ export class Reminders implements EntityRemindersContext {
   }
 
   /**
-   * Resolves with the tokens of the reminders that must be removed separately when the entity is deleted. See
-   * {@link ReminderStore.renewalsOf}.
+   * Resolves with the tokens of the entity's reminders that are still in its shard's list. The write that deletes the
+   * entity can't remove those, so its tombstone names them.
    */
   async renewalsOf({ id, shard }: EntityLocation): Promise<readonly string[]> {
-    return (await this.stores.open(shard)).renewalsOf(id);
+    const opened = await this.stores.openStoreOrList(shard);
+    return opened instanceof ReminderList ? Array.from(opened.read(id).values(), renewalTokenOf) : [];
   }
 
   /** Removes the reminders of a deleted entity that have these tokens. See {@link ReminderStore.drop}. */
   async drop({ id, shard }: EntityLocation, renewals: readonly string[]): Promise<void> {
-    if (renewals.length > 0) await (await this.stores.open(shard)).drop(id, new Set(renewals));
+    if (renewals.length > 0) await (await this.stores.openStoreOrList(shard)).drop(id, new Set(renewals));
   }
 
   /** Sets a reminder without activating the entity. */
@@ -127,12 +129,12 @@ export class Reminders implements EntityRemindersContext {
 
   /** Resolves with the entity's reminders, earliest first. Their messages are as stored, and the caller migrates them. */
   async list({ id, shard }: EntityLocation): Promise<readonly Reminder[]> {
-    return this.#toPublicReminders(await (await this.stores.open(shard)).read(id));
+    return this.#toPublicReminders(await (await this.stores.openStoreOrList(shard)).read(id));
   }
 
   /** Resolves with the entity's `deleteAt`, or undefined if it has none. */
   async expiresAt({ id, shard }: EntityLocation): Promise<number | undefined> {
-    return deadlineOf(await (await this.stores.open(shard)).read(id));
+    return deadlineOf(await (await this.stores.openStoreOrList(shard)).read(id));
   }
 
   /** Resolves with a page of the reminders of all entities in the shard. */

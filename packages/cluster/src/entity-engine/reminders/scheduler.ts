@@ -152,7 +152,7 @@ export class ReminderScheduler {
     const due: DueAlarm[] = [];
     for (const [shard, store] of stores.listOpenStores()) {
       store.runMaintenance().catch((error: unknown) => {
-        logger.debug({ err: error, shard }, 'failed to compact the reminders of a shard');
+        logger.debug({ err: error, shard }, 'failed to count the reminders of a shard');
       });
       if (!store.isIdle) this.#scheduleCheck();
       due.push(...this.#findDueAlarms(shard, store));
@@ -238,7 +238,7 @@ export class ReminderScheduler {
     this.#storesBeingScanned.add(store);
     try {
       await this.#correctEachSchedule(shard, store, store.all(), jumpMs);
-      for await (const page of store.remindersSetAfter?.(runtime.wallMs()) ?? []) {
+      for await (const page of store.remindersSetAfter(runtime.wallMs())) {
         if (this.#isStopped || stores.get(shard) !== store) return;
         await this.#correctEachSchedule(shard, store, page, jumpMs);
         await yieldIfDue(runtime);

@@ -10,9 +10,7 @@
 //   records of `queue-codec.ts` follow.
 //
 // Key names, index rows and reminders are stored only after the state index has been enabled. Snapshots then
-// start with a marker record that is too short to hold a key, so that earlier releases reject them instead of
-// misreading a name as an event. The marker changes once the queue is enabled, so that releases without a
-// queue reject those snapshots too.
+// start with a marker record that is too short to hold a key. The marker changes once the queue is enabled.
 
 import { hash } from 'node:crypto';
 

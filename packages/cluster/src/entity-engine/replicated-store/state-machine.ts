@@ -1,10 +1,10 @@
 // The deterministic state machine that stores entity states, replicated on every node of a consensus group.
 //
-// At first it stores states only under a hash of their key, in the format of earlier releases. The `upgrade`
-// command enables the state index, and each state is then stored with its key's name. The
-// `enable` command of `queue-codec.ts` then enables the outbox queue and collection items. From then on, a
-// key's name is kept only while the key has data or pending reminders. After the `use-disk` command of
-// `disk-group.ts`, the machine is empty and rejects everything else.
+// It replays the logs of all releases, so it starts in the oldest format, with states only under a hash of their key.
+// The `upgrade` command of older logs enables the state index, and each state is then stored with its key's name. The
+// `enable` command of `queue-codec.ts`, which a store proposes when it starts, enables the index, the outbox queue and
+// collection items. From then on, a key's name is kept only while the key has data or pending reminders. After the
+// `use-disk` command of `disk-group.ts`, the machine is empty and rejects everything else.
 
 import { ActorError, type StateMachine } from '@actor/core';
 import { hasWake, type ListingChange, StateTable, type TableChanges } from '@actor/core/plugin';

@@ -102,9 +102,9 @@ export class ShardRecords<R> {
     return this.#entryOf(number);
   }
 
-  /** Loads the record again after `before` has resolved. Callers of `loadNow` wait for the new record. */
-  reload(shard: Shard, before: Promise<void>): void {
-    if (shard.get(this.#entryShardKey) !== undefined) void this.#load(shard, before);
+  /** Loads the record again after `before` has resolved. Callers of `loadNow` wait for the new record. It never rejects. */
+  async reload(shard: Shard, before: Promise<void>): Promise<void> {
+    if (shard.get(this.#entryShardKey) !== undefined) await this.#load(shard, before);
   }
 
   /** Yields the loaded records with the numbers of their shards. */

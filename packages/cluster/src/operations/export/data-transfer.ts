@@ -2,7 +2,7 @@
 // entity types they store: before each request, and again afterwards if the result depends on that mode. A request about
 // one entity goes to that entity's owner, and a later page of an export to the node that has read the first.
 
-import { ActorError, isActorError, type Member, type NodeId } from '@actor/core';
+import { ActorError, type Member, type NodeId } from '@actor/core';
 import { shardOf } from '@actor/core/internal';
 import type { Entities } from '../../entity-engine/entities/entities.ts';
 import { entityAddress } from '../../entity-engine/context/entity-address.ts';
@@ -135,18 +135,7 @@ export class DataTransfer {
   }
 
   async #askMember(nodeId: NodeId, name: string, request: object, timeoutMs: number): Promise<unknown> {
-    try {
-      return await this.#options.incarnation().askPeer(nodeId, name, request, timeoutMs);
-    } catch (error) {
-      const isOld =
-        isActorError(error, 'ACTOR_PROTOCOL_MISMATCH') ||
-        (isActorError(error) && error.message.startsWith('Unknown console request'));
-      throw isOld
-        ? transferRefused(
-            `${nodeId} runs a release of @actor/cluster without export and import. Upgrade that node.`,
-          )
-        : error;
-    }
+    return this.#options.incarnation().askPeer(nodeId, name, request, timeoutMs);
   }
 
   #report(): MemberReport {

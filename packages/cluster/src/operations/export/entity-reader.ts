@@ -85,7 +85,7 @@ export class EntityReader {
     return [formatLine({ record: 'deleted-keys', type, shard, shards, atMs, hashes })];
   }
 
-  /** Resolves with a shard's list of reminders, which a store has until it is upgraded. */
+  /** Resolves with a shard's list of reminders, an older format that is converted when the shard next opens. */
   reminderListOf(shard: number): Promise<ReadonlyMap<string, RemindersByName>> {
     const list = this.#reminderLists.get(shard) ?? this.readShardList('reminders', shard, new Map());
     this.#reminderLists.set(shard, list);

@@ -43,7 +43,7 @@ const waitingExportsMax = 1_000;
 /** How long an export waits for others to end. It is below the timeout of a forwarded request. */
 const waitMaxMs = 40_000;
 
-/** Returns undefined for a cursor that no attempt has issued, such as one of an earlier release. */
+/** Returns undefined for a cursor that no attempt has issued. */
 export function parseCursor(text: string | undefined): Cursor | undefined {
   try {
     const cursor = JSON.parse(text ?? '{}') as Cursor;

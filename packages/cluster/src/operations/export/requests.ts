@@ -93,7 +93,7 @@ export interface ImportResult {
   readonly parts?: readonly EntityKey[] | undefined;
   /** The parts that the replaced entities had, and no longer have. Remove each with an empty `entity` record. */
   readonly obsoleteParts?: readonly EntityKey[] | undefined;
-  /** What this request has found. The sums over an attempt show how the stores differ from the file. Earlier releases omit it. */
+  /** What this request has found. The sums over an attempt show how the stores differ from the file. */
   readonly counts?:
     | {
         /** The entities of the batch whose expiry time has passed. */

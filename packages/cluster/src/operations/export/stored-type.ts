@@ -94,7 +94,7 @@ export async function requireCompleteIndex(type: StoredType): Promise<StateIndex
   const unnamed = unnamedStates?.count ?? (await index.countUnnamed?.()) ?? 0;
   if (unnamed === 0 || config.ignoreUnnamedStates) return index;
   throw transferRefused(
-    `An export of "${name}" could miss entities: an earlier release stored ${unnamed} of the store's states without their ids. Run the CLI command "upgrade", and send each of those entities any message. If they belong to an entity type that you have removed, set ignoreUnnamedStates: true in the options of entities() or workflows().`,
+    `An export of "${name}" could miss entities: an earlier release stored ${unnamed} of the store's states without their ids. Send each of those entities any message. If they belong to an entity type that you have removed, set ignoreUnnamedStates: true in the options of entities() or workflows().`,
   );
 }
 
