@@ -194,8 +194,7 @@ export class GossipDriver {
     const { members } = this.protocol;
     const row = members.find(to.nodeId);
     const isMember = row !== undefined && members.isLive(row);
-    const isSameIncarnation = isMember && members.incarnation(row) === to.incarnation;
-    this.#links.send(to, message, isSameIncarnation ? members.about(row).datagrams : undefined);
+    this.#links.send(to, message);
     if (!isMember) return;
     // The `send` call above stored `to.address` in the address book, which all plugins share. That address
     // may be outdated, for example if it came from a peer's ping request. Restore the address from the member

@@ -102,30 +102,6 @@ test("a peer's host name is resolved once per incarnation, not for each datagram
   expect(machine.renewed).toEqual(['node-b', 'node-b']);
 });
 
-/** Returns the version of the last datagram that the machine sent. */
-const versionOf = ({ sent }: Machine): number | undefined => sent.at(-1)?.[0];
-
-test('a node sends the new datagram format (version 2) only to peers that are known to support it', async () => {
-  const [a, b] = [new Machine({ host: 'a', port: 1 }), new Machine({ host: 'b', port: 1 }, 'b')];
-  const [toB, toA] = [await a.start(), await b.start()];
-  const [lifeOfA, lifeOfB] = [
-    { nodeId: 'a', incarnation: 1, address: a.host.address() },
-    { nodeId: 'b', incarnation: 1, address: b.host.address() },
-  ];
-  const versions: unknown[] = [];
-  toB.send(lifeOfB, Uint8Array.of(1));
-  versions.push(versionOf(a));
-  b.receive(lifeOfA.address, a.sent[0] ?? new Uint8Array());
-  toA.send(lifeOfA, Uint8Array.of(2));
-  versions.push(versionOf(b));
-  toB.send({ ...lifeOfB, incarnation: 2 }, Uint8Array.of(3), 2);
-  versions.push(versionOf(a));
-  // The peer has restarted with the previous release.
-  toA.send({ ...lifeOfA, incarnation: 2 }, Uint8Array.of(4));
-  versions.push(versionOf(b));
-  expect(versions).toEqual([1, 2, 2, 1]);
-});
-
 test('a node that is rolled back to a VM image does not have its new datagrams rejected as replays', async () => {
   const simulation = new Simulation();
   const b = new Machine({ host: 'b', port: 1 }, 'b');

@@ -95,12 +95,11 @@ test('no datagram exceeds the packet size with large metadata, and larger messag
   expect(Math.max(...world.sizes)).toBeLessThanOrEqual(1_400);
 });
 
-test('nodes use the old datagram format (version 1) only while joining, and version 2 afterwards', async () => {
+test('nodes send only datagrams of version 2, also while they join', async () => {
   const world = new World();
   await world.cluster(['a', 'b', 'c', 'd', 'e', 'f'], { udp });
   await world.simulation.advance(10_000);
-  expect(world.versions.filter((version) => version === 1).length).toBeLessThanOrEqual(5);
-  expect(world.versions.filter((version) => version === 2).length).toBeGreaterThan(100);
+  expect(new Set(world.versions)).toEqual(new Set([2]));
 });
 
 test('oversized or unserializable metadata, values, keys and events are rejected by the call', async () => {

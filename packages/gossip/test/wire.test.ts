@@ -100,8 +100,7 @@ test('decoding an encoded message returns the original message', () => {
   );
 });
 
-test('an "alive" message from the first release is decoded and re-encoded unchanged', () => {
-  // These bytes were encoded by the first release.
+test('an "alive" message of a node without UDP is decoded and re-encoded unchanged', () => {
   const released = '01bd2fa45d01620000010101011900016103010831302e302e302e31500901047a6f6e6500017a04';
   const read = decodeMessage(Buffer.from(released, 'hex'), limits);
   const [member] = read.rumours;
@@ -143,7 +142,11 @@ test('decoding truncated, corrupted or random bytes always throws ACTOR_BAD_FRAM
 const from = { nodeId: 'a', incarnation: 3, address: { host: '10.0.0.1', port: 80 } };
 const random = (length: number): Uint8Array => Uint8Array.from({ length }, (_, at) => at * 7);
 const sealed = { from, to: 7, number: 1, message: Uint8Array.of(1, 2, 3) };
-const versions = [1, 2];
+/** What 4187d223 sends for `sealed` in the versions 1 and 2, with the secret "one secret for two clusters". */
+const [releasedVersion1, releasedVersion2] = [
+  '0100070e151c232a31383f464d2027fa43d12e92cc71ab0235ca273d75689b65c3f0a26f02fb6b071adc6f45522adef690',
+  '020000000000012a31383f464d545b626970777e858c939aa1c926881a54fdddc7ab7bd28731163b62251e40c6fc70320e72dceb2fe43005e1a29ad3df',
+].map((hex) => Buffer.from(hex, 'hex')) as [Buffer, Buffer];
 
 test('no datagram is lost during key rotation, whichever node switches first', () => {
   const [old, next] = ['the old secret of all', 'the new secret of all'];
@@ -151,9 +154,7 @@ test('no datagram is lost during key rotation, whichever node switches first', (
   const nodes = rings.map((ring) => new Envelopes(ring, 'shop', random));
   const allUnderstand = (): void => {
     for (const one of nodes)
-      for (const other of nodes)
-        for (const version of versions)
-          expect([...other.open(one.seal(sealed, version)).message]).toEqual([1, 2, 3]);
+      for (const other of nodes) expect([...other.open(one.seal(sealed)).message]).toEqual([1, 2, 3]);
   };
   for (const step of ['add', 'use'] as const) {
     for (const ring of rings) {
@@ -166,15 +167,13 @@ test('no datagram is lost during key rotation, whichever node switches first', (
     allUnderstand();
   }
   const stranger = new Envelopes(new Keyring(old), 'shop', random);
-  for (const version of versions)
-    expect(() => nodes[0]?.open(stranger.seal(sealed, version))).toThrow(/another secret/);
+  expect(() => nodes[0]?.open(stranger.seal(sealed))).toThrow(/another secret/);
 });
 
 test('a datagram from another cluster or a modified datagram is rejected', () => {
   const ring = new Keyring('one secret for two clusters');
   const [shop, bank] = [new Envelopes(ring, 'shop', random), new Envelopes(ring, 'bank', random)];
-  for (const version of versions) {
-    const datagram = shop.seal(sealed, version);
+  for (const datagram of [releasedVersion1, shop.seal(sealed)]) {
     expect(() => bank.open(datagram)).toThrow(/another cluster/);
     for (let at = 0; at < datagram.length; at += 1) {
       const changed = Uint8Array.from(datagram);
@@ -185,18 +184,11 @@ test('a datagram from another cluster or a modified datagram is rejected', () =>
   }
 });
 
-test('version 1 datagrams stay compatible with those of the first release', () => {
+test('datagrams are compatible with those of the previous release', () => {
   const shop = new Envelopes(new Keyring('one secret for two clusters'), 'shop', random);
-  // The first release encrypted these bytes from the same packet and nonce.
-  const released = Buffer.from(
-    '0100070e151c232a31383f464d2027fa43d12e92cc71ab0235ca273d75689b65c0b015da4b5ded24197a67c513d44b12',
-    'hex',
-  );
-  expect(shop.open(released)).toEqual({ ...sealed, message: Buffer.of(1, 2, 3), opens: 1 });
-  const today = Buffer.from(shop.seal(sealed, 1));
-  expect(today).toHaveLength(released.length + 1);
-  expect(today.subarray(0, released.length - 16)).toEqual(released.subarray(0, -16));
-  expect(shop.open(today).opens).toBe(2);
+  for (const datagram of [releasedVersion1, releasedVersion2])
+    expect(shop.open(datagram)).toEqual({ ...sealed, message: Buffer.of(1, 2, 3) });
+  expect(Buffer.from(shop.seal(sealed))).toEqual(releasedVersion2);
 });
 
 test('each version 2 datagram is encrypted with its own key', () => {
@@ -207,10 +199,10 @@ test('each version 2 datagram is encrypted with its own key', () => {
     return nonce;
   });
   for (let count = 0; count < 10; count += 1)
-    keyed.add(Buffer.from(shop.seal(sealed, 2)).subarray(25).toString('hex'));
+    keyed.add(Buffer.from(shop.seal(sealed)).subarray(25).toString('hex'));
   expect(keyed.size).toBe(10);
   // Simulate two machines that generate the same random bytes at different times.
-  const [one, other] = [shop.seal({ ...sealed, number: 5 }, 2), shop.seal({ ...sealed, number: 6 }, 2)];
+  const [one, other] = [shop.seal({ ...sealed, number: 5 }), shop.seal({ ...sealed, number: 6 })];
   expect(Buffer.from(one).subarray(1, 25)).not.toEqual(Buffer.from(other).subarray(1, 25));
 });
 
@@ -230,7 +222,7 @@ test('a secret is accepted with or without a trailing newline', () => {
     (end) => new Envelopes(new Keyring(`the secret of all nodes${end}`), 'shop', random),
   );
   for (const one of nodes)
-    for (const other of nodes) expect([...other.open(one.seal(sealed, 2)).message]).toEqual([1, 2, 3]);
+    for (const other of nodes) expect([...other.open(one.seal(sealed)).message]).toEqual([1, 2, 3]);
 });
 
 test('a decoded message does not share memory with its input buffer', () => {

@@ -13,10 +13,7 @@ interface MemberVersion {
 export interface About {
   readonly address: NodeAddress;
   readonly metadata: Metadata;
-  /**
-   * The highest version of the UDP datagram format that the member can decrypt. Nodes that run the oldest
-   * version of this package neither set nor forward this field.
-   */
+  /** The highest version of the UDP datagram format that the member can decrypt. Only the previous release uses it. */
   readonly datagrams?: number | undefined;
 }
 

@@ -11,11 +11,8 @@ export interface Links {
   readonly messageMaxBytes: number;
   /** Starts receiving messages. `linked` is called when a connection opens or closes. */
   start(receive: MessageHandler, linked: (peer: PeerIdentity, up: boolean) => void): Promise<void>;
-  /**
-   * Sends a message on a best-effort basis.
-   * @param opens - The highest datagram version that the receiver can decrypt, according to the member table.
-   */
-  send(to: Recipient, message: Uint8Array, opens?: number): void;
+  /** Sends a message on a best-effort basis. */
+  send(to: Recipient, message: Uint8Array): void;
   stop(): Promise<void>;
 }
 

@@ -4,7 +4,7 @@ import { formatAddress, type NodeAddress } from '@actor/core';
 import type { DatagramPort, MembershipContext, PeerIdentity } from '@actor/core/plugin';
 import type { Recipient } from '../core/index.ts';
 import { ChannelLinks, type Links, type MessageHandler } from '../driver/links.ts';
-import { Envelopes, type OpenedPacket } from './envelope.ts';
+import { Envelopes, type Packet } from './envelope.ts';
 import type { Secrets } from './keyring.ts';
 import { ReplayWindow } from './replay-window.ts';
 
@@ -52,7 +52,7 @@ export class DatagramLinks implements Links {
     await this.#oversizedMessageLinks.start(receive, linked);
   }
 
-  send(to: Recipient, message: Uint8Array, opens = 1): void {
+  send(to: Recipient, message: Uint8Array): void {
     if (message.length > this.messageMaxBytes) return this.#oversizedMessageLinks.send(to, message);
     // Derive the sequence number from the wall clock. Receivers reject numbers that they have seen, and a
     // plain counter would repeat old ones after a VM is restored from an image.
@@ -62,7 +62,7 @@ export class DatagramLinks implements Links {
     // A restarted process may be on another machine, so resolve its host name again.
     if (!peer.isSentTo) this.#port?.renew?.(to.address.host);
     peer.isSentTo = true;
-    this.#port?.send(to.address, this.#envelopes.seal(packet, Math.max(opens, peer.opens)));
+    this.#port?.send(to.address, this.#envelopes.seal(packet));
   }
 
   async stop(): Promise<void> {
@@ -86,18 +86,15 @@ export class DatagramLinks implements Links {
   }
 
   /** Returns false for a replayed datagram, or one addressed to another incarnation of this node. */
-  #passesReplayCheck({ from, to, number, opens }: OpenedPacket): boolean {
-    if (to !== this.#self.incarnation) return false;
-    const peer = this.#getPeerState(from);
-    peer.opens = opens;
-    return peer.window.accept(number);
+  #passesReplayCheck({ from, to, number }: Packet): boolean {
+    return to === this.#self.incarnation && this.#getPeerState(from).window.accept(number);
   }
 
   #getPeerState({ nodeId, incarnation }: Pick<PeerIdentity, 'nodeId' | 'incarnation'>): DatagramPeer {
     const peerKey = `${nodeId}#${incarnation}`;
     const known = this.#peers.get(peerKey);
     if (known !== undefined) return known;
-    const peer = { window: new ReplayWindow(), opens: 1, isSentTo: false };
+    const peer = { window: new ReplayWindow(), isSentTo: false };
     this.#peers.set(peerKey, peer);
     const [oldest] = this.#peers.keys();
     if (this.#peers.size > trackedPeersMax && oldest !== undefined) this.#peers.delete(oldest);
@@ -126,7 +123,5 @@ export class DatagramLinks implements Links {
 interface DatagramPeer {
   /** The sequence numbers already received from the peer. */
   readonly window: ReplayWindow;
-  /** The highest datagram version that the peer says it can decrypt. */
-  opens: number;
   isSentTo: boolean;
 }

@@ -3,9 +3,9 @@
 // highest supported version. The cluster name is authenticated data, so datagrams from another cluster are
 // rejected.
 //
-// Format version 1 has a 12-byte nonce and one key for all messages. The oldest version of this package
-// supports only that format. Format version 2 has a 24-byte nonce, from which a key is derived for each
-// message.
+// Format version 2 has a 24-byte nonce, from which a key is derived for each message. Version 1 has a 12-byte
+// nonce and one key for all messages. It is only read: the previous release sends it until it has learned the
+// receiver's highest version, from a datagram or a rumour.
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { lineEndVariants, type PeerIdentity } from '@actor/core/plugin';
 import { bad, ByteReader, ByteWriter, readAddress, readCount, readNodeId } from '@actor/core/membership';
@@ -31,11 +31,6 @@ export interface Packet {
   readonly message: Uint8Array;
 }
 
-export interface OpenedPacket extends Packet {
-  /** The highest datagram version that the sender can decrypt. */
-  readonly opens: number;
-}
-
 export class Envelopes {
   readonly #keyring: Secrets;
   readonly #clusterName: string;
@@ -54,15 +49,12 @@ export class Envelopes {
     const packet = { from, to: maxNumber, number: maxNumber, message: new Uint8Array() };
     // Measure the overhead by encrypting an empty message. The message is preceded by its length, which takes
     // one byte for an empty message and two for a real one, so add one byte.
-    return this.seal(packet, latestDatagramVersion).length + 1;
+    return this.seal(packet).length + 1;
   }
 
-  /**
-   * Encrypts a packet.
-   * @param opens - The highest datagram version that the receiver can decrypt.
-   */
-  seal({ from, to, number, message }: Packet, opens: number): Uint8Array {
-    const version = opens >= latestDatagramVersion ? latestDatagramVersion : 1;
+  /** Encrypts a packet. */
+  seal({ from, to, number, message }: Packet): Uint8Array {
+    const version = latestDatagramVersion;
     const { host, port } = from.address;
     const content = new ByteWriter().text(from.nodeId).whole(from.incarnation).text(host).whole(port);
     content.whole(to).whole(number).bytes(message).byte(latestDatagramVersion);
@@ -70,7 +62,7 @@ export class Envelopes {
     const wireNonce = Buffer.from(this.#randomBytes(nonceBytesByVersion[version]));
     // Start the nonce with the sequence number, which follows the wall clock. VMs restored from one image may
     // generate the same random bytes, but are unlikely to do so in the same millisecond.
-    if (version > 1) wireNonce.writeUIntBE(number % 2 ** 48, 0, 6);
+    wireNonce.writeUIntBE(number % 2 ** 48, 0, 6);
     const { key, nonce } = this.#getKeyDeriver(secret, version)(wireNonce);
     const cipher = createCipheriv(cipherName, key, nonce).setAAD(this.#associatedData(version));
     const sealed = [cipher.update(content.finish()), cipher.final()];
@@ -82,13 +74,10 @@ export class Envelopes {
    * @throws {@link ActorError} ACTOR_BAD_FRAME if it was not encrypted for this cluster with one of the
    * secrets.
    */
-  open(datagram: Uint8Array): OpenedPacket {
+  open(datagram: Uint8Array): Packet {
     const input = new ByteReader(this.#decrypt(datagram));
     const from = { nodeId: readNodeId(input), incarnation: readCount(input), address: readAddress(input) };
-    const packet = { from, to: input.whole(), number: input.whole(), message: input.bytes(datagramMaxBytes) };
-    // The last byte is the highest datagram format that the sender can decrypt. The oldest version of this
-    // package omits that byte, and supports only format 1.
-    return { ...packet, opens: input.isDone ? 1 : input.byte() };
+    return { from, to: input.whole(), number: input.whole(), message: input.bytes(datagramMaxBytes) };
   }
 
   #decrypt(datagram: Uint8Array): Uint8Array {
