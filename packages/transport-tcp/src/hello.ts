@@ -40,12 +40,9 @@ export interface Hello extends LocalNode {
   readonly versionMax: number;
   /** The reason for a refusal, or `none` in other messages. */
   readonly reason: RefusalReason;
-  /** The claim that goes with a refusal. See `ClusterTraits.onForeignNode`. Earlier releases omit it. */
+  /** The claim that goes with a refusal. See `ClusterTraits.onForeignNode`. */
   readonly claimMs?: number | undefined;
-  /**
-   * In a refusal of an unknown link, the address of the node with the dialer's id to which the sender has a link.
-   * Earlier releases omit it.
-   */
+  /** In a refusal of an unknown link, the address of the node with the dialer's id to which the sender has a link. */
   readonly linkedAddress?: NodeAddress | undefined;
   readonly features: number;
   readonly lane: Lane;

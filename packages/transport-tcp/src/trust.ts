@@ -87,22 +87,6 @@ export function assertUsableCertificate(
   );
 }
 
-/**
- * Rejects a new secret that differs from the old one only in a trailing newline. Peers that run an older
- * version of this package treat the two as different secrets, and would refuse this node.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID
- */
-export function rejectNewlineOnlyChange(before: TcpSettings, after: TcpSettings): void {
-  const [oldSecrets, newSecrets] = [before.secrets.map(toLatin1), after.secrets.map(toLatin1)];
-  const stripNewline = (secret: string): string => secret.replace(/\r?\n$/, '');
-  const removed = oldSecrets.filter((secret) => !newSecrets.includes(secret)).map(stripNewline);
-  if (!newSecrets.some((secret) => !oldSecrets.includes(secret) && removed.includes(stripNewline(secret))))
-    return;
-  const why =
-    'would replace a secret with one that differs only in a trailing newline, which the other nodes may not accept';
-  throw invalidOption('transport.secret', why);
-}
-
 /** Returns whether the change removes a secret or CA that was accepted before. */
 export function revokesSecretOrCa(before: TcpSettings, after: TcpSettings): boolean {
   const kept = new Set(trustedCredentials(after));

@@ -75,7 +75,6 @@ test('a change that would lock the node out or disable authentication is rejecte
       'none of the authorities',
     ],
     [withTls, { secret }, 'started without this option'],
-    [withSecret, { secret: [`${secret}\n`, newSecret] }, 'only in a trailing newline'],
     [withSecret, { secret: null }, 'not null'],
     [withSecret, { secret: [] }, 'empty array'],
     [withSecret, { secret: [secret, 'horse'] }, 'fewer than 16 bytes'],
@@ -88,6 +87,13 @@ test('a change that would lock the node out or disable authentication is rejecte
     expect(error).toMatchObject({ code: 'ACTOR_CONFIG_INVALID', message: expect.stringContaining(why) });
     expect(inspect(error, { depth: 9 })).not.toMatch(/horse|PRIVATE KEY/);
   }
+});
+
+test('a node whose secret gains a trailing newline at runtime still reaches its peers', async () => {
+  const [a, b] = [await start({ secret }, { nodeId: 'a' }), await start({ secret }, { nodeId: 'b' })];
+  change(a, { secret: `${secret}\n` });
+  await sendAndWait(a, b);
+  await sendAndWait(await start({ secret }, { nodeId: 'c' }), a);
 });
 
 test('changed limits apply to existing and new links', async () => {
