@@ -231,8 +231,8 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   }
 
   /**
-   * The time at which the cluster was bootstrapped, in microseconds since 1970. It is undefined if an earlier
-   * release bootstrapped the cluster. See {@link Consensus}.
+   * The time at which the cluster was bootstrapped, in microseconds since 1970. It is undefined if the cluster
+   * has stored no such time. See {@link Consensus}.
    */
   get foundedUs(): number | undefined {
     return this.#node.bootstrapTime.us;

@@ -1,12 +1,12 @@
-import { ActorError, silentLogger } from '@actor/core';
+import { silentLogger } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { readRequest } from '../src/snapshot/snapshot-file.ts';
 import { SnapshotStreams } from '../src/snapshot/snapshot-streams.ts';
 import { pieces, snapshotKey, SnapshotNode, state } from './snapshot-node.ts';
 
-/** Downloads a stream, and returns whether it arrived unchanged. `check` may reject a request. */
-async function arrivesWhole(bytes: number, check?: (request: Uint8Array) => void): Promise<boolean> {
+/** Downloads a stream, and returns whether it arrived unchanged. */
+async function arrivesWhole(bytes: number): Promise<boolean> {
   const [node, key, data] = [
     new SnapshotNode(new Simulation(), 'follower'),
     snapshotKey(7),
@@ -20,10 +20,8 @@ async function arrivesWhole(bytes: number, check?: (request: Uint8Array) => void
     chunkBytes: 20_000,
     capture: () => ({ key, configuration: Uint8Array.of(1), view }),
   });
-  const fetch = async (request: Uint8Array): Promise<Uint8Array> => {
-    check?.(request);
-    return streams.serve(readRequest(request), node.name);
-  };
+  const fetch = async (request: Uint8Array): Promise<Uint8Array> =>
+    streams.serve(readRequest(request), node.name);
   await node.settle(node.transfer.download(key, fetch));
   return data.equals(await node.read(key));
 }
@@ -35,13 +33,3 @@ test.each([0, 8_187, 8_188, 8_189, 20_000, 90_000])(
     expect(await arrivesWhole(bytes)).toBe(true);
   },
 );
-
-test('an earlier release rejects one round of slices, and is then asked for whole chunks', async () => {
-  let rejections = 0;
-  const isWhole = await arrivesWhole(90_000, ({ length }) => {
-    if (length === 21 || length === 41) return;
-    rejections += 1;
-    throw new ActorError('ACTOR_BAD_FRAME', 'Received a malformed snapshot request.');
-  });
-  expect({ isWhole, rejections }).toEqual({ isWhole: true, rejections: 5 });
-});

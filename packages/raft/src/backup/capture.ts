@@ -44,7 +44,6 @@ export async function captureGroups(options: CaptureOptions): Promise<readonly C
     await catchUp();
     const held = [...groups.values()];
     const holdEndMs = runtime.monotonicMs() + holdMs;
-    // Wait for no reply, because a leader of an earlier release sends none.
     if (findUnopenedGroup(groups) === undefined) for (const { client } of held) client.requestHold(true);
     try {
       let before = await catchUp();
@@ -94,7 +93,7 @@ function timeoutError(unopened: string | undefined): ActorError {
     );
   return new ActorError(
     'ACTOR_ASK_TIMEOUT',
-    'The backup found no instant at which this node had applied all writes. Check that no Raft leader runs an earlier release, or back up the leader.',
+    'The backup found no instant at which this node had applied all writes. Retry, or back up the leader.',
     { outcome: 'none' },
   );
 }

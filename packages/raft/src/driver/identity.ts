@@ -16,10 +16,7 @@ import type { Journal } from './journal.ts';
 
 export interface IdentityRecord {
   readonly id: PeerId;
-  /**
-   * The id of the node that uses this disk. It is absent in records written by early versions of this
-   * package.
-   */
+  /** The id of the node that uses this disk, if it is known. */
   readonly nodeId?: NodeId | undefined;
   /**
    * The node id and member id that the disk had before it was started under a different node id. They are
@@ -27,10 +24,7 @@ export interface IdentityRecord {
    */
   readonly former?: { readonly id: PeerId; readonly nodeId: NodeId } | undefined;
   readonly founding?: BootstrapState | undefined;
-  /**
-   * The last known log position that each voter has acknowledged. The field may be absent, because the oldest
-   * version of this package doesn't know it and omits it when it rewrites the identity record.
-   */
+  /** The last known log position that each voter has acknowledged. */
   readonly watermarks?: readonly Watermark[] | undefined;
   /**
    * One record for each time that a node started as the only voter of a group. Each record has a random id,
@@ -103,9 +97,8 @@ export class Identity {
     this.#runtime = runtime;
     this.#record = readIdentity(log) ?? { id: randomMemberId(runtime), nodeId, version: 0 };
     // The `sole` field lists the groups in which this node is the only voter, each with the term in which
-    // that was last confirmed. An older version of this package doesn't update the field. If a group's log
-    // has a different term, such a version has run on this disk and may have added voters. Discard the item
-    // for that group.
+    // that was last confirmed. If a group's log has a different term, the log was written without updating
+    // the field, and may have gained voters. Discard the item for that group.
     const sole = Object.entries(this.#record.sole ?? {}).filter(
       ([number, { term }]) => log.state(Number(number)).hardState.term === term,
     );

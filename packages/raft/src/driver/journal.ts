@@ -34,11 +34,6 @@ const retryBackoff: Backoff = { minMs: 100, maxMs: 2_000 };
 export class Journal {
   readonly #options: JournalOptions;
   readonly #writeSecondsHistogram: Histogram;
-  /**
-   * The histogram of write durations in milliseconds. It duplicates `#writeSecondsHistogram` under the metric's older
-   * name.
-   */
-  readonly #writeMsHistogram: Histogram;
   #queue: QueuedWrite[] = [];
   #isWriting = false;
   #writtenBytes = 0;
@@ -51,7 +46,6 @@ export class Journal {
     const { metrics } = options.context;
     const help = 'Time until a write to the Raft log is durable.';
     this.#writeSecondsHistogram = metrics.histogram('actor_raft_write_duration_seconds', help);
-    this.#writeMsHistogram = metrics.histogram('actor_raft_write_ms', help);
   }
 
   /** The ACTOR_STORAGE_FULL error that currently blocks writes, if any. */
@@ -100,9 +94,7 @@ export class Journal {
       const startMs = runtime.monotonicMs();
       try {
         await log.append(items.map(({ write }) => write));
-        const ms = runtime.monotonicMs() - startMs;
-        this.#writeSecondsHistogram.record(ms / 1_000);
-        this.#writeMsHistogram.record(ms);
+        this.#writeSecondsHistogram.record((runtime.monotonicMs() - startMs) / 1_000);
         this.#writeError = undefined;
         this.#consecutiveFailures = 0;
         for (const { bytes } of items) this.#writtenBytes += bytes;

@@ -188,8 +188,8 @@ const isNeededForQuorum = (configuration: Configuration, id: PeerId): boolean =>
 
 function findPreviousOwner({ identity, groups: [control] }: Disk, nodeId: NodeId): NodeId | undefined {
   if (identity.nodeId === nodeId) return undefined;
-  // Find out which node used this disk last. The identity record may be missing that node id or have an
-  // outdated one, because the oldest version of this package never writes it. So also check which node the
+  // Find out which node used this disk last. A stored identity record may lack that node id or have an
+  // outdated one. So also check which node the
   // membership configuration lists for this disk's member id.
   const place = control?.configuration.places[identity.id];
   const listed = place === undefined ? undefined : parseMemberAddress(place).nodeId;

@@ -9,16 +9,16 @@ export interface MembershipRequest {
   readonly group: number;
   readonly id: PeerId;
   readonly place: string;
-  /** The last index of the node's log. It is absent if the node runs the oldest version of this package. */
-  readonly lastIndex?: number | undefined;
+  /** The last index of the node's log. */
+  readonly lastIndex: number;
   /** The member id that this disk had when it belonged to another node. */
   readonly formerId?: PeerId | undefined;
   /**
    * Whether the node wants to stop, and is asking whether it must first wait for another node to take over
-   * its vote. A leader that runs the oldest version of this package ignores this field.
+   * its vote.
    */
   readonly isStopping?: boolean;
-  /** Whether the node asks not to lead or vote, as far as others can take over. Leaders of earlier releases ignore it. */
+  /** Whether the node asks not to lead or vote, as far as others can take over. */
   readonly isImpaired?: boolean;
 }
 
@@ -35,10 +35,7 @@ const joinStatuses: readonly JoinStatus[] = ['applicant', 'member', 'settled'];
 export const encodeJoinStatus = (status: JoinStatus): Uint8Array =>
   Uint8Array.of(joinStatuses.indexOf(status));
 
-/**
- * Decodes the leader's reply to a join request. Returns undefined if the reply is empty, which means that the
- * leader runs the oldest version of this package.
- */
+/** Decodes the leader's reply to a join request. Returns undefined if it is malformed. */
 export const decodeJoinStatus = (bytes: Uint8Array): JoinStatus | undefined => joinStatuses[bytes[0] ?? -1];
 
 export const encodeMembershipRequest = (request: MembershipRequest): Uint8Array =>
@@ -51,7 +48,7 @@ export const encodeMembershipRequest = (request: MembershipRequest): Uint8Array 
 export function decodeMembershipRequest(bytes: Uint8Array, from: NodeId): MembershipRequest {
   try {
     const request = JSON.parse(new TextDecoder().decode(bytes)) as MembershipRequest;
-    const { clusterId, group, id, place, lastIndex = 0, formerId = 0, isStopping = false } = request;
+    const { clusterId, group, id, place, lastIndex, formerId = 0, isStopping = false } = request;
     const hasValidNumbers = [group, id, lastIndex, formerId].every(
       (number) => Number.isSafeInteger(number) && number >= 0,
     );

@@ -87,7 +87,7 @@ export class MessageTransport {
   /**
    * Records the node on which a member runs.
    * @returns False if a different, connected node already has this member id. That happens if `nodeId` runs
-   * an earlier release on a copy of the other node's disk.
+   * on a copy of the other node's disk.
    */
   registerMember(id: PeerId, nodeId: NodeId): boolean {
     const known = this.#nodeIdByMember.get(id);

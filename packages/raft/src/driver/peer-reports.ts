@@ -10,7 +10,7 @@ import { controlGroup } from './replica.ts';
 
 /**
  * A status report from a peer. `id` is the peer's Raft member id, and `claim` is its priority if two nodes
- * have that id. Both are undefined if the peer runs an older version of this package.
+ * have that id. Both are undefined if the report didn't fit into the peer's frame.
  */
 export interface PeerReport extends PeerLogSummary {
   readonly id: PeerId | undefined;

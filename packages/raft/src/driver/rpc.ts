@@ -2,7 +2,7 @@
 // request id and a 1-byte method, followed by the request, the response, or an error as JSON.
 //
 // An inquiry is only a header, and asks whether the peer is still serving a request. Frames arrive in order, so if the
-// peer isn't, the request or its response was lost, and the peer responds with an error. Earlier releases ignore it.
+// peer isn't, the request or its response was lost, and the peer responds with an error.
 import { ActorError, actorErrorCodes, isActorError, type NodeId, type Runtime } from '@actor/core';
 import {
   type Channel,

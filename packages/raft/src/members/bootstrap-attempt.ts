@@ -16,8 +16,7 @@ export interface Proposer {
   /** A fresh, unique id for the cluster, used if this node's proposal is chosen. */
   readonly clusterId: string;
   /**
-   * The time of the bootstrap by this node's clock. Despite the name, it is in microseconds since 1970. The
-   * name dates from older versions of this package, which stored milliseconds.
+   * The time of the bootstrap by this node's clock. Despite the name, it is in microseconds since 1970.
    */
   readonly foundedMs?: number | undefined;
   /** The maximum number of voters. */

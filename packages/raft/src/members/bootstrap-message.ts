@@ -14,9 +14,8 @@ import { isObject } from '../checks.ts';
 export interface InitialClusterState {
   readonly clusterId: string;
   /**
-   * The time of the bootstrap, in microseconds since 1970 despite the name. Older versions of this package
-   * store milliseconds. The field is absent if the oldest version bootstrapped the cluster. A node that runs
-   * that version does pass on a value that it has received.
+   * The time of the bootstrap, in microseconds since 1970 despite the name. A stored state may have it in
+   * milliseconds, or lack it (see `bootstrap-time.ts`).
    */
   readonly foundedMs?: number | undefined;
   /** The initial voters and their addresses. It has no learners and is not joint. */
@@ -70,7 +69,7 @@ export interface AddressList {
 export interface Requirement {
   /** The least number of nodes. Nodes that are configured with different numbers ignore each other's ballots. */
   readonly expect: number;
-  /** Older versions of this package neither send nor read it. */
+  /** Absent if it doesn't fit into a frame, or the sender already has a cluster. */
   readonly list?: AddressList | undefined;
 }
 
@@ -115,17 +114,11 @@ export interface AcceptReply extends Requirement {
 export interface ChosenMessage {
   readonly kind: 'chosen';
   readonly charter: InitialClusterState;
-  /**
-   * How much of the log each voter has acknowledged, as far as the sender knows. A receiver that runs the
-   * oldest version of this package ignores this field.
-   */
+  /** How much of the log each voter has acknowledged, as far as the sender knows. Absent with `report`. */
   readonly watermarks?: readonly Watermark[] | undefined;
-  /**
-   * The sender's status report: its member id, log positions and leaders. Older versions of this package
-   * neither send nor read it.
-   */
+  /** The sender's status report: its member id, log positions and leaders. Absent if it doesn't fit into a frame. */
   readonly report?: NodeReport | undefined;
-  /** True if the sender must not be given a vote. Older versions of this package neither send nor read it. */
+  /** True if the sender must not be given a vote. */
   readonly isPermanentObserver?: boolean | undefined;
 }
 

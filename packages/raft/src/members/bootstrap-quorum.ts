@@ -5,7 +5,7 @@
 import type { NodeId } from '@actor/core';
 import type { AddressList, ListedNode } from './bootstrap-message.ts';
 
-/** The address lists of some nodes. An earlier release sends none, and is taken to share any list. */
+/** The address lists of some nodes. A node whose list is too long to send is taken to share any list. */
 export type AddressLists = ReadonlyMap<NodeId, AddressList | undefined>;
 
 /**

@@ -5,8 +5,8 @@
 // That holds only if the log grows more slowly than the clock. The time is in microseconds, because a busy
 // log can grow by more than one entry per millisecond.
 //
-// Older versions of this package stored milliseconds in the same field. Every version uses the stored number
-// without converting it, so all nodes of a cluster compute the same tokens.
+// A stored time may also be in milliseconds. It is used without conversion, so that all nodes of a cluster
+// compute the same tokens.
 
 import type { Runtime } from '@actor/core';
 
@@ -53,8 +53,8 @@ export function bootstrapTimeAfterRecovery(runtime: Pick<Runtime, 'wallMs'>, bef
 }
 
 /**
- * Returns a stored bootstrap time in milliseconds and in microseconds. `us` is absent if an earlier release
- * stored the time in milliseconds.
+ * Returns a stored bootstrap time in milliseconds and in microseconds. `us` is absent if the time is
+ * stored in milliseconds.
  */
 export function readBootstrapTime(time: number | undefined): {
   readonly ms?: number | undefined;

@@ -27,8 +27,8 @@ export interface LocalLogSummary {
 }
 
 /**
- * What a peer has reported about the logs of its groups. A peer that runs an earlier release sends only
- * `watermarks`, the log positions that voters have acknowledged.
+ * What a peer has reported about the logs of its groups. `watermarks` are the log
+ * positions that voters have acknowledged.
  */
 export interface PeerLogSummary {
   readonly groups: readonly GroupReport[];

@@ -133,7 +133,7 @@ test('the metrics count leader changes, applied entries and log writes', async (
   expect(counts.get('actor_raft_leader_changes_total')).toBe(1);
   // The two entries are the leader's no-op and the proposal.
   expect(counts.get('actor_raft_entries_applied_total')).toBe(2);
-  expect(counts.get('actor_raft_write_ms')).toBeGreaterThan(2);
+  expect(counts.get('actor_raft_write_duration_seconds')).toBeGreaterThan(2);
 });
 
 test('a proposal with a timeout of NaN rejects with ACTOR_CONFIG_INVALID', async () => {

@@ -22,7 +22,7 @@ import type { FuzzTarget } from '../target.ts';
 const value = Buffer.from('value');
 const members = encodeConfiguration(configuration([5, 7], [], { 5: 'a:1/a', 7: 'b:2/b' }));
 const place = { group: 1, index: 9, term: 2 };
-const applicant = { clusterId: '0123456789abcdef', group: 1, id: 5, place: '10.0.0.1:1/a' };
+const applicant = { clusterId: '0123456789abcdef', group: 1, id: 5, place: '10.0.0.1:1/a', lastIndex: 0 };
 
 export const requests: FuzzTarget = {
   seeds: [
@@ -53,7 +53,7 @@ export const requests: FuzzTarget = {
         'A forwarded proposal has a timeout of NaN.',
       ),
     (input) => {
-      const { clusterId, group, lastIndex = 0, isStopping = false } = decodeMembershipRequest(input, 'a');
+      const { clusterId, group, lastIndex, isStopping = false } = decodeMembershipRequest(input, 'a');
       assertThat(
         areCounts([group, lastIndex]) && typeof group === 'number',
         'A membership request has an invalid group or index.',
