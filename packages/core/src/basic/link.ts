@@ -72,7 +72,6 @@ export class Link {
    * @throws {@link ActorError} ACTOR_BAD_FRAME if the lane's stream is invalid, so that the link is unusable.
    */
   receive({ lane, sequence, ack, segment, probeBits }: Data, nowMs: number): readonly Uint8Array[] {
-    if (probeBits !== undefined) for (const each of lanes) this.#lanes[each].session.enableProbes();
     const state = this.#lanes[lane];
     const batch = sequence === 0 ? undefined : segment;
     const result = state.session.receive({ sequence, ack, greeting: false, probeBits, batch }, nowMs);
@@ -90,7 +89,7 @@ export class Link {
       this.#fillWindow(lane);
       session.handleRetransmitTimeout(nowMs);
       for (let frame; (frame = session.poll(nowMs)) !== undefined;) {
-        const { sequence, ack, probeBits, batch: segment = new Uint8Array() } = frame;
+        const { sequence, ack, probeBits = 0, batch: segment = new Uint8Array() } = frame;
         packets.push({ kind: 'data', ...this.tokens, lane, sequence, ack, segment, probeBits });
       }
     }
@@ -121,6 +120,7 @@ function createLane(limits: LinkLimits): LaneState {
   // The link's handshake replaces that of the session, so its greeting is discarded and counts as answered.
   session.poll(0);
   session.receive({ sequence: 0, ack: 0, greeting: false, batch: undefined }, 0);
+  session.enableProbes();
   return {
     session,
     splitter: new FrameSplitter(),

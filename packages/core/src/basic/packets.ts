@@ -31,7 +31,7 @@ export interface Hello extends Tokens, Introduction {
   readonly repliesTo: number;
   /** The reason why the sender refuses the dial, or an empty string. */
   readonly refusal: string;
-  /** The claim that goes with a refusal. See `ClusterTraits.onForeignNode`. Earlier releases omit it. */
+  /** The claim that goes with a refusal. See `ClusterTraits.onForeignNode`. */
   readonly claimMs?: number | undefined;
 }
 
@@ -43,8 +43,8 @@ export interface Data extends Tokens {
   readonly sequence: number;
   readonly ack: number;
   readonly segment: Uint8Array;
-  /** The session's bits for telling lost segments from late ones. Earlier releases omit them. */
-  readonly probeBits?: number | undefined;
+  /** The session's bits for telling lost segments from late ones. */
+  readonly probeBits: number;
 }
 
 export type Packet = Hello | Data | (Tokens & { readonly kind: 'close' });
@@ -61,7 +61,7 @@ export function encodePacket(packet: Packet): Uint8Array {
   writer.whole(packet.from).whole(packet.to);
   if (packet.kind === 'data') {
     writer.byte(lanes.indexOf(packet.lane)).whole(packet.sequence).whole(packet.ack).bytes(packet.segment);
-    if (packet.probeBits !== undefined) writer.byte(packet.probeBits);
+    writer.byte(packet.probeBits);
   } else if (packet.kind === 'hello') {
     const { nodeId, incarnation, address } = packet.identity;
     writer.byte(Number(packet.isUp)).whole(packet.dial).whole(packet.repliesTo).text(packet.refusal);
@@ -83,7 +83,8 @@ export function decodePacket(bytes: Uint8Array): Packet {
     const [lane, sequence, ack] = [lanes[reader.byte()], reader.whole(), reader.whole()];
     if (lane === undefined) throw bad('its lane is unknown');
     const segment = reader.bytes(bytes.length);
-    const probeBits = reader.isDone ? undefined : reader.byte();
+    // A node that is too old omits the byte. Its handshake must still arrive, so that it can be refused by name.
+    const probeBits = reader.isDone ? 0 : reader.byte();
     return { kind, from, to, lane, sequence, ack, segment, probeBits };
   }
   const text = (): string => reader.text(textMaxBytes);

@@ -127,7 +127,7 @@ export function unknownMessageError(actor: string, method: Method): ActorError {
 }
 
 /**
- * Creates the error for an ask that is shed. It has a code that every release knows.
+ * Creates the error for an ask that is shed.
  * @experimental
  */
 export function overloadedError(actor: string): ActorError {
@@ -301,11 +301,10 @@ export function invalidPayloadError(actor: string, { name }: Method, why: string
   );
 }
 
-export function notDurableError(actor: string, { name }: Pick<Method, 'name'>, cause?: unknown): ActorError {
-  const why = `${actor} can't store its reply to "${name}". A reliable ask needs an entity that is defined with durable(), on a node with a current release.`;
+export function notDurableError(actor: string, { name }: Pick<Method, 'name'>): ActorError {
+  const why = `${actor} can't store its reply to "${name}". A reliable ask needs an entity that is defined with durable().`;
   return new ActorError('ACTOR_CONFIG_INVALID', why, {
     details: { actor, method: name, path: 'durable' },
-    cause,
   });
 }
 

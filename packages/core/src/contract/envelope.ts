@@ -134,8 +134,7 @@ export const payloadFingerprintOf = (reply: Envelope['reply']): string | undefin
   reply?.kind === 'ask' ? fingerprintPattern.exec(reply.key ?? '')?.[1] : undefined;
 
 /**
- * The prefix of a reliable ask's message name between nodes. A released node would run the ask as a reliable
- * tell and drop its reply. With this prefix it reports an unknown message instead.
+ * The prefix of a reliable ask's message name between nodes.
  * @experimental
  */
 export const reliableAskNamePrefix = '$reliable-ask ';

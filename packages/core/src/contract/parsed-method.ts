@@ -80,9 +80,7 @@ export function withoutParsedHeader(envelope: Envelope): Envelope {
   const { method, payload, sender, reply } = envelope;
   const { [parsedHeaderName]: header, ...headers } = envelope.headers;
   // Only code outside actors, such as a gateway, parses a payload before sending it. So the `$parsed` header
-  // is ignored if an actor sent the message. An actor's message can still have the header: on a node with an
-  // earlier version of this library, a handler passes all headers of its incoming message on to the messages
-  // that it sends.
+  // is ignored if an actor sent the message.
   const marked = sender === undefined ? new ParsedMethod(method, header) : method;
   return new Envelope(marked, payload, sender, reply, headers);
 }

@@ -5,9 +5,7 @@
 // {"name":"workflow-reply","payload":{"to":"7","payload":{"id":"…"},"failure":{"reason":"replied","value":95}}}
 // ```
 //
-// A reply has the form of an `onFailure` message, and is stored in the same way. A release without queued asks knows
-// no message "$ask", so it runs no handler and reports a failure. It also forwards a reply that it finds in an entity's
-// list of handled messages, because it copies a failure without reading it.
+// A reply has the form of an `onFailure` message, and is stored in the same way.
 
 import type { Headers } from './envelope.ts';
 import type { DeliveryFailure } from './outbox.ts';

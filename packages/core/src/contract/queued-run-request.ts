@@ -5,8 +5,6 @@
 // {"name":"run@2","payload":"ink","startOptions":{"onEnd":"orderEnded"}}
 // {"name":"workflow-cancel@2","payload":{"why":"stopped"}}
 // ```
-//
-// Their version keeps an earlier release from delivering them, and so from ignoring an option.
 
 import { withoutGaps } from '../options/partial-options.ts';
 import { runTagOptions } from './call-options.ts';
@@ -35,7 +33,7 @@ export function taggedStartContent(
   return startContent(runTagOptions.read(tags));
 }
 
-/** Returns the same for validated options. A start without any keeps its plain name, so that every release can deliver it. */
+/** Returns the same for validated options. A start without any keeps its plain name. */
 export function startContent(
   options: NonNullable<MessageContent['startOptions']>,
 ): Pick<MessageContent, 'name' | 'startOptions'> | undefined {

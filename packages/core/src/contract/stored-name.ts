@@ -6,8 +6,7 @@
 // refund:credit@2   the `onFailure` message "refund", which returns a payload of version 2 of "credit"
 // ```
 //
-// The version is part of the name because every release copies a name unchanged, and delivers no message whose name it
-// doesn't know. A release without versions therefore neither drops one, nor passes a newer payload to a handler.
+// The version is part of the name, so code that copies a message can't drop it.
 
 import type { Protocol } from './protocol.ts';
 

@@ -22,7 +22,7 @@ interface Item {
   /** Tells a field that was deleted from one that the old instance's code didn't hand over. */
   readonly names: readonly string[];
   readonly fields: Fields;
-  /** For each name, the hash of its shape in `local()`. An earlier release stores none, and doesn't mark the entity. */
+  /** For each name, the hash of its shape in `local()`. An item without them was stored without marking the entity. */
   readonly shapes?: readonly string[];
 }
 

@@ -46,7 +46,7 @@ export function rolledBackError(
   // A retry would repeat the requests that the handler has already sent. So the code stays ACTOR_REMOTE, which a
   // reliable call doesn't retry.
   if (mayHaveReachedOthers(cause, requestCount)) return error;
-  // The handler has failed because another actor is full or unreachable. Callers of every release retry the two codes
+  // The handler has failed because another actor is full or unreachable. Callers retry the two codes
   // below. If that actor's own error code were passed on, a caller could conclude that this entity has moved.
   return details['receiverOutage'] === 'full'
     ? new ActorError('ACTOR_MAILBOX_FULL', message, {

@@ -14,7 +14,7 @@ export class ByteReader {
     this.#bytes = bytes;
   }
 
-  /** True if all bytes have been read. Check it before reading a field that older versions don't send. */
+  /** True if all bytes have been read. Check it before reading an optional last field. */
   get isDone(): boolean {
     return this.#offset >= this.#bytes.length;
   }

@@ -3,14 +3,9 @@
 
 import { PendingAsk } from './ask.ts';
 import { reliableOptions } from '../contract/call-options.ts';
-import { Envelope, reliableAskKey, reliableAskNamePrefix } from '../contract/envelope.ts';
+import { Envelope, reliableAskKey } from '../contract/envelope.ts';
 import { ActorError, isActorError, type Outcome } from '../errors.ts';
-import {
-  invalidReplyError,
-  isOverloadedError,
-  notDurableError,
-  unacknowledgedError,
-} from '../contract/caller-errors.ts';
+import { invalidReplyError, isOverloadedError, unacknowledgedError } from '../contract/caller-errors.ts';
 import { conform } from '../contract/standard-schema.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
@@ -141,11 +136,6 @@ async function sendWithRetries(
       if (!isActorError(error) || error === signal?.reason) throw error;
       // These errors come from the stored reply, so they also describe all earlier attempts.
       if (isAsk && (error.code === 'ACTOR_REFUSED' || error.code === 'ACTOR_KEY_REUSED')) throw error;
-      if (
-        error.code === 'ACTOR_UNKNOWN_MESSAGE' &&
-        error.details['method'] === reliableAskNamePrefix + method.name
-      )
-        throw withOutcome(notDurableError(recipient.address, method, error), outcome);
       if (error.outcome === 'unknown') outcome = 'unknown';
       if (outcome === 'unknown' && generated !== stepKey) ageMs ??= sinceSentMs;
       if (remainingMs() === 0)

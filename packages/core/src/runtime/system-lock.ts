@@ -3,8 +3,7 @@
 // earlier one, so they never both get the lock. The process that gets the lock removes the files of dead
 // processes.
 //
-// - `lock-PID-START-ID` is the lock file. Earlier releases of this library check only whether its PID is
-//   running, which doesn't work across containers.
+// - `lock-PID-START-ID` is the lock file. Whether its PID is running proves nothing across containers.
 // - `lock-socket-ID` is a Unix socket that accepts connections while the process is alive. If it exists, it
 //   is checked instead of the PID.
 //

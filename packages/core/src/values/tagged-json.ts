@@ -26,8 +26,8 @@ const typedArrayTypes = [
 ];
 /**
  * `Buffer`, `ArrayBuffer` and `DataView` use the same `$bytes` tag as `Uint8Array`. The number of spaces
- * after the base64 string identifies the type. Base64 decoders skip spaces, so PostgreSQL and releases that
- * know only `Uint8Array` can still read the bytes.
+ * after the base64 string identifies the type. Base64 decoders skip spaces, so PostgreSQL can still
+ * read the bytes.
  */
 const base64SuffixByType = { Buffer: ' ', ArrayBuffer: '  ', DataView: '   ' } as const;
 /**

@@ -1,6 +1,6 @@
 // Tests that segments which are only waiting in a slow carrier are not sent again.
 import { expect, test } from 'vitest';
-import { decodePacket, encodePacket } from '../../src/basic/packets.ts';
+import { decodePacket } from '../../src/basic/packets.ts';
 import { type NodeOptions, PacketNetwork } from './packet-network.ts';
 
 const timing = { retryDelayMs: 200 };
@@ -25,18 +25,15 @@ test('a carrier of 50 kB per second carries each segment once', async () => {
   expect(sentBytes / 500_000).toBeLessThan(1.05);
 });
 
-test('lost segments are sent again to a peer whose packets have no probe bits', async () => {
+test('a node that is too old to send probe bits still exchanges small frames, so that it can be refused', async () => {
   const network = new PacketNetwork({ lossRate: 0.2 });
-  const withoutBits = (bytes: Uint8Array): Uint8Array => {
-    const packet = decodePacket(bytes);
-    return packet.kind === 'data' ? encodePacket({ ...packet, probeBits: undefined }) : bytes;
-  };
   const override: NodeOptions['override'] = (carrier) => ({
-    send: (to, packet) => carrier.send(to, withoutBits(packet)),
+    send: (to, packet) =>
+      carrier.send(to, decodePacket(packet).kind === 'data' ? packet.slice(0, -1) : packet),
   });
   const a = await network.start('a', { timing, override });
   const b = await network.start('b', { timing, override });
-  a.send('b', 'x'.repeat(200_000));
+  a.send('b', 'handshake');
   await network.simulation.advance(10_000);
-  expect(b.frames.map(({ length }) => length)).toEqual([200_000]);
+  expect(b.frames).toHaveLength(1);
 });
