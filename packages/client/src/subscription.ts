@@ -69,6 +69,7 @@ export function subscribe(
     };
     const keepSubscribed = async (): Promise<void> => {
       for (;;) {
+        // A gateway of version 8 sends signals only on request.
         await request(
           session,
           ['subscribe', { to: topic, signals: 1 }],

@@ -2,6 +2,7 @@ import type { AskSpec, Protocol, ViewSpec } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test, vi } from 'vitest';
 import { fetchClient, type FetchClientOptions } from '../src/fetch/index.ts';
+import { protocolVersion } from '../src/wire/frames.ts';
 
 type Wallet = Protocol<{ pay: AskSpec<unknown, number>; balance: ViewSpec<void, number> }>;
 
@@ -131,13 +132,12 @@ test.each([
     expect(await settle(call(1))).toMatchObject({ code: 'ACTOR_LINK_LOST', outcome: 'unknown' });
 });
 
-test('a bare reply counts only directly after a gateway has rejected the route with an envelope', async () => {
-  const bare = () => Response.json(5);
-  const { ref, suffixes, settle } = setUp([unknownRoute, bare, bare, unknownRoute, offline, bare]);
-  expect(await settle(ref.ask.pay(1))).toBe(5);
-  for (const pay of [ref.ask.pay, ref.reliable.ask.pay])
-    expect(await settle(pay(1))).toMatchObject({ code: 'ACTOR_LINK_LOST', details: { status: 200 } });
-  expect(suffixes).toEqual(['enveloped', 'tagged', 'enveloped', 'enveloped', 'tagged', 'enveloped']);
+test('a call announces the version, and is not repeated if its route is unknown or the client is too old', async () => {
+  const { ref, requests, suffixes, settle } = setUp([unknownRoute, failing('ACTOR_PROTOCOL_MISMATCH', 400)]);
+  for (const code of ['ACTOR_UNKNOWN_MESSAGE', 'ACTOR_PROTOCOL_MISMATCH'])
+    expect(await settle(ref.reliable.ask.pay(1))).toMatchObject({ code, outcome: 'none' });
+  expect(suffixes).toEqual(['enveloped', 'enveloped']);
+  expect(requests[0]?.headers).toMatchObject({ 'actor-version': String(protocolVersion) });
 });
 
 test('a read stays out of the build of a Next.js page', async () => {

@@ -157,9 +157,8 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
    * for the user's open streams and subscriptions, and ends those that are denied. Once the promise resolves,
    * the ended streams and subscriptions receive no further values. The user's sessions and other calls are
    * not affected.
-   * @throws {@link ActorError} if a gateway has not confirmed within 15 seconds, or runs a release without
-   * this method. All other gateways have finished by then, and it is safe to call again.
-   * ACTOR_NODE_NOT_STARTED if this gateway is not open.
+   * @throws {@link ActorError} if a gateway has not confirmed within 15 seconds. All other gateways have
+   * finished by then, and it is safe to call again. ACTOR_NODE_NOT_STARTED if this gateway is not open.
    *
    * @example
    * await db.removeMember('lobby', 'ada');

@@ -219,3 +219,41 @@ test("a client waits for a run's result, and reads its status", async () => {
   expect(result).toEqual({ receipt: expect.any(String), points: 100 });
   expect(await run.read.status()).toMatchObject({ state: 'done', result });
 });
+
+test('a fetch client that is too old gets a final error that says to reload, and its call does not run', async () => {
+  const { url } = await startListGateway();
+  let requests = 0;
+  const asOld: FetchClientOptions['fetch'] = (to, init) => {
+    requests += 1;
+    return fetch(to, { ...init, headers: { ...(init.headers as object), 'actor-version': '7' } });
+  };
+  const old = clientOf(url, { fetch: asOld }).ref<typeof List>('list', 'a');
+  await expect(reliable(old).tell.post('milk')).rejects.toMatchObject({
+    code: 'ACTOR_PROTOCOL_MISMATCH',
+    outcome: 'none',
+    retryable: false,
+    message: expect.stringContaining('Reload the page'),
+    details: { reason: 'client-too-old' },
+  });
+  expect([requests, await clientOf(url).ref<typeof List>('list', 'a').read.items()]).toEqual([1, []]);
+});
+
+test.each([
+  ['.enveloped', undefined, 200, { actorReply: [] }],
+  ['.enveloped', '10', 200, { actorReply: [] }],
+  ['.enveloped', '7', 400, { code: 'ACTOR_PROTOCOL_MISMATCH' }],
+  ['.enveloped', 'new', 400, { code: 'ACTOR_PAYLOAD_INVALID' }],
+  ['.tagged', undefined, 200, []],
+  ['.tagged', '9', 404, { code: 'ACTOR_UNKNOWN_MESSAGE' }],
+  ['', '7', 200, []],
+])(
+  'a route with the suffix "%s" answers version %s with status %i',
+  async (suffix, version, status, body) => {
+    const { url } = await startListGateway();
+    const headers = version === undefined ? {} : { 'actor-version': version };
+    expect(await call(`${url}/view/list/items${suffix}?key=a`, undefined, headers)).toMatchObject([
+      status,
+      body,
+    ]);
+  },
+);

@@ -1,4 +1,4 @@
-import { actor, ask, protocol } from '@actor/core';
+import { ask, protocol } from '@actor/core';
 import { expect, test } from 'vitest';
 import type { GatewayOptions } from '../src/index.ts';
 import { SimulatedGateway } from './internet.ts';
@@ -65,33 +65,4 @@ test('gateways with the same name are replicas, even under different paths', asy
   await open(world, 'a', 'v2', { name: 'shop', path: '/v2' });
   const { session } = await helloAt(world, 'a');
   expect((await helloAt(world, 'v2', session)).session).toBe(session);
-});
-
-test('a named gateway shares sessions with a gateway from an older release that has no name', async () => {
-  const world = await World.of('ab', { name: 'shop' });
-  const Relaying = protocol('cluster-gateway', { open: ask<object, boolean>(), end: ask<string, void>() });
-  const { system, receptionist } = world.node('b');
-  const asked: unknown[] = [];
-  const older = system.spawn(
-    actor(Relaying, {
-      on: {
-        open: (_, opening) => (asked.push(opening), false),
-        end: (_, subject) => void asked.push(subject),
-      },
-    }),
-    { name: 'gateway-older' },
-  );
-  receptionist.register('$gateway', older);
-  await world.pass(500);
-  await helloAt(world, 'a', 'older.1');
-  await world.settle(world.service('a').end('ada'));
-  expect(asked).toMatchObject([{ session: 'older.1' }, 'ada']);
-
-  const { session } = await helloAt(world, 'a');
-  const home = receptionist
-    .find('$gateway', Relaying)
-    .find(({ path }) => path.endsWith(session.slice(0, 12)))!;
-  const opening = { tunnel: '1', from: older.address, session, headers: {} };
-  expect(await world.settle(home.ask.open({ ...opening, name: 'staff' }))).toBe(false);
-  expect(await world.settle(home.ask.open(opening))).toBe(true);
 });

@@ -75,7 +75,7 @@ describe('when another user signs in', () => {
     expect(await world.settle(current.ask.say('hi'))).toBe(1);
   });
 
-  test('an older client that sends only its session id is refused after a user change', async () => {
+  test('a client of version 8 that sends only its session id is refused after a user change', async () => {
     const world = await World.of('ab');
     world.internet.only = 'b';
     const { session } = await world.raw({ hello: 1, token: 'ada' });
@@ -88,18 +88,6 @@ describe('when another user signs in', () => {
     await world.pass(3_000);
     expect(bob.frames()).toMatchObject([userChanged]);
     expect(ada.frames('welcome')).toHaveLength(1);
-  });
-
-  test('a client detects a change of user and sends no calls, even if the gateway is too old to check', async () => {
-    const { world, cookies, client, lobby } = await adasTab();
-    cookies.token = 'bob';
-    world.crash('b');
-    await world.simulation.runUntil(() => client.status === 'refused');
-    const service = world.service('a');
-    service.accept = (connection) =>
-      connection.send('{"welcome":"old","seen":0,"frameMaxBytes":65536,"windowBytes":65536,"beatMs":25000}');
-    expect(await world.failure(lobby.ask.say('pay'))).toMatchObject({ ...userChanged, outcome: 'none' });
-    expect(world.wire.up.join()).not.toContain('pay');
   });
 });
 

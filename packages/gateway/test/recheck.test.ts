@@ -1,5 +1,5 @@
 // Tests `recheck`, which reauthorizes one user's streams and subscriptions on all nodes.
-import { actor, ask, protocol, subtopic } from '@actor/core';
+import { subtopic } from '@actor/core';
 import { expect, test } from 'vitest';
 import type { Access } from '../src/index.ts';
 import { prices, type Room } from './room.ts';
@@ -93,15 +93,10 @@ test('a slow recheck does not hold up the other messages between gateways', asyn
   await world.settle(rechecked);
 });
 
-test('recheck() rejects if one gateway is too old to support it, but still takes effect on the others', async () => {
-  const world = await World.of('ab');
+test('recheck() rejects if one gateway fails, but still takes effect on the others', async () => {
+  const world = await World.of('abc');
   const banned = bans(world, 200);
-  const { system, receptionist } = world.node('b');
-  const Older = protocol('cluster-gateway', { end: ask<string, void>() });
-  receptionist.register(
-    '$gateway',
-    system.spawn(actor(Older, { on: { end() {} } }), { name: 'gateway-older' }),
-  );
+  world.service('c').requests.recheck = () => Promise.reject(new Error('broken'));
   const reds = [];
   for (const node of 'ab') {
     world.internet.only = node;
@@ -110,7 +105,7 @@ test('recheck() rejects if one gateway is too old to support it, but still takes
   }
   banned.add('ada/red');
   expect(await world.failure(world.service('a').recheck('ada'))).toMatchObject({
-    message: expect.stringMatching(/gateway-older.* runs an older release/),
+    code: 'ACTOR_REMOTE',
   });
   await publish(world);
   expect(reds).toMatchObject([ended, ended]);

@@ -37,7 +37,13 @@ function sendOverWebSocket(): Promise<string | undefined> {
       close(): void {}
       send(text: string): void {
         const { hello, once } = JSON.parse(text) as { hello?: number; once?: string };
-        const data = JSON.stringify({ welcome: 'session', seen: 0, frameMaxBytes: 1e5, windowBytes: 1e5 });
+        const data = JSON.stringify({
+          welcome: 'session',
+          seen: 0,
+          sent: 0,
+          frameMaxBytes: 1e5,
+          windowBytes: 1e5,
+        });
         if (hello) queueMicrotask(() => this.dispatchEvent(new MessageEvent('message', { data })));
         if (once === undefined) return;
         resolve(once);

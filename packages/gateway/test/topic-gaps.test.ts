@@ -172,18 +172,26 @@ test('onGap is throttled to one call per second for a slow subscriber', async ()
   expect(seen.gaps).toBe(2);
 });
 
-test('the gateway sends no notices about lost topic values to an older client that does not support them', async () => {
-  const world = await twoNodes();
-  const old = await world.raw();
-  await old.say({ subscribe: 1, to: 'prices' });
-  for (const value of [{ cents: 'free' }, () => {}]) {
-    world.node('b').publish(prices, value as never);
-    await world.pass(1_500);
-  }
-  expect(old.frames('item').map(({ p }) => p)).toEqual([0]);
-});
+test.each([
+  [undefined, false],
+  [9, true],
+])(
+  'a client of version %s that has not asked for signals gets notices of lost values: %s',
+  async (version, gets) => {
+    const world = await twoNodes();
+    const raw = await world.raw({ hello: 1, token: 'eve', version });
+    await raw.say({ subscribe: 1, to: 'prices' });
+    for (const value of [{ cents: 'free' }, () => {}]) {
+      world.node('b').publish(prices, value as never);
+      await world.pass(1_500);
+    }
+    const signals = raw.frames('item').map(({ p }) => p);
+    if (gets) expect(signals).toContain('skipped');
+    else expect(signals).toEqual([0]);
+  },
+);
 
-test('a client from an older release gets the latest topic value when it reconnects', async () => {
+test('a client of version 8 that takes no signals gets the latest topic value when it reconnects', async () => {
   const world = await twoNodes();
   const old = await world.raw();
   await old.say({ subscribe: 1, to: 'prices' });
@@ -194,7 +202,7 @@ test('a client from an older release gets the latest topic value when it reconne
   }
   old.wire.cut();
   const resumed = await world.raw({ hello: 1, token: 'eve', session: old.session, seen: 1 });
-  // An older client ignores the values up to the sequence number in the last item.
+  // Such a client ignores the values up to the sequence number in the last item.
   const last = Math.max(0, ...resumed.frames('item').map(({ p }) => p as number));
   expect(resumed.frames('news').filter(({ n }) => (n as number) > last)).toHaveLength(1);
 });

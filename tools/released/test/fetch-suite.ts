@@ -163,6 +163,27 @@ export function testFetchClients(release: string): void {
     );
   });
 
+  test('neither client retries a call whose version the gateway refuses', async () => {
+    const gateway = await startGateway(current);
+    onTestFinished(() => gateway.stop());
+    for (const { clientFetch } of Object.values(versions)) {
+      let requests = 0;
+      const asOld: FetchClientOptions['fetch'] = (to, init) => {
+        requests += 1;
+        return fetch(to, { ...init, headers: { ...(init.headers as object), 'actor-version': '7' } });
+      };
+      const client = clientFetch.fetchClient({ url: gateway.url, token: 'ada', fetch: asOld });
+      await expect(
+        client.ref<Protocols['Wallet']>('wallet', 'old').reliable.ask.pay(1),
+      ).rejects.toMatchObject({
+        code: 'ACTOR_PROTOCOL_MISMATCH',
+        outcome: 'none',
+        message: expect.stringContaining('Reload the page'),
+      });
+      expect(requests).toBe(1);
+    }
+  });
+
   test('both clients work behind a proxy that leads to gateways of both releases', async () => {
     const gateways = await Promise.all([startGateway(versions.released), startGateway(current)]);
     onTestFinished(async () => void (await Promise.all(gateways.map((gateway) => gateway.stop()))));

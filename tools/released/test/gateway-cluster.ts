@@ -120,8 +120,8 @@ export async function startCluster(release: string) {
     });
   }
 
-  /** Connects a client of one version to the gateway of a node. */
-  function connect(version: Version, node: Version, token: ClientOptions['token']) {
+  /** Connects a client of one version to the gateway of a node. `hello` replaces fields of its hello frames. */
+  function connect(version: Version, node: Version, token: ClientOptions['token'], hello: object = {}) {
     const sockets: WebSocket[] = [];
     const errors: unknown[] = [];
     let target = node;
@@ -134,6 +134,10 @@ export async function startCluster(release: string) {
         constructor(_url: string, protocol: string) {
           super(nodes[target].url, protocol);
           sockets.push(this);
+        }
+
+        override send(text: string): void {
+          super.send(text.startsWith('{"hello"') ? JSON.stringify({ ...JSON.parse(text), ...hello }) : text);
         }
       },
     });

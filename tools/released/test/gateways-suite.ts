@@ -153,6 +153,19 @@ export function testGateways(release: string): void {
     });
   });
 
+  test.for(versions)('a %s client stops reconnecting once a gateway refuses its version', async (version) => {
+    const { client, room, sockets } = testCluster.connect(version, 'current', () => newUser(), {
+      version: 7,
+    });
+    await expect(room('current').ask.say('hi')).rejects.toMatchObject({
+      code: 'ACTOR_PROTOCOL_MISMATCH',
+      outcome: 'none',
+      message: expect.stringContaining('Reload the page'),
+      details: { reason: 'client-too-old' },
+    });
+    expect([client.status, sockets.length]).toEqual(['refused', 1]);
+  });
+
   test.for(versions)('recheck() succeeds on the %s node', async (node) => {
     await expect(testCluster.nodes[node].web.recheck(newUser())).resolves.toBeUndefined();
   });

@@ -5,6 +5,7 @@ import { messageOf } from '@actor/core/plugin';
 import type { CallTarget } from '../calls.ts';
 import { invalidOption } from '../options.ts';
 import { type ClientRuntime, generateKey } from '../platform.ts';
+import { protocolVersion } from '../wire/frames.ts';
 import { toWire } from '@actor/core/internal';
 
 export interface FetchTarget extends CallTarget {
@@ -18,7 +19,10 @@ export function encodeCall(
   payload: unknown,
   { key, timeoutMs }: { readonly key: string | undefined; readonly timeoutMs: number },
 ): { readonly route: string; readonly headers: Headers; readonly body: string } {
-  const headers = new Headers({ 'actor-key': encodeKey('key of a ref', actorKey ?? '') });
+  const headers = new Headers({
+    'actor-version': String(protocolVersion),
+    'actor-key': encodeKey('key of a ref', actorKey ?? ''),
+  });
   if (kind === 'reliable')
     headers.set('idempotency-key', encodeKey('key option', key === undefined ? generateKey(runtime) : key));
   // A browser or a proxy may send a request again by itself, so even a plain ask needs an identity.

@@ -10,6 +10,24 @@ import type { Outcome } from '@actor/core';
 export const subprotocol = 'actor.v1';
 
 /**
+ * The version of the protocol, which is that of the release. A connection uses the lower of its two ends' versions.
+ * @experimental
+ */
+export const protocolVersion = 9;
+
+/**
+ * The version of the previous release. A client and a gateway each refuse the other below it.
+ * @experimental
+ */
+export const previousProtocolVersion = 8;
+
+/**
+ * The version of a client or a gateway that announces none.
+ * @experimental
+ */
+export const unannouncedVersion = 8;
+
+/**
  * The first frame that a client sends on a connection. To resume a session, the client sets
  * `session` to its id, and `seen` to the number of frames it has received in that session (see
  * {@link counts}).
@@ -17,6 +35,8 @@ export const subprotocol = 'actor.v1';
  */
 export interface Hello {
   readonly hello: 1;
+  /** The client's {@link protocolVersion}. */
+  readonly version?: number | undefined;
   readonly token?: string | undefined;
   readonly session?: string | undefined;
   readonly seen?: number | undefined;
@@ -49,6 +69,8 @@ export type RefusalReason = 'token-rejected' | 'user-changed';
  */
 export interface Welcome {
   readonly welcome: string;
+  /** The version that the connection uses. */
+  readonly version?: number | undefined;
   /**
    * The number of the client's frames that the gateway has acknowledged in this session. The client resends
    * all later frames.
@@ -56,9 +78,9 @@ export interface Welcome {
   readonly seen: number;
   /**
    * The number of frames that the gateway had sent in this session before this connection. A resent patch doesn't
-   * show that a view is current, so each watch gets another one. Gateways of older releases do neither.
+   * show that a view is current, so each watch gets another one.
    */
-  readonly sent?: number | undefined;
+  readonly sent: number;
   readonly frameMaxBytes: number;
   /**
    * The size of the flow control window. The client stops sending calls while its unacknowledged frames add
@@ -66,11 +88,8 @@ export interface Welcome {
    */
   readonly windowBytes: number;
   readonly beatMs: number;
-  /**
-   * An opaque id of the authenticated user. Gateways of older releases don't send it, and ignore the
-   * `identity` of a hello frame.
-   */
-  readonly identity?: string | undefined;
+  /** An opaque id of the authenticated user. */
+  readonly identity: string;
 }
 
 /**
@@ -116,14 +135,13 @@ export const weightOf = (text: string): number => text.length + 512;
 
 /**
  * The prefix of the message name in a frame that watches or reads a view. No message can have such a name, so
- * a gateway without views rejects the call instead of running a stream or ask of the same name.
+ * the call never runs a stream or an ask of the same name.
  * @experimental
  */
 export const viewPrefix = 'view:';
 
 /**
- * The prefix of the message name in the frame of a reliable ask. A gateway without reliable asks therefore rejects
- * the call, instead of ignoring its key and running each attempt.
+ * The prefix of the message name in the frame of a reliable ask.
  * @experimental
  */
 export const reliablePrefix = 'reliable:';

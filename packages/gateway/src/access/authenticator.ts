@@ -116,7 +116,7 @@ export class Authenticator {
     for (const ended of this.#signOutsDuringAuthentication) ended.add(subject);
   }
 
-  countRefusal(reason: 'origin' | 'credentials' | 'error' | 'limit' | 'protocol'): void {
+  countRefusal(reason: 'origin' | 'credentials' | 'error' | 'limit' | 'protocol' | 'version'): void {
     this.#rejectionCounter.add(1, { reason });
   }
 }

@@ -97,7 +97,10 @@ export function markIfStored<E>(error: E): E {
 export function toFailure(error: unknown, contract?: string, tag?: Tag): Failure {
   if (!isActorError(error)) return opaqueFailure;
   const { code, outcome, message, refusal } = error;
-  if (error instanceof PublicError) return { code, outcome, retryable: error.retryable, message };
+  if (error instanceof PublicError) {
+    const details = code === 'ACTOR_PROTOCOL_MISMATCH' && { details: error.details };
+    return { code, outcome, retryable: error.retryable, message, ...details };
+  }
   if (isOverloadedError(error)) return { code, outcome, retryable: true, details: { isOverloaded: true } };
   const stored = storedAnswers.has(error) && { isStored: true };
   if (code !== 'ACTOR_REFUSED') {

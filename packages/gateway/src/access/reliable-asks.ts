@@ -1,14 +1,7 @@
 // Derives the key of a reliable ask, and detects an unsuitable receiver, for both WebSocket and HTTP calls.
 
-import {
-  type Method,
-  reliableAskNamePrefix,
-  shortHash,
-  toSortedJson,
-  toWire,
-  withPayloadFingerprint,
-} from '@actor/core/internal';
-import { isActorError } from '@actor/core';
+import { shortHash, toSortedJson, toWire, withPayloadFingerprint } from '@actor/core/internal';
+import { type ActorError, isActorError } from '@actor/core';
 import type { ValidatedPayload } from './payload.ts';
 
 /**
@@ -26,7 +19,6 @@ export function toAskKey(deduplicationKey: string, { input }: ValidatedPayload):
   return withPayloadFingerprint(deduplicationKey, fingerprint);
 }
 
-/** Returns true if the receiver rejected a reliable ask because it is not `durable()`, or its node has an older release. */
-export const isNotDurableError = (error: unknown, { name }: Method): boolean =>
-  (isActorError(error, 'ACTOR_CONFIG_INVALID') && error.details['path'] === 'durable') ||
-  (isActorError(error, 'ACTOR_UNKNOWN_MESSAGE') && error.details['method'] === reliableAskNamePrefix + name);
+/** Returns true if the receiver rejected a reliable ask because it is not `durable()`. */
+export const isNotDurableError = (error: unknown): error is ActorError =>
+  isActorError(error, 'ACTOR_CONFIG_INVALID') && error.details['path'] === 'durable';

@@ -10,8 +10,7 @@ type Headers = Credentials['headers'];
  * with the session and forwarded between gateways like the other request headers.
  *
  * A client can't forge it, because Node converts incoming header names to lower case and this name has
- * capital letters. The name must be valid in HTTP, because a gateway of an older release passes it to
- * `authenticate` as an ordinary header.
+ * capital letters.
  */
 const addressHeader = 'Actor-Remote-Address';
 

@@ -11,6 +11,7 @@ import type { Failure } from '@actor/client/wire';
  */
 const clientErrorStatuses: Readonly<Record<string, number | undefined>> = {
   ACTOR_PAYLOAD_INVALID: 400,
+  ACTOR_PROTOCOL_MISMATCH: 400,
   ACTOR_UNAUTHENTICATED: 401,
   ACTOR_FORBIDDEN: 403,
   ACTOR_UNKNOWN_MESSAGE: 404,

@@ -37,8 +37,8 @@ interface TunnelEnd {
 interface OpenTunnelRequest extends TunnelEnd {
   readonly session: string;
   readonly headers: RequestHeaders;
-  /** The name of the gateway that opens the tunnel. Older releases don't send it. */
-  readonly name?: string | undefined;
+  /** The name of the gateway that opens the tunnel. */
+  readonly name: string;
   /**
    * The messages and topics exposed by the gateway that opens the tunnel. They are sent only if that gateway
    * has no `name` option.
@@ -106,7 +106,7 @@ export class Relay {
       mailbox: bounded(mailboxMax),
       streamsMax: mailboxMax,
       on: {
-        open: (_, { tunnel, from, session, headers, name = this.#peers.name, exposed }) => {
+        open: (_, { tunnel, from, session, headers, name, exposed }) => {
           if (name !== this.#peers.name || !host.has(session, headers)) return false;
           if (exposed !== undefined && !this.#peerExposesAllLocalNames(exposed, from)) return false;
           const created = this.#createTunnel(tunnel, system.ref(relayProtocol, from));

@@ -17,10 +17,7 @@ export interface TunnelPacket {
    * those frames.
    */
   readonly taken: number;
-  /**
-   * True if the sender of this packet has paused acknowledgements because its client reads too slowly.
-   * Gateways of earlier releases don't set it.
-   */
+  /** True if the sender of this packet has paused acknowledgements because its client reads too slowly. */
   readonly isHeld?: boolean | undefined;
   /** The close code. It is set only on the last packet. */
   readonly closed?: number | undefined;

@@ -46,6 +46,7 @@ export interface CallsContext extends AccessContext {
 }
 
 export interface CallerSession {
+  readonly version: number;
   readonly user: User;
   readonly sendQueue: SendQueue;
   readonly isDisconnected: boolean;
@@ -73,10 +74,7 @@ interface OpenCall {
 
 const limitErrorCodes: readonly string[] = ['ACTOR_FRAME_TOO_LARGE', 'ACTOR_SEND_QUEUE_FULL'];
 const notDurableError = (): ActorError =>
-  publicError(
-    'ACTOR_CONFIG_INVALID',
-    'A reliable ask needs a workflow run, or a durable() entity on a node with a current release.',
-  );
+  publicError('ACTOR_CONFIG_INVALID', 'A reliable ask needs a workflow run, or a durable() entity.');
 const disconnectedError = (): ActorError => unavailable('The connection was lost.');
 
 export class SessionCalls implements ServingLine {
@@ -249,9 +247,8 @@ export class SessionCalls implements ServingLine {
 
   reject(id: number, error: ActorError): undefined {
     const call = this.#openCalls.get(id);
-    const isNotDurable = call !== undefined && isNotDurableError(error, call.exposed.method);
     if (call?.sink.kind === 'ask' && isReliableAsk(call.sink)) markIfStored(error);
-    this.#sendError(id, isNotDurable ? notDurableError() : error, call?.exposed, call);
+    this.#sendError(id, isNotDurableError(error) ? notDurableError() : error, call?.exposed, call);
   }
 
   /**

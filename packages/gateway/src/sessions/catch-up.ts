@@ -4,7 +4,7 @@
 // node. So each user has an allowance that refills at `callsPerSecond`, and a false claim gains no more than
 // one further session would.
 
-import { type ActorRef, isActorError } from '@actor/core';
+import type { ActorRef } from '@actor/core';
 import { EntityProtocol } from '@actor/core/internal';
 import type { GatewayContext } from '../context.ts';
 import { TokenBucket } from '../token-bucket.ts';
@@ -69,8 +69,7 @@ export class CatchUp {
       const timer = runtime.after(1_000, resolve);
       const proceed = (): void => resolve(timer.cancel());
       const ping = receiver.as(EntityProtocol).ask.$ping(undefined, { timeoutMs: settings.askMaxMs });
-      // A node of an earlier release rejects the ping, but also only after the earlier messages.
-      ping.then(proceed, (error) => isActorError(error, 'ACTOR_UNKNOWN_MESSAGE') && proceed());
+      ping.then(proceed, () => {});
     });
   }
 }

@@ -6,6 +6,7 @@ import { type ActorError, isActorError, type Timer } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
 import { badFrameError, tooManyHandshakesError, unavailable } from '../access/failures.ts';
 import type { RequestHeaders } from '../access/authenticator.ts';
+import { negotiateVersion } from '../access/client-version.ts';
 import { closeCodes, type Connection, type ConnectionListener } from '../connection.ts';
 import { markCausedByLimit } from '../limits.ts';
 import { readFrame } from './frame.ts';
@@ -115,7 +116,8 @@ export class Handshake implements ConnectionListener {
       throw markCausedByLimit('handshakesMax', tooManyHandshakesError());
     const { kind, fields } = readFrame(hello);
     if (kind !== 'hello') throw badFrameError('The first frame must be a hello frame.');
-    const { token, session, seen } = fields;
+    const version = negotiateVersion(authenticator, fields['version']);
+    const { token, session, seen, backlog } = fields;
     if (token !== undefined && typeof token !== 'string') throw badFrameError('The token must be a string.');
     const resume: ResumeRequest | undefined = typeof session === 'string' ? { session, seen } : undefined;
     if (resume !== undefined && gatewayIdOfSession(resume.session) !== sessions.gatewayId) {
@@ -126,8 +128,8 @@ export class Handshake implements ConnectionListener {
     }
     await authenticator.authenticate(authenticator.readCredentials(headers, token), (user) => {
       if (this.#isFinished) return;
-      requireExpectedUser(fields, user);
-      sessions.attachConnection(connection, user, headers, resume, fields['backlog']);
+      requireExpectedUser(fields, version, user);
+      sessions.attachConnection(connection, user, headers, { version, resume, backlog });
       this.#isFinished = true;
     });
   }

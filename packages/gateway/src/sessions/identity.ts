@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto';
 import type { RefusalReason } from '@actor/client/wire';
 import type { ActorError, User } from '@actor/core';
-import { toFailure, publicError } from '../access/failures.ts';
+import { badFrameError, toFailure, publicError } from '../access/failures.ts';
 import type { Frame } from './frame.ts';
 
 /**
@@ -24,24 +24,25 @@ export const userChangedError = (): ActorError =>
     { details: { reason: 'user-changed' satisfies RefusalReason } },
   );
 
-/**
- * Extracts the opaque user id from the end of a session id. Clients of older releases send no `identity` in
- * their hello frame, but they do send the id of their previous session.
- */
+/** Extracts the opaque user id from the end of a session id. In version 8, a hello may have that in place of `identity`. */
 const identityFromSessionId = (session: unknown): string | undefined =>
   typeof session === 'string' ? /^[\w-]+\.[\w-]+\.([\w-]{22})$/.exec(session)?.[1] : undefined;
 
 /**
  * Checks that the authenticated user is the one that the hello frame expects.
- * @throws {@link ActorError} ACTOR_UNAUTHENTICATED if it is a different user.
+ * @throws {@link ActorError} ACTOR_UNAUTHENTICATED if it is a different user, or ACTOR_BAD_FRAME.
  */
-export function requireExpectedUser(hello: Frame['fields'], user: User): void {
+export function requireExpectedUser(hello: Frame['fields'], version: number, user: User): void {
   const { session, identity = identityFromSessionId(session), subject } = hello;
+  if (version >= 9 && typeof session === 'string' && hello['identity'] === undefined)
+    throw badFrameError(
+      'A hello frame that resumes a session must have the identity from its welcome frame.',
+    );
   if (identity !== undefined && identity !== hashSubjectToUserId(user.subject)) throw userChangedError();
   if (subject !== undefined && subject !== user.subject) throw userChangedError();
 }
 
-/** Returns the `refused` frame for an error. Of the error's details, only the reason of an authentication failure is sent. */
+/** Returns the `refused` frame for an error. It includes the reason of an authentication failure. */
 export function createRefusedFrame(error: ActorError): object {
   const reason = error.code === 'ACTOR_UNAUTHENTICATED' ? error.details['reason'] : undefined;
   return { refused: 1, ...toFailure(error), ...(reason !== undefined && { details: { reason } }) };

@@ -19,6 +19,14 @@ export interface ResumeRequest {
   readonly seen: unknown;
 }
 
+/** What a hello frame asks of its session. */
+interface SessionRequest {
+  /** The version that the connection uses. */
+  readonly version: number;
+  readonly resume: ResumeRequest | undefined;
+  readonly backlog: unknown;
+}
+
 const tickMaxMs = 1_000;
 /**
  * How often the sessions' timer fires while the node is draining. The interval is short, so that the requests
@@ -78,13 +86,12 @@ export class Sessions {
     connection: Connection,
     user: User,
     headers: RequestHeaders,
-    resume: ResumeRequest | undefined,
-    backlog: unknown,
+    { version, resume, backlog }: SessionRequest,
   ): void {
     const login = new Login(user, headers, this.#context.runtime.wallMs());
     const existing = resume && this.#sessionsById.get(resume.session);
     const connect = (session: Session): void =>
-      session.connect(connection, login, this.#allowances.begin(user.subject, backlog));
+      session.connect(connection, version, login, this.#allowances.begin(user.subject, backlog));
     if (existing?.isOpen !== true) return connect(this.#createSession(login));
     if (existing.user.subject !== user.subject)
       throw publicError('ACTOR_UNAUTHENTICATED', 'The session belongs to a different user.');

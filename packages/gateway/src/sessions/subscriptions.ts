@@ -25,9 +25,8 @@ interface Subscription {
    */
   readonly since: number;
   /**
-   * True if the client asked to be notified of lost values. A client of an earlier release must not get such
-   * a notice. It would mistake the notice for the start of the subscription, and ignore any earlier value
-   * that it has not received yet.
+   * False if a client of version 8 has not asked for signals. It would mistake a notice of lost values for the start of
+   * the subscription.
    */
   readonly takesSignals: boolean;
   /** True once the client has been notified that the subscription is ready. */
@@ -89,7 +88,7 @@ export class Subscriptions implements BroadcastListener {
       if (call.isCancelled) return;
       const broadcast = broadcasts.addSubscriber(name, exposed.topic, this);
       const { count: since, gaps, skips } = broadcast;
-      const takesSignals = call.frame.fields['signals'] === 1;
+      const takesSignals = this.#subscriber.version >= 9 || call.frame.fields['signals'] === 1;
       const isReady = broadcast.isReady || !takesSignals;
       this.#openSubscriptions = this.#openSubscriptions.concat({
         id,
