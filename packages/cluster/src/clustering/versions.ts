@@ -9,3 +9,13 @@ export const releaseVersion = 9;
 
 /** The version of the previous release, 4187d223. A starting node raises its cluster to it. */
 export const previousReleaseVersion = 8;
+
+/** A fix that needs a new stored format, and so has no effect until the cluster has committed `version`. */
+export interface GatedFix {
+  readonly version: number;
+  /** The problem that remains until then, as a sentence for operators. */
+  readonly problem: string;
+}
+
+/** Each fix behind an `isActive` gate has an entry here, which `health()` lists while the fix waits. */
+export const gatedFixes: readonly GatedFix[] = [];

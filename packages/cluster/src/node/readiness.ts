@@ -1,13 +1,21 @@
 // Decides whether a running node is ready for traffic, and whether a rolling deploy may stop the next node.
 
+import type { ActorError } from '@actor/core';
 import type { Incarnation } from './incarnation.ts';
 
-/** Returns the reasons why the node is not ready although it is running. */
-export function readinessProblems({ components, hostingErrors }: Incarnation): readonly string[] {
+/**
+ * Returns the reasons why the node is not ready although it is running.
+ * @param versionBlocker - names the nodes whose release keeps the stores from opening
+ */
+export function readinessProblems(
+  { components, hostingErrors }: Incarnation,
+  versionBlocker: ActorError | undefined,
+): readonly string[] {
   const { coordination, entities } = components;
   if (coordination?.haltReason !== undefined) return [coordination.haltReason.message];
   const ofConsensus = [coordination?.outage, coordination?.ownership.outage];
-  const outages = [...ofConsensus, ...(entities?.outages ?? [])].filter(
+  const ofVersion = entities?.startingTypes.length === 0 ? [] : [versionBlocker];
+  const outages = [...ofConsensus, ...(entities?.outages ?? []), ...ofVersion].filter(
     (outage) => coordination?.isOutageShared !== true || !ofConsensus.includes(outage),
   );
   const startupDelayReason = coordination?.ownership.startupDelayReason;

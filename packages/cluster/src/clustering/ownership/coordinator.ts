@@ -9,7 +9,8 @@ import { type ChangedTypes, noTypes } from './entity-type-spec.ts';
 import type { LeaseMessage } from './lease-message.ts';
 import type { ShardTable } from './shard-table.ts';
 import type { StaleEpochs } from './stale-epochs.ts';
-import type { Host } from './host.ts';
+import { type Host, versionOfHost } from './host.ts';
+import { previousReleaseVersion, releaseVersion } from '../versions.ts';
 import { encode, splitIfTooLarge, type Move, type TableCommand } from './table-command.ts';
 import type { NodeChannel } from '../remoting/node-channel.ts';
 
@@ -174,7 +175,8 @@ export class Coordinator {
     // evict hosts whose leases are still valid. The check is retried, because a consensus plugin may announce
     // the leader before it updates its status.
     const isCommitted =
-      consensus.status() === 'leader' && (await this.#propose({ do: 'assign', term, moves: [] }));
+      consensus.status() === 'leader' &&
+      (await this.#propose({ do: 'assign', term, moves: [], knows: releaseVersion }));
     if (this.#term !== term) return;
     if (!isCommitted) {
       this.#timer = runtime.after(leaseMs / checksPerLease, () => void this.#startTerm(term));
@@ -262,9 +264,12 @@ export class Coordinator {
       await this.#propose({ do: 'evict', term: leadership.term, host: expired.id });
       return;
     }
-    const liveHosts = hosts.filter(
-      (host) => !leadership.awaitingLease.has(host.id) && silenceMs(host) < leaseMs,
-    );
+    const versionMin = Math.max(previousReleaseVersion, table.version);
+    const liveHosts = hosts.flatMap((host) => {
+      // A host that is too old counts as one without entity types, so it gets no shards, and gives up those that it has.
+      if (versionOfHost(host) < versionMin) return { ...host, kinds: [] };
+      return !leadership.awaitingLease.has(host.id) && silenceMs(host) < leaseMs ? host : [];
+    });
     if (balancer !== undefined) leadership.types.add(balancer.planIfDue(liveHosts));
     const moves = leadership.types.takeMoves(liveHosts);
     // After the consensus log was recreated, every shard needs a higher epoch than it had in the old log.

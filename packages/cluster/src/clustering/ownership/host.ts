@@ -27,7 +27,7 @@ export interface Host {
   readonly metadata: Metadata;
   /** The version of the application that the node runs. */
   readonly appVersion: string;
-  /** The highest version of the shard table's commands that the node supports. */
+  /** The highest version of the shard table that the node supports. See {@link versionOfHost}. */
   readonly knows: number;
   /** The entity types that the node has registered. */
   readonly kinds: readonly string[];
@@ -68,6 +68,14 @@ export interface Host {
  * that compare state versions give such a node no shards either.
  */
 export const noStateVersion = 0;
+
+/**
+ * Returns the version of the host's release, or 0 if it is older than 4187d223. Two earlier releases also know version 8
+ * of the table, but unlike 4187d223, they register without `formatVersions`.
+ */
+export function versionOfHost({ knows, formatVersions }: Pick<Host, 'knows' | 'formatVersions'>): number {
+  return knows > 8 || (knows === 8 && formatVersions !== undefined) ? knows : 0;
+}
 
 export function stateVersionOf({ stateVersions }: Pick<Host, 'stateVersions'>, type: string): number {
   return stateVersions?.[type] ?? 1;

@@ -6,12 +6,12 @@ import { isRecord } from '@actor/core/internal';
 import type { SettingsChange } from './agreement.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
 import type { Host } from './host.ts';
-import { type UpgradeLevel, upgradeLevels } from './upgrade-level.ts';
+import { releaseVersion } from '../versions.ts';
 
 /** The delay before a failed command is proposed again. It is short, because a shard, lease or lock waits for it. */
 export const commandRetryMs = 200;
-/** The highest command version that this release supports. */
-export const tableVersion = 8;
+/** The versions that an `upgrade` command can have. A log may hold any of them. */
+const upgradeVersions: readonly unknown[] = [4, 6, 7, 8, 9];
 /** The shard table version that added the value which the application sets with `propose`. */
 export const applicationValueTableVersion = 5;
 /**
@@ -38,7 +38,7 @@ export type TableCommand =
       readonly kinds: readonly EntityTypeSpec[];
       readonly replaces?: number | undefined;
     }
-  /** Removes a host whose entities have stopped. An impaired host sets `isWithdrawal`, which earlier releases ignore. */
+  /** Removes a host whose entities have stopped. An impaired host sets `isWithdrawal`. */
   | { readonly do: 'leave'; readonly host: number; readonly isWithdrawal?: boolean }
   /** Releases shards of the host, each only if it is still in the given epoch. */
   | {
@@ -50,9 +50,9 @@ export type TableCommand =
   | { readonly do: 'evict'; readonly term: number; readonly host: number }
   /**
    * Assigns unowned shards and starts the handover of owned ones, each only if it is still in the given
-   * epoch.
+   * epoch. A leader starts its term with an empty one, whose `knows` is the version of its release, from 9 on.
    */
-  | { readonly do: 'assign'; readonly term: number; readonly moves: readonly Move[] }
+  | { readonly do: 'assign'; readonly term: number; readonly moves: readonly Move[]; readonly knows?: number }
   /** Adds a request to a lock's queue, or removes it. `host` and `ticket` identify the request. */
   | {
       readonly do: 'lock' | 'unlock';
@@ -80,10 +80,10 @@ export type TableCommand =
    */
   | { readonly do: 'adopt'; readonly since: 3; readonly host: number; readonly version: number }
   /**
-   * Raises the cluster's upgrade level to `since`. It permanently excludes older releases, which would misread the
+   * Raises the cluster's version to `since`. It permanently excludes older releases, which would misread the
    * data that the stores hold from then on.
    */
-  | { readonly do: 'upgrade'; readonly since: UpgradeLevel }
+  | { readonly do: 'upgrade'; readonly since: number }
   /**
    * Makes the table store values that the application proposes. It permanently excludes older releases, which
    * would lose those values.
@@ -143,7 +143,7 @@ export function readCommand(entry: Uint8Array): TableCommand | UnsupportedComman
   // version normally means a command from a newer release. It may also be a coincidence: older releases wrote
   // the bytes that the application passed to `propose` directly to the log, and those may be JSON with a
   // `since` field. So check that the entry has the form of a command.
-  if (isNonNegativeInteger(since) && since > tableVersion)
+  if (isNonNegativeInteger(since) && since > releaseVersion)
     return isString(command['do']) && since <= commandVersionMax ? { do: 'later', since } : undefined;
   return isCommand(command) ? (command as unknown as TableCommand) : undefined;
 }
@@ -164,7 +164,7 @@ function isCommand(command: Fields): boolean {
       : command['do'] === 'adopt' &&
           isNonNegativeInteger(command['host']) &&
           isNonNegativeInteger(command['version']);
-  if (upgradeLevels.some((level) => command['since'] === level)) return command['do'] === 'upgrade';
+  if (upgradeVersions.includes(command['since'])) return command['do'] === 'upgrade';
   if (command['since'] === 5) return command['do'] === 'enable-value';
   switch (command['do']) {
     case 'enter':

@@ -14,8 +14,8 @@ import {
   isSettings,
   isString,
   isNonNegativeInteger,
-  tableVersion,
 } from './table-command.ts';
+import { releaseVersion } from '../versions.ts';
 
 export interface TableSnapshot {
   /** The table version that a node must support to restore this snapshot. */
@@ -38,8 +38,7 @@ export interface TableSnapshot {
    */
   readonly isNew?: boolean | undefined;
   /**
-   * The lowest table version of any host that has ever registered. Earlier releases ignore this field and don't write
-   * it.
+   * The lowest version of any host that has ever registered, and of any leader.
    * @defaultValue 4 if `isNew` is true, otherwise 1
    */
   readonly oldestVersion?: number | undefined;
@@ -55,7 +54,7 @@ export interface TableSnapshot {
    */
   readonly value?: string | undefined;
   /**
-   * The upgrade level. Added in version 6.
+   * The cluster's version. Added in version 6.
    * @defaultValue 4 if `isUpgraded` is true, otherwise 0
    */
   readonly level?: number | undefined;
@@ -78,7 +77,7 @@ export function readSnapshot(bytes: Uint8Array): TableSnapshot {
 
 function isSnapshot(value: unknown): value is TableSnapshot {
   if (!isRecord(value) || !isNonNegativeInteger(value['since'])) return false;
-  if (value['since'] > tableVersion) return true;
+  if (value['since'] > releaseVersion) return true;
   return (
     isListOf(value['hosts'], isRegisteredHost) &&
     isListOf(value['kinds'], isTypeWithShards) &&

@@ -24,6 +24,13 @@ import type { OwnershipInspection } from '../../clustering/ownership/ownership-i
 export interface Inspection extends SystemInspection {
   readonly nodeId: NodeId;
   readonly appVersion: string | undefined;
+  /** The version of the node's release of the library. A node of release 4187d223 has version 8, and omits it. */
+  readonly releaseVersion?: number | undefined;
+  /**
+   * The cluster's committed version, which {@link ClusterManager.upgrade} raises to `releaseVersion`. Undefined until the
+   * node knows it, and if no consensus is configured.
+   */
+  readonly clusterVersion?: number | undefined;
   readonly status: ClusterStatus;
   readonly health: Health;
   /** True if the node is paused, and absent otherwise. See {@link ClusterManager.resume}. */

@@ -1,0 +1,124 @@
+// Commits the version at which a starting node runs its cluster: this release's for a new cluster, and the previous
+// release's for any other, so that a rollback stays possible. Opening a store converts its data, so the stores wait for
+// this. Nothing is committed or opened while a node is too old, or while the release of a member is unknown.
+
+import type { ActorError, Logger, Runtime, StateStore } from '@actor/core';
+import { onAbort, pause } from '@actor/core/plugin';
+import { commandRetryMs } from '../clustering/ownership/table-command.ts';
+import { outdatedNodesError } from '../clustering/remoting/previous-release.ts';
+import { previousReleaseVersion, releaseVersion } from '../clustering/versions.ts';
+import { outsideAsyncContext } from '../primitives/async-context.ts';
+import { nodeStoppedError } from './errors.ts';
+import type { Incarnation } from './incarnation.ts';
+import { handshakeWaitMaxMs, MemberVersions, unknownVersionError } from './member-versions.ts';
+
+export interface InitialVersionOptions {
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly stopSignal: AbortSignal;
+  /** Returns the current incarnation if it has joined its cluster. */
+  readonly runningIncarnation: () => Incarnation | undefined;
+  /** Returns true if one of this node's stores has data that outlasts the consensus log. */
+  readonly hasDataOutsideLog: () => boolean;
+}
+
+/** Resolves with false, or rejects, if the step must be tried again. */
+type Step = (incarnation: Incarnation) => Promise<boolean>;
+
+export class InitialVersion {
+  readonly #options: InitialVersionOptions;
+  readonly #membersChecked: Promise<void>;
+  #committed: Promise<void>;
+  #markJoined = (): void => {};
+  #blocker: ActorError | undefined;
+
+  constructor(options: InitialVersionOptions) {
+    this.#options = options;
+    const joined = new Promise<void>((resolve) => (this.#markJoined = resolve));
+    onAbort(options.stopSignal, this.#markJoined);
+    this.#membersChecked = this.#runAfter(joined, (one) => this.#checkNodes(one, 'membersBelow'));
+    this.#committed = this.#runAfter(this.#membersChecked, (one) => this.#commit(one));
+  }
+
+  /** The error that names the nodes for which the stores are waiting. */
+  get blocker(): ActorError | undefined {
+    return this.#blocker;
+  }
+
+  /** Starts the work. Call it once the node has joined. */
+  start(): void {
+    this.#markJoined();
+  }
+
+  /** Starts again, because the node has discarded its cluster for another. */
+  restart(): void {
+    this.#committed = this.#runAfter(this.#committed, (one) => this.#commit(one));
+  }
+
+  /**
+   * Resolves once a store may open. No other node reads a store that is local to this one, so it needs no quorum.
+   * @throws {@link ActorError} ACTOR_NODE_STOPPED if the node stops first.
+   */
+  async beforeStoreOpens(scope: StateStore['scope']): Promise<void> {
+    await (scope === 'node' ? this.#membersChecked : this.#committed);
+    if (this.#options.stopSignal.aborted) throw nodeStoppedError();
+  }
+
+  #runAfter(previous: Promise<void>, step: Step): Promise<void> {
+    return previous.then(() => outsideAsyncContext(this.#options.runtime, () => this.#repeat(step)));
+  }
+
+  /** Repeats the step until it succeeds or the node stops. Never rejects. */
+  async #repeat(step: Step): Promise<void> {
+    const { runtime, logger, stopSignal, runningIncarnation } = this.#options;
+    for (; !stopSignal.aborted; await pause(runtime, commandRetryMs, stopSignal)) {
+      const incarnation = runningIncarnation();
+      try {
+        if (incarnation !== undefined && (await step(incarnation))) break;
+      } catch (error) {
+        logger.debug({ err: error }, 'failed to commit the version of the cluster; retrying');
+      }
+    }
+    this.#blocker = undefined;
+  }
+
+  async #checkNodes(incarnation: Incarnation, below: 'membersBelow' | 'nodesBelow'): Promise<boolean> {
+    const { runtime, stopSignal } = this.#options;
+    const versions = new MemberVersions(incarnation);
+    const unknown = await versions.awaitKnown('members', runtime.monotonicMs() + commandRetryMs, stopSignal);
+    const outdated = versions[below](previousReleaseVersion);
+    if (outdated.length > 0) this.#blocker = outdatedNodesError(outdated);
+    else
+      this.#blocker = unknown.length > 0 ? unknownVersionError('The stores stay closed', unknown) : undefined;
+    return this.#blocker === undefined;
+  }
+
+  async #commit(incarnation: Incarnation): Promise<boolean> {
+    const { coordination } = incarnation.components;
+    if (coordination === undefined) return true;
+    const { table, clusterChanges } = coordination.ownership;
+    const limits = { signal: this.#options.stopSignal };
+    if (!table.isActive(releaseVersion)) await clusterChanges.catchUp(limits);
+    if (table.isActive(releaseVersion)) return true;
+    if (!(await this.#checkNodes(incarnation, 'nodesBelow'))) return false;
+    const version = (await this.#isNewCluster(incarnation)) ? releaseVersion : previousReleaseVersion;
+    return table.isActive(version) || clusterChanges.raiseVersion(version, limits);
+  }
+
+  /** Resolves with true only if no earlier release has had a part in the cluster, or in its data. */
+  async #isNewCluster(incarnation: Incarnation): Promise<boolean> {
+    const { runtime, stopSignal, hasDataOutsideLog } = this.#options;
+    const { coordination } = incarnation.components;
+    if (coordination?.ownership.table.isNew !== true) return false;
+    // A log in memory is new after each stop of all nodes, but such a store is not.
+    if (coordination.traits.isDurable === false && hasDataOutsideLog()) return false;
+    const versions = new MemberVersions(incarnation);
+    const unknown = await versions.awaitKnown(
+      'consensus',
+      runtime.monotonicMs() + handshakeWaitMaxMs,
+      stopSignal,
+    );
+    const areAllCurrent = unknown.length === 0 && versions.nodesBelow(releaseVersion).length === 0;
+    return areAllCurrent && coordination.ownership.table.isNew;
+  }
+}

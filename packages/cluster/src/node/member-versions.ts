@@ -1,0 +1,92 @@
+// Finds out which release each other node runs. The evidence is the node's session handshake, or its registration in the
+// shard table. A node that has given neither has an unknown version, which never counts as a supported one.
+
+import { ActorError, type NodeId } from '@actor/core';
+import { type Host, versionOfHost } from '../clustering/ownership/host.ts';
+import { outdatedNodesError } from '../clustering/remoting/previous-release.ts';
+import { previousReleaseVersion, releaseVersion } from '../clustering/versions.ts';
+import { pollUntilNoNodesRemain } from './cluster-change.ts';
+import type { Incarnation } from './incarnation.ts';
+
+/** How long a starting node waits for the handshake of a member, which may have just failed. */
+export const handshakeWaitMaxMs = 5_000;
+
+export class MemberVersions {
+  readonly #incarnation: Incarnation;
+
+  constructor(incarnation: Incarnation) {
+    this.#incarnation = incarnation;
+  }
+
+  /** Returns the members whose handshake has a lower version. */
+  membersBelow(version: number): readonly NodeId[] {
+    const { handshakes } = this.#incarnation.components;
+    return this.#peers().filter((nodeId) => (handshakes.versionOf(nodeId) ?? Infinity) < version);
+  }
+
+  /** Also returns the hosts of the shard table, which lists a crashed process until its lease has expired. */
+  nodesBelow(version: number): readonly NodeId[] {
+    const hosts = this.#hosts().filter((host) => versionOfHost(host) < version);
+    return [...new Set([...this.membersBelow(version), ...hosts.map(({ nodeId }) => nodeId)])].sort();
+  }
+
+  /**
+   * Waits until the version of each node is known, and resolves with the nodes for which it isn't at the deadline.
+   * @param scope - `consensus` includes the nodes of the consensus that are not members, such as a voter that is down
+   */
+  awaitKnown(
+    scope: 'members' | 'consensus',
+    untilMs: number,
+    signal?: AbortSignal,
+  ): Promise<readonly NodeId[]> {
+    const { runtime } = this.#incarnation.options.config;
+    return pollUntilNoNodesRemain(() => this.#unknownNodes(scope), runtime, untilMs, signal);
+  }
+
+  #unknownNodes(scope: 'members' | 'consensus'): readonly NodeId[] {
+    const { handshakes, coordination } = this.#incarnation.components;
+    // The shard table then stops every node of an earlier release.
+    if (coordination?.ownership.table.isActive(releaseVersion) === true) return [];
+    const incarnations = new Map(
+      this.#incarnation.membership.members().map((one) => [one.nodeId, one.incarnation]),
+    );
+    const registered = this.#hosts().filter(
+      (host) => (incarnations.get(host.nodeId) ?? 0) <= host.incarnation,
+    );
+    const known = new Set([
+      this.#incarnation.options.config.nodeId,
+      ...registered.map(({ nodeId }) => nodeId),
+    ]);
+    const voters = scope === 'consensus' ? (coordination?.nodes() ?? []) : [];
+    return [...new Set([...this.#peers(), ...voters.map(({ nodeId }) => nodeId)])]
+      .filter((nodeId) => !known.has(nodeId) && handshakes.versionOf(nodeId) === undefined)
+      .sort();
+  }
+
+  #peers(): readonly NodeId[] {
+    const self = this.#incarnation.options.config.nodeId;
+    return this.#incarnation.membership.members().flatMap(({ nodeId }) => (nodeId === self ? [] : nodeId));
+  }
+
+  #hosts(): readonly Host[] {
+    return [...(this.#incarnation.components.coordination?.ownership.table.hosts.values() ?? [])];
+  }
+}
+
+/**
+ * Waits for the handshakes of the members. A member that stays silent doesn't fail the start, but keeps the stores closed.
+ * @throws {@link ActorError} ACTOR_PROTOCOL_MISMATCH if a member is older than the previous release.
+ */
+export async function requireSupportedMembers(incarnation: Incarnation): Promise<void> {
+  const { config, signal } = incarnation.options;
+  const versions = new MemberVersions(incarnation);
+  await versions.awaitKnown('members', config.runtime.monotonicMs() + handshakeWaitMaxMs, signal);
+  const outdated = versions.membersBelow(previousReleaseVersion);
+  if (outdated.length > 0) throw outdatedNodesError(outdated);
+}
+
+/** @param consequence - the start of the message, which says what has not happened */
+export function unknownVersionError(consequence: string, nodes: readonly NodeId[]): ActorError {
+  const message = `${consequence}, because these nodes are unreachable and may run an earlier release: ${nodes.join(', ')}. Start them with this release, or remove them from the cluster.`;
+  return new ActorError('ACTOR_NO_ROUTE', message, { outcome: 'none', details: { nodes } });
+}
