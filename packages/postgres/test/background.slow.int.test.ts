@@ -14,7 +14,7 @@ import { EmptyRowSweeper } from '../src/store/empty-row-sweeper.ts';
 import { readRetainedEvents } from '../src/store/past-events.ts';
 import { pruneRetainedEventBatch } from '../src/store/retained-events.ts';
 import { isBouncerWanted } from './bouncer.int.ts';
-import { allItems, bytes, changesOf, idsOf, messageTo, save, type Store } from './queue.int.ts';
+import { allItems, changesOf, idsOf, messageTo, save, type Store } from './queue.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 import { dayLaterSql, sweepWholeTable } from './sweep.int.ts';
 

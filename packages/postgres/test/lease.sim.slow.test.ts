@@ -54,7 +54,7 @@ function injectFault(
 }
 
 test.each(seeds({ first: 1, count: 100, always: 1 }))(
-  'a lock never has two holders, with late statements and nodes that lack the table of leases, with seed %i',
+  'a lock never has two holders, with late statements and nodes that may not use the table of leases, with seed %i',
   async (seed) => {
     const database = new SimulatedDatabase();
     // The lowest three bits of every other seed choose the nodes that need grants from the leader.

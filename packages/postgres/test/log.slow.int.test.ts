@@ -4,6 +4,7 @@ import { Chronicle } from '@actor/core/testkit';
 import { Client } from 'pg';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
+import { withoutRows } from './earlier.int.ts';
 import { LogTestCluster } from './log-test-cluster.int.ts';
 import { copyDatabaseSql, hasPostgres, PostgresServer } from './server.int.ts';
 
@@ -21,7 +22,7 @@ const firstHistory = `
     return null;
   end $$;
   update cluster_head set server = server_history();
-  delete from schema_step where version > 3`;
+  ${withoutRows('actor')}; delete from schema_step where version > 3`;
 
 describe.skipIf(!hasPostgres)('a log in PostgreSQL', () => {
   let server: PostgresServer;

@@ -3,7 +3,7 @@ import { Client } from 'pg';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 
 import { postgres } from '../src/index.ts';
-import { withoutRows } from './earlier.int.ts';
+import { withoutFlags, withoutRows } from './earlier.int.ts';
 import { copyDatabaseSql, hasPostgres, PostgresServer } from './server.int.ts';
 
 const runtime = systemRuntime();
@@ -104,12 +104,13 @@ describe.skipIf(!hasPostgres)('the database schema', () => {
     expect(last).toEqual({ seen: ['h'], position: next.position + 1 });
   });
 
-  test('the current schema still accepts the SQL statements of the oldest package version', async () => {
+  test('a migration alone locks out no other cluster of the schema, whatever its release', async () => {
     await sql('create database mixed');
     const store = await open(at('mixed'));
     expect(await sql('select max(since)::int as since from actor.schema_step', 'mixed')).toEqual([
       { since: 1 },
     ]);
+    await sql(withoutFlags('actor'), 'mixed');
     await sql(
       `insert into actor.entity (id, cluster, key, owner) values ('\\x01', 'test', 'cart/1', 1)`,
       'mixed',

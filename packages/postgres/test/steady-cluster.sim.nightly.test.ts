@@ -1,6 +1,5 @@
 // In a steady cluster, a follower hears only from the leader and watches only the leader's lease.
 
-import type { ConsensusContext } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
 
 import { startCluster } from './default-cluster.ts';
