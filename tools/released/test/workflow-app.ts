@@ -1,10 +1,9 @@
 // An application with one workflow, on one simulated node that runs the latest release or the current code.
 
-import { memoryStateStore } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import type * as engine from '@actor/workflow';
-import type { Packages } from './versions.int.ts';
+import { type Packages, released } from './versions.int.ts';
 
 const protocolOf = ({ core: { ask, protocol, tell } }: Packages) =>
   protocol('job', { run: ask<string, unknown>(), note: tell<string>() });
@@ -45,7 +44,10 @@ export class App {
   /** The names of the steps and undos whose bodies have been called, in order. */
   calls: string[] = [];
   readonly #keys = new Map<string, Set<string>>();
-  readonly #store = Object.assign(memoryStateStore()(), { scope: 'cluster', stop: async () => {} });
+  readonly #store = Object.assign(released.core.memoryStateStore()(), {
+    scope: 'cluster',
+    stop: async () => {},
+  });
   readonly #body: Body;
 
   constructor(body: Body) {

@@ -1,6 +1,5 @@
 // Tests that history pages and paused limits pass between the latest release and the current code.
 
-import { memoryStateStore } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { current, type Packages, released } from './versions.int.ts';
@@ -10,7 +9,10 @@ const dayMs = 86_400_000;
 
 class Deployment {
   readonly simulation = new Simulation({ seed: 1 });
-  readonly #store = Object.assign(memoryStateStore()(), { scope: 'cluster', stop: () => Promise.resolve() });
+  readonly #store = Object.assign(released.core.memoryStateStore()(), {
+    scope: 'cluster',
+    stop: () => Promise.resolve(),
+  });
   #nodeCount = 0;
   #skippedMs = 0;
 

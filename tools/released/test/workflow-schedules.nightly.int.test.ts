@@ -1,6 +1,5 @@
 // Tests the times of a schedule across a deploy over the latest release, a rollback and a mixed cluster, in virtual time.
 
-import { memoryStateStore } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';
@@ -11,7 +10,7 @@ const everyMinute = { cron: '* * * * *' };
 
 function createCluster() {
   const [simulation, fabric] = [new Simulation(), memoryFabric()];
-  const store = Object.assign(memoryStateStore()(), { scope: 'cluster', stop: async () => {} });
+  const store = Object.assign(released.core.memoryStateStore()(), { scope: 'cluster', stop: async () => {} });
   const { settle } = simulatedTime(() => simulation, { withinMs: 600_000 });
   const times = new Map<string, number | undefined>();
   let port = 7_000;
