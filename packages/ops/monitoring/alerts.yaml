@@ -104,13 +104,6 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} entities of {{ $labels.entities }} cannot be indexed, so some queries fail or lack fields.'
-      - alert: ActorStoreNeedsUpgrade
-        expr: max by (entities) (actor_store_needs_upgrade) > 0
-        # The delay leaves time for a rollback.
-        for: 1d
-        labels: { severity: warning }
-        annotations:
-          summary: 'The store of {{ $labels.entities }} is not upgraded. Run "actor-ops upgrade" once you will not roll back.'
       - alert: ActorStoreUnnamedStates
         expr: max by (entities) (actor_store_unnamed_states) > 0
         for: 5m

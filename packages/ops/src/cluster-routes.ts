@@ -1,4 +1,4 @@
-// The routes that upgrade the stores of a cluster, and that end its pause.
+// The routes that upgrade a cluster, and that end its pause.
 
 import type { ClusterChangeOptions, ClusterResume, ClusterUpgrade } from '@actor/cluster';
 import { type AdminResponse, errorResponse, jsonResponse, textResponse } from './response.ts';
@@ -13,7 +13,8 @@ export async function handleUpgrade(node: UpgradingNode, query: URLSearchParams)
   try {
     const upgrade = await node.upgrade?.({ timeoutMs });
     if (upgrade === undefined) return textResponse(501, 'This node does not support cluster upgrades.\n');
-    return jsonResponse(200, upgrade);
+    // The CLI of release 4187d223 rejects a response without `stores`.
+    return jsonResponse(200, { ...upgrade, stores: [] });
   } catch (error) {
     return errorResponse(error);
   }

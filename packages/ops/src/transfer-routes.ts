@@ -80,7 +80,7 @@ async function respond(answer: () => Promise<object | undefined>): Promise<Admin
   try {
     const result = await answer();
     if (result !== undefined) return jsonResponse(200, result);
-    return textResponse(501, 'This node does not support export and import. Upgrade its @actor/cluster.\n');
+    return textResponse(501, 'This node does not support export and import.\n');
   } catch (error) {
     return errorResponse(error);
   }

@@ -76,7 +76,7 @@ describe('status', () => {
     },
   );
 
-  test('status and top list the components of each node, even if an older node reports none', () => {
+  test('status and top list the components of each node, even if a node reports none', () => {
     const parts = [
       { name: 'gateway', status: 'running', details: { sessions: 12, note: '\u001B[2J' } },
       { name: 'quiet', status: 'running', details: {} },

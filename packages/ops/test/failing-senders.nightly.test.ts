@@ -7,7 +7,7 @@ import { memory, memoryFabric } from '@actor/transport-memory';
 import { workflow, workflows } from '@actor/workflow';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
-import { type AdminClient, RejectedRequest } from '../src/cli/admin-client.ts';
+import type { AdminClient } from '../src/cli/admin-client.ts';
 import { readArguments } from '../src/cli/arguments.ts';
 import { runOutboxCommand } from '../src/cli/outbox.ts';
 import { CliError } from '../src/cli/shell.ts';
@@ -103,12 +103,6 @@ test('retry --all finds waiting messages of many receivers and behind a backlog,
   script.listError = new CliError('no response', 3);
   expect(await retryAll('--yes')).toMatchObject({ code: 1, stderr: expect.stringContaining('no response') });
   expect(script.failed).toBe(212);
-});
-
-test('retry --all succeeds with a warning on a node whose release can only retry dead letters', async () => {
-  const { script, retryAll } = await startFleet();
-  script.listError = new RejectedRequest('too old', 3);
-  expect(await retryAll('--yes')).toMatchObject({ code: 0, stderr: expect.stringContaining('too old') });
 });
 
 test('a script that repeats retry --all makes a waiting message a dead letter neither sooner nor later', async () => {

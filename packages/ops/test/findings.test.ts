@@ -57,10 +57,19 @@ describe('cluster findings', () => {
     expect(findingTexts(cluster(0, nodes))).toEqual(['6 reminders of order failed and will not be retried']);
   });
 
-  test('a store that needs an upgrade is reported once', () => {
-    const entities = [{ kind: 'order', count: 0, needsUpgrade: true }];
-    const nodes = nodeIds.map((_, index) => node(index, 0, nodeIds, { entities }));
-    expect(findingTexts(cluster(0, nodes))).toEqual(['The store of order is not upgraded']);
+  test('a pending upgrade is a note, which names the nodes that the deploy has not reached', () => {
+    const findings = (...versions: object[]) =>
+      findProblems(cluster(0, versions.map((fields, index) => node(index, 0, nodeIds, fields))));
+    const [pending, upgraded] = [8, 9].map((clusterVersion) => ({ releaseVersion: 9, clusterVersion })) as [object, object];
+    const note = { level: 'note', text: 'The upgrade from version 8 to 9 is pending' };
+    expect(findings(pending, pending, pending)).toMatchObject([
+      { ...note, advice: 'Once you won’t roll back, run the CLI command "upgrade".' },
+    ]);
+    expect(findings(pending, pending, {})).toMatchObject([
+      { ...note, advice: expect.stringContaining(`the deploy has reached ${nodeIds[2]} and`) },
+    ]);
+    expect(findings(upgraded, upgraded, pending)).toEqual([]);
+    expect(findings({ releaseVersion: 9 }, { releaseVersion: 9 }, {})).toEqual([]);
   });
 
   test('unreadable stored states are summed over all nodes', () => {

@@ -101,18 +101,11 @@ test('set-cluster reports when all nodes have applied the change', async () => {
   });
 });
 
-test('the upgrade command prints whether the cluster upgrade was complete, partial or rejected', async () => {
-  const done = 'The cluster is upgraded and can no longer be rolled back to an earlier release.\n';
+test('the upgrade command prints the version or the refusal, and status shows the version', async () => {
+  const done = "The cluster has version 9. Nodes of a lower version can't join it.\n";
   expect(await runCli(['upgrade'])).toEqual({ code: 0, text: done });
+  expect((await runCli(['status'])).text).toContain('responding, cluster version 9');
   using upgrade = vi.spyOn(cluster, 'upgrade');
-  upgrade.mockResolvedValueOnce({ stores: [{ kinds: ['cart'], nodeId: 'a', unnamed: 7 }], unnamed: 7 });
-  expect((await runCli(['upgrade'])).text).toBe(
-    `${done}The store of cart on a has states that queries can't find until they are next loaded: 7. Until then, it rejects queries without allowIncomplete.\n`,
-  );
-  upgrade.mockResolvedValueOnce({ stores: [], unnamed: 0, blockedBy: ['b', 'c'] });
-  expect((await runCli(['upgrade'])).text).toMatch(
-    /^The cluster is partly upgraded.*\nPending: outboxes, collections .* ids of deleted entities .* on b, c\. Then run/,
-  );
   upgrade.mockRejectedValueOnce(new ActorError('ACTOR_PROTOCOL_MISMATCH', 'An earlier release runs at b.'));
   expect(await runCli(['upgrade'])).toEqual({
     code: 3,

@@ -7,7 +7,6 @@ tests:
       - { series: 'actor_entities_unindexed{instance="a", entities="order"}', values: '3+0x20' }
       - { series: 'actor_entities_unindexed{instance="b", entities="order"}', values: '3+0x20' }
       - { series: 'actor_store_unnamed_states{instance="a", entities="order"}', values: '20+0x20' }
-      - { series: 'actor_store_needs_upgrade{instance="a", entities="cart"}', values: '1+0x1450' }
     alert_rule_test:
       - eval_time: 10m
         alertname: ActorEntitiesUnindexed
@@ -21,10 +20,3 @@ tests:
           - exp_labels: { severity: warning, entities: order }
             exp_annotations:
               summary: 'The store of order does not know the ids of 20 states, so it rejects queries.'
-      - { eval_time: 23h, alertname: ActorStoreNeedsUpgrade, exp_alerts: [] }
-      - eval_time: 24h5m
-        alertname: ActorStoreNeedsUpgrade
-        exp_alerts:
-          - exp_labels: { severity: warning, entities: cart }
-            exp_annotations:
-              summary: 'The store of cart is not upgraded. Run "actor-ops upgrade" once you will not roll back.'

@@ -35,7 +35,7 @@ const helpFor = ({
   ${command} leave NODE                remove NODE from the cluster before scaling down
   ${command} set NODE NAME=VALUE…      change settings of NODE until its process exits
   ${command} set-cluster NAME=VALUE…   change leaseMs or electionTimeoutMs on all nodes
-  ${command} upgrade                   switch the stores to the current format (no rollback)
+  ${command} upgrade                   commit this release's version (no rollback)
   ${command} backup FILE               save a backup of a running Raft cluster; needs a
                                            token with the backup permission
   ${command} resume                    start the reminders and workflows of a paused cluster

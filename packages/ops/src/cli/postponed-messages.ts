@@ -10,7 +10,7 @@ import {
 } from '../page/dead-letters.ts';
 import { formatCount } from '../page/format.ts';
 import { scanList, scannedItemsMax } from '../page/list-scan.ts';
-import { type AdminClient, RejectedRequest } from './admin-client.ts';
+import type { AdminClient } from './admin-client.ts';
 import { withReadProgress } from './progress.ts';
 import { CliError, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
@@ -56,8 +56,7 @@ export async function listPostponedMessages(
   } catch (cause) {
     if (!(cause instanceof CliError)) throw cause;
     warn(`Can't list the messages that wait for a retry: ${cause.message}`);
-    // An earlier release rejects the request. Retrying its dead letters is then all that the command can do.
-    return { messages: [], isComplete: cause instanceof RejectedRequest };
+    return { messages: [], isComplete: false };
   }
 }
 

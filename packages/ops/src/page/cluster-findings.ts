@@ -11,6 +11,7 @@ import {
   type Snapshot,
 } from './snapshot.ts';
 import { formatBytes, formatCount, pluralize, formatDuration, formatList } from './format.ts';
+import { versionFindings } from './version-findings.ts';
 
 const recentStartWindowMs = 120_000;
 /** A node reports the longest delay of about ten seconds, so until this uptime the delay may be that of its startup. */
@@ -35,6 +36,7 @@ export function clusterFindings(now: Snapshot, before?: Snapshot): readonly Find
     ...limitFindings(groups.flatMap(raftLagFindings), 'replica', 'are lagging'),
     ...recentStartFindings(nodes),
     ...uninspectableNodeFindings(now),
+    ...versionFindings(now),
   ];
 }
 

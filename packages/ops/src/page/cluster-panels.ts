@@ -7,8 +7,11 @@ import { quorumSize, raftGroups } from './raft-groups.ts';
 import { isDeclaredDead, isUninspectable, type NodeSnapshot, type Snapshot } from './snapshot.ts';
 import { sumOrZero } from './traffic.ts';
 import { formatBytes, formatCount, pluralize, formatDuration, formatList } from './format.ts';
+import { clusterVersionOf } from './version-findings.ts';
 
-export function membersPanel({ nodes = [], missing = [] }: Snapshot): Panel {
+export function membersPanel(snapshot: Snapshot): Panel {
+  const { nodes = [], missing = [] } = snapshot;
+  const version = clusterVersionOf(snapshot);
   const missingRows = missing.map((node): Row => {
     const state = isDeclaredDead(node) ? node.why : isUninspectable(node) ? 'unknown' : 'not responding';
     return {
@@ -29,7 +32,7 @@ export function membersPanel({ nodes = [], missing = [] }: Snapshot): Panel {
   return {
     id: 'members',
     title: 'Members',
-    summary: `${nodes.length} of ${pluralize(nodes.length + missing.length, 'node')} responding`,
+    summary: `${nodes.length} of ${pluralize(nodes.length + missing.length, 'node')} responding${version === undefined ? '' : `, cluster version ${version}`}`,
     columns: [
       textColumn('Node'),
       textColumn('State'),

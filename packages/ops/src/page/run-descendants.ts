@@ -63,7 +63,7 @@ async function readOutline(
 ): Promise<RunOutline & Pick<Descendant, 'why'>> {
   try {
     const { run, saved } = await read({ kind, id, isBrief: true });
-    return run ?? { state: 'unknown', why: 'why' in saved ? saved.why : 'Its node runs an earlier release.' };
+    return run ?? { state: 'unknown', why: 'why' in saved ? saved.why : 'It is not a workflow run.' };
   } catch (error) {
     return { state: 'unknown', why: describeError(error) };
   }

@@ -1,5 +1,5 @@
-// The response of `/cluster.json`, as the console reads it. A node on an older release omits fields, so only
-// node ids are guaranteed.
+// The response of `/cluster.json`, as the console reads it. A node of another release may omit fields, so
+// only node ids are guaranteed.
 
 import type {
   GroupInspection,
@@ -53,6 +53,8 @@ export interface NodeSnapshot {
   readonly leader?: string | undefined;
   readonly address?: string | undefined;
   readonly appVersion?: string | undefined;
+  readonly releaseVersion?: number | undefined;
+  readonly clusterVersion?: number | undefined;
   readonly uptimeMs?: number | undefined;
   readonly eventLoopDelayMs?: number | undefined;
   readonly health?: Health | undefined;
@@ -81,7 +83,7 @@ interface ComponentSnapshot {
 
 /**
  * Returns true if the node is missing from the snapshot only because it sent no details, not because it is
- * down. That happens when its release is older or the cluster is too large.
+ * down. That happens when its release is too old or the cluster is too large.
  */
 export const isUninspectable = ({ kind }: MissingNode): boolean => kind === 'untold';
 
