@@ -1,7 +1,7 @@
 // Tests of `reconfigureCluster()`, which changes the settings that all nodes must share while the cluster
 // runs.
 import type { AgreedSettings } from '@actor/core';
-import { type ConsensusFactory, PeerFeatures } from '@actor/core/plugin';
+import type { ConsensusFactory } from '@actor/core/plugin';
 import { fileStorage, raft } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -154,18 +154,6 @@ describe('reconfigureCluster()', () => {
 });
 
 describe('reconfigureCluster() errors', () => {
-  test('a cluster-wide change is rejected while a member runs an earlier release', async () => {
-    const [leader, old] = await startCluster();
-    const name = nodeIdOf(old);
-    vi.spyOn(PeerFeatures.prototype, 'isKnownBy').mockImplementation((nodeId) => nodeId !== name);
-    await expect(settle(leader.reconfigureCluster({ leaseMs: 700 }))).rejects.toMatchObject({
-      code: 'ACTOR_PROTOCOL_MISMATCH',
-      outcome: 'none',
-      details: { nodes: [name] },
-    });
-    expect(leader.inspect().settings?.version).toBe(0);
-  });
-
   test('a cluster-wide change is rejected without a quorum', async () => {
     const [, isolated] = await startCluster();
     world.network.isolate(nodeIdOf(isolated));

@@ -1,229 +1,135 @@
-// Tests of `cluster.upgrade()`, the last step of a deploy. The tests with real nodes of earlier releases are
-// in tools/released.
-import { ask, durable, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
-import { PeerFeatures } from '@actor/core/plugin';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+// Tests of the cluster's version, and of the refusal of nodes that are too old. A node poses as an earlier release by its
+// handshake. The tests with real nodes of the previous release are in tools/released.
+import { actor, ask, durable, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
+import { raft } from '@actor/raft';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
-import { type ClusterManager, type ReplicatedState, replicatedState } from '../../src/index.ts';
+import { Handshakes } from '../../src/clustering/remoting/handshakes.ts';
+import { type ClusterConfig, type ClusterManager, replicatedState } from '../../src/index.ts';
+import { versionWarnings } from '../../src/operations/monitoring/version-warnings.ts';
 import { World } from '../world.ts';
 
 let world: World;
-beforeEach(() => (world = new World()));
+/** The version that the other nodes read in a node's handshake. With `silent`, they receive none. */
+let poses: Map<string, number | 'silent'>;
+beforeEach(() => {
+  [world, poses] = [new World(), new Map()];
+  // oxlint-disable-next-line typescript/unbound-method -- the method is called with its receiver below
+  const { introduced } = Handshakes.prototype;
+  vi.spyOn(Handshakes.prototype, 'introduced').mockImplementation(function (this: Handshakes, nodeId, handshake) {
+    const version = poses.get(nodeId) ?? handshake.version;
+    if (version !== 'silent') introduced.call(this, nodeId, { ...handshake, version });
+  });
+});
 afterEach(() => {
   vi.restoreAllMocks();
   return world.stop();
 });
 
-const { settle } = simulatedTime(() => world.simulation);
-const Note = protocol('note', { keep: ask<void, void>(), read: ask<void, void>() });
-const note = durable(Note, {
-  state: () => ({ count: 0 }),
-  on: { keep: (ctx) => void (ctx.state.count += 1), read() {} },
-});
+const { settle, advance } = simulatedTime(() => world.simulation);
+const Counter = protocol('counter', { add: ask<void, number>() });
+const counter = durable(Counter, { state: () => ({ count: 0 }), on: { add: (ctx) => (ctx.state.count += 1) } });
+const Echo = protocol('echo', { echo: ask<string, string>() });
+const echo = actor(Echo, { on: { echo: (_, text) => text } });
 
-async function startCluster(
-  storeOf: (name: string) => StateStoreFactory,
-  hasRaft = true,
-): Promise<ClusterManager> {
-  const nodes = [...'abc'].map((name) => {
-    const node = world.make(name, hasRaft ? world.withRaft(name) : {});
-    node.entities(note, { shards: 4, store: storeOf(name), stateLoss: 'accepted', passivateAfterMs: 5_000 });
-    return node;
-  });
-  await settle(Promise.all(nodes.map((node) => node.start())));
-  await world.agree('abc');
-  for (const [at, node] of nodes.entries()) await settle(node.entities(Note).get(`${at}`).ask.keep());
-  return world.node('a');
+function create(name: string, config: Partial<ClusterConfig>, store: StateStoreFactory): ClusterManager {
+  const node = world.make(name, config);
+  node.entities(counter, { shards: 8, store, stateLoss: 'accepted' });
+  return node;
 }
 
-/** Makes a node appear to run an earlier release until the mock is restored. */
-function mockEarlierRelease(name: string, missing = ['state-rows', 'state-queue']): { mockRestore(): void } {
-  // oxlint-disable-next-line typescript/unbound-method -- the method is called with its receiver below
-  const { isKnownBy } = PeerFeatures.prototype;
-  return vi.spyOn(PeerFeatures.prototype, 'isKnownBy').mockImplementation(function (
-    this: PeerFeatures,
-    ...all
-  ) {
-    return (all[0] !== name || !missing.includes(all[1])) && isKnownBy.apply(this, all);
-  });
+async function start(
+  names: string,
+  configOf = (name: string): Partial<ClusterConfig> => world.withRaft(name),
+  storeOf = (): StateStoreFactory => replicatedState(),
+): Promise<void> {
+  await settle(Promise.all([...names].map((name) => create(name, configOf(name), storeOf()).start())));
+  await advance(10_000);
 }
 
-const nodesNeedingUpgrade = (): readonly string[] =>
-  [...'abc'].filter((name) => world.node(name).inspect().entities[0]?.needsUpgrade);
-
-/**
- * Returns a store that appears to have been written by an earlier release, and calls `upgrade` to upgrade
- * itself.
- */
-function storeWithUpgrade(upgrade: () => Promise<{ unnamed: number }>): StateStoreFactory {
-  return () => {
-    const store = memoryStateStore()();
-    return Object.assign(store, {
-      index: { ...store.index, isUpgraded: () => Promise.resolve(false), upgrade },
-    });
-  };
+/** Returns a store that other nodes could use too, and the spy on its start. */
+function sharedStore(): { store: StateStoreFactory; starts: () => number } {
+  const store = Object.defineProperty(memoryStateStore()(), 'scope', { value: 'cluster' });
+  const { mock } = vi.spyOn(store, 'start');
+  return { store: () => store, starts: () => mock.calls.length };
 }
 
-test('a new cluster needs no upgrade', async () => {
-  const a = await startCluster(() => replicatedState());
-  expect(nodesNeedingUpgrade()).toEqual([]);
-  expect(await settle(a.upgrade())).toEqual({
-    stores: [{ kinds: ['note'], group: 'entity-state', unnamed: 0 }],
-    unnamed: 0,
+const versionsOf = (names: string): unknown => [...names].map((name) => world.node(name).inspect().clusterVersion);
+const ownedBy = (name: string): number | undefined => world.node(name).inspect().shards[0]?.owned;
+const tooOld = { code: 'ACTOR_PROTOCOL_MISMATCH', details: { nodes: ['old'], reason: 'version' } };
+
+describe('the first version', () => {
+  test('a new cluster starts at this release’s version, without a warning, and upgrade() changes nothing', async () => {
+    await start('abc');
+    expect(versionsOf('abc')).toEqual([9, 9, 9]);
+    expect(world.node('a').health()).toEqual({ live: true, ready: true, reasons: [] });
+    expect(await settle(world.node('a').upgrade())).toEqual({ version: 9 });
+  });
+
+  test('a new cluster without entities has a version too', async () => {
+    await world.of('abc', { consensus: raft() });
+    await advance(10_000);
+    expect(versionsOf('abc')).toEqual([9, 9, 9]);
+  });
+
+  test('a new log in memory doesn’t make the data of another store new', async () => {
+    await start('a', () => ({ consensus: raft(), joinAddresses: [] }), () => sharedStore().store);
+    expect(versionsOf('a')).toEqual([8]);
+  });
+
+  test('without a consensus, no version is committed', async () => {
+    await start('ab', () => ({}), memoryStateStore);
+    expect(await settle(world.node('a').upgrade())).toEqual({ version: 8 });
+    expect(versionsOf('ab')).toEqual([undefined, undefined]);
   });
 });
 
-test('upgrade() is rejected until every member runs the current release', async () => {
-  const earlier = mockEarlierRelease('c');
-  // A node of an earlier release never decides to exclude earlier releases.
-  const a = await startCluster(
-    (name) => (context) =>
-      replicatedState()(name === 'c' ? { ...context, excludeEarlier: undefined } : context),
-  );
-  await expect(settle(a.upgrade())).rejects.toMatchObject({
-    code: 'ACTOR_PROTOCOL_MISMATCH',
-    outcome: 'none',
-    details: { nodes: ['c'] },
+describe('a node that is too old', () => {
+  test('fails the start of a node that joins it, before a store opens', async () => {
+    poses.set('old', 0);
+    await world.start('old', { joinAddresses: [] });
+    const { store, starts } = sharedStore();
+    await expect(settle(create('a', { joinAddresses: ['old.test:1'] }, store).start())).rejects.toMatchObject(tooOld);
+    expect(starts()).toBe(0);
   });
-  expect(nodesNeedingUpgrade()).toEqual(['a', 'b', 'c']);
-  earlier.mockRestore();
-  // One entity stays active during the upgrade, so no later message would activate it again.
-  await world.simulation.advance(15_000);
-  await settle(a.entities(Note).get('0').ask.read());
-  expect(await settle(a.upgrade())).toMatchObject({ unnamed: 2 });
-  expect((await settle(a.entities(Note).find({ allowIncomplete: true }))).items).toEqual([{ id: '0' }]);
-  expect(nodesNeedingUpgrade()).toEqual([]);
-  await settle(a.entities(Note).get('1').ask.read());
-  expect(await settle(world.node('b').upgrade())).toMatchObject({ unnamed: 1 });
-});
 
-test('a cluster that starts with a member too old for the outbox enables the outbox only on upgrade()', async () => {
-  const earlier = mockEarlierRelease('c', ['state-queue']);
-  const stores: ReplicatedState[] = [];
-  const a = await startCluster((name) => (context) => {
-    const store = replicatedState()(
-      name === 'c' ? { ...context, excludeNodesWithoutQueue: undefined } : context,
-    );
-    stores.push(store);
-    return store;
+  test('keeps the stores closed while it is silent, however long that lasts', async () => {
+    poses.set('old', 'silent');
+    const old = await world.start('old', { joinAddresses: [] });
+    const { store, starts } = sharedStore();
+    await start('a', () => ({ joinAddresses: ['old.test:1'] }), () => store);
+    await advance(60_000);
+    expect([starts(), world.node('a').health().reasons]).toEqual([0, [expect.stringContaining('earlier release: old.')]]);
+    await settle(old.stop());
+    await advance(15_000);
+    expect([starts(), world.node('a').health().ready]).toEqual([1, true]);
   });
-  const areEnabled = () => settle(Promise.all(stores.map(({ queue }) => queue.isEnabled())));
-  expect([nodesNeedingUpgrade(), await areEnabled()]).toEqual([[], [false, false, false]]);
-  earlier.mockRestore();
-  await settle(a.upgrade());
-  expect(await areEnabled()).toEqual([true, true, true]);
-});
 
-test.each([true, false])(
-  'upgrade() enables the outbox in every store, but only after all members support the outbox (consensus: %s)',
-  async (hasRaft) => {
-    const earlier = mockEarlierRelease('c', ['state-queue']);
-    const enabled: string[] = [];
-    const storeOf = (name: string) => () => {
-      const store = memoryStateStore()();
-      const queue = { ...store.queue, enable: async () => void enabled.push(name) };
-      return Object.assign(store, { queue, index: name === 'b' ? undefined : store.index });
-    };
-    const a = await startCluster(storeOf, hasRaft);
-    expect([(await settle(a.upgrade())).blockedBy, enabled]).toEqual([['c'], []]);
-    earlier.mockRestore();
-    expect(await settle(a.upgrade())).not.toHaveProperty('blockedBy');
-    expect(new Set(enabled)).toEqual(new Set('abc'));
-  },
-);
+  test('gets no shards and no messages if it arrives later, and is accepted once it runs this release', async () => {
+    await start('ab', () => ({}), memoryStateStore);
+    poses.set('old', 0);
+    await start('d', () => ({ nodeName: 'old' }), memoryStateStore);
+    const [a, old] = [world.node('a'), world.node('d')];
+    expect((ownedBy('a') ?? 0) + (ownedBy('b') ?? 0)).toBe(8);
+    expect(a.health()).toMatchObject({ ready: true, warnings: [expect.stringMatching(/on old is too old.*4187d223/)] });
+    expect((await settle(a.inspectAll())).missing).toEqual([{ nodeId: 'old', kind: 'untold', why: 'its release is too old' }]);
+    const [onA, onOld] = [a, old].map((node) => node.system.spawn(echo, { name: 'echo' }).address) as [string, string];
+    await expect(settle(a.system.ref(Echo, onOld).ask.echo('to'))).rejects.toMatchObject({ ...tooOld, outcome: 'none' });
+    await expect(settle(old.system.ref(Echo, onA).ask.echo('from'))).rejects.toMatchObject({ code: 'ACTOR_ASK_TIMEOUT' });
 
-/** Starts a cluster with a replicated store, and returns a function that asks each node whether it may write patches. */
-async function startWithPatchGates(): Promise<() => Promise<readonly unknown[]>> {
-  const gates = new Map<string, (() => boolean) | undefined>();
-  await startCluster((name) => (context) => {
-    gates.set(name, context.mayWritePatches);
-    return replicatedState()(context);
-  });
-  return async () => {
-    await world.simulation.advance(1_000);
-    // A node of an earlier release has no gate, so "c" is never asked.
-    return [...'ab'].map((name) => gates.get(name)?.());
-  };
-}
-
-test('a new cluster allows patches soon after a store first wants to write one', async () => {
-  const askNodes = await startWithPatchGates();
-  expect(await askNodes()).toEqual([false, false]);
-  expect(await askNodes()).toEqual([true, true]);
-});
-
-test('a cluster with a member too old for patches allows them only after it is replaced and upgrade() is called', async () => {
-  const earlier = mockEarlierRelease('c', ['state-patches']);
-  const askNodes = await startWithPatchGates();
-  await askNodes();
-  expect((await settle(world.node('a').upgrade())).blockedBy).toEqual(['c']);
-  earlier.mockRestore();
-  expect(await askNodes()).toEqual([false, false]);
-  expect(await settle(world.node('a').upgrade())).not.toHaveProperty('blockedBy');
-  expect(await askNodes()).toEqual([true, true]);
-});
-
-test('a member too old for patches does not block the upgrade of a cluster without a replicated store', async () => {
-  mockEarlierRelease('c', ['state-patches']);
-  const a = await startCluster(() => memoryStateStore());
-  expect(await settle(a.upgrade())).not.toHaveProperty('blockedBy');
-});
-
-test('upgrade() is rejected while a node of the consensus is down', async () => {
-  const a = await startCluster(() => memoryStateStore());
-  world.crash('c');
-  await world.waitForEvent('a', 'dead c');
-  await expect(settle(a.upgrade({ timeoutMs: 1_000 }))).rejects.toMatchObject({
-    code: 'ACTOR_NO_ROUTE',
-    outcome: 'none',
-    details: { nodes: ['c'] },
+    await settle(old.stop());
+    poses.clear();
+    await start('d', () => ({ nodeName: 'old' }), memoryStateStore);
+    expect(a.health().warnings).toBeUndefined();
+    expect((ownedBy('a') ?? 0) + (ownedBy('b') ?? 0) + (ownedBy('d') ?? 0)).toBe(8);
+    expect(ownedBy('d')).toBeGreaterThan(0);
   });
 });
 
-test('upgrade() upgrades the store of each node, even without a consensus', async () => {
-  const a = await startCluster(() => storeWithUpgrade(() => Promise.resolve({ unnamed: 2 })), false);
-  expect(nodesNeedingUpgrade()).toEqual(['a', 'b', 'c']);
-  expect(await settle(a.upgrade())).toEqual({
-    stores: [...'abc'].map((nodeId) => ({ kinds: ['note'], nodeId, unnamed: 2 })),
-    unnamed: 6,
-  });
-  expect(nodesNeedingUpgrade()).toEqual([]);
-});
-
-test('upgrade() names the node whose store fails or times out, and can be retried', async () => {
-  const upgrade = vi.fn(() => Promise.resolve({ unnamed: 0 }));
-  const a = await startCluster(
-    (name) => (name === 'b' ? storeWithUpgrade(upgrade) : memoryStateStore()),
-    false,
-  );
-  upgrade.mockRejectedValueOnce(new Error('the disk is full'));
-  await expect(settle(a.upgrade())).rejects.toThrow(
-    /stores on b may not have been upgraded \(the disk is full\)/,
-  );
-  upgrade.mockReturnValueOnce(new Promise(() => {}));
-  await expect(settle(a.upgrade({ timeoutMs: 1_000 }))).rejects.toMatchObject({
-    code: 'ACTOR_NO_ROUTE',
-    outcome: 'unknown',
-    details: { nodes: ['b'] },
-  });
-  await world.simulation.advance(10_000);
-  expect((await settle(a.upgrade())).stores).toHaveLength(3);
-});
-
-test('upgrade() applies the same timeout and errors to the local store as to remote ones', async () => {
-  const upgrade = vi.fn(() => Promise.resolve({ unnamed: 0 }));
-  const a = await startCluster(
-    (name) => (name === 'a' ? storeWithUpgrade(upgrade) : memoryStateStore()),
-    false,
-  );
-  upgrade.mockRejectedValueOnce(new Error('the disk is full'));
-  await expect(settle(a.upgrade())).rejects.toThrow(
-    /stores on a may not have been upgraded \(the disk is full\)/,
-  );
-  upgrade.mockReturnValueOnce(new Promise(() => {}));
-  await expect(settle(a.upgrade({ timeoutMs: 1_000 }))).rejects.toMatchObject({
-    code: 'ACTOR_NO_ROUTE',
-    outcome: 'unknown',
-    details: { nodes: ['a'] },
-  });
+test('a fix that waits for the upgrade is a health warning until the upgrade', () => {
+  const fixes = [{ version: 9, problem: 'Totals can be too high.' }];
+  expect([8, 9].map((version) => versionWarnings(version, [], fixes))).toEqual([
+    ['Totals can be too high. The fix takes effect once you run the CLI command "upgrade".'],
+    [],
+  ]);
 });

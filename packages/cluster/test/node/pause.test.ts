@@ -1,6 +1,5 @@
 // Tests a cluster that starts paused: what it holds back, how the pause spreads, and how it ends.
 import { ask, durable, memoryStateStore, message, protocol, tell } from '@actor/core';
-import { PeerFeatures } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, ClusterManager } from '../../src/index.ts';
@@ -161,22 +160,6 @@ describe('in a cluster', () => {
     await world.start('c', { startPaused: true });
     await advance(1_000);
     expect(pausedNodes('abc')).toBe('abc');
-  });
-
-  test('a member of an earlier release is named in a health warning', async () => {
-    // oxlint-disable-next-line typescript/unbound-method -- the method is called with its receiver below
-    const { introduced } = PeerFeatures.prototype;
-    vi.spyOn(PeerFeatures.prototype, 'introduced').mockImplementation(function (
-      this: PeerFeatures,
-      id,
-      names,
-    ) {
-      introduced.call(this, id, id === 'b' ? names.filter((name) => !name.startsWith('pause')) : names);
-    });
-    await world.of('ab', {}, { a: { startPaused: true } });
-    await advance(1_000);
-    expect(warningsOf('a')).toMatch(/earlier release, which ignores the pause: b\./);
-    expect(await settle(world.node('a').resume())).toEqual({ wasPaused: true, pending: [] });
   });
 
   test('with Raft on disk, the pause and the resume both survive a crash of all nodes', async () => {

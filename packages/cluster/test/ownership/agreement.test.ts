@@ -64,20 +64,27 @@ test('a snapshot preserves a settings change that some hosts have not adopted ye
 });
 
 test('the shard table rejects an upgrade until the node that runs an old release has left', async () => {
-  const eras = async (): Promise<unknown> => {
+  const versions = async (): Promise<unknown> => {
     const restored = new ShardTable(() => {});
     await restored.restore(table.snapshot());
     for await (const bytes of table.snapshot())
-      return [table.indexCompatibility, restored.indexCompatibility, decode<{ since: number }>(bytes).since];
+      return [table.version, restored.version, decode<{ since: number }>(bytes).since];
     return undefined;
   };
   enter('a', 4);
-  expect(await eras()).toEqual(['new', 'new', 1]);
+  expect(await versions()).toEqual([0, 0, 1]);
   const { host } = enter('old', 1);
   expect(apply({ do: 'upgrade', since: 4 })).toEqual({ outdated: ['old'] });
   apply({ do: 'leave', host });
-  expect(await eras()).toEqual(['mixed', 'mixed', 1]);
+  expect(await versions()).toEqual([0, 0, 1]);
   apply({ do: 'upgrade', since: 4 });
   amend({ leaseMs: 500 });
-  expect(await eras()).toEqual(['upgraded', 'upgraded', 4]);
+  expect(await versions()).toEqual([4, 4, 4]);
+  enter('a', 8);
+  apply({ do: 'upgrade', since: 8 });
+  expect(apply({ do: 'upgrade', since: 9 })).toEqual({ outdated: ['a'] });
+  expect(await versions()).toEqual([8, 8, 8]);
+  enter('a', 9);
+  apply({ do: 'upgrade', since: 9 });
+  expect(await versions()).toEqual([9, 9, 9]);
 });

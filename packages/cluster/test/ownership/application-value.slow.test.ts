@@ -1,6 +1,5 @@
 // Tests of `propose` and `read` on the consensus that `cluster.plugin()` returns.
 import type { ConsensusFactory } from '@actor/core/plugin';
-import { PeerFeatures } from '@actor/core/plugin';
 import { fileStorage, raft, RaftConsensus, type RaftOptions } from '@actor/raft';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -137,56 +136,12 @@ test('a burst of large proposed values does not block the cluster’s own consen
   expect(await propose('a', 'green')).toMatchObject({ kind: 'committed' });
 });
 
-test('propose() succeeds while a member is down, if that member is known to support proposed values', async () => {
+test('propose() succeeds while a member is down', async () => {
   await startCluster('abc');
   world.crash('c');
   await world.agree('ab');
   await propose('a', 'blue');
   expect(await read('b')).toBe('blue');
-});
-
-test('propose() is rejected if an offline member might be too old to support proposed values', async () => {
-  await startCluster('abc');
-  for (const name of 'abc') world.crash(name);
-  await world.of('ab', {}, { a: nodeConfig('a'), b: nodeConfig('b') });
-  await expect(propose('a', 'blue')).rejects.toMatchObject({
-    code: 'ACTOR_NO_ROUTE',
-    outcome: 'none',
-    details: { nodes: ['c'] },
-  });
-  await settle(consensusOf('a').removeNode('c'));
-  await propose('a', 'blue');
-  expect(await read('b')).toBe('blue');
-});
-
-test('propose() writes nothing to the log while a member runs an earlier release', async () => {
-  // oxlint-disable-next-line typescript/unbound-method -- the method is called with its receiver below
-  const { introduced } = PeerFeatures.prototype;
-  const earlier = vi.spyOn(PeerFeatures.prototype, 'introduced').mockImplementation(function (
-    this: PeerFeatures,
-    nodeId,
-    names,
-  ) {
-    introduced.call(
-      this,
-      nodeId,
-      nodeId === 'c' ? names.filter((name) => name !== 'application-value') : names,
-    );
-  });
-  await startCluster('abc');
-  const written = vi.spyOn(RaftConsensus.prototype, 'propose');
-  await expect(propose('a', 'blue')).rejects.toMatchObject({
-    code: 'ACTOR_PROTOCOL_MISMATCH',
-    outcome: 'none',
-    details: { nodes: ['c'] },
-  });
-  expect(written).not.toHaveBeenCalled();
-  earlier.mockRestore();
-  await settle(world.node('c').stop());
-  await world.start('c', nodeConfig('c'));
-  await world.agree('abc');
-  await propose('a', 'blue');
-  expect(await read('c')).toBe('blue');
 });
 
 test('a cluster restarts even if its log holds a proposed value in the format of an older release', async () => {

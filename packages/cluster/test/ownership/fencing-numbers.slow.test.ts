@@ -2,7 +2,6 @@
 // epoch interrupts no handler.
 import { actor, ask, durable, memoryStateStore, protocol, type StateStore } from '@actor/core';
 import { type ConsensusFactory } from '@actor/core/plugin';
-import { PeerFeatures } from '@actor/core/plugin';
 import { fileStorage, raft, RaftConsensus, recover } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -46,19 +45,6 @@ function watchSurpasses(): () => readonly string[] {
   const { mock } = vi.spyOn(RaftConsensus.prototype, 'propose');
   return () =>
     mock.calls.map(([entry]) => Buffer.from(entry).toString()).filter((text) => text.includes('"surpass"'));
-}
-
-/** Makes the node appear to run the oldest supported release, which does not support the `surpass` command. */
-function mockFirstRelease(name: string): { mockRestore(): void } {
-  // oxlint-disable-next-line typescript/unbound-method -- the method is called with its receiver below
-  const { introduced } = PeerFeatures.prototype;
-  return vi.spyOn(PeerFeatures.prototype, 'introduced').mockImplementation(function (
-    this: PeerFeatures,
-    nodeId,
-    names,
-  ) {
-    introduced.call(this, nodeId, nodeId === name ? names.filter((one) => one !== 'surpass-epochs') : names);
-  });
 }
 
 describe('after the log is lost', () => {
@@ -112,19 +98,6 @@ describe('after the log is lost', () => {
       expect(await acquireToken(node)).toBeGreaterThan(token);
     },
   );
-
-  test('a new cluster does not use the command that raises epochs if one of its first nodes is too old for it', async () => {
-    const surpasses = watchSurpasses();
-    const earlier = mockFirstRelease('c');
-    await world.of('abc', {}, { a: world.withRaft('a'), b: world.withRaft('b'), c: world.withRaft('c') });
-    // A leader of that release never raises epochs.
-    await world.simulation.runUntil(() => world.node('a').health().ready);
-    await settle(world.node('c').stop());
-    earlier.mockRestore();
-    world.node('a').entities(probe, { shards: 4 });
-    expect(new Set(await epochsOn(world.node('a')))).toEqual(new Set([1]));
-    expect(surpasses()).toEqual([]);
-  });
 });
 
 describe('when a store has seen a higher epoch', () => {
@@ -160,18 +133,5 @@ describe('when a store has seen a higher epoch', () => {
     const running = add('busy', 3_000);
     await world.simulation.advance(100);
     expect(await settle(Promise.all([running, add('rare', 0), add('busy', 0)]))).toEqual([2, 1, 3]);
-  });
-
-  test('a shard’s epoch is not raised while a connected node runs a release that cannot raise epochs', async () => {
-    const surpasses = watchSurpasses();
-    mockFirstRelease('c');
-    await world.of('abc', { consensus });
-    const add = await hostAccounts(world.node('a'));
-    await expect(settle(add('rare', 0))).rejects.toMatchObject({ code: 'ACTOR_REMOTE' });
-    expect(await settle(add('busy', 0))).toBe(1);
-    expect(surpasses()).toEqual([]);
-    await settle(world.node('c').stop());
-    expect(await settle(add('rare', 0))).toBe(1);
-    expect(surpasses()).toHaveLength(1);
   });
 });

@@ -3,7 +3,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Host } from '../../src/clustering/ownership/host.ts';
 import { ShardTable } from '../../src/clustering/ownership/shard-table.ts';
-import { encode, tableVersion, encodeValueEntry } from '../../src/clustering/ownership/table-command.ts';
+import { encode, encodeValueEntry } from '../../src/clustering/ownership/table-command.ts';
+import { releaseVersion } from '../../src/clustering/versions.ts';
 
 const host = { nodeId: 'a', incarnation: 1, origin: 'tcp://a:1', metadata: {}, appVersion: '', knows: 1 };
 const kinds = [{ name: 'cart', shards: 4, where: {} }];
@@ -50,7 +51,7 @@ test.each([
 });
 
 describe('a command of a later version', () => {
-  const later = encode({ do: 'leave', host: 1, since: tableVersion + 1 });
+  const later = encode({ do: 'leave', host: 1, since: releaseVersion + 1 });
 
   test('a command from a newer release is ignored while a registered node is too old to support it', async () => {
     const table = tableWith({ knows: 1 });
@@ -65,7 +66,7 @@ describe('a command of a later version', () => {
 
   test.each([
     { member: 'ada', since: 2019 },
-    { member: 'ada', since: tableVersion + 1 },
+    { member: 'ada', since: releaseVersion + 1 },
     { do: 'laundry', since: 2019 },
   ])('the application value %j in an old log is not mistaken for a command from a newer release', (value) => {
     expect(new ShardTable(() => {}).apply(encode(value), at)).toEqual(encode(null));
@@ -73,7 +74,7 @@ describe('a command of a later version', () => {
 
   test('a node throws ACTOR_PROTOCOL_MISMATCH if it is too old for a command that all registered nodes support', () => {
     const mismatch = expect.objectContaining({ code: 'ACTOR_PROTOCOL_MISMATCH' }) as Error;
-    expect(() => tableWith({ knows: tableVersion + 1 }).apply(later, at)).toThrow(mismatch);
+    expect(() => tableWith({ knows: releaseVersion + 1 }).apply(later, at)).toThrow(mismatch);
   });
 });
 
@@ -98,15 +99,15 @@ describe('the value that the application stores with propose()', () => {
     expect(await contentOf(table)).toBe(before);
   });
 
-  test.each(['new', 'upgraded'])(
-    'a snapshot preserves the value that the application proposed, and the cluster’s upgrade status "%s"',
-    async (era) => {
+  test.each([0, 4])(
+    'a snapshot preserves the value that the application proposed, and the cluster’s version %i',
+    async (version) => {
       const table = tableWith({ knows: 5 });
-      if (era === 'upgraded') table.apply(encode({ do: 'upgrade', since: 4 }), at);
+      if (version > 0) table.apply(encode({ do: 'upgrade', since: 4 }), at);
       for (const entry of [enable, encodeValueEntry(Uint8Array.of(0, 255)), enable]) table.apply(entry, at);
       const copy = new ShardTable(() => {});
       await copy.restore(table.snapshot());
-      expect([[...copy.query()], copy.indexCompatibility]).toEqual([[0, 255], era]);
+      expect([[...copy.query()], copy.version]).toEqual([[0, 255], version]);
       expect(JSON.parse(await contentOf(table))).toMatchObject({ since: 5 });
     },
   );
@@ -121,6 +122,23 @@ test('restore() reads a snapshot of the current version and rejects one of a lat
   };
   await restored.restore(from(text));
   expect(await contentOf(restored)).toBe(text);
-  const later = restored.restore(from(JSON.stringify({ ...JSON.parse(text), since: tableVersion + 1 })));
+  const later = restored.restore(from(JSON.stringify({ ...JSON.parse(text), since: releaseVersion + 1 })));
   await expect(later).rejects.toMatchObject({ code: 'ACTOR_PROTOCOL_MISMATCH' });
+});
+
+describe('a new cluster', () => {
+  const termStart = { do: 'assign', term: 1, moves: [] };
+
+  test.each([
+    ['a leader of this release', { ...termStart, knows: 9 }, true],
+    ['a host of this release', { ...enter, host: { ...host, knows: 9 } }, true],
+    ['a leader that states no version', termStart, false],
+    ['a host of the previous release', { ...enter, host: { ...host, knows: 8 } }, false],
+    ['a committed version', { do: 'upgrade', since: 8 }, false],
+  ])('after %s, the table and its snapshot agree on whether the cluster is new', async (_, command, isNew) => {
+    const [table, copy] = [new ShardTable(() => {}), new ShardTable(() => {})];
+    table.apply(encode(command), at);
+    await copy.restore(table.snapshot());
+    expect([table.isNew, copy.isNew]).toEqual([isNew, isNew]);
+  });
 });

@@ -5,12 +5,15 @@ import { gossip } from '@actor/gossip';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { msgpack } from '../../src/index.ts';
 import { writeHandshake, readHandshake } from '../../src/clustering/remoting/handshake.ts';
+import { Handshakes } from '../../src/clustering/remoting/handshakes.ts';
 import { backlogMaxBytes, defaultRemotingLimits } from '../../src/codec/limits.ts';
 import { frameHeaderBytes, envelopeKind, writeHeader } from '../../src/codec/wire.ts';
 import { failureOf, type TestNode, World } from './remoting-world.ts';
 import { LogRecorder, World as ClusterWorld } from '../world.ts';
 
 const Box = protocol('box', { put: tell<unknown>(), echo: ask<unknown, unknown>() });
+
+const plainHandshake = { serializer: 'msgpack', frameMaxBytes: 4_000, peerNumberMin: 1, states: [], version: 9 };
 
 const json: Serializer = {
   name: 'json',
@@ -203,72 +206,41 @@ describe('a peer with a smaller frame limit', () => {
   });
 });
 
-describe('a peer that runs the oldest supported release', () => {
-  test('only messages whose addresses are too long for the old peer fail, including those sent before the handshake', async () => {
-    const world = new World();
-    const a = await world.start('a');
-    const b = await world.start('b', 1, undefined, { isFirstRelease: true });
-    world.meet(a, b);
-    const got = boxOn(b);
-    const box = a.system.ref(Box, b.at('box'));
-    const far = a.system.ref(Box, b.at('x'.repeat(1_025)));
-    box.tell.put(1);
-    expect(far.tell.put(2)).toBe('accepted');
-    box.tell.put(3);
-    await world.sim.advance(50);
-    expect(far.tell.put(4)).toBe('dropped');
-    expect(await world.sim.settle(box.ask.echo(5))).toBe(5);
-    expect(got).toEqual([1, 3]);
-    expect(a.letters.map((letter) => letter.reason)).toEqual(['not-serializable', 'not-serializable']);
-    expect(b.warnings).toEqual([]);
-    expect(world.unaccounted()).toBe(0);
-  });
+test('a call before the handshake describes its key', async () => {
+  const resolve = vi.spyOn(ServedAsk.prototype, 'resolve');
+  onTestFinished(() => resolve.mockRestore());
+  const world = new World();
+  const [a, b] = [await world.start('a'), await world.start('b')];
+  world.meet(a, b);
+  boxOn(b);
+  await world.sim.settle(reliable(a.system.ref(Box, b.at('box'))).tell.put(1, { timeoutMs: 5_000 }));
+  expect(resolve.mock.contexts).toMatchObject([{ generatedKey: { timeoutMs: 5_000 } }]);
 });
 
-describe('feature negotiation', () => {
-  test.each([
-    [false, { timeoutMs: 5_000 }],
-    [true, undefined],
-  ])(
-    'a call before the handshake describes its key if the peer can read that (old peer: %s)',
-    async (isFirstRelease, generatedKey) => {
-      const resolve = vi.spyOn(ServedAsk.prototype, 'resolve');
-      onTestFinished(() => resolve.mockRestore());
-      const world = new World();
-      const [a, b] = [await world.start('a'), await world.start('b', 1, undefined, { isFirstRelease })];
-      world.meet(a, b);
-      boxOn(b);
-      await world.sim.settle(reliable(a.system.ref(Box, b.at('box'))).tell.put(1, { timeoutMs: 5_000 }));
-      expect(resolve.mock.contexts).toMatchObject([{ generatedKey }]);
-    },
-  );
+describe('the version', () => {
+  const read = (bytes: Uint8Array) => readHandshake(Buffer.concat([Buffer.alloc(frameHeaderBytes), bytes]));
 
-  test('a node’s features are known to its peers until its incarnation ends', async () => {
-    const world = new ClusterWorld();
-    const knows = new Map<string, (nodeId: string) => boolean>();
-    const offering =
-      (name: string): MembershipFactory =>
-      (context) => {
-        context.features?.offer(name);
-        knows.set(context.nodeId, (nodeId) => context.features?.isKnownBy(nodeId, 'riddles') === true);
-        return gossip()(context);
-      };
-    const [a] = [await world.start('a', { gossip: offering('riddles') })];
-    await world.start('b', { gossip: offering('else') });
-    await world.agree('ab');
-    await world.simulation.advance(100);
-    expect(knows.get('b')?.('a')).toBe(true);
-    expect(knows.get('a')?.('b')).toBe(false);
-    await world.simulation.settle(a.stop());
-    await world.simulation.advance(100);
-    expect(knows.get('b')?.('a')).toBe(false);
-    await world.stop();
+  test('a handshake carries the version and the states, and the fields of a later release are ignored', () => {
+    const sent = { ...plainHandshake, states: ['paused'], version: 10 };
+    expect(read(Buffer.concat([writeHandshake(sent), Buffer.of(1, 2)]))).toEqual(sent);
   });
 
-  test('a handshake without a feature list, as old releases send it, is read as supporting no features', () => {
-    const whole = writeHandshake({ serializer: 'msgpack', frameMaxBytes: 4_000, peerNumberMin: 1 });
-    const frame = Buffer.concat([Buffer.alloc(frameHeaderBytes), whole.subarray(0, -1)]);
-    expect(readHandshake(frame).features).toEqual([]);
+  test('a handshake without a version is that of the previous release only if it has that release’s features', () => {
+    const unversioned = writeHandshake(plainHandshake).subarray(0, -1);
+    const earlier = Buffer.from(unversioned.toString('latin1').replace('chat-items', 'chat-other'), 'latin1');
+    const earliest = unversioned.subarray(0, unversioned.indexOf('msgpack') + 'msgpack'.length);
+    expect([unversioned, earlier, earliest].map((bytes) => read(bytes).version)).toEqual([8, 0, 0]);
+  });
+
+  test('a link has the lower version of its ends, and before the handshake the lowest that a member may have', () => {
+    let clusterVersion = 0;
+    const handshakes = new Handshakes(() => clusterVersion);
+    handshakes.introduced('previous', { version: 8, states: [] });
+    handshakes.introduced('next', { version: 10, states: [] });
+    expect(['previous', 'next', 'silent'].map((nodeId) => handshakes.linkVersion(nodeId))).toEqual([8, 9, 8]);
+    expect(handshakes.isRefused('previous')).toBe(false);
+    clusterVersion = 9;
+    expect([handshakes.linkVersion('silent'), handshakes.isRefused('previous')]).toEqual([9, true]);
   });
 });
 
@@ -281,7 +253,7 @@ describe('a peer that acknowledges nothing', () => {
    */
   function floodWithWatches(a: TestNode, frames: number): void {
     const channel = a.host.context.channel('actors', 'user');
-    const handshake = writeHandshake({ serializer: 'msgpack', frameMaxBytes: 4_000, peerNumberMin: 1 });
+    const handshake = writeHandshake(plainHandshake);
     const header = { type: 'actor', session: 1, from: 1, to: 1, ack: 0, greeting: false } as const;
     const first = Buffer.alloc(frameHeaderBytes + handshake.length);
     writeHeader(first, 0, { ...header, sequence: 0 });

@@ -83,16 +83,6 @@ describe('a large message', () => {
     expect(got).toEqual([`x: s 1 ${large}`, 'x: s 2 5', 'x: s has ended']);
   });
 
-  test('a large message is sent in one piece to a node whose release can’t reassemble parts', async () => {
-    const { world, a, b } = await pair({}, { isFirstRelease: true });
-    boxesOn(b, 'x');
-    boxesOn(a, 'x');
-    const text = 'x'.repeat(large);
-    expect(await world.sim.settle(a.system.ref(Box, b.at('x')).ask.length({ text }))).toBe(large);
-    expect(await world.sim.settle(b.system.ref(Box, a.at('x')).ask.length({ text }))).toBe(large);
-    expect(b.warnings).toEqual([]);
-  });
-
   test('a large message is rejected when too many others are queued, but a small one is accepted', async () => {
     const { world, a, b } = await pair();
     const got = boxesOn(b, 'x');

@@ -38,8 +38,6 @@ export interface NodeOptions {
   readonly serializer?: Serializer;
   /** Maps dialled addresses to the ids of the nodes that answered there. */
   readonly aliases?: Readonly<Record<string, NodeId>>;
-  /** True if the node offers no features, like the oldest supported release. */
-  readonly isFirstRelease?: boolean;
 }
 
 export interface WorldOptions extends Partial<FaultNetworkOptions> {

@@ -2,21 +2,22 @@
 
 import { actor, ask, protocol } from '@actor/core';
 import { expect, test, vi } from 'vitest';
-import { type NodeOptions, World } from './remoting-world.ts';
+import { frameHeaderBytes } from '../../src/codec/wire.ts';
+import { World } from './remoting-world.ts';
 
 const Sink = protocol('sink', { take: ask<Uint8Array, number>() });
 const sink = actor(Sink, { on: { take: (_ctx, bytes) => bytes.length } });
 
-async function slowPair(ofB: NodeOptions = {}) {
+async function slowPair() {
   const world = new World({ conditions: { delayMinMs: 150, bandwidthBytesPerMs: 150 } });
-  const [a, b] = [await world.start('a'), await world.start('b', 1, undefined, ofB)];
+  const [a, b] = [await world.start('a'), await world.start('b')];
   world.meet(a, b);
   b.system.spawn(sink, { name: 'sink' });
   await world.sim.advance(2_000);
   const ref = a.system.ref(Sink, b.at('sink'));
   const send = (size: number) => ref.ask.take(new Uint8Array(size), { timeoutMs: 60_000 });
   const spy = vi.spyOn(a.host.transport, 'send');
-  return { world, a, send, frames: () => spy.mock.calls.map(([, frame]) => frame) };
+  return { world, send, frames: () => spy.mock.calls.map(([, frame]) => frame) };
 }
 
 test.each([
@@ -33,13 +34,9 @@ test.each([
   expect(sentBytes / (count * size)).toBeLessThan(1.05);
 });
 
-test('a peer that answers no probes gets none, and a lost batch is still sent again', async () => {
-  const { world, a, send, frames } = await slowPair({ isFirstRelease: true });
-  world.network.setLoss(1);
-  const reply = send(20_000);
-  await world.sim.advance(1_000);
-  world.network.setLoss(0);
-  expect(await world.sim.settle(reply)).toBe(20_000);
-  const flagsAt = a.host.context.channel('actors', 'user').headBytes + 1;
-  expect(new Set(frames().map((frame) => frame[flagsAt]))).toEqual(new Set([0]));
+test('an acknowledgement is only a header once both ends have the handshake', async () => {
+  const { world, send, frames } = await slowPair();
+  await world.sim.settle(send(1));
+  await world.sim.advance(2_000);
+  expect(frames().at(-1)).toHaveLength('\x06actors'.length + frameHeaderBytes);
 });
