@@ -114,7 +114,7 @@ describe('Inspector', () => {
     const runtime = simulation.runtime('a');
     const currentMembers = [member];
     const members = () => [...currentMembers];
-    const inspector = new Inspector({ ...channel.context, nodeId: 'a', runtime, members, inspect });
+    const inspector = new Inspector({ ...channel.context, nodeId: 'a', runtime, members, inspect, isRefused: () => false });
     return { ...channel, inspector, simulation, currentMembers };
   }
 

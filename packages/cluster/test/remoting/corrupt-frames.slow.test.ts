@@ -128,6 +128,8 @@ test('corrupted frames from one member cause no exception, do not affect other n
         serializer: 'msgpack',
         frameMaxBytes: 2 ** 26,
         peerNumberMin: 1,
+        states: [],
+        version: 9,
       });
       const first = Buffer.concat([Buffer.alloc(frameHeaderBytes), handshake]);
       writeHeader(first, 0, { ...header, sequence: 0 });

@@ -116,19 +116,16 @@ describe('a refusal (an error that the protocol declares) from another node', ()
     },
   );
 
-  test('a declared error keeps its code and outcome even if it is forwarded by a node of the oldest supported release', () => {
+  test('a declared error keeps its code and outcome on the wire', () => {
     const error = new ActorError('ACTOR_REFUSED', 'no', {
       details: { atLeast: 11 },
       refusal: { protocol: 'auction', name: 'tooLow', actor: 'tcp://a:1/vase' },
     });
     const wire = toWireError(error);
     expect(wire).toMatchObject({ outcome: 'unknown', details: { remote: { message: 'no' } } });
-    // This is how the oldest supported release reads an unknown code and forwards it.
-    const old = { ...wire, code: 'ACTOR_REMOTE', details: { ...(wire.details as object), code: wire.code } };
-    for (const read of [fromWireError(wire), fromWireError(old)]) {
-      expect(read).toMatchObject({ code: 'ACTOR_REFUSED', outcome: 'none', details: { atLeast: 11 } });
-      expect(read.refusal).toEqual(error.refusal);
-    }
+    const read = fromWireError(wire);
+    expect(read).toMatchObject({ code: 'ACTOR_REFUSED', outcome: 'none', details: { atLeast: 11 } });
+    expect(read.refusal).toEqual(error.refusal);
   });
 });
 

@@ -17,7 +17,6 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
 import { msgpack } from '../../src/codec/msgpack.ts';
-import { storageSerializer } from '../../src/clustering/remoting/payload-codec.ts';
 import { LogRecorder, World } from '../world.ts';
 
 const Box = protocol('box', {
@@ -336,7 +335,7 @@ test('a stored ref keeps its DNS name', async () => {
   const [a] = await startPair();
   const ref = a.ref(Box, 'tcp://b.example:1/box');
   await settle(ref.ask.list());
-  const stored = storageSerializer(msgpack(), () => true).encode({ ref });
+  const stored = msgpack().encode({ ref });
   expect(new TextDecoder().decode(stored)).toContain('tcp://b.example:1/box');
 });
 
