@@ -1,7 +1,11 @@
 // Checks the gates of stored formats and of messages between nodes. Every node of a cluster has at least the previous
 // release's version, so a gate at or below it is always open, and the code for its other case must be deleted.
 import { expect, test } from 'vitest';
-import { gatedFixes, previousReleaseVersion, releaseVersion } from '../../packages/cluster/src/clustering/versions.ts';
+import {
+  gatedFixes,
+  previousReleaseVersion,
+  releaseVersion,
+} from '../../packages/cluster/src/clustering/versions.ts';
 import { read, sources } from '../workspace.ts';
 
 /** These files track and commit the version, and gate no format. */
@@ -29,7 +33,9 @@ function invalidGates(source: string, previous: number, current: number): readon
 test('every gate is above the previous release’s version', () => {
   const invalid = sources
     .filter((path) => !exempt.includes(path))
-    .flatMap((path) => invalidGates(read(path), previousReleaseVersion, releaseVersion).map((gate) => `${path}: ${gate}`));
+    .flatMap((path) =>
+      invalidGates(read(path), previousReleaseVersion, releaseVersion).map((gate) => `${path}: ${gate}`),
+    );
   expect(invalid).toEqual([]);
   expect(gatedFixes.filter(({ version }) => version <= previousReleaseVersion)).toEqual([]);
 });

@@ -90,8 +90,7 @@ async function askNode(
   question: object,
   { node, user: { subject, may }, audit, isDevelopment }: ConsoleRequest,
 ): Promise<AdminResponse> {
-  if (node.askConsole === undefined)
-    return textResponse(501, 'This node does not support the console.\n');
+  if (node.askConsole === undefined) return textResponse(501, 'This node does not support the console.\n');
   try {
     const response = await node.askConsole(name, { ...question, operator: subject } as never);
     if (name === 'call' || name === 'reliableCall')

@@ -59,8 +59,16 @@ describe('cluster findings', () => {
 
   test('a pending upgrade is a note, which names the nodes that the deploy has not reached', () => {
     const findings = (...versions: object[]) =>
-      findProblems(cluster(0, versions.map((fields, index) => node(index, 0, nodeIds, fields))));
-    const [pending, upgraded] = [8, 9].map((clusterVersion) => ({ releaseVersion: 9, clusterVersion })) as [object, object];
+      findProblems(
+        cluster(
+          0,
+          versions.map((fields, index) => node(index, 0, nodeIds, fields)),
+        ),
+      );
+    const [pending, upgraded] = [8, 9].map((clusterVersion) => ({ releaseVersion: 9, clusterVersion })) as [
+      object,
+      object,
+    ];
     const note = { level: 'note', text: 'The upgrade from version 8 to 9 is pending' };
     expect(findings(pending, pending, pending)).toMatchObject([
       { ...note, advice: 'Once you won’t roll back, run the CLI command "upgrade".' },

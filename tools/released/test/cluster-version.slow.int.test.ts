@@ -28,7 +28,10 @@ class World {
     await this.simulation.advance(15_000);
   }
 
-  create(name: string, { cluster: { ClusterManager, replicatedState }, core, raft }: Packages): ClusterManager {
+  create(
+    name: string,
+    { cluster: { ClusterManager, replicatedState }, core, raft }: Packages,
+  ): ClusterManager {
     const { simulation } = this;
     const disk = this.#disks.get(name) ?? new SimulatedFiles({ simulation, node: name });
     this.#disks.set(name, disk);
@@ -43,13 +46,18 @@ class World {
       files: disk.of(runtime),
       logger: core.silentLogger,
       transport: current.transportMemory.memory({ fabric: this.#fabric }),
-      consensus: raft.raft({ storage: raft.fileStorage({ dir: 'data', segmentBytes: 65_536 }), snapshotAfterBytes: 1_024 }),
+      consensus: raft.raft({
+        storage: raft.fileStorage({ dir: 'data', segmentBytes: 65_536 }),
+        snapshotAfterBytes: 1_024,
+      }),
     });
     const counter = core.durable(core.protocol('counter', { add: core.ask<void, number>() }), {
       state: () => ({ count: 0 }),
       on: { add: ({ state }) => (state.count += 1) },
     });
-    const counters = this.hasEntities ? cluster.entities(counter, { store: replicatedState(), shards: 6 }) : undefined;
+    const counters = this.hasEntities
+      ? cluster.entities(counter, { store: replicatedState(), shards: 6 })
+      : undefined;
     this.#nodes.set(name, { cluster, add: (id) => counters!.get(id).ask.add() });
     return cluster;
   }
@@ -151,19 +159,25 @@ test.each([true, false])(
     await world.replace('b', current);
     world.crash('c');
     await world.simulation.advance(30_000);
-    await expect(world.upgrade()).rejects.toMatchObject({ code: 'ACTOR_NO_ROUTE', details: { nodes: ['c'] } });
+    await expect(world.upgrade()).rejects.toMatchObject({
+      code: 'ACTOR_NO_ROUTE',
+      details: { nodes: ['c'] },
+    });
     await world.start('c', released);
     expect(world.node('c').health().ready).toBe(true);
   },
 );
 
-test.each(['a', 'b', 'c'])('a new cluster in which %s runs the release starts at its version', async (earlier) => {
-  const nodes = [...'abc'].map((name) => world.create(name, name === earlier ? released : current));
-  await world.simulation.settle(Promise.all(nodes.map((node) => node.start())));
-  await world.simulation.advance(15_000);
-  await world.use();
-  expect(world.versions()).toEqual([...'abc'].map((name) => (name === earlier ? undefined : 8)));
-});
+test.each(['a', 'b', 'c'])(
+  'a new cluster in which %s runs the release starts at its version',
+  async (earlier) => {
+    const nodes = [...'abc'].map((name) => world.create(name, name === earlier ? released : current));
+    await world.simulation.settle(Promise.all(nodes.map((node) => node.start())));
+    await world.simulation.advance(15_000);
+    await world.use();
+    expect(world.versions()).toEqual([...'abc'].map((name) => (name === earlier ? undefined : 8)));
+  },
+);
 
 test('a new cluster of current nodes refuses the release', async () => {
   await world.start('abc', current);

@@ -114,7 +114,14 @@ describe('Inspector', () => {
     const runtime = simulation.runtime('a');
     const currentMembers = [member];
     const members = () => [...currentMembers];
-    const inspector = new Inspector({ ...channel.context, nodeId: 'a', runtime, members, inspect, isRefused: () => false });
+    const inspector = new Inspector({
+      ...channel.context,
+      nodeId: 'a',
+      runtime,
+      members,
+      inspect,
+      isRefused: () => false,
+    });
     return { ...channel, inspector, simulation, currentMembers };
   }
 

@@ -16,7 +16,11 @@ beforeEach(() => {
   [world, poses] = [new World(), new Map()];
   // oxlint-disable-next-line typescript/unbound-method -- the method is called with its receiver below
   const { introduced } = Handshakes.prototype;
-  vi.spyOn(Handshakes.prototype, 'introduced').mockImplementation(function (this: Handshakes, nodeId, handshake) {
+  vi.spyOn(Handshakes.prototype, 'introduced').mockImplementation(function (
+    this: Handshakes,
+    nodeId,
+    handshake,
+  ) {
     const version = poses.get(nodeId) ?? handshake.version;
     if (version !== 'silent') introduced.call(this, nodeId, { ...handshake, version });
   });
@@ -28,7 +32,10 @@ afterEach(() => {
 
 const { settle, advance } = simulatedTime(() => world.simulation);
 const Counter = protocol('counter', { add: ask<void, number>() });
-const counter = durable(Counter, { state: () => ({ count: 0 }), on: { add: (ctx) => (ctx.state.count += 1) } });
+const counter = durable(Counter, {
+  state: () => ({ count: 0 }),
+  on: { add: (ctx) => (ctx.state.count += 1) },
+});
 const Echo = protocol('echo', { echo: ask<string, string>() });
 const echo = actor(Echo, { on: { echo: (_, text) => text } });
 
@@ -54,7 +61,8 @@ function sharedStore(): { store: StateStoreFactory; starts: () => number } {
   return { store: () => store, starts: () => mock.calls.length };
 }
 
-const versionsOf = (names: string): unknown => [...names].map((name) => world.node(name).inspect().clusterVersion);
+const versionsOf = (names: string): unknown =>
+  [...names].map((name) => world.node(name).inspect().clusterVersion);
 const ownedBy = (name: string): number | undefined => world.node(name).inspect().shards[0]?.owned;
 const tooOld = { code: 'ACTOR_PROTOCOL_MISMATCH', details: { nodes: ['old'], reason: 'version' } };
 
@@ -73,7 +81,11 @@ describe('the first version', () => {
   });
 
   test('a new log in memory doesn’t make the data of another store new', async () => {
-    await start('a', () => ({ consensus: raft(), joinAddresses: [] }), () => sharedStore().store);
+    await start(
+      'a',
+      () => ({ consensus: raft(), joinAddresses: [] }),
+      () => sharedStore().store,
+    );
     expect(versionsOf('a')).toEqual([8]);
   });
 
@@ -89,7 +101,9 @@ describe('a node that is too old', () => {
     poses.set('old', 0);
     await world.start('old', { joinAddresses: [] });
     const { store, starts } = sharedStore();
-    await expect(settle(create('a', { joinAddresses: ['old.test:1'] }, store).start())).rejects.toMatchObject(tooOld);
+    await expect(settle(create('a', { joinAddresses: ['old.test:1'] }, store).start())).rejects.toMatchObject(
+      tooOld,
+    );
     expect(starts()).toBe(0);
   });
 
@@ -97,9 +111,16 @@ describe('a node that is too old', () => {
     poses.set('old', 'silent');
     const old = await world.start('old', { joinAddresses: [] });
     const { store, starts } = sharedStore();
-    await start('a', () => ({ joinAddresses: ['old.test:1'] }), () => store);
+    await start(
+      'a',
+      () => ({ joinAddresses: ['old.test:1'] }),
+      () => store,
+    );
     await advance(60_000);
-    expect([starts(), world.node('a').health().reasons]).toEqual([0, [expect.stringContaining('earlier release: old.')]]);
+    expect([starts(), world.node('a').health().reasons]).toEqual([
+      0,
+      [expect.stringContaining('earlier release: old.')],
+    ]);
     await settle(old.stop());
     await advance(15_000);
     expect([starts(), world.node('a').health().ready]).toEqual([1, true]);
@@ -111,11 +132,24 @@ describe('a node that is too old', () => {
     await start('d', () => ({ nodeName: 'old' }), memoryStateStore);
     const [a, old] = [world.node('a'), world.node('d')];
     expect((ownedBy('a') ?? 0) + (ownedBy('b') ?? 0)).toBe(8);
-    expect(a.health()).toMatchObject({ ready: true, warnings: [expect.stringMatching(/on old is too old.*4187d223/)] });
-    expect((await settle(a.inspectAll())).missing).toEqual([{ nodeId: 'old', kind: 'untold', why: 'its release is too old' }]);
-    const [onA, onOld] = [a, old].map((node) => node.system.spawn(echo, { name: 'echo' }).address) as [string, string];
-    await expect(settle(a.system.ref(Echo, onOld).ask.echo('to'))).rejects.toMatchObject({ ...tooOld, outcome: 'none' });
-    await expect(settle(old.system.ref(Echo, onA).ask.echo('from'))).rejects.toMatchObject({ code: 'ACTOR_ASK_TIMEOUT' });
+    expect(a.health()).toMatchObject({
+      ready: true,
+      warnings: [expect.stringMatching(/on old is too old.*4187d223/)],
+    });
+    expect((await settle(a.inspectAll())).missing).toEqual([
+      { nodeId: 'old', kind: 'untold', why: 'its release is too old' },
+    ]);
+    const [onA, onOld] = [a, old].map((node) => node.system.spawn(echo, { name: 'echo' }).address) as [
+      string,
+      string,
+    ];
+    await expect(settle(a.system.ref(Echo, onOld).ask.echo('to'))).rejects.toMatchObject({
+      ...tooOld,
+      outcome: 'none',
+    });
+    await expect(settle(old.system.ref(Echo, onA).ask.echo('from'))).rejects.toMatchObject({
+      code: 'ACTOR_ASK_TIMEOUT',
+    });
 
     await settle(old.stop());
     poses.clear();

@@ -135,10 +135,13 @@ describe('a new cluster', () => {
     ['a leader that states no version', termStart, false],
     ['a host of the previous release', { ...enter, host: { ...host, knows: 8 } }, false],
     ['a committed version', { do: 'upgrade', since: 8 }, false],
-  ])('after %s, the table and its snapshot agree on whether the cluster is new', async (_, command, isNew) => {
-    const [table, copy] = [new ShardTable(() => {}), new ShardTable(() => {})];
-    table.apply(encode(command), at);
-    await copy.restore(table.snapshot());
-    expect([table.isNew, copy.isNew]).toEqual([isNew, isNew]);
-  });
+  ])(
+    'after %s, the table and its snapshot agree on whether the cluster is new',
+    async (_, command, isNew) => {
+      const [table, copy] = [new ShardTable(() => {}), new ShardTable(() => {})];
+      table.apply(encode(command), at);
+      await copy.restore(table.snapshot());
+      expect([table.isNew, copy.isNew]).toEqual([isNew, isNew]);
+    },
+  );
 });

@@ -13,7 +13,13 @@ import { LogRecorder, World as ClusterWorld } from '../world.ts';
 
 const Box = protocol('box', { put: tell<unknown>(), echo: ask<unknown, unknown>() });
 
-const plainHandshake = { serializer: 'msgpack', frameMaxBytes: 4_000, peerNumberMin: 1, states: [], version: 9 };
+const plainHandshake = {
+  serializer: 'msgpack',
+  frameMaxBytes: 4_000,
+  peerNumberMin: 1,
+  states: [],
+  version: 9,
+};
 
 const json: Serializer = {
   name: 'json',

@@ -19,7 +19,10 @@ test.each([100, 10_000, 300_000])(
   async (length) => {
     const world = new World();
     // The handshake with a peer that takes smaller frames moves the first message to another session.
-    const [a, b] = [await world.start('a'), await world.start('b', 1, undefined, { limits: { frameMaxBytes: 8 * 2 ** 20 } })];
+    const [a, b] = [
+      await world.start('a'),
+      await world.start('b', 1, undefined, { limits: { frameMaxBytes: 8 * 2 ** 20 } }),
+    ];
     b.system.spawn(room('b'), { name: 'room' });
     world.meet(a, b);
     const bytes = new Uint8Array(length);

@@ -138,7 +138,7 @@ describe('a batch', () => {
 
   test('a message with an overlong path, name or header is rolled back without affecting later messages', () => {
     const { queue, delivered, transfer } = setUp();
-    const long = 'x'.repeat(2_000);
+    const long = 'x'.repeat(2_049);
     const name = new Envelope(new Method(long, 'tell'), 1, undefined, undefined, undefined);
     const unsendable: readonly [RemoteRecipient, Envelope][] = [
       [new RemoteRecipient(session, `tcp://b:1/${long}`, undefined), envelopeOf(1)],

@@ -103,15 +103,11 @@ test('the shard table rejects enabling the outbox while a node is too old to sup
   apply(4, { do: 'enter', host: { ...host, incarnation: 1, knows: 6 }, kinds: [] });
   expect(apply(5, { do: 'upgrade', since: 6 })).toEqual({ version: 5 });
   await copy.restore(table.snapshot());
-  expect([copy.compatibilityWith(6), copy.indexCompatibility, copy.value]).toEqual([
-    'upgraded',
-    'upgraded',
-    undefined,
-  ]);
+  expect([copy.version, copy.value]).toEqual([6, undefined]);
   expect(decode(await snapshotOf(copy))).toMatchObject({ since: 6 });
 });
 
-test('a shard table snapshot records that a node too old for the outbox was once registered', async () => {
+test('a shard table snapshot records that a node without shard counts was once registered', async () => {
   const [table, copy] = [new ShardTable(() => {}), new ShardTable(() => {})];
   const host = { nodeId: 'a', incarnation: 1, origin: 'tcp://a:1', metadata: {}, appVersion: '' };
   const enter = (index: number, knows: number): unknown =>
@@ -122,16 +118,13 @@ test('a shard table snapshot records that a node too old for the outbox was once
         yield snapshot;
       })(),
     );
-    return [copy.compatibilityWith(4), copy.compatibilityWith(6)];
+    return copy.mayLackShardCounts;
   };
   enter(1, 6);
   const snapshot = await snapshotOf(table);
-  expect(await restored(snapshot)).toEqual(['new', 'new']);
-  expect(await restored(encode({ ...decode<object>(snapshot), oldestVersion: undefined }))).toEqual([
-    'new',
-    'mixed',
-  ]);
-  enter(2, 4);
+  expect(await restored(snapshot)).toBe(false);
+  expect(await restored(encode({ ...decode<object>(snapshot), oldestVersion: undefined }))).toBe(false);
+  enter(2, 3);
   enter(3, 6);
-  expect(await restored(await snapshotOf(table))).toEqual(['new', 'mixed']);
+  expect(await restored(await snapshotOf(table))).toBe(true);
 });
