@@ -10,6 +10,19 @@ export interface EntityTypeHooks {
    * and their urgent outbox messages can overtake one that waits. Their expiry waits for a minute after an outage.
    */
   readonly isWorkflow?: boolean | undefined;
+  /**
+   * Converts a state that any release of the package has stored to today's shape. It runs on each load, after the
+   * application's `migrate`, and before a handler, the index, an import or the console sees the state. It must be pure,
+   * and must accept its own result. The stored version stays, so the previous release must be able to read that result.
+   * A type that records events can't use it.
+   */
+  readonly convertState?: ((stored: never, id: string) => unknown) | undefined;
+  /**
+   * An indexed field that `convertState` derives from the id, and that the previous release indexes as null if the
+   * stored state lacks it. Exactly one list must contain it, as its first field. Queries include such rows at once,
+   * and the index builder rewrites them.
+   */
+  readonly fieldFromId?: { readonly name: string; readonly of: (id: string) => string } | undefined;
   /** The `version` of the workflow. Its runs don't move to an older application that has a lower one. */
   readonly workflowVersion?: number | undefined;
   /**

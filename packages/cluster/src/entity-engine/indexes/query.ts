@@ -115,6 +115,13 @@ export interface FindQuery<F> extends CountQuery<F> {
    * `descending` has changed.
    */
   readonly after?: string | undefined;
+  /**
+   * Lists only the ids that start with this string and are longer. It can't be combined with `where`, `orderBy` or
+   * `descending`, and works only on a node that hosts the entity type.
+   * @defaultValue all ids
+   * @experimental
+   */
+  readonly idPrefix?: string | undefined;
 }
 
 /** An entity in a query result: its id and its indexed fields. */

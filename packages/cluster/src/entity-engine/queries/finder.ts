@@ -3,6 +3,7 @@
 
 import { ActorError, type AskOptions, type Runtime } from '@actor/core';
 import { askOptions } from '@actor/core/internal';
+import { optionsError } from '@actor/core/plugin';
 import { completesWithin } from '../../primitives/shutdown.ts';
 import type { QueryService } from './query-service.ts';
 import type { ShardOwners } from './shard-owners.ts';
@@ -45,6 +46,9 @@ async function answerQuery(
   request: ApplicationRequest,
   options: AskOptions,
 ): Promise<unknown> {
+  // An owner of the previous release would ignore the option.
+  if (local === undefined && request.kind === 'find' && request.query.idPrefix !== undefined)
+    throw optionsError([{ path: 'idPrefix', message: 'works only on a node that hosts the entity type' }]);
   if (local === undefined)
     return owners.ask(owners.pickIdOfQueryableOwner(runtime.random()), request, options);
   const { timeoutMs = Infinity, signal } = options;

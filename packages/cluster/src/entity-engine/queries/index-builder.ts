@@ -9,8 +9,10 @@ import { type IndexRow, isRowStamp, pause, type StateIndex } from '@actor/core/p
 import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import { BuildConflicts } from './build-conflicts.ts';
 import { pauseAfterStep } from './build-pause.ts';
-import { fitsRowSizeLimit, idOf, isSameValue, type IndexDefinition } from '../indexes/index-definition.ts';
+import { idOf } from '../../primitives/state-key.ts';
+import { fitsRowSizeLimit, isSameValue, type IndexDefinition } from '../indexes/index-definition.ts';
 import { stateVersionsInStamps, versionOfStamp } from '../indexes/row-stamp.ts';
+import { nextSortKey } from '../indexes/sort-keys.ts';
 import {
   staleRowsMax,
   isUnindexable,
@@ -138,6 +140,7 @@ export class IndexBuilder {
     for (let at = 0; at < first.length; at += keysPerBatch)
       await this.#writeBatch(first.slice(at, at + keysPerBatch));
     await this.#rewriteStaleRows();
+    await this.#rewriteIncompleteRows();
     const unindexed = rows.unindexedKeys.size - rows.newerVersionCount;
     if (unindexed > this.#loggedUnindexedCount) {
       const { runtime, type } = this.#options;
@@ -175,6 +178,24 @@ export class IndexBuilder {
     }
   }
 
+  /** Rewrites the rows that lack a field which is derived from the id. The store doesn't report them as stale. */
+  async #rewriteIncompleteRows(): Promise<void> {
+    const { type, index, store, claim, runtime } = this.#options;
+    const { signal } = this.#stopping;
+    for (let range = index.fieldFromId?.incompleteRange; range !== undefined && !signal.aborted;) {
+      const { hits } = await store.find(
+        { ...range, kind: type, fields: [], behindMax: 1 },
+        { limit: keysPerBatch },
+      );
+      const last = hits.at(-1);
+      if (last === undefined) return;
+      const keys = hits.map(({ key }) => key);
+      if ((await claim()) && (await this.#writeBatch(keys, claim)))
+        range = { ...range, from: nextSortKey(last.place) };
+      else await pause(runtime, buildRetryMs, signal);
+    }
+  }
+
   /** Writes the rows in steps. Resolves with false if `mayContinue` has ended the batch early. */
   async #writeBatch(
     keys: readonly string[],
@@ -201,6 +222,7 @@ export class IndexBuilder {
       errors.push(error);
     };
     const write = async (key: string): Promise<void> => {
+      this.#requestedKeys.delete(key);
       const computed = await rows.computeRow(key).catch(skip);
       if (computed !== undefined && (await announce(idOf(key)))) await this.#writeRow(computed);
     };
@@ -210,9 +232,10 @@ export class IndexBuilder {
     if (failed !== undefined) throw failed.reason;
   }
 
-  async #writeRow({ key, stored: { row: theirs, fence }, row: ours }: ComputedRow): Promise<void> {
+  async #writeRow({ key, stored: { row, fence }, row: ours }: ComputedRow): Promise<void> {
     const { index, store } = this.#options;
-    if (theirs === undefined) return store.putRow(key, ours, fence);
+    if (row === undefined) return store.putRow(key, ours, fence);
+    const theirs = index.fieldFromId?.completeRow(idOf(key), row) ?? row;
     const isConflict = Object.entries(index.filterKnownFields(theirs.fields)).some(
       ([name, value]) => !isSameValue(value, ours.fields[name]),
     );

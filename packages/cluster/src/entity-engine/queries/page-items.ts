@@ -3,7 +3,8 @@
 // the entity's stored state.
 
 import type { IndexHit, StoredState } from '@actor/core/plugin';
-import { idOf, type IndexDefinition } from '../indexes/index-definition.ts';
+import { idOf } from '../../primitives/state-key.ts';
+import { type IndexDefinition } from '../indexes/index-definition.ts';
 import type { IndexBuilder } from './index-builder.ts';
 import { isSortKeyInRange } from '../indexes/sort-keys.ts';
 import type { QueryPlan } from './plan.ts';

@@ -34,6 +34,8 @@ export interface QueryPlan {
   readonly from: Uint8Array;
   readonly before: Uint8Array;
   readonly descending: boolean;
+  /** True if the plan reads the incomplete rows of the list, whichever index definition has computed them. */
+  readonly isOfIncompleteRows?: boolean | undefined;
 }
 
 /** A validated query. */
@@ -44,6 +46,7 @@ export interface Query {
   readonly descending: boolean;
   readonly limit: number;
   readonly after: string | undefined;
+  readonly idPrefix?: string | undefined;
   /** Whether the result may omit entities that the store can't list or index. */
   readonly allowIncomplete?: boolean | undefined;
 }
@@ -95,13 +98,14 @@ const where: OptionRule = (given, show) => {
   });
 };
 
-const findOptions: OptionTable<FindQuery<AnyFields>, 'orderBy' | 'after'> = new OptionTable(
+const findOptions: OptionTable<FindQuery<AnyFields>, 'orderBy' | 'after' | 'idPrefix'> = new OptionTable(
   {
     where: { rule: where, default: {} },
     orderBy: { rule: rules.string },
     descending: { rule: rules.flag, default: false },
     limit: { rule: rules.whole(1, pageSizeMax), default: 100 },
     after: { rule: rules.string },
+    idPrefix: { rule: rules.string },
     allowIncomplete: { rule: rules.flag, default: false },
   },
   { called: 'query', isUnsafeToIgnore },
@@ -177,6 +181,11 @@ export class Planner {
     const { fixed, range, orderBy, descending } = query;
     if (Object.hasOwn(fixed, 'id') || range?.field === 'id')
       throw invalidQueryError('where.id', 'is not an indexed field', 'use get(id) or exists(id)');
+    if (query.idPrefix !== undefined) {
+      if (!matchesAll(query) || descending)
+        throw invalidQueryError('idPrefix', "can't be combined with where, orderBy or descending");
+      return [{ ...keyScanPlan(false), from: new TextEncoder().encode(`${this.#type}/${query.idPrefix}`) }];
+    }
     const names = Object.keys(fixed);
     const lists = (this.#index?.allCompositeIndexes ?? []).filter(
       (one) =>

@@ -17,7 +17,7 @@ import {
   type StateIndex,
   type WithBehind,
 } from '@actor/core/plugin';
-import { idOf } from '../indexes/index-definition.ts';
+import { idOf } from '../../primitives/state-key.ts';
 import type { IndexBuilder } from './index-builder.ts';
 import { isSortKeyInRange } from '../indexes/sort-keys.ts';
 import { type QueryPlan, narrowPlanAfter } from './plan.ts';
@@ -105,12 +105,13 @@ export class StoreReader {
     }
     const ask = (range: IndexRange) => store.find(range, { limit, descending });
     const { hits, computed } = await this.#readIndexRange(list, plan, coverage, ask);
+    if (plan.isOfIncompleteRows === true && hits.length > 0) this.#rowsAndBuilder.builder.build();
     return computed.length === 0 ? hits : mergeHits([hits, computed], descending, limit);
   }
 
   async #readIndexRange<T>(
     list: string,
-    { from, before }: QueryPlan,
+    { from, before, isOfIncompleteRows }: QueryPlan,
     { isWanted, allowIncomplete }: ResultCoverage,
     ask: (range: IndexRange) => Promise<WithBehind<T>>,
   ): Promise<WithComputedHits<T>> {
@@ -120,7 +121,8 @@ export class StoreReader {
       from,
       before: Buffer.compare(from, before) > 0 ? from : before,
     });
-    for (let range = stamped; ; range = { ...stamped, fields: [] }) {
+    const unstamped = { ...stamped, fields: [] };
+    for (let range = isOfIncompleteRows === true ? unstamped : stamped; ; range = unstamped) {
       const answer = await ask(range);
       const { behind } = answer;
       const isTooMany = behind.length > staleRowsMax;

@@ -14,7 +14,8 @@ import {
   type StoredState,
 } from '@actor/core/plugin';
 import { queueFullError } from '../../primitives/store-calls.ts';
-import { idOf, type IndexDefinition, compositeIndexName } from '../indexes/index-definition.ts';
+import { idOf } from '../../primitives/state-key.ts';
+import { type IndexDefinition, compositeIndexName } from '../indexes/index-definition.ts';
 import type { AnyFields } from '../indexes/query.ts';
 import { isFromOtherFieldsFunction, stateVersionsInStamps, versionOfStamp } from '../indexes/row-stamp.ts';
 import type { TypeContext } from '../context/type-context.ts';
@@ -183,7 +184,9 @@ export class StoredRows {
    * affected entities.
    */
   wasFieldsFunctionEdited(sample: readonly ComputedRow[]): boolean {
-    const { stampFieldName } = this.#options.index;
+    const { stampFieldName, fieldFromId } = this.#options.index;
+    // A package declares how its rows differ between releases. Its source text changes only with the bundler.
+    if (fieldFromId !== undefined) return false;
     const edited = sample.filter(({ stored }) =>
       isFromOtherFieldsFunction(stored.row?.fields ?? {}, stampFieldName),
     );
@@ -207,7 +210,12 @@ export class StoredRows {
     if (loaded === undefined) return undefined;
     const fields = index.fieldsOf(loaded.state);
     const row = index.rowOf(idOf(key), fields);
-    if (stored.row !== undefined && !Object.hasOwn(stored.row.fields, index.stampFieldName))
+    // The wrong sort key of an incomplete row is harmless, because queries read all such rows.
+    if (
+      stored.row !== undefined &&
+      !Object.hasOwn(stored.row.fields, index.stampFieldName) &&
+      index.fieldFromId?.isMissingIn(stored.row.fields) !== true
+    )
       for (const [list, place] of Object.entries(row.places))
         if (Buffer.compare(place, stored.row.places[list] ?? place) !== 0)
           this.#unreliableIndexNames.add(list);

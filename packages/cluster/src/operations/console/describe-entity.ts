@@ -86,9 +86,8 @@ export function rebuildState(
 ): unknown {
   format.requireReadable(value === undefined ? events : [value, ...events]);
   if (events.length > 0) format.requireApply();
-  return format.replay(value, events, () =>
-    copyIfSerializable(config.actor.definition.state?.(config.args(id)), format),
-  ).state;
+  const initial = (): unknown => copyIfSerializable(config.actor.definition.state?.(config.args(id)), format);
+  return format.replay(value, events, initial, { id }).state;
 }
 
 /**

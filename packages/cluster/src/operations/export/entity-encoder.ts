@@ -160,7 +160,6 @@ export class EntityEncoder {
   }
 
   #replay(parts: StateParts): ReturnType<StoredType['typeStore']['decodeState']> {
-    const { typeStore, config } = this.#type;
-    return typeStore.decodeState(parts, () => config.actor.definition.state?.(config.args(this.#id)));
+    return this.#type.typeStore.decodeState(this.#id, parts);
   }
 }

@@ -57,11 +57,10 @@ type EncodedState = Pick<StoredState, 'value' | 'events'>;
 
 /** Returns undefined if the entity has no state. @throws if the state can't be decoded. */
 export const decodeState = (
-  { config, typeStore }: StoredType,
+  { typeStore }: StoredType,
   id: string,
   stored: EncodedState,
-): { readonly state: unknown } | undefined =>
-  typeStore.decodeState(stored, () => config.actor.definition.state?.(config.args(id)));
+): { readonly state: unknown } | undefined => typeStore.decodeState(id, stored);
 
 /** Returns the entities that the option `parts` names for a stored state. @throws if the state can't be decoded. */
 export function partsOf(type: StoredType, id: string, stored: EncodedState): readonly EntityKey[] {
