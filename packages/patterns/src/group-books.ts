@@ -1,8 +1,8 @@
 // The data of one group of a total, and how a report changes it. The group stores the last report of each share, and
 // adds the difference to the next one, so a repeated report changes nothing.
 //
-// The item of a member has the format of df220638, which adds the difference between two readings instead. That release
-// drops the item's `shareId`. The next report of a share then continues from the item's readings.
+// A member's item that df220638 has stored has readings, but no `shareId`. The next report of a share continues from
+// those readings.
 
 import { hash } from 'node:crypto';
 import { type Collection, collection, type DurableContext } from '@actor/core';

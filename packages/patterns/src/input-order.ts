@@ -14,7 +14,7 @@ export interface Stamp {
   readonly sentMs: number;
   /** True if the sender waits for the reply, and has not corrected `sentMs` yet. */
   readonly isCorrectable?: boolean;
-  /** Identifies the sending process or entity. A handle of an earlier release has none. */
+  /** Identifies the sending process or entity. It is missing if the sender is unknown. */
   readonly sender?: string | undefined;
   /** The number of the input in its process. An entity needs none, because its inputs arrive in order. */
   readonly sequence?: number;

@@ -162,7 +162,7 @@ export const holderOf = ({ state, args }: Context, runId: string): Holder => ({
 
 /**
  * Checks a run that is known to have started, in this transaction, so that the same write starts the next run. If the run
- * doesn't answer, the handler fails and its message is delivered again, maybe to an earlier release that depends on it.
+ * doesn't answer, the handler fails and its message is delivered again.
  */
 export async function checkStarted(ctx: Context, runId: string): Promise<void> {
   if (ctx.state.current?.job.runId !== runId) return;

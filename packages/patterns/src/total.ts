@@ -120,7 +120,7 @@ export interface ShareReport {
   readonly isRepeat?: true;
 }
 
-/** The report of df220638, whose cumulative values are the member's readings. */
+/** A report that df220638 has left in an outbox. Its cumulative values are the member's readings. */
 export interface Report extends Sums {
   readonly member: string;
   /** The cumulative values with which the member has joined. They are zero if no report says otherwise. */

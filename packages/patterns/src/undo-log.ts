@@ -40,7 +40,7 @@ export type UndoLogMessages = {
 interface State {
   pages: number;
   job?: Job;
-  /** The open calls of the page that a pass has taken. If `pagesLeft` is outdated, an earlier release has moved on. */
+  /** The open calls of the page that a pass has taken. They are obsolete unless `pagesLeft` equals `pages`. */
   taken?: { calls: AddressedCall[]; pagesLeft: number } | undefined;
 }
 
