@@ -14,7 +14,7 @@ import type { UIMessageChunk } from 'ai';
 import { pushMerged } from './durable-model.ts';
 import type { LateResult } from './transcript.ts';
 
-/** An item of the feed, stored as JSON. df220638 writes and reads only `offset`, `chunks` and `draft`. */
+/** An item of the feed, stored as JSON. One that df220638 has stored has only `offset`, `chunks` and `draft`. */
 export interface AnswerItem {
   /** The number of final chunks that the same execution has produced before these. */
   offset: number;
@@ -79,7 +79,7 @@ class FinalChunks {
     return added;
   }
 
-  /** Matches a replay with the chunks of df220638, among which the data parts of tools have no counterpart. */
+  /** Matches a replay with chunks that have no positions, among which the data parts of tools have no counterpart. */
   #isRepeated(chunk: UIMessageChunk): boolean {
     const next = this.#unmatched.findIndex((one) => !isData(one));
     if (isData(chunk)) return next >= 0 || this.#unmatched.some((one) => isDeepStrictEqual(one, chunk));

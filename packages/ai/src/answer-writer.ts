@@ -25,6 +25,8 @@ export class AnswerWriter {
   /** The newest unwritten preliminary result of each tool call. */
   readonly #preliminary = new Map<string, UIMessageChunk>();
   readonly #isPageTool = new Map<string, boolean>();
+  /** The page's calls from before this continuation of the answer, until they are written. */
+  #earlierCalls: NonNullable<AnswerItem['calls']> = [];
   readonly #dynamicTools = new Set<string>();
   readonly #listeners = new Set<() => void>();
   #bytes = 0;
@@ -55,6 +57,10 @@ export class AnswerWriter {
       this.#isPageTool.set(name, execute === undefined);
       if (type === 'dynamic') this.#dynamicTools.add(name);
     }
+  }
+
+  addEarlierPageCall(toolCallId: string): void {
+    this.#earlierCalls.push({ toolCallId, isPageTool: true });
   }
 
   /** Returns true if every replay produces this chunk, which has just arrived. */
@@ -98,6 +104,10 @@ export class AnswerWriter {
       await this.#append(step, { offset, chunks, writer, positions, calls: this.#callsIn(chunks) });
     }
     this.#writtenCount = Math.max(this.#writtenCount, count);
+    const calls = [...this.#earlierCalls];
+    if (calls.length === 0) return;
+    await this.#append(step, { offset: 0, chunks: [], calls });
+    this.#earlierCalls = this.#earlierCalls.filter((call) => !calls.includes(call));
   }
 
   /** Writes the chunks if they include a tool call. Any other chunk can wait, and would replace a model's draft. */

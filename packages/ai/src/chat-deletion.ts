@@ -1,17 +1,21 @@
-// Deletes a chat with the runs and feeds of its answers. The runs carry a label, so a deletion that has failed finds
-// the rest of them when it is repeated.
+// Deletes a chat with the runs and feeds of its answers. Their ids are `CHAT/REVISION` in every release, so a deletion
+// finds them without the chat's state, also when it is repeated after a failure.
 
 import { createHash } from 'node:crypto';
-import type { FindableEntities } from '@actor/cluster';
+import type { EntityFinder, FindableEntities } from '@actor/cluster';
 import { type AskOptions, live, type Protocol, reliable } from '@actor/core';
 import type { Feeds } from '@actor/patterns';
 import type { Workflows } from '@actor/workflow';
 import type { ChatMessages, LateResult } from './transcript.ts';
 import type { TurnMessages } from './turn.ts';
 
+type Finder = Pick<EntityFinder<object>, 'find'>;
+
 interface Parts {
   readonly chats: Pick<FindableEntities<Protocol<ChatMessages>>, 'get' | 'delete'>;
   readonly runs: Workflows<TurnMessages>;
+  /** The entities of the runs. */
+  readonly storedRuns: Finder;
   readonly feeds: Feeds<string>;
 }
 
@@ -19,6 +23,7 @@ interface Parts {
 export const feedKeepMs = 120_000;
 const labelMaxLength = 256;
 
+/** Returns the label of a chat's runs, by which the previous release finds them. */
 export const labelOf = (chatId: string): string =>
   chatId.length <= labelMaxLength ? chatId : createHash('sha256').update(chatId).digest('hex');
 
@@ -42,7 +47,7 @@ export async function addLateResult(
 }
 
 export async function deleteChat(
-  { chats, runs, feeds }: Parts,
+  { chats, runs, storedRuns, feeds }: Parts,
   id: string,
   options?: AskOptions,
 ): Promise<void> {
@@ -50,16 +55,23 @@ export async function deleteChat(
   // The start of the current answer may still be in the outbox, where no query finds it.
   const { isAnswering, revision } = await live(chats.get(id)).transcript().get(waiting);
   const answerIds = new Set(isAnswering ? [`${id}/${revision}`] : []);
-  let after: string | undefined;
-  do {
-    const page = await runs.find({ where: { label: labelOf(id) }, after }, options);
-    for (const run of page.items) answerIds.add(run.id);
-    after = page.next;
-  } while (after !== undefined);
+  for (const finder of [storedRuns, feeds])
+    for await (const answerId of findAnswerIds(finder, id, options)) answerIds.add(answerId);
 
   await chats.delete(id, options);
   for (const answerId of answerIds) {
     await runs.get(answerId).delete({ ...waiting, cancel: true });
     await feeds.delete(answerId, options);
   }
+}
+
+async function* findAnswerIds(finder: Finder, chatId: string, options?: AskOptions): AsyncIterable<string> {
+  const idPrefix = `${chatId}/`;
+  let after: string | undefined;
+  do {
+    const page = await finder.find({ idPrefix, after }, options);
+    // Any other id belongs to a chat whose own id has this prefix.
+    for (const { id } of page.items) if (/^\d+$/.test(id.slice(idPrefix.length))) yield id;
+    after = page.next;
+  } while (after !== undefined);
 }

@@ -24,7 +24,7 @@ export type AllMessages = ChatMessages &
     ended: TellSpec<RunEnded<ResultOf<TurnMessages>>>;
     notStarted: TellSpec<Undelivered<unknown>>;
     checkRun: TellSpec<{ answer: number; wasMissing: boolean }>;
-    /** The reminder with which df220638 deletes a feed. */
+    /** Handles the reminders with which df220638 has scheduled the deletion of feeds. */
     deleteFeed: TellSpec<string>;
   };
 

@@ -4,6 +4,8 @@ import {
   type ChatRequest,
   isWaiting,
   type StoredMessage,
+  type ToolOutcome,
+  type ToolResponse,
   withEndedCalls,
   withResponses,
 } from './transcript.ts';
@@ -24,6 +26,27 @@ export function removedBy(
     for (const one of messages.slice(first, (end = last + 1))) selected.add(one);
   }
   return selected;
+}
+
+/**
+ * Replaces each output for an approved call with its approval, if the chat doesn't know who executes that call. The run
+ * knows the tools, and adds the `deferred` outputs if they are the page's.
+ */
+export function deferOutputs(
+  last: StoredMessage | undefined,
+  { message, responses = [] }: ChatRequest,
+  pageCalls: readonly string[] | undefined,
+): { responses: ToolResponse[]; deferred: ToolOutcome[] } {
+  if (pageCalls !== undefined || message !== undefined) return { responses, deferred: [] };
+  const deferred = (last?.parts ?? []).flatMap((part) => {
+    if (!('toolCallId' in part) || part.state !== 'approval-requested') return [];
+    const response = responses.findLast(({ toolCallId }) => toolCallId === part.toolCallId);
+    return response?.state !== 'approval-responded' && response?.approval ? [response] : [];
+  });
+  const approvals = deferred.map(({ toolCallId, approval }): ToolResponse => {
+    return { toolCallId, state: 'approval-responded', approved: true, reason: approval?.reason };
+  });
+  return { responses: [...responses, ...approvals], deferred };
 }
 
 /** Returns the messages that the answer gets. `messages` lacks those that the request removes. */

@@ -20,6 +20,8 @@ export type ToolResponse = { toolCallId: string } & (
   | { state: 'output-error'; errorText: string; approval?: { reason?: string | undefined } | undefined }
 );
 
+export type ToolOutcome = Exclude<ToolResponse, { state: 'approval-responded' }>;
+
 /** The result of a tool that has finished after Stop, when the SDK no longer runs. */
 export type LateResult = { toolCallId: string; output: unknown };
 

@@ -13,10 +13,11 @@ import {
 } from 'ai';
 import { answerMaxBytes, type AnswerWriter, sizeOf } from './answer-writer.ts';
 import { type AttachmentOptions, withAttachments } from './attachments.ts';
+import { DeferredOutputs } from './deferred-outputs.ts';
 import { type ModelStepOptions, observedModel } from './durable-model.ts';
 import { observedTools, type ToolStepOptions } from './durable-tools.ts';
 import { withoutSdkContent } from './redaction.ts';
-import type { LateResult, StoredMessage } from './transcript.ts';
+import type { LateResult, StoredMessage, ToolOutcome } from './transcript.ts';
 
 /**
  * The protocol of an answer's run. If the answer has failed, its result has a `text` for the user, and a
@@ -24,7 +25,7 @@ import type { LateResult, StoredMessage } from './transcript.ts';
  */
 export type TurnMessages = {
   run: AskSpec<
-    { chatId: string; messageId: string | undefined; bytes: number; body: unknown },
+    { chatId: string; messageId: string | undefined; bytes: number; body: unknown; deferred?: ToolOutcome[] },
     { text: string; cause: string } | undefined
   >;
 };
@@ -66,13 +67,11 @@ interface TurnParts {
 
 export async function runTurn(
   run: Run<TurnMessages>,
-  { chatId, messageId, bytes, body }: InputOf<TurnMessages>,
+  { chatId, messageId, bytes, body, deferred = [] }: InputOf<TurnMessages>,
   { Chat, writer, addLateResult }: TurnParts,
   answer: (turn: Turn) => Answer | PromiseLike<Answer>,
 ): Promise<ResultOf<TurnMessages>> {
-  const slices: Uint8Array[] = [];
-  for (let from = 0; from < bytes; from += sliceBytes)
-    slices.push(await run.entities(Chat).get(chatId).read.slice(from, { name: 'transcript' }));
+  const outputs = new DeferredOutputs(await readMessages(run, Chat, { chatId, bytes }), deferred);
 
   // A user is waiting, so a step fails in the cases that would make another run stuck.
   const step: Run['step'] = (name, work, options) => {
@@ -93,6 +92,10 @@ export async function runTurn(
   };
   const toolStep: Run['step'] = (name, work, options) =>
     step(name, ((context) => writer.showProgress(context, () => work(context))) as typeof work, options);
+  const modelStep: Run['step'] = (name, work, options) => {
+    outputs.requireVerified();
+    return step(name, work, options);
+  };
   let failure: ResultOf<TurnMessages>;
   const fail = (error: unknown): void => {
     const cause = messageOf(withoutSdkContent(error)).slice(0, 1_000);
@@ -108,11 +111,12 @@ export async function runTurn(
       run: withCallsWritten(run, writer),
       chatId,
       body,
-      messages: JSON.parse(Buffer.concat(slices).toString()) as StoredMessage[],
+      messages: outputs.messages,
       model: (model, { loadAttachment, ...options } = {}) =>
-        observedModel({ step }, withAttachments(model, loadAttachment), options, writer.draft),
+        observedModel({ step: modelStep }, withAttachments(model, loadAttachment), options, writer.draft),
       tools(tools, options) {
         writer.declareTools(tools);
+        outputs.verify(tools, writer);
         return observedTools({ step: toolStep }, tools, options, async (result) => {
           // If this write fails, the outcome stays unknown.
           if (writer.showsAll) await addLateResult(result).catch(() => {});
@@ -135,6 +139,17 @@ export async function runTurn(
   flush();
   await Promise.all(flushes);
   return failure;
+}
+
+async function readMessages(
+  run: Run<TurnMessages>,
+  Chat: Protocol<SliceMessages>,
+  { chatId, bytes }: { chatId: string; bytes: number },
+): Promise<StoredMessage[]> {
+  const slices: Uint8Array[] = [];
+  for (let from = 0; from < bytes; from += sliceBytes)
+    slices.push(await run.entities(Chat).get(chatId).read.slice(from, { name: 'transcript' }));
+  return JSON.parse(Buffer.concat(slices).toString()) as StoredMessage[];
 }
 
 /**

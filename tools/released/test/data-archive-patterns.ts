@@ -1,7 +1,7 @@
 // The tests of the chats and totals of releases df220638 and 4187d223.
 // The chats of df220638 lack their user, their page's calls and the labels of their runs, and its totals have no ledgers.
 
-import { live } from '@actor/core';
+import { live, protocol } from '@actor/core';
 import type { UIMessage } from 'ai';
 import { expect, test } from 'vitest';
 import { sendQuestion } from '../data/fleet/chats.ts';
@@ -26,25 +26,33 @@ export function testChats({ node }: ArchiveCopy, release: string): void {
   const findChats = async (user: string) =>
     (await node().chats.find({ where: { user } }, longTimeout)).items.map(({ id }) => id).toSorted();
 
+  test('the chats that nobody has opened are found by their user', async () => {
+    expect(await findChats('ada')).toEqual(['ada/one', 'ada/two']);
+  });
+
   test('a chat keeps its messages, answers again, and is then found by its user', async () => {
     await sendQuestion(node().chats, 'bob/one', 'Again');
     expect(await read('bob/one')).toEqual(['Hello', 'Re: Hello', 'Again', 'Re: Again']);
     await eventually(async () => expect(await findChats('bob')).toContain('bob/one'));
   });
 
-  test('deleting a chat removes its messages, and no others', async () => {
-    await node().chats.delete('ada/one', longTimeout);
+  test('deleting a chat removes its messages, runs and feeds, and no others', async () => {
+    const { cluster, chats } = node();
+    const finders = [chats.runs, cluster.entities(protocol('support-feed', {}))];
+    const answers = async () =>
+      (await Promise.all(finders.map((one) => one.find({}, longTimeout)))).map(({ items }) =>
+        items.flatMap(({ id }) => /^ada\/\w+/.exec(id) ?? []),
+      );
+    expect((await answers()).flat()).toContain('ada/one');
+    await chats.delete('ada/one', longTimeout);
     expect([await read('ada/one'), await read('ada/two')]).toEqual([[], ['Hello', 'Re: Hello']]);
+    const [runs, feeds] = await answers();
+    expect(runs).toEqual(['ada/two']);
+    expect(feeds).not.toContain('ada/one');
   });
 
   test("an answer still waits for the approval of a page's tool", async () => {
     expect(await read('bob/locating')).toEqual(['Locate', 'Re: Locate,approval-requested']);
-  });
-
-  if (release === 'df220638') return;
-
-  test('a chat that has not been opened is found by its user', async () => {
-    expect(await findChats('cy')).toEqual(['cy/long']);
   });
 
   test("an answer continues with the output of a page's tool", async () => {
@@ -60,6 +68,8 @@ export function testChats({ node }: ArchiveCopy, release: string): void {
       .ask.send({ responses: [output], seen }, longTimeout);
     expect(await read('bob/locating')).toEqual(['Locate', 'Re: Locate,output-available,Re: Locate']);
   });
+
+  if (release === 'df220638') return;
 
   // The chat has 60 numbered messages of 10 kB each, and then one question with its answer.
   test('a long chat answers again, and has all of its older messages', async () => {
