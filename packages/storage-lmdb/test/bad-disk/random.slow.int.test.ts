@@ -1,3 +1,3 @@
 import { testRandomDamage } from './trials.int.ts';
 
-testRandomDamage(4);
+testRandomDamage(8);
