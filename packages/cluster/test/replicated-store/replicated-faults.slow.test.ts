@@ -15,6 +15,7 @@ import {
   encodeCommand,
   type CommandResult,
 } from '../../src/entity-engine/replicated-store/state-codec.ts';
+import { encodeIndexResult } from '../../src/entity-engine/replicated-store/index-codec.ts';
 import { EntityStateMachine } from '../../src/entity-engine/replicated-store/state-machine.ts';
 import { RaftNodes } from './raft-nodes.ts';
 
@@ -133,7 +134,10 @@ async function outcomeOf(...results: readonly ScriptedResult[]): Promise<string>
       if (typeof result !== 'string') throw new ActorError(result[0], 'x', { outcome: result[1] });
       return committed(encodeResult(result));
     },
-    read: () => Promise.reject(new Error('unexpected read')),
+    read: vi
+      .fn<ConsensusGroup['read']>()
+      .mockResolvedValueOnce(encodeIndexResult({ isQueueEnabled: true }))
+      .mockRejectedValue(new Error('unexpected read')),
   });
   const saved = store.save('k', bytes('x'), { epoch: 1, version: 1 }).then(
     () => 'taken',
