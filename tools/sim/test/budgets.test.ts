@@ -102,7 +102,7 @@ function createNode(port: number) {
 }
 
 const nodes = [createNode(ports[0]), ...ports.slice(1).map(createNode)] as const;
-const [{ shows, wallets, purchases, jobs }] = nodes;
+let [{ shows, wallets, purchases, jobs }] = nodes;
 
 beforeAll(() => {
   const { hash, createHash } = crypto;
@@ -120,6 +120,10 @@ beforeAll(() => {
 beforeAll(async () => {
   await simulation.settle(Promise.all(nodes.map(({ cluster }) => cluster.start())));
   await simulation.advance(5_000);
+  // A call from another node takes more timers and promises, so the budgets hold for the owner of the active wallet.
+  const owner = await simulation.settle(nodes[0].cluster.locate(wallets.get('bob')));
+  ({ shows, wallets, purchases, jobs } =
+    nodes.find(({ cluster }) => cluster.inspect().nodeId === owner) ?? expect.unreachable());
   for (const user of ['ada', 'bob']) await simulation.settle(wallets.get(user).ask.topUp(100_000));
 });
 

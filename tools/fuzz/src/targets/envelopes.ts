@@ -29,7 +29,13 @@ const self = { nodeId: 'a', incarnation: 1, address: { host: 'a', port: 1 } };
 const peer = { nodeId: 'b', incarnation: 1, address: { host: 'b', port: 1 } };
 const runtime = new Simulation({ seed: 1 }).runtime('a');
 
-const handshake = writeHandshake({ serializer: 'msgpack', frameMaxBytes: 2 ** 26, peerNumberMin: 1 });
+const handshake = writeHandshake({
+  serializer: 'msgpack',
+  frameMaxBytes: 2 ** 26,
+  peerNumberMin: 1,
+  states: [],
+  version: 9,
+});
 const greeting = Buffer.concat([Buffer.alloc(frameHeaderBytes), handshake]);
 writeHeader(greeting, 0, { ...head, sequence: 0 });
 
