@@ -1,10 +1,9 @@
 // Tests what operators see of the outbox: inspections, metrics, health warnings and console requests.
 
 import { durable, type Labels, memoryStateStore, type Metrics, protocol, tell } from '@actor/core';
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { NodeConsole } from '../../src/operations/console/node-console.ts';
+import { expect, test } from 'vitest';
 import type { ClusterManager } from '../../src/index.ts';
-import { Account, Bank, observedStore, Savings } from './bank.ts';
+import { Account, Bank, Savings } from './bank.ts';
 
 const scanMs = 2_500;
 const options = { stateLoss: 'accepted', shards: 8 } as const;
