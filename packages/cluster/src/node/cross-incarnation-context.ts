@@ -3,7 +3,7 @@
 // persisted votes and log. The context's channels forward to those of the current incarnation.
 
 import { ActorError, isActorError, type NodeAddress, type NodeId, type Unsubscribe } from '@actor/core';
-import type { AddressBook, Channel, Lane, PeerIdentity, PluginContext } from '@actor/core/plugin';
+import type { AddressBook, Channel, PeerIdentity, PluginContext } from '@actor/core/plugin';
 import type { ChannelContext } from '../clustering/remoting/node-channel.ts';
 
 /** The plugin context of a cluster node, which also knows the version of each link. */
@@ -58,7 +58,7 @@ export class CrossIncarnationContext {
       signal,
       addresses,
       handshakes: { linkVersion: (nodeId) => (this.#currentContext ?? first).handshakes.linkVersion(nodeId) },
-      channel: (name, lane) => this.#getOrCreateChannel(name, lane),
+      channel: (...args) => this.#getOrCreateChannel(args),
     };
   }
 
@@ -75,35 +75,35 @@ export class CrossIncarnationContext {
     for (const channel of this.#channels.values()) channel.detach();
   }
 
-  #getOrCreateChannel(name: string, lane: Lane): Channel {
+  #getOrCreateChannel(args: ChannelArguments): Channel {
+    const [name] = args;
     const known = this.#channels.get(name);
     if (known !== undefined) return known;
-    const channel = new ForwardingChannel(name, lane);
+    const channel = new ForwardingChannel(args);
     if (this.#currentContext !== undefined) channel.attach(this.#currentContext);
     this.#channels.set(name, channel);
     return channel;
   }
 }
 
+type ChannelArguments = Parameters<PluginContext['channel']>;
 type FrameListener = Parameters<Channel['receive']>[0];
 type LinkListener = Parameters<Channel['onLink']>[0];
 
 class ForwardingChannel implements Channel {
-  readonly #name: string;
-  readonly #lane: Lane;
+  readonly #args: ChannelArguments;
   readonly #linkedPeers = new Map<NodeId, PeerIdentity>();
   readonly #linkListeners = new Set<LinkListener>();
   #listener: FrameListener | undefined;
   #targetChannel: Channel | undefined;
   #unsubscribes: Unsubscribe[] = [];
 
-  constructor(name: string, lane: Lane) {
-    this.#name = name;
-    this.#lane = lane;
+  constructor(args: ChannelArguments) {
+    this.#args = args;
   }
 
   attach(context: PluginContext): void {
-    const channel = context.channel(this.#name, this.#lane);
+    const channel = context.channel(...this.#args);
     this.#targetChannel = channel;
     this.#unsubscribes = [
       channel.receive((from, bytes) => this.#listener?.(from, bytes)),

@@ -11,6 +11,9 @@ import type { Incarnation } from './incarnation.ts';
 /** How long a starting node waits for the handshake of a member, which may have just failed. */
 export const handshakeWaitMaxMs = 5_000;
 
+/** `consensus` includes the nodes of the consensus that are not members, such as a voter that is down. */
+type Scope = 'members' | 'consensus';
+
 export class MemberVersions {
   readonly #incarnation: Incarnation;
 
@@ -18,10 +21,11 @@ export class MemberVersions {
     this.#incarnation = incarnation;
   }
 
-  /** Returns the members whose handshake has a lower version. */
+  /** Returns the members that are known to have a lower version. */
   membersBelow(version: number): readonly NodeId[] {
-    const { handshakes } = this.#incarnation.components;
-    return this.#peers().filter((nodeId) => (handshakes.versionOf(nodeId) ?? Infinity) < version);
+    return [...this.#versions('members')].flatMap(([nodeId, own = Infinity]) =>
+      own < version ? nodeId : [],
+    );
   }
 
   /** Also returns the hosts of the shard table, which lists a crashed process until its lease has expired. */
@@ -30,42 +34,38 @@ export class MemberVersions {
     return [...new Set([...this.membersBelow(version), ...hosts.map(({ nodeId }) => nodeId)])].sort();
   }
 
-  /**
-   * Waits until the version of each node is known, and resolves with the nodes for which it isn't at the deadline.
-   * @param scope - `consensus` includes the nodes of the consensus that are not members, such as a voter that is down
-   */
-  awaitKnown(
-    scope: 'members' | 'consensus',
-    untilMs: number,
-    signal?: AbortSignal,
-  ): Promise<readonly NodeId[]> {
+  /** Waits until the version of each node is known, and resolves with the nodes for which it isn't at the deadline. */
+  awaitKnown(scope: Scope, untilMs: number, signal?: AbortSignal): Promise<readonly NodeId[]> {
     const { runtime } = this.#incarnation.options.config;
     return pollUntilNoNodesRemain(() => this.#unknownNodes(scope), runtime, untilMs, signal);
   }
 
-  #unknownNodes(scope: 'members' | 'consensus'): readonly NodeId[] {
-    const { handshakes, coordination } = this.#incarnation.components;
+  #unknownNodes(scope: Scope): readonly NodeId[] {
     // The shard table then stops every node of an earlier release.
-    if (coordination?.ownership.table.isActive(releaseVersion) === true) return [];
-    const incarnations = new Map(
-      this.#incarnation.membership.members().map((one) => [one.nodeId, one.incarnation]),
-    );
-    const registered = this.#hosts().filter(
-      (host) => (incarnations.get(host.nodeId) ?? 0) <= host.incarnation,
-    );
-    const known = new Set([
-      this.#incarnation.options.config.nodeId,
-      ...registered.map(({ nodeId }) => nodeId),
-    ]);
-    const voters = scope === 'consensus' ? (coordination?.nodes() ?? []) : [];
-    return [...new Set([...this.#peers(), ...voters.map(({ nodeId }) => nodeId)])]
-      .filter((nodeId) => !known.has(nodeId) && handshakes.versionOf(nodeId) === undefined)
+    if (this.#incarnation.components.coordination?.ownership.table.isActive(releaseVersion) === true)
+      return [];
+    return [...this.#versions(scope)]
+      .flatMap(([nodeId, version]) => (version === undefined ? nodeId : []))
       .sort();
   }
 
-  #peers(): readonly NodeId[] {
-    const self = this.#incarnation.options.config.nodeId;
-    return this.#incarnation.membership.members().flatMap(({ nodeId }) => (nodeId === self ? [] : nodeId));
+  /** Returns the version of each other node, or undefined if it is unknown. */
+  #versions(scope: Scope): ReadonlyMap<NodeId, number | undefined> {
+    const { components, membership, options } = this.#incarnation;
+    const incarnations = new Map(
+      membership.members().map(({ nodeId, incarnation }) => [nodeId, incarnation]),
+    );
+    const registered = new Map(
+      this.#hosts()
+        .filter(({ nodeId, incarnation }) => incarnation >= (incarnations.get(nodeId) ?? 0))
+        .map((host) => [host.nodeId, versionOfHost(host)]),
+    );
+    const voters = scope === 'consensus' ? (components.coordination?.nodes() ?? []) : [];
+    return new Map(
+      [...incarnations.keys(), ...voters.map(({ nodeId }) => nodeId)]
+        .filter((nodeId) => nodeId !== options.config.nodeId)
+        .map((nodeId) => [nodeId, components.handshakes.versionOf(nodeId) ?? registered.get(nodeId)]),
+    );
   }
 
   #hosts(): readonly Host[] {

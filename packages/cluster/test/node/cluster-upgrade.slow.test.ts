@@ -1,6 +1,15 @@
 // Tests of the cluster's version, and of the refusal of nodes that are too old. A node poses as an earlier release by its
 // handshake. The tests with real nodes of the previous release are in tools/released.
-import { actor, ask, durable, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
+import {
+  actor,
+  ask,
+  durable,
+  memoryStateStore,
+  type ProposeOptions,
+  protocol,
+  type StateStoreFactory,
+} from '@actor/core';
+import type { ConsensusFactory } from '@actor/core/plugin';
 import { raft } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
@@ -105,6 +114,37 @@ describe('a node that is too old', () => {
       tooOld,
     );
     expect(starts()).toBe(0);
+  });
+
+  test('fails that start even if only its registration shows its release', async () => {
+    poses.set('old', 'silent');
+    const consensus: ConsensusFactory = (context) => {
+      const plugin = raft()(context);
+      const propose = plugin.propose.bind(plugin);
+      const asOld = (entry: Uint8Array) =>
+        Buffer.from(Buffer.from(entry).toString().replace('"knows":9', '"knows":7'));
+      return Object.assign(plugin, {
+        propose: (entry: Uint8Array, options?: ProposeOptions) => propose(asOld(entry), options),
+      });
+    };
+    await start('d', () => ({ nodeName: 'old', consensus, joinAddresses: [] }));
+    const node = create('a', { consensus: raft(), joinAddresses: ['d.test:1'] }, replicatedState());
+    await expect(settle(node.start())).rejects.toMatchObject(tooOld);
+  });
+
+  test('gets no vote and no log, but learns that a cluster exists, so that it bootstraps no other', async () => {
+    const config = (): Partial<ClusterConfig> => ({ consensus: raft(), joinAddresses: ['a.test:1'] });
+    await start('ab', config);
+    // The refusal outlasts the first process, so it applies to the first frame of the second.
+    poses.set('old', 0);
+    await settle((await world.start('old', config())).stop());
+    const old = await world.start('old', config());
+    await advance(10_000);
+    expect(world.node('a').inspect().groups[0]?.voters).not.toContain('old');
+    expect(old.inspect()).toMatchObject({
+      leader: undefined,
+      groups: [{ voters: expect.arrayContaining(['a']) }],
+    });
   });
 
   test('keeps the stores closed while it is silent, however long that lasts', async () => {

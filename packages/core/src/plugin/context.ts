@@ -90,7 +90,17 @@ export interface PluginContext {
    * Returns the channel with this name, and creates it on the first call, which also fixes its lane. Names
    * are 1 to 32 bytes long.
    */
-  channel(name: string, lane: Lane): Channel;
+  channel(name: string, lane: Lane, options?: ChannelOptions): Channel;
+}
+
+/** The options of {@link PluginContext.channel}. */
+export interface ChannelOptions {
+  /**
+   * Whether the channel also reaches a node that the cluster refuses because its release is too old. A consensus sets
+   * it where it tells new nodes that a cluster exists, so that refused nodes don't bootstrap another.
+   * @defaultValue false
+   */
+  readonly reachesRefusedNodes?: boolean | undefined;
 }
 
 /**

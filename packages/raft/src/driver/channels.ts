@@ -15,7 +15,7 @@ const channelLanes: Readonly<Record<ChannelName, Lane>> = {
 type Context = Pick<PluginContext, 'channel'>;
 
 export const openChannel = (context: Context, name: ChannelName): Channel =>
-  context.channel(name, channelLanes[name]);
+  context.channel(name, channelLanes[name], { reachesRefusedNodes: name === 'raft-founding' });
 
 /**
  * Opens all channels early, so that messages that arrive while the log is still loading are not reported as

@@ -8,7 +8,13 @@ export function withFilteredChannels(
   context: PluginContext,
   isCutOff: (nodeId: NodeId) => boolean,
 ): PluginContext {
-  return { ...context, channel: (name, lane) => new FilteredChannel(context.channel(name, lane), isCutOff) };
+  return {
+    ...context,
+    channel(name, lane, options) {
+      const channel = context.channel(name, lane);
+      return options?.reachesRefusedNodes === true ? channel : new FilteredChannel(channel, isCutOff);
+    },
+  };
 }
 
 class FilteredChannel implements Channel {
