@@ -35,30 +35,30 @@ export interface Host {
   readonly stateVersions?: Readonly<Record<string, number>> | undefined;
   /**
    * The lowest state version that can read what the node stores, for the entity types whose last migration is
-   * additive. Earlier releases don't set this field, but preserve it.
+   * additive.
    */
   readonly readerVersions?: Readonly<Record<string, number>> | undefined;
   /**
    * The versions of what the node stores besides states, by entity type and format. Version 1 is listed only for a
-   * workflow. Earlier releases don't set this field, but preserve it.
+   * workflow.
    */
   readonly formatVersions?: Readonly<Record<string, Readonly<Record<string, number>>>> | undefined;
   /**
    * The machine and port on which the process listens. After a restart, the new process uses them to check
-   * that this one is dead. Nodes of the oldest supported release don't set this field, but preserve it.
+   * that this one is dead.
    */
   readonly seat?: ProcessEndpoint | undefined;
   /**
-   * True if the node reports its load to the leader. Earlier releases don't set this field, but preserve it.
+   * True if the node reports its load to the leader.
    */
   readonly tellsLoad?: boolean | undefined;
-  /** True if the node tells others which copy of a store it has. Earlier releases don't set this field, but preserve it. */
+  /** True if the node tells others which copy of a store it has. */
   readonly reportsStores?: boolean | undefined;
-  /** The node's configured `leaseMs`. Earlier releases don't set this field, but preserve it. */
+  /** The node's configured `leaseMs`. */
   readonly leaseMs?: number | undefined;
   /**
    * The highest host id that the process has seen for an older incarnation of its node, or 0. It proves that the
-   * process was alive after that host had registered. Earlier releases don't set this field, but preserve it.
+   * process was alive after that host had registered.
    */
   readonly supersedes?: number | undefined;
 }
