@@ -1,6 +1,7 @@
 // Checks the gates of stored formats and of messages between nodes. Every node of a cluster has at least the previous
 // release's version, so a gate at or below it is always open, and the code for its other case must be deleted.
 import { expect, test } from 'vitest';
+import { previousProtocolVersion, protocolVersion } from '../../packages/client/src/wire/frames.ts';
 import {
   gatedFixes,
   previousReleaseVersion,
@@ -55,4 +56,16 @@ test('the gates of release 9 fail the check in release 10', () => {
   const source = 'table.isActive(9) && handshakes.linkVersion(to) >= 9 && loader.isActive()';
   expect(invalidGates(source, 8, 9)).toEqual([]);
   expect(invalidGates(source, 9, 10)).toEqual(['isActive(9)', 'linkVersion(to) >= 9']);
+});
+
+test('the client protocol has the versions of the release, and no gate at or below the previous one', () => {
+  expect([previousProtocolVersion, protocolVersion]).toEqual([previousReleaseVersion, releaseVersion]);
+  const stale = sources
+    .filter((path) => /^packages\/(client|gateway)\/src\//.test(path))
+    .flatMap((path) =>
+      [...read(path).matchAll(/\bversion (?:>=|<) (\d+)/g)]
+        .filter(([, version]) => Number(version) <= previousProtocolVersion)
+        .map(([gate]) => `${path}: ${gate}`),
+    );
+  expect(stale).toEqual([]);
 });

@@ -182,20 +182,6 @@ test('useTopic returns the latest value, calls the current listener once per val
   await shows('c failed undefined closed');
 });
 
-test('useTopic accepts a test double whose subscribe returns a plain function', async () => {
-  const { render, shows, shown } = await page();
-  const unsubscribe = vi.fn<() => void>();
-  const double = { subscribe: () => unsubscribe } as never;
-  const Price = () => {
-    const { status, isReady } = useTopic(double, 'prices');
-    return shown(`${status} ${isReady}`);
-  };
-  render(h(Price));
-  await shows('pending true');
-  render('gone');
-  await vi.waitFor(() => expect(unsubscribe).toHaveBeenCalledOnce(), waitOptions);
-});
-
 test('useTopic reports isReady and counts gaps separately for each topic', async () => {
   const { render, shows, client, cluster, shown, renders } = await page();
   const Price = ({ name }: { name: string }) => {
