@@ -179,6 +179,7 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('the conversion of old data', (
         /this release needs version \d+\. Start one node with the role that owns the schema/,
       ),
     });
+    expect(await database.version()).toBe(3);
     await migrate(database);
     await store.start();
     expect(await database.content()).toEqual(await contentWithoutFault(3));

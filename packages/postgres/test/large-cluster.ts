@@ -1,6 +1,6 @@
 // Simulated nodes with gossip that all start at once, with counts of what each of them does.
 
-import { type ClusterConfig, ClusterManager } from '@actor/cluster';
+import { ClusterManager } from '@actor/cluster';
 import { actor, ask, protocol, silentLogger } from '@actor/core';
 import type { TransportFactory } from '@actor/core/plugin';
 import { FaultNetwork, Simulation } from '@actor/core/testkit';
@@ -12,9 +12,7 @@ import { SimulatedDatabase } from './simulated-database.ts';
 
 const till = actor(protocol('till', { ping: ask<void, void>() }), { on: { ping() {} } });
 
-type Configure = (database: SimulatedDatabase, name: string) => Partial<ClusterConfig>;
-
-export async function startLargeCluster(nodeCount: number, configure: Configure = () => ({})) {
+export async function startLargeCluster(nodeCount: number) {
   const simulation = new Simulation({ seed: 1 });
   const database = new SimulatedDatabase();
   database.begin(simulation);
@@ -48,7 +46,6 @@ export async function startLargeCluster(nodeCount: number, configure: Configure 
       leaseMs: defaultLeaseMs,
       runtime: simulation.runtime(name),
       logger,
-      ...configure(database, name),
     });
     cluster.entities(till, { shards: 2 * nodeCount });
     const counts = () => ({ ...received, statements: 0, rows: 0, ...database.usage.get(name) });

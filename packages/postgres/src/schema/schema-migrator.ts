@@ -103,19 +103,15 @@ async function inspectSchema(database: Database, schema: string, logger: Logger)
 
 async function applyNextSteps(run: RunStatement, schema: string): Promise<AppliedSteps> {
   await run({ text: 'select pg_advisory_xact_lock($1)', values: [migrationLockId] });
-  // Check first, because `create ... if not exists` requires the CREATE privilege even if the object exists.
+  // Check first, because `create schema if not exists` requires the CREATE privilege even if the schema exists.
   const name = quoteIdentifier(schema);
-  const { rows } = await run({
-    text: `select exists (select from pg_namespace where nspname = $1) as has_schema,
-      exists (select from pg_tables where schemaname = $1 and tablename = 'schema_step') as has_steps`,
-    values: [schema],
+  const { rows } = await run({ text: 'select to_regnamespace($1)::text as name', values: [name] });
+  if (rows[0]?.['name'] === null) await run({ text: `create schema ${name}` });
+  // `create table if not exists` requires it too. That keeps a role which can't finish the migration from starting it.
+  await run({
+    text: `set local search_path to ${name}; set local lock_timeout = ${lockTimeoutMs};
+      create table if not exists schema_step (version bigint primary key, since bigint not null, made_at timestamptz not null default now())`,
   });
-  if (rows[0]?.['has_schema'] !== true) await run({ text: `create schema ${name}` });
-  await run({ text: `set local search_path to ${name}; set local lock_timeout = ${lockTimeoutMs}` });
-  if (rows[0]?.['has_steps'] !== true)
-    await run({
-      text: 'create table schema_step (version bigint primary key, since bigint not null, made_at timestamptz not null default now())',
-    });
   const applied = await readAppliedSteps(run, schema);
   // A new schema gets all steps at once. A live one gets one step per transaction, so that one step's locks are not
   // held while the next step waits.
