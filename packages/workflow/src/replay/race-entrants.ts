@@ -1,7 +1,7 @@
 // Tells a promise whether `Promise.race` or `Promise.any` is subscribing to it. The arguments of its `then` method look
 // the same as for `Promise.all`, so this module wraps the two functions. The wrappers change no result.
 
-let entrant: unknown;
+const entrants = new WeakSet<object>();
 
 // This runs on import, because an application may keep a reference to either function before its first run starts.
 for (const name of ['race', 'any'] as const) {
@@ -15,14 +15,14 @@ for (const name of ['race', 'any'] as const) {
 /** The built-in function subscribes to each value before it requests the next. */
 function* announceEach(values: Iterable<unknown>): Iterable<unknown> {
   for (const value of values) {
-    entrant = value;
+    if (value instanceof Promise) entrants.add(value);
     try {
       yield value;
     } finally {
-      entrant = undefined;
+      entrants.delete(value as object);
     }
   }
 }
 
 /** Returns true while `Promise.race` or `Promise.any` subscribes to this promise. */
-export const isEnteringRace = (promise: object): boolean => promise === entrant;
+export const isEnteringRace = (promise: object): boolean => entrants.has(promise);
