@@ -6,7 +6,7 @@ import { RandomStream } from '@actor/core/testkit';
 import { type Job, type Outcome, simulations, type Size } from './job.ts';
 import { showFigures, showGrid } from './gossip/show.ts';
 import { backends, drawPlan, faultNames, roles } from './lasting/plan.ts';
-import { deployableReleases } from './ledger/engine.ts';
+import { latestRelease } from './ledger/engine.ts';
 import { features, parseFeatures } from './ledger/features.ts';
 import { runAll } from './pool.ts';
 import { report } from './report.ts';
@@ -35,7 +35,7 @@ const usage = `Usage:
   pnpm sim lasting --deploy              a load, with a rolling deploy (default: a third of the loads)
   pnpm sim lasting --copies              instead, a store fails over, restarts, is copied and is restored, between deploys and crashes
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
-  pnpm sim ledger --release 4187d223     the workers start on that release, are upgraded, and are rolled back
+  pnpm sim ledger --release 4187d223     the workers start on that release, get today's code, go back, and are upgraded
   pnpm sim ledger --without a,b          disables features: ${features.join(', ')}
   pnpm sim postgres [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   processes on a real PostgreSQL, in real time
   pnpm sim postgres --duplicates         a node is started twice, or restarts with a clock that is behind
@@ -114,10 +114,9 @@ async function main(): Promise<boolean> {
     throw new TypeError("--fresh and --first-seed can't be used together.");
   if (values.without !== undefined && simulation !== 'ledger')
     throw new TypeError('--without applies only to "pnpm sim ledger".');
-  const releases = simulation === 'ledger' ? deployableReleases() : [];
-  if (values.release !== undefined && !releases.includes(values.release))
+  if (values.release !== undefined && (simulation !== 'ledger' || values.release !== latestRelease()))
     throw new TypeError(
-      '--release applies only to "pnpm sim ledger", and needs 4187d223 or a later release.',
+      `--release applies only to "pnpm sim ledger", and needs the latest release, ${latestRelease()}.`,
     );
   if (values.transport !== undefined && simulation !== 'cluster')
     throw new TypeError('--transport applies only to "pnpm sim cluster".');

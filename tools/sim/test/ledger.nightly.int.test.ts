@@ -1,7 +1,6 @@
 // Tests the ledger simulation's command, and checks that its rules reject ledgers that are known to be wrong.
 import { describe, expect, test } from 'vitest';
-import { runsTonight } from '../../released/programs.mjs';
-import { deployableReleases } from '../src/ledger/engine.ts';
+import { latestRelease } from '../src/ledger/engine.ts';
 import { checkHistory } from '../src/ledger/history-check.ts';
 import { type Execution, Ledger, type RunRecord } from '../src/ledger/ledger.ts';
 import { completionsOf } from '../src/ledger/model.ts';
@@ -51,10 +50,10 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
     expect(status).toBe(0);
   });
 
-  test('the ledger simulation passes a deploy from 4187d223 and its rollback', () => {
+  test('the ledger simulation passes a deploy from the latest release, its rollback and an upgrade', () => {
     const { status, stdout } = ledgerSim(
       '--release',
-      '4187d223',
+      latestRelease(),
       '--first-seed',
       '8',
       '--seeds',
@@ -66,6 +65,10 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
     for (const what of [
       'deploys from the release',
       'rollbacks to the release',
+      'upgrades',
+      'upgrades that the release has blocked',
+      'crashes during an upgrade',
+      'rollbacks after an upgrade',
       'steps that do not await their calls',
       'calls that the function does not await',
       'undos whose refusals are caught',
@@ -76,9 +79,7 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
 
   test.each<[string, string[]]>([
     ["today's code", []],
-    ...deployableReleases()
-      .filter(runsTonight)
-      .map((name): [string, string[]] => [`a deploy from ${name} and its rollback`, ['--release', name]]),
+    ['a deploy from the latest release', ['--release', latestRelease()]],
   ])('with %s, the ledger simulation passes outages, rejected messages and queued jobs', (_, args) => {
     const { status, stdout } = ledgerSim(
       '--first-seed',

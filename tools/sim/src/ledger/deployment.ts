@@ -16,6 +16,7 @@ import type { StuckRun, Workflows } from '@actor/workflow';
 import { SimulatedDatabase } from '../../dist/simulated-postgres/test/simulated-database.js';
 import { ReplicaCheck } from '../replica-check.ts';
 import { Errand, hostErrands, runErrands } from './bystander.ts';
+import { expectRefusal, expectUpgrade } from './cluster-upgrade.ts';
 import { Database } from './database.ts';
 import { currentEngine, type Engine } from './engine.ts';
 import { endsOnRelease } from './features.ts';
@@ -52,6 +53,8 @@ const writeWaitMs = 1_000;
 const wrongAddressMs = 3_000;
 /** The workers keep running for this long after a blackout, because a restart would excuse a repeated step. */
 const resumeMs = 10_000;
+/** The bystanders keep calling for this long after an upgrade. */
+const afterUpgradeMs = 3_000;
 
 export class Deployment {
   readonly gateway: {
@@ -91,6 +94,8 @@ export class Deployment {
   #queue: Promise<unknown>;
   #crashAtWrite: { readonly node: string; readonly crash: () => void } | undefined;
   #losesWrite = false;
+  #isUpgrading = false;
+  #isUpgraded = false;
 
   constructor(
     simulation: Simulation,
@@ -114,7 +119,8 @@ export class Deployment {
     this.#transport = network.wrap(memory({ fabric: this.#fabric }));
     this.#workers = settings.hasRaft ? ['worker-1', 'worker-2'] : ['worker-1'];
     // The gateway is never restarted, so it represents either the first or the last node of a deploy.
-    const engine = simulation.random('gateway').pick([settings.engine, currentEngine]);
+    const isLast = simulation.random('gateway').chance(endsOnRelease(simulation.seed) ? 0.7 : 0.2);
+    const engine = isLast ? settings.engine : currentEngine;
     const { cluster, runtime } = this.#spawn('gateway', engine);
     const clerkDatabase = settings.outbox === 'other-store' ? this.#otherDatabase : this.#database;
     const outbox =
@@ -128,17 +134,33 @@ export class Deployment {
     this.jobs = queues && new JobProducer({ queues, ledger, runtime, random, hasShortKeep });
     if (settings.hasInterceptors)
       this.screening = new Screening({ ...this.gateway, simulation, ledger, repeats: this.#repeats });
-    if (settings.hasBystander) {
-      const isFaulty = (): boolean => this.#outages.isActive || this.screening?.isActive === true;
+    if (this.#hasBystander) {
+      const isFaulty = (): boolean =>
+        this.#outages.isActive || this.screening?.isActive === true || this.#isUpgrading;
       void runErrands({ errands: engine.workflow.workflows(cluster, Errand), ledger, runtime, isFaulty });
     }
-    this.#queue = Promise.all([cluster.start(), ...this.#workers.map((node) => this.#startWorker(node))]);
+    const startWorkers = () => Promise.all(this.#workers.map((node) => this.#startWorker(node)));
+    // The release must create the cluster, or it would start upgraded. With Raft, that takes all nodes.
+    this.#queue =
+      settings.hasDatabaseConsensus && engine !== settings.engine
+        ? startWorkers()
+            .then(() => this.#untilReady(this.#workers))
+            .then(() => cluster.start())
+        : Promise.all([cluster.start(), startWorkers()]);
     // With this consensus, `start()` resolves before a worker has opened its stores and can serve bystanders.
     if (settings.hasDatabaseConsensus) this.#queue = this.#queue.then(() => this.#untilReady());
     if (settings.hasRegisters) {
       this.registers = new Registers(ledger, simulation.random('registers'));
       this.#queue = this.#queue.then(() => this.registers?.start(cluster, engine, runtime));
     }
+  }
+
+  get #hasConsensus(): boolean {
+    return this.#settings.hasRaft || this.#settings.hasDatabaseConsensus;
+  }
+
+  get #hasBystander(): boolean {
+    return this.#settings.hasBystander || this.#firstEngine.isReleased;
   }
 
   /** Resolves when the nodes have started and all queued actions have finished. */
@@ -157,8 +179,6 @@ export class Deployment {
     await this.#queue;
     if (this.#outages.isActive) await this.#outages.untilEnded();
     this.#losesWrite = false;
-    if (this.#engine.isReleased && !endsOnRelease(this.#simulation.seed))
-      await this.#switchTo(currentEngine, 10);
     if (this.#release.version < this.#newest.version) await this.#deploy(this.#newest, 10);
   }
 
@@ -173,9 +193,11 @@ export class Deployment {
   async #perform(action: Action & Exclude<NodeAction, { kind: 'lost-write' | 'outage' }>): Promise<void> {
     if (action.kind === 'deploy') return this.#deploy(action.release, action.forMs);
     if (action.kind === 'blackout') return this.#blackOut(action.forMs);
+    if (action.kind === 'upgrade') return this.#upgrade(action);
     if (!('node' in action))
-      return this.#switchTo(action.kind === 'upgrade' ? currentEngine : this.#firstEngine, action.forMs);
+      return this.#switchTo(action.kind === 'roll-forward' ? currentEngine : this.#firstEngine, action.forMs);
     const node = this.#workers[action.node % this.#workers.length] ?? '';
+    if (action.kind === 'late-rollback') return this.#rollBackTooLate(node, action.forMs);
     if (action.kind === 'restart') return this.#restart(node, action.forMs);
     const recovered = await new Promise<() => void>((resolve) => {
       const crash = (): void => {
@@ -193,9 +215,52 @@ export class Deployment {
     recovered();
   }
 
-  async #untilReady(): Promise<void> {
-    for (const { cluster, runtime } of this.#processes.values())
-      while (!cluster.health().ready) await pause(runtime, 50);
+  async #untilReady(nodes: readonly string[] = [...this.#processes.keys()]): Promise<void> {
+    for (const [node, { cluster, runtime }] of this.#processes)
+      while (nodes.includes(node) && !cluster.health().ready) await pause(runtime, 50);
+  }
+
+  async #upgrade({ crash, forMs }: Action & { kind: 'upgrade' }): Promise<void> {
+    const findCaller = (): ClusterManager | undefined =>
+      [...this.#processes.values()].findLast(({ worker }) => !worker.engine.isReleased)?.cluster;
+    const caller = findCaller();
+    if (caller === undefined || !this.#hasConsensus) return;
+    if ([...this.#processes.values()].some(({ worker }) => worker.engine.isReleased))
+      return expectRefusal(caller, this.#ledger);
+    this.#isUpgrading = true;
+    if (crash !== undefined) {
+      this.#ledger.count('crashes during an upgrade');
+      // The call never settles if its own node crashes.
+      caller.upgrade().catch(() => {});
+      await this.#wait(crash.afterMs);
+      await this.#perform({ kind: 'crash', node: crash.node, atWrite: false, atMs: 0, forMs });
+    }
+    this.#isUpgraded = await expectUpgrade(findCaller() ?? caller, this.#ledger, () => this.#wait(1_000));
+    await this.#wait(afterUpgradeMs);
+    this.#isUpgrading = false;
+  }
+
+  async #rollBackTooLate(node: string, forMs: number): Promise<void> {
+    if (!this.#isUpgraded) return;
+    const recovered = this.#ledger.disrupt('node');
+    this.#ledger.note(undefined, `${node} is rolled back after the upgrade`);
+    this.#ledger.count('rollbacks after an upgrade');
+    await this.#stop(node);
+    this.#engine = this.#firstEngine;
+    // The release's `start()` may reject, or wait for good.
+    this.#startWorker(node).catch(() => {});
+    await this.#wait(forMs);
+    if (this.#processes.get(node)?.cluster.health().ready === true)
+      this.#ledger.violate('upgrade', undefined, `${node} is ready on the release after the upgrade.`);
+    this.#kill(node);
+    this.#engine = currentEngine;
+    await this.#startWorker(node, 10);
+    await this.#untilReady([node]);
+    recovered();
+  }
+
+  #wait(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#simulation.after(ms, resolve));
   }
 
   async #blackOut(forMs: number): Promise<void> {
@@ -245,7 +310,7 @@ export class Deployment {
     if (hasBoundStores && this.#addressRandom.chance(0.25)) {
       this.#ledger.count('starts with a wrong database');
       await this.#startWorker(node, 0, this.#wrongDatabase);
-      await new Promise<void>((resolve) => this.#simulation.after(wrongAddressMs, resolve));
+      await this.#wait(wrongAddressMs);
       await this.#stop(node);
     }
     await this.#startWorker(node, downMs);
@@ -278,7 +343,7 @@ export class Deployment {
   }
 
   async #startWorker(node: string, afterMs = 0, main = this.#database): Promise<void> {
-    await new Promise<void>((resolve) => this.#simulation.after(afterMs, resolve));
+    await this.#wait(afterMs);
     const engine = this.#engine;
     const { cluster, runtime, worker } = this.#spawn(node, engine);
     const { store, outbox, teller, keepMs, stepsMax, stopTimeoutMs } = this.#settings;
@@ -294,9 +359,11 @@ export class Deployment {
       release: this.#release,
     };
     this.#ledger.recordRelease(node, this.#release);
-    const hasConsensus = this.#settings.hasRaft || this.#settings.hasDatabaseConsensus;
     const watched = (one: StateStore): StateStore => {
-      const failing = this.#outages.inject(hasConsensus ? this.#repeats.observe(one, worker) : one, worker);
+      const failing = this.#outages.inject(
+        this.#hasConsensus ? this.#repeats.observe(one, worker) : one,
+        worker,
+      );
       return this.registers?.inject(failing, worker) ?? failing;
     };
     const database = (): StateStore =>
@@ -322,7 +389,7 @@ export class Deployment {
       cluster.entities(createPurse(engine, this.#ledger), options);
     }
     if (this.#settings.hasJobs) hostJobs(cluster, environment, { store: runStore, keepMs, stopTimeoutMs });
-    if (this.#settings.hasBystander) hostErrands(cluster, engine, otherDatabase);
+    if (this.#hasBystander) hostErrands(cluster, engine, otherDatabase);
     this.registers?.host(cluster, engine, runStore);
     await cluster.start();
     this.#ledger.note(undefined, `${node} has started`);

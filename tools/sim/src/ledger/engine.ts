@@ -31,21 +31,17 @@ export const currentEngine: Engine = {
 /** The release 4187d223 needs this option of a workflow. In today's code, it selects nothing. */
 export const strict = { strict: true } as const;
 
-/** Returns the releases on which the simulation runs. */
-export function deployableReleases(): readonly string[] {
-  const all = readFileSync(new URL('../../../released/releases.txt', import.meta.url), 'utf8')
+/** Returns the only release whose code is kept. */
+export const latestRelease = (): string =>
+  readFileSync(new URL('../../../released/releases.txt', import.meta.url), 'utf8')
     .trim()
-    .split(/\s+/);
-  return all.slice(all.indexOf('4187d223'));
-}
+    .split(/\s+/)
+    .at(-1) ?? '';
 
-const enginesByRelease = new Map<string, Engine>();
+let releasedEngine: Promise<Engine> | undefined;
 
-export async function loadReleasedEngine(release: string): Promise<Engine> {
-  const engine = enginesByRelease.get(release) ?? (await importEngine(release));
-  enginesByRelease.set(release, engine);
-  return engine;
-}
+export const loadReleasedEngine = (release: string): Promise<Engine> =>
+  (releasedEngine ??= importEngine(release));
 
 async function importEngine(release: string): Promise<Engine> {
   const programs = new URL('../../../released/programs.mjs', import.meta.url).href;

@@ -97,7 +97,7 @@ export function parseFeatures(list: string): readonly Feature[] {
   });
 }
 
-/** Returns true if a seed with `--release` stays on the release after its rollback. The others deploy today's code again. */
+/** Returns true if a seed with `--release` stays on the release after its rollback. The others deploy today's code again, and upgrade. */
 export const endsOnRelease = (seed: number): boolean =>
   new RandomStream(seed).fork('last engine').chance(0.5);
 

@@ -30,6 +30,7 @@ export type Rule =
   | 'bystander'
   | 'progress'
   | 'replicas'
+  | 'upgrade'
   | 'process';
 
 export type Finding = readonly [Rule, string];

@@ -3,9 +3,10 @@
 // failure doesn't need.
 import { RandomStream, type TimedFault } from '@actor/core/testkit';
 import { drawLittleMemory } from '../entities-memory.ts';
-import type { Feature, Features } from './features.ts';
+import { endsOnRelease, type Feature, type Features } from './features.ts';
 import { generateJob, generateProgram } from './generator.ts';
 import { type Block, type MessageName, type Release, statementsOf } from './program.ts';
+import { recoveryMs } from './provider.ts';
 import { type Outage, writeFaults } from './store-outages.ts';
 
 /** `pick` chooses the target among the runs that belong to `root` at that moment: 0 is the root itself, or the first job of a batch. */
@@ -26,7 +27,11 @@ export type RunAction = { readonly root: string } & (
 export type NodeAction =
   | { readonly kind: 'deploy'; readonly release: Release }
   /** Moves the workers from the released engine to today's, or back. */
-  | { readonly kind: 'upgrade' | 'downgrade' }
+  | { readonly kind: 'roll-forward' | 'roll-back' }
+  /** A worker calls `cluster.upgrade()`, or the gateway if only that runs today's engine. A worker may crash during the call. */
+  | { readonly kind: 'upgrade'; readonly crash?: { readonly node: number; readonly afterMs: number } }
+  /** Restarts a worker of an upgraded cluster on the released engine, and then on today's again. */
+  | { readonly kind: 'late-rollback'; readonly node: number }
   | { readonly kind: 'restart'; readonly node: number }
   /**
    * Crashes a node. With `atWrite`, it crashes right after its next write is stored, before it gets the
@@ -220,28 +225,48 @@ function drawDeploys(seed: number, features: Features): readonly Action[] {
 function drawEngineSwitches(seed: number): readonly Action[] {
   const random = new RandomStream(seed).fork('engines');
   const atMs = 500 + random.below(faultsMs / 2);
+  const backMs = atMs + deployMs + random.below(2 * faultsMs);
+  const switches: Action[] = [
+    { atMs, forMs: 10, kind: 'roll-forward' },
+    { atMs: backMs, forMs: 10, kind: 'roll-back' },
+    { atMs: backMs + 1, forMs: 0, kind: 'upgrade' },
+  ];
+  if (endsOnRelease(seed)) return switches;
+  const forwardMs = backMs + deployMs + random.below(faultsMs);
+  const crash = random.chance(0.5) && {
+    node: random.below(2),
+    afterMs: random.below(random.pick([3, 30, 100])),
+  };
+  // Without a crash, the upgrade waits until the deploy no longer excuses a failed call of a bystander.
+  const upgradeMs = forwardMs + deployMs + (crash === false ? recoveryMs : 0) + random.below(faultsMs);
   return [
-    { atMs, forMs: 10, kind: 'upgrade' },
-    { atMs: atMs + deployMs + random.below(2 * faultsMs), forMs: 10, kind: 'downgrade' },
+    ...switches,
+    { atMs: forwardMs, forMs: 10, kind: 'roll-forward' },
+    { atMs: upgradeMs, forMs: random.pick([10, 2_000]), kind: 'upgrade', ...(crash && { crash }) },
+    {
+      atMs: upgradeMs + 1,
+      forMs: random.pick([1_000, 15_000]),
+      kind: 'late-rollback',
+      node: random.below(2),
+    },
   ];
 }
 
-/** In a seed with a release, most outages hit today's code, which runs between the two switches. */
-function drawOutages(seed: number, features: Features, [upgrade]: readonly Action[]): readonly Action[] {
+/** In a seed with a release, most outages hit today's code, which runs between the first two switches. */
+function drawOutages(seed: number, features: Features, [deploy]: readonly Action[]): readonly Action[] {
   const random = new RandomStream(seed).fork('outages');
   return Array.from({ length: features.has('outages') ? 1 + random.below(2) : 0 }, () => ({
     kind: 'outage',
-    atMs:
-      (upgrade !== undefined && random.chance(0.7) ? upgrade.atMs + 1_000 : 0) + random.below(faultsMs / 2),
+    atMs: (deploy !== undefined && random.chance(0.7) ? deploy.atMs + 1_000 : 0) + random.below(faultsMs / 2),
     forMs: random.chance(0.1) ? 70_000 : random.pick([300, 2_000, 5_000, 12_000]),
     fault: random.pick(writeFaults),
     share: random.pick([1, 1, 0.5]),
   }));
 }
 
-function drawBlackouts(seed: number, features: Features, [upgrade]: readonly Action[]): readonly Action[] {
+function drawBlackouts(seed: number, features: Features, [deploy]: readonly Action[]): readonly Action[] {
   const random = new RandomStream(seed).fork('blackouts');
-  const atMs = (upgrade === undefined ? 0 : upgrade.atMs + 1_000) + random.below(startsMs);
+  const atMs = (deploy === undefined ? 0 : deploy.atMs + 1_000) + random.below(startsMs);
   return features.has('blackouts')
     ? [{ kind: 'blackout', atMs, forMs: random.pick([11_000, 15_000, 45_000]) }]
     : [];
