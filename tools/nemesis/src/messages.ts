@@ -109,8 +109,7 @@ interface Requests {
   /** Appends a marker to the store's log, after which every node hashes its replica. Returns the marker's index. */
   markReplicas(input: undefined): number;
   replica(input: undefined): ReplicaReport;
-  /** Calls `cluster.upgrade()`, and returns the nodes that block it. */
-  upgrade(input: undefined): readonly string[];
+  upgrade(input: undefined): void;
   status(input: undefined): NodeStatus;
   usage(input: undefined): ResourceUsage;
 }

@@ -7,7 +7,7 @@ import { operationsOf, type Plan } from './planned/plan.ts';
 export const usage = `Usage: pnpm nemesis raft|postgres [options]
   --minutes N, --seconds N  how long to start new faults (default: 3 minutes)
   --seed N                  fixes the faults, but not the timing (default: random)
-  --release NAME            deploys from this release to the current code and back, repeatedly
+  --release NAME            deploys from the latest release to the current code and back, and finally upgrades
   --lease-ms N              the cluster's leaseMs
   --faults A,B              injects only these faults
   --gap-seconds N           the shortest time between two faults (default: 0.5)
@@ -73,13 +73,12 @@ const flags = {
   keep: flag,
 };
 
-/** Returns the releases on which the test application runs. */
-export function deployableReleases(): readonly string[] {
-  const all = readFileSync(new URL('../../released/releases.txt', import.meta.url), 'utf8')
+/** Returns the only release whose code is kept. */
+export const latestRelease = (): string =>
+  readFileSync(new URL('../../released/releases.txt', import.meta.url), 'utf8')
     .trim()
-    .split(/\s+/);
-  return all.slice(all.indexOf('4187d223'));
-}
+    .split(/\s+/)
+    .at(-1) ?? '';
 
 /** @throws TypeError if the arguments are invalid. */
 export function parseOptions(args: string[]): Options {
@@ -107,8 +106,8 @@ export function parseOptions(args: string[]): Options {
     throw new TypeError('--fast-failover needs postgres.');
   if (values.pgbouncer && !hasDatabase)
     throw new TypeError('--pgbouncer needs postgres or --external-store.');
-  if (release !== undefined && !deployableReleases().includes(release))
-    throw new TypeError(`--release must be one of ${deployableReleases().join(', ')}, but is "${release}".`);
+  if (release !== undefined && release !== latestRelease())
+    throw new TypeError(`--release must be the latest release, ${latestRelease()}, but is "${release}".`);
   const durationMs = (numberOf('seconds') ?? (numberOf('minutes') ?? 3) * 60) * 1_000;
   const plan = (): Plan => ({
     entities: numberOf('entities') ?? 50_000,

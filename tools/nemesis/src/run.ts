@@ -91,16 +91,16 @@ export class Run {
   /** Deploys the current code for good, and upgrades the cluster. */
   async #finishDeploy(): Promise<void> {
     const [cluster, history, deploy] = [this.#cluster, this.#history, this.#deploy];
-    if (deploy === undefined || this.#options.consensus !== 'raft') return;
+    if (deploy === undefined) return;
     while (!history.hasFailed && cluster.nodes.some(({ release }) => release !== undefined)) {
       await deploy.step(false);
       await this.#recover('the last deploy');
     }
-    const findBlockers = async (): Promise<string[]> => {
+    const findFailures = async (): Promise<string[]> => {
       const response = await cluster.request('upgrade', undefined);
-      return response.isOk ? [...response.value] : [response.code];
+      return response.isOk ? [] : [response.code];
     };
-    await this.#waitUntilNone(findBlockers, 'the upgrade does not finish');
+    await this.#waitUntilNone(findFailures, 'the upgrade does not finish');
     await this.#recover('the upgrade');
   }
 

@@ -1,15 +1,12 @@
 // Runs of `pnpm nemesis` with replaced disks, and with deploys from a release.
 import { expect, test } from 'vitest';
 import { hasPostgres } from '../../../packages/postgres/test/server.int.ts';
-import { runsTonight } from '../../released/programs.mjs';
-import { deployableReleases } from '../src/options.ts';
+import { latestRelease } from '../src/options.ts';
 import { nemesis, timeoutMs } from './command.int.ts';
 
-const deploys = deployableReleases()
-  .filter(runsTonight)
-  .flatMap((release) =>
-    ['raft --disk', 'postgres'].map((backend) => `${backend} --minutes 1 --release ${release}`),
-  );
+const deploys = ['raft --disk', 'postgres'].map(
+  (backend) => `${backend} --minutes 1 --release ${latestRelease()}`,
+);
 
 test
   .skipIf(!hasPostgres)
