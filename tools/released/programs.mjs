@@ -50,7 +50,7 @@ export const releasesWith = (file) =>
   releases().filter((release) => existsSync(join(folder, 'releases', release, file)));
 
 /** Writes files into a new folder, in which imports resolve to the current packages. The caller removes the folder. */
-function unpack(files) {
+export function unpack(files) {
   mkdirSync(join(folder, '.cache'), { recursive: true });
   const target = mkdtempSync(join(folder, '.cache', 'programs-'));
   for (const [path, text] of Object.entries(files)) {

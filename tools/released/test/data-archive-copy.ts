@@ -29,8 +29,14 @@ export const importFile = (cluster: ClusterManager, file: string, choices: Parti
 /**
  * Opens the copy for the enclosing suite, at the time when its first reminder is due.
  * @param exportFile - If it is given, the nodes start on an empty store into which it has been imported.
+ * @param beforeStart - Runs on the restored data before the nodes start.
  */
-export function openArchive(fixture: Fixture<ObservedArchive>, backend: Backend, exportFile?: string) {
+export function openArchive(
+  fixture: Fixture<ObservedArchive>,
+  backend: Backend,
+  exportFile?: string,
+  beforeStart?: (location: string) => Promise<void>,
+) {
   const { observed } = fixture;
   const calls: Call[] = [];
   let deployment: Deployment;
@@ -45,6 +51,7 @@ export function openArchive(fixture: Fixture<ObservedArchive>, backend: Backend,
 
   beforeAll(async () => {
     const location = await restore(exportFile === undefined ? fixture : {}, true);
+    await beforeStart?.(location);
     const startedMs = Date.now();
     if (exportFile !== undefined) {
       await deploy(location, 15_000, true);
@@ -55,7 +62,7 @@ export function openArchive(fixture: Fixture<ObservedArchive>, backend: Backend,
     await deploy(location, 15_000 + Date.now() - startedMs, false);
     // A call waits only ten seconds for an owner, and the leases of the crashed nodes must expire first.
     await eventually(() => node.registers.registers.get('unused').ask.read());
-  });
+  }, 900_000);
   afterAll(() => deployment.stop());
 
   // A node that stalls for longer than its lease repeats a running step with the same key, which has no second effect.

@@ -28,6 +28,19 @@ let root: string;
 let server: PostgresServer | undefined;
 let databases = 0;
 
+/** Provides the folder and the PostgreSQL server that `restore` needs. Call it once in a test file. */
+export function prepareCopies(): void {
+  beforeAll(async () => {
+    root = mkdtempSync(join(tmpdir(), 'released-data-'));
+    server = hasPostgres ? new PostgresServer() : undefined;
+    await server?.start();
+  });
+  afterAll(async () => {
+    await server?.remove();
+    rmSync(root, { recursive: true });
+  });
+}
+
 /** Declares a suite for each fixture of each release, and runs PostgreSQL for them. Call it once in a test file. */
 export function describeFixtures<O>(
   title: string,
@@ -43,15 +56,7 @@ export function describeFixtures<O>(
     isConcurrent?: boolean;
   } = {},
 ): void {
-  beforeAll(async () => {
-    root = mkdtempSync(join(tmpdir(), 'released-data-'));
-    server = hasPostgres ? new PostgresServer() : undefined;
-    await server?.start();
-  });
-  afterAll(async () => {
-    await server?.remove();
-    rmSync(root, { recursive: true });
-  });
+  prepareCopies();
   for (const backend of backends) {
     // The copies run at the same time, because most of their time is spent waiting for leases and elections.
     const options = { concurrent: isConcurrent, skip: backend === 'postgres' && !hasPostgres };

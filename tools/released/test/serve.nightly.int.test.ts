@@ -10,29 +10,17 @@ import { Program } from '../../program.ts';
 import { freePorts } from '../../testing/free-port.mjs';
 import { root } from '../../workspace.ts';
 import { latestRelease, unpackProject } from '../programs.mjs';
+import { bundleLoader, withBundledImports } from './released-imports.ts';
 
 const patiently = { timeout: 120_000, interval: 200 };
 
 /** The bundle of a release has neither the default logger nor `errorResponse`. */
-const bundleLoader = `
+const servingLoader = `
   import * as serveErrors from '@actor/serve/errors';
-  import { releasedPackages } from '${new URL('../programs.mjs', import.meta.url).href}';
-
-  const bundle = await releasedPackages('${latestRelease()}', import.meta.dirname);
+  ${bundleLoader}
   const logger = { ...bundle.core.silentLogger, error: console.log, child: () => logger };
   const serve = (app, options) => bundle.serve.serve(app, { ...options, config: { logger } });
   export default { ...bundle, serve: { serve }, serveErrors };`;
-
-/** Makes a module take its packages from the namespaces of `packages.mjs`. */
-function withBundledImports(code: string): string {
-  const namespaceOf = (path: string) =>
-    path.replaceAll(/[/-](\w)/g, (_, letter: string) => letter.toUpperCase());
-  const body = code.replaceAll(
-    /import (\{[^}]*\}) from '@actor\/(.+?)'/g,
-    (_, names: string, path: string) => `const ${names} = bundle.${namespaceOf(path)}`,
-  );
-  return `import bundle from './bundle.js';\n${body}`;
-}
 
 /** Builds a project. Its folder `released` runs on the release's packages, and `dist` on the current ones. */
 function build(variant: string): string {
@@ -41,7 +29,7 @@ function build(variant: string): string {
   const flags = ['--noEmit', 'false', '--noCheck', '--rootDir', 'src', '--outDir', 'dist'];
   execFileSync(join(root, 'node_modules/.bin/tsc'), flags, { cwd });
   mkdirSync(join(cwd, 'released'));
-  writeFileSync(join(cwd, 'released/bundle.js'), bundleLoader);
+  writeFileSync(join(cwd, 'released/bundle.js'), servingLoader);
   for (const name of readdirSync(join(cwd, 'dist')))
     writeFileSync(
       join(cwd, 'released', name),
