@@ -78,7 +78,7 @@ function escape(input: unknown): unknown {
 }
 
 const hasToJson = (value: unknown): value is { toJSON(): unknown } =>
-  typeof value === 'object' && typeof (value as { toJSON?: unknown } | null)?.toJSON === 'function';
+  typeof value === 'object' && value !== null && 'toJSON' in value && typeof value.toJSON === 'function';
 
 const isExact = (text: string): boolean =>
   text.isWellFormed() && text[0] !== '\uFEFF' && text[0] !== escapePrefix && text !== '__proto__';

@@ -30,7 +30,7 @@ export class BasicConsensusDriver {
   #reportedLeader: NodeId | undefined;
 
   constructor(
-    create: (context: NodeContext) => BasicConsensus,
+    create: (context: PluginContext) => BasicConsensus,
     firstContext: NodeContext,
     report: (event: ClusterEvent) => void,
   ) {

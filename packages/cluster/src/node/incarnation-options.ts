@@ -1,7 +1,7 @@
 // The inputs of one incarnation of a node: its identity, and the objects that outlive it.
 
 import type { ActorSystem, MembershipEvent, NodeAddress } from '@actor/core';
-import type { PluginContext, Timing } from '@actor/core/plugin';
+import type { Timing } from '@actor/core/plugin';
 import type { CompleteConfig } from '../config/config.ts';
 import type { EntitiesOptions } from '../entity-engine/entities/entities.ts';
 import type { Services } from '../clustering/services/services.ts';

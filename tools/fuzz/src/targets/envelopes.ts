@@ -74,7 +74,6 @@ const channel = {
 
 function sessionOf(onBadFrame: (why: string) => void): PeerSession {
   return new PeerSession({
-    takesGeneratedKeys: () => true,
     peer,
     peerOrigin,
     self,

@@ -69,8 +69,8 @@ const seeds: readonly Packet[] = [
   hello,
   { ...hello, from: 0, to: 0, dial: 77, identity: identityOf('c') },
   { ...hello, from: 0, to: 0, repliesTo: 77, refusal: 'old-incarnation' },
-  { kind: 'data', ...tokens, lane: 'user', sequence: 1, ack: 2, segment: segmentOf(3, 0, 500) },
-  { kind: 'data', ...tokens, lane: 'bulk', sequence: 3, ack: 0, segment: segmentOf(20) },
+  { kind: 'data', ...tokens, lane: 'user', sequence: 1, ack: 2, segment: segmentOf(3, 0, 500), probeBits: 0 },
+  { kind: 'data', ...tokens, lane: 'bulk', sequence: 3, ack: 0, segment: segmentOf(20), probeBits: 5 },
   { kind: 'close', ...tokens },
 ];
 
