@@ -223,7 +223,7 @@ export class HeartbeatProtocol {
   /**
    * Declares dead a node whose table comes from the losing side of a partition. The nodes of that side are told
    * together, once all have been heard from or the sender has waited for `stallTimeoutMs`. If they restarted
-   * one by one, a node of an earlier release would rejoin the others and adopt their verdicts again.
+   * one by one, a node could rejoin the others and adopt their verdicts again.
    */
   #restartLosingSide(from: PeerIdentity, records: readonly Member[], nowMs: number): void {
     const record = records.find((each) => each.nodeId === from.nodeId);

@@ -61,7 +61,7 @@ export class DuplicateDetector {
         if (other.id > this.#supersedes && ownId !== undefined) action = 'register';
         this.#supersedes = Math.max(this.#supersedes, other.id);
       } else if (ownId !== undefined && other.id > ownId) {
-        // Earlier releases don't report what they have seen, so only the order of the log is known for them.
+        // An old record may lack `supersedes`. Only the order of the log is known for it.
         if ((other.supersedes ?? other.id) >= ownId) onReplaced(other);
         else action = 'register';
       }

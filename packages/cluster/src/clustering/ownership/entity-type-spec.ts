@@ -15,7 +15,7 @@ export interface EntityTypeSpec {
    * entities.
    */
   readonly group?: string | undefined;
-  /** The store that holds the entities' data. Earlier releases don't set this field. */
+  /** The store that holds the entities' data. */
   readonly binding?: StoreBinding | undefined;
 }
 

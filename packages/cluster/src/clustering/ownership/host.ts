@@ -1,5 +1,5 @@
-// A node's record in the shard table. It is stored in the log and in snapshots, so nodes of several releases
-// must be able to read it.
+// A node's record in the shard table. It is stored in the log and in snapshots, so a record of any release must be
+// readable, and may lack the optional fields.
 
 import type { Metadata, NodeId } from '@actor/core';
 
@@ -63,10 +63,7 @@ export interface Host {
   readonly supersedes?: number | undefined;
 }
 
-/**
- * The state version of a node that accepts no shards of the type. Earlier releases never announce it, but those
- * that compare state versions give such a node no shards either.
- */
+/** The state version of a node that accepts no shards of the type. */
 export const noStateVersion = 0;
 
 /**

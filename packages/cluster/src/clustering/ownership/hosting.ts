@@ -6,8 +6,6 @@
 //   is 0 while the node can't read the type's store.
 // - `cart/256/1/2/4001` is written by a node that has found states which are too new for it. It adds the
 //   state version that they need, and a bitmask of the affected shards.
-//
-// Nodes of the oldest supported release read only the name and the number of shards.
 
 import type { Metadata } from '@actor/core';
 import { helperTypeOfWorkflow, impliedTypesMarker, isImpliedType } from '../../primitives/implied-types.ts';

@@ -103,7 +103,7 @@ export class LeaseHolder {
     stateVersion = 1,
     readerVersion: number = stateVersion,
   ): Promise<void> {
-    // Omit version 1, so that an application without migrations writes the same command as earlier releases.
+    // Version 1 is the default, and is omitted to keep the registration small.
     if (stateVersion > 1) this.#stateVersions.set(spec.name, stateVersion);
     if (readerVersion < stateVersion)
       this.#readerVersions = { ...this.#readerVersions, [spec.name]: readerVersion };
@@ -314,8 +314,6 @@ export class LeaseHolder {
       const spec = (registered.has(typeSpec.name) ? agreed : undefined) ?? typeSpec;
       if (typeSpec.binding === undefined) return spec;
       const offered = this.#offeredBindings.get(typeSpec.name) ?? typeSpec.binding;
-      // Send the agreed binding unless the offered one is newer, because an earlier release stores it without
-      // comparing.
       return { ...spec, binding: newerBinding(agreed ? bindingOf(agreed) : unknownBinding, offered) };
     });
   }

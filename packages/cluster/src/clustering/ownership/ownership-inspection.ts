@@ -14,8 +14,7 @@ export interface OwnershipInspection {
   readonly isWithdrawn?: true | undefined;
   /**
    * The number of shards that this node has moved as the leader, by reason: to balance the
-   * `load`, to balance the shard `count`, or `forced` because the owner was lost or no longer eligible. Nodes
-   * of earlier releases don't report it.
+   * `load`, to balance the shard `count`, or `forced` because the owner was lost or no longer eligible.
    */
   readonly moves?: { readonly load: number; readonly count: number; readonly forced: number } | undefined;
 }

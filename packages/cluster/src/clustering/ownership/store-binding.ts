@@ -1,6 +1,6 @@
 // A binding records in the shard table which store holds an entity type's data. It has no effect on who owns a shard. A
-// node of an earlier release, or one whose store has no identity, can't tell where the data is, and so removes the
-// binding when it first registers the type. Otherwise earlier releases preserve it.
+// node whose store has no identity can't tell where the data is, and so removes the binding when it first registers
+// the type.
 
 import type { StoreIdentity } from '@actor/core/plugin';
 import { replicatedIdentity } from '../../primitives/replicated-identity.ts';
@@ -57,7 +57,7 @@ export interface StoreBindings {
    */
   offer(type: string, binding: StoreBinding): Promise<void>;
   /** Returns the hosts of other nodes that accept shards of the type, oldest first. Their processes may have ended. */
-  servingHosts(type: string): readonly Pick<Host, 'nodeId' | 'incarnation' | 'reportsStores'>[];
+  servingHosts(type: string): readonly Pick<Host, 'nodeId' | 'incarnation'>[];
   /** Returns true if the cluster may have run a release that stored no shard counts. */
   mayLackShardCounts(): boolean;
 }

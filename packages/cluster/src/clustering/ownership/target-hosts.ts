@@ -96,7 +96,7 @@ function groupByVersion(type: string, hosts: readonly Host[]): readonly (readonl
 
 /**
  * Returns true if the code that all `readers` run is known to read what `writer` stores. A host announces a collection
- * only once it has used it, so one reader speaks for all. A writer of an earlier release may store any format.
+ * only once it has used it, so one reader speaks for all. A writer that lists no formats may store any.
  */
 function readsFormatsOf(writer: Host, type: string, readers: readonly Host[]): boolean {
   return (

@@ -98,10 +98,7 @@ export interface ConsoleQuestions {
     readonly question: ConsoleEntity & ConsoleMessage;
     readonly answer: CallOutcome;
   };
-  /**
-   * Sends a tell, or an ask of a `durable()` entity, through `reliable()`. This is not an option of `call`, because an
-   * earlier release would ignore the key.
-   */
+  /** Sends a tell, or an ask of a `durable()` entity, through `reliable()`. */
   readonly reliableCall: {
     readonly question: ConsoleEntity & ConsoleMessage & { readonly key: string };
     readonly answer: CallOutcome;

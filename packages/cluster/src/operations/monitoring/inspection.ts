@@ -56,7 +56,7 @@ export interface Inspection extends SystemInspection {
   readonly outbox?: readonly OutboxInspection[] | undefined;
   /** Up to 100 handlers that have been running for several seconds, the longest-running first. */
   readonly longRuns: readonly LongRun[];
-  /** Message throughput and latency over the last five minutes. Absent for nodes of earlier releases. */
+  /** Message throughput and latency over the last five minutes. */
   readonly trend?: TrendInspection | undefined;
   /** The state of shard ownership. Undefined if no consensus is configured. */
   readonly ownership?: OwnershipInspection | undefined;
@@ -64,12 +64,9 @@ export interface Inspection extends SystemInspection {
   readonly settings?: SettingsInspection | undefined;
   /** The consensus groups on this node, starting with the cluster's own. Empty if no consensus is configured. */
   readonly groups: readonly GroupInspection[];
-  /**
-   * The components that were started with `cluster.open()` and have not stopped, at most 20. Absent for nodes
-   * of earlier releases.
-   */
+  /** The components that were started with `cluster.open()` and have not stopped, at most 20. */
   readonly parts?: readonly PartInspection[] | undefined;
-  /** The usage of each capacity limit, the fullest first. Absent for nodes of earlier releases. */
+  /** The usage of each capacity limit, the fullest first. */
   readonly capacity?: readonly CapacityUsage[] | undefined;
   /**
    * True if the snapshot came from another node that truncated its lists and strings to fit the size limit of
