@@ -14,7 +14,6 @@ const exempt = [
   'clustering/ownership/shard-table.ts',
   'clustering/remoting/handshakes.ts',
   'node/cluster-upgrade.ts',
-  'node/components.ts',
   'node/cross-incarnation-context.ts',
   'node/initial-version.ts',
   'node/member-versions.ts',

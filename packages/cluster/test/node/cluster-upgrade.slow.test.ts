@@ -134,10 +134,9 @@ describe('a node that is too old', () => {
 
   test('gets no vote and no log, but learns that a cluster exists, so that it bootstraps no other', async () => {
     const config = (): Partial<ClusterConfig> => ({ consensus: raft(), joinAddresses: ['a.test:1'] });
-    await start('ab', config);
-    // The refusal outlasts the first process, so it applies to the first frame of the second.
+    await start('ab', config, () => sharedStore().store);
+    expect(versionsOf('ab')).toEqual([8, 8]);
     poses.set('old', 0);
-    await settle((await world.start('old', config())).stop());
     const old = await world.start('old', config());
     await advance(10_000);
     expect(world.node('a').inspect().groups[0]?.voters).not.toContain('old');
@@ -145,6 +144,18 @@ describe('a node that is too old', () => {
       leader: undefined,
       groups: [{ voters: expect.arrayContaining(['a']) }],
     });
+  });
+
+  test('gets no vote before its handshake, unlike a current node after its own', async () => {
+    const config = (): Partial<ClusterConfig> => ({ consensus: raft(), joinAddresses: ['a.test:1'] });
+    await start('ab', config, () => sharedStore().store);
+    poses.set('old', 'silent');
+    await world.start('old', config());
+    await advance(10_000);
+    expect(world.node('a').inspect().groups[0]?.voters).toEqual(['a']);
+    await world.start('c', config());
+    await advance(3_000);
+    expect(world.node('a').inspect().groups[0]?.voters).toEqual(['a', 'b', 'c']);
   });
 
   test('keeps the stores closed while it is silent, however long that lasts', async () => {
