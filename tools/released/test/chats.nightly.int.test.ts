@@ -47,7 +47,7 @@ test.each(seeds({ first: 1, count: 2 }))(
   async (seed) => {
     const [simulation, script, keys] = [new Simulation({ seed }), new Script(), new Set<string>()];
     const [fabric, internet] = [memoryFabric(), new Internet(simulation)];
-    const database = Object.assign(current.core.memoryStateStore()(), {
+    const database = Object.assign(released.core.memoryStateStore()(), {
       scope: 'cluster',
       stop: async () => {},
     });

@@ -64,7 +64,7 @@ function host({ core, patterns, workflow }: Packages, cluster: ClusterManager, l
 
 function createNodes(simulation: Simulation, log: string[]) {
   const fabric = memoryFabric();
-  const database = Object.assign(current.core.memoryStateStore()(), {
+  const database = Object.assign(released.core.memoryStateStore()(), {
     scope: 'cluster',
     stop: async () => {},
   });
