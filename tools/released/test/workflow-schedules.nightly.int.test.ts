@@ -1,4 +1,4 @@
-// Tests the times of a schedule across a deploy over the latest release, a rollback and a mixed cluster, in virtual time.
+// Tests the times of a schedule, and the tags of runs, across a deploy over the latest release, a rollback and a mixed cluster, in virtual time.
 
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
@@ -62,4 +62,23 @@ test('a mixed cluster starts every run, with the right time', async () => {
   await simulation.advance(60_000);
   expect(announced).toEqual(new Set([expect.any(Number)]));
   expect([times.size, new Set(times.values())]).toEqual([30, announced]);
+});
+
+test('a mixed cluster stores the user and the label of every start, replacement and schedule', async () => {
+  const { simulation, settle, start } = createCluster();
+  const callers = [await start('a', released), await start('b', current, ['127.0.0.1:7001'])];
+  for (const [at, runs] of callers.entries()) {
+    const tags = { subject: `user-${at}`, label: `label-${at}` };
+    for (let id = 0; id < 10; id += 1) {
+      await settle(runs.get(`started-${at}-${id}`).start('', tags));
+      await settle(runs.get(`replaced-${at}-${id}`).start('', { ...tags, replace: true }));
+      await settle(runs.get(`scheduled-${at}-${id}`).every({ cron: '0 0 1 6 *' }, '', tags));
+      await settle(runs.get(`started-${at}-${id}`).tell.go(undefined, { subject: tags.subject }));
+      const { entries } = await settle(runs.get(`started-${at}-${id}`).history());
+      expect(entries.at(-1)).toMatchObject({ sentBy: tags.subject });
+    }
+    await simulation.advance(1_000);
+    const { items } = await settle(runs.find({ where: { label: tags.label } }));
+    expect(items.map(({ startedBy }) => startedBy)).toEqual(Array.from({ length: 30 }, () => tags.subject));
+  }
 });

@@ -124,6 +124,23 @@ export const scenarios: Record<string, Scenario> = {
     calls: ['undo book', 'undo reserve'],
     end: cancelled,
   },
+  'has a cancelled child that waits for its turn to undo': {
+    body: async ({ run, Job, input, step }) => {
+      if (input === 'child') return step('book').then(() => run.until('note'));
+      const hotel = run.child('hotel', Job, 'child', { id: '2' });
+      await run.sleep('booking', 100);
+      await step('pay');
+      return hotel;
+    },
+    faults: { 'undo pay': 'hangs' },
+    async prepare(app) {
+      await startAndCancel(app);
+      expect(await app.settle(app.runs.get('2').status())).toMatchObject({ step: 'the undo of its parent' });
+    },
+    stored: { state: 'running', cancelled: 'unwanted' },
+    calls: ['undo pay', 'undo book'],
+    end: cancelled,
+  },
   sleeps: {
     body: ({ run, step }) =>
       step('reserve')
