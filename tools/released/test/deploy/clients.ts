@@ -69,8 +69,9 @@ export class Clients {
   }
 
   async #run(client: Client, firstTurn: number): Promise<void> {
-    for (let turn = firstTurn; this.#isRunning; turn += 1) {
-      const kind = this.kinds[turn % this.kinds.length] ?? expect.unreachable();
+    let turn = firstTurn;
+    while (this.#isRunning) {
+      const kind = this.kinds[(turn += 1) % this.kinds.length] ?? expect.unreachable();
       await this.#call(client, kind).catch((error: unknown) => {
         this.#failures.push(`${kind} of ${client.id}: ${String(error)}`);
         this.#isRunning = false;

@@ -104,7 +104,7 @@ export class Processes {
 
   async stop(nodeName: string): Promise<void> {
     const node = this.#nodes.get(nodeName) ?? expect.unreachable();
-    const calls = this.#serving.get(node) ?? [];
+    const calls = this.#serving.get(node) ?? new Set<Promise<unknown>>();
     this.#serving.delete(node);
     await Promise.allSettled(calls);
     await node.ask('stop');
