@@ -1,7 +1,6 @@
 import { actor, ask, isActorError, protocol, reliable, tell } from '@actor/core';
-import { type MembershipFactory, type Serializer } from '@actor/core/plugin';
+import type { Serializer } from '@actor/core/plugin';
 import { ServedAsk } from '@actor/core/internal';
-import { gossip } from '@actor/gossip';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { msgpack } from '../../src/index.ts';
 import { writeHandshake, readHandshake } from '../../src/clustering/remoting/handshake.ts';
