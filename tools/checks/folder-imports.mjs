@@ -100,9 +100,9 @@ export const folderImports = {
       'outbox',
       'persistence',
       'reminders',
+      'remoting',
     ],
     'operations/monitoring': ['codec', 'entities', 'outbox', 'ownership', 'remoting'],
-    'operations/upgrade': ['context', 'entities', 'monitoring', 'ownership', 'persistence', 'remoting'],
     node: [
       'codec',
       'config',
@@ -119,7 +119,6 @@ export const folderImports = {
       'persistence',
       'remoting',
       'services',
-      'upgrade',
     ],
   },
   workflow: {
