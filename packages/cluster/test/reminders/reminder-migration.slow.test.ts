@@ -200,7 +200,8 @@ test('a crash between a deletion and the rewrite of the list does not fire the d
   bells.delete('0').catch(() => {});
   await advance(second);
   expect(faults).toBe(1);
-  [store.save, limit.left] = [save, Infinity];
+  store.save = save;
+  limit.left = Infinity;
   await restart();
   await expectFiredOnce(ids.slice(1));
 });
