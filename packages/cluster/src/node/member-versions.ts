@@ -55,9 +55,10 @@ export class MemberVersions {
     const incarnations = new Map(
       membership.members().map(({ nodeId, incarnation }) => [nodeId, incarnation]),
     );
+    // A registration is evidence only for its own process. A crashed one has the higher incarnation if a clock was set back.
     const registered = new Map(
       this.#hosts()
-        .filter(({ nodeId, incarnation }) => incarnation >= (incarnations.get(nodeId) ?? 0))
+        .filter(({ nodeId, incarnation }) => incarnation === (incarnations.get(nodeId) ?? incarnation))
         .map((host) => [host.nodeId, versionOfHost(host)]),
     );
     const voters = scope === 'consensus' ? (components.coordination?.nodes() ?? []) : [];
