@@ -3,6 +3,13 @@
 import { ActorError, memoryStateStore, type Runtime, type StateStore } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 
+/** The nodes of release 4187d223 ask a store whether it is upgraded. */
+const upgradedQueue = { isEnabled: () => Promise.resolve(true), enable: () => Promise.resolve() };
+const upgradedIndex = {
+  isUpgraded: () => Promise.resolve(true),
+  upgrade: () => Promise.resolve({ unnamed: 0 }),
+};
+
 export class Database {
   isDown = false;
   readonly #store = memoryStateStore()();
@@ -56,6 +63,7 @@ export class Database {
       delete: remote(store.delete.bind(store), true),
       ...(hasQueue && {
         queue: {
+          ...upgradedQueue,
           read: remote(queue.read.bind(queue)),
           heads: remote(queue.heads.bind(queue)),
           count: remote(queue.count.bind(queue)),
@@ -64,6 +72,7 @@ export class Database {
         items,
       }),
       index: {
+        ...upgradedIndex,
         keys: remote(index.keys.bind(index)),
         find: remote(index.find.bind(index)),
         count: remote(index.count.bind(index)),
