@@ -22,8 +22,10 @@ function testWrongStore(fixture: Fixture, backend: Backend): void {
 
   test('the first current node refuses the entity types, and names the store that the release has bound', async () => {
     const reasons = () => node().cluster.health().reasons;
-    await eventually(() => expect(reasons().find((reason) => reason.includes('"hall"'))).toBeDefined());
-    expect(reasons().find((reason) => reason.includes('"hall"'))).toContain(boundStores[backend]);
+    // The store starts only when the registration of the release's crashed node has expired.
+    await eventually(() =>
+      expect(reasons().find((reason) => reason.includes('"hall"'))).toContain(boundStores[backend]),
+    );
     const hall = withTheater(node()).halls.get('patched');
     await expect(hall.ask.sell('intruder', { timeoutMs: 2_000 })).rejects.toMatchObject({ outcome: 'none' });
     expect(callNames()).not.toContain('patched sell intruder');
