@@ -10,9 +10,6 @@ const common = { states: [], version: 9, serializer: 'msgpack', frameMaxBytes: 2
 const head = Buffer.alloc(frameHeaderBytes);
 
 export const handshakes: FuzzTarget = {
-  seeds: [
-    writeHandshake(common),
-    writeHandshake({ ...common, states: ['paused'] }),
-  ],
+  seeds: [writeHandshake(common), writeHandshake({ ...common, states: ['paused'] })],
   read: roundTrip((input) => readHandshake(Buffer.concat([head, input])), writeHandshake),
 };
