@@ -57,11 +57,11 @@ describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
       '--first-seed',
       '8',
       '--seeds',
-      '5',
+      '6',
       '--without',
       newerLedgerFeatures,
     );
-    expect(stdout).toMatch(/^5 seeds, 0 failed\./m);
+    expect(stdout).toMatch(/^6 seeds, 0 failed\./m);
     for (const what of [
       'deploys from the release',
       'rollbacks to the release',
