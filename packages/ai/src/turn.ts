@@ -17,7 +17,7 @@ import { DeferredOutputs } from './deferred-outputs.ts';
 import { type ModelStepOptions, observedModel } from './durable-model.ts';
 import { observedTools, type ToolStepOptions } from './durable-tools.ts';
 import { withoutSdkContent } from './redaction.ts';
-import type { LateResult, StoredMessage, ToolOutcome } from './transcript.ts';
+import type { LateResult, StoredMessage, ToolResponse } from './transcript.ts';
 
 /**
  * The protocol of an answer's run. If the answer has failed, its result has a `text` for the user, and a
@@ -25,7 +25,13 @@ import type { LateResult, StoredMessage, ToolOutcome } from './transcript.ts';
  */
 export type TurnMessages = {
   run: AskSpec<
-    { chatId: string; messageId: string | undefined; bytes: number; body: unknown; deferred?: ToolOutcome[] },
+    {
+      chatId: string;
+      messageId: string | undefined;
+      bytes: number;
+      body: unknown;
+      deferred?: Exclude<ToolResponse, { state: 'approval-responded' }>[];
+    },
     { text: string; cause: string } | undefined
   >;
 };

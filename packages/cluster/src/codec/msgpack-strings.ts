@@ -8,7 +8,7 @@
 
 import type { Buffer } from 'node:buffer';
 
-export const surrogateLeadByte = 0xf1;
+const surrogateLeadByte = 0xf1;
 const firstSurrogate = 0xd800;
 /**
  * The longest ASCII string that is read by a JavaScript loop. For longer strings, `Buffer.toString` is

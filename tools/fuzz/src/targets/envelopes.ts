@@ -89,7 +89,6 @@ function sessionOf(onBadFrame: (why: string) => void): PeerSession {
     deadlines: new Deadlines(runtime),
     number: 1,
     peerNumberMin: 1,
-    isLargeRead: () => true,
     takesParts: () => true,
     onUnreadable: onBadFrame,
     onStalled: () => {},

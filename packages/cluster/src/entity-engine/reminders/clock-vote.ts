@@ -24,7 +24,7 @@ export interface ClockView {
 }
 
 /** The largest difference at which two nodes' clocks are still considered to agree. */
-export const clockSkewMaxMs = 30_000;
+const clockSkewMaxMs = 30_000;
 /** The precision of clock comparisons. A smaller difference can't be distinguished from network latency. */
 export const clockPrecisionMs = 1_000;
 

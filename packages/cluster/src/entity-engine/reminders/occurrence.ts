@@ -13,7 +13,7 @@ import {
 } from './reminder.ts';
 
 /** Returns the change to apply and store, given the entity's current reminders. */
-export function resolveReminderChange(
+function resolveReminderChange(
   reminders: RemindersByName,
   { setting, ...change }: ReminderChange,
 ): ReminderChange {
