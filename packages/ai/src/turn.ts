@@ -30,7 +30,7 @@ export type TurnMessages = {
       messageId: string | undefined;
       bytes: number;
       body: unknown;
-      deferred?: Exclude<ToolResponse, { state: 'approval-responded' }>[];
+      deferred?: Exclude<ToolResponse, { state: 'approval-responded' }>[] | undefined;
     },
     { text: string; cause: string } | undefined
   >;
