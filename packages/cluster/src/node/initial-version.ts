@@ -18,8 +18,6 @@ export interface InitialVersionOptions {
   readonly stopSignal: AbortSignal;
   /** Returns the current incarnation if it has joined its cluster. */
   readonly runningIncarnation: () => Incarnation | undefined;
-  /** Returns true if one of this node's stores has data that outlasts the consensus log. */
-  readonly hasDataOutsideLog: () => boolean;
 }
 
 /** Resolves with false, or rejects, if the step must be tried again. */
@@ -107,11 +105,11 @@ export class InitialVersion {
 
   /** Resolves with true only if no earlier release has had a part in the cluster, or in its data. */
   async #isNewCluster(incarnation: Incarnation): Promise<boolean> {
-    const { runtime, stopSignal, hasDataOutsideLog } = this.#options;
+    const { runtime, stopSignal } = this.#options;
     const { coordination } = incarnation.components;
     if (coordination?.ownership.table.isNew !== true) return false;
-    // A log in memory is new after each stop of all nodes, but such a store is not.
-    if (coordination.traits.isDurable === false && hasDataOutsideLog()) return false;
+    // A log in memory is new after each stop of all nodes, but the data in a store on any of them may not be.
+    if (coordination.traits.isDurable === false) return false;
     const versions = new MemberVersions(incarnation);
     const unknown = await versions.awaitKnown(
       'consensus',

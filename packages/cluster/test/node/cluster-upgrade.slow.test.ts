@@ -84,7 +84,7 @@ describe('the first version', () => {
   });
 
   test('a new cluster without entities has a version too', async () => {
-    await world.of('abc', { consensus: raft() });
+    await world.of('abc', {}, Object.fromEntries([...'abc'].map((name) => [name, world.withRaft(name)])));
     await advance(10_000);
     expect(versionsOf('abc')).toEqual([9, 9, 9]);
   });
@@ -96,6 +96,12 @@ describe('the first version', () => {
       () => sharedStore().store,
     );
     expect(versionsOf('a')).toEqual([8]);
+  });
+
+  test('a log in memory is never new, because a store may open later, or on another node', async () => {
+    await world.of('abc', { consensus: raft() });
+    await advance(10_000);
+    expect(versionsOf('abc')).toEqual([8, 8, 8]);
   });
 
   test('without a consensus, no version is committed', async () => {
