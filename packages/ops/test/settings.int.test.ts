@@ -104,8 +104,13 @@ test('set-cluster reports when all nodes have applied the change', async () => {
 test('the upgrade command prints the version or the refusal, and status shows the version', async () => {
   const done = "The cluster has version 9. Nodes of a lower version can't join it.\n";
   expect(await runCli(['upgrade'])).toEqual({ code: 0, text: done });
-  expect((await runCli(['status'])).text).toContain('responding, cluster version 9');
+  expect((await runCli(['status'])).text).toMatch(/responding, cluster version 9\s+NODE +STATE +APP VERSION/);
   using upgrade = vi.spyOn(cluster, 'upgrade');
+  upgrade.mockResolvedValueOnce({ version: 8, hasConsensus: false });
+  expect(await runCli(['upgrade'])).toEqual({
+    code: 0,
+    text: expect.stringMatching(/^There is nothing to upgrade/),
+  });
   upgrade.mockRejectedValueOnce(new ActorError('ACTOR_PROTOCOL_MISMATCH', 'An earlier release runs at b.'));
   expect(await runCli(['upgrade'])).toEqual({
     code: 3,

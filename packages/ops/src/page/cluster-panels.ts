@@ -36,7 +36,7 @@ export function membersPanel(snapshot: Snapshot): Panel {
     columns: [
       textColumn('Node'),
       textColumn('State'),
-      textColumn('Version'),
+      textColumn('App version'),
       numberColumn('Uptime'),
       numberColumn('Loop delay'),
     ],
