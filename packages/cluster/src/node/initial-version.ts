@@ -1,6 +1,6 @@
 // Commits the version at which a starting node runs its cluster: this release's for a new cluster, and the previous
-// release's for any other, so that a rollback stays possible. Opening a store converts its data, so the stores wait for
-// this. Nothing is committed or opened while a node is too old, or while the release of a member is unknown.
+// release's for any other, so that a rollback stays possible. Opening a store converts its data, so the shared stores wait
+// for this. Nothing is committed while a node that can vote or run entities is too old, or while its release is unknown.
 
 import type { ActorError, Logger, Runtime, StateStore } from '@actor/core';
 import { onAbort, pause } from '@actor/core/plugin';
@@ -20,22 +20,18 @@ export interface InitialVersionOptions {
   readonly runningIncarnation: () => Incarnation | undefined;
 }
 
-/** Resolves with false, or rejects, if the step must be tried again. */
-type Step = (incarnation: Incarnation) => Promise<boolean>;
-
 export class InitialVersion {
   readonly #options: InitialVersionOptions;
-  readonly #membersChecked: Promise<void>;
+  readonly #joined: Promise<void>;
   #committed: Promise<void>;
   #markJoined = (): void => {};
   #blocker: ActorError | undefined;
 
   constructor(options: InitialVersionOptions) {
     this.#options = options;
-    const joined = new Promise<void>((resolve) => (this.#markJoined = resolve));
+    this.#joined = new Promise<void>((resolve) => (this.#markJoined = resolve));
     onAbort(options.stopSignal, this.#markJoined);
-    this.#membersChecked = this.#runAfter(joined, (one) => this.#checkNodes(one, 'membersBelow'));
-    this.#committed = this.#runAfter(this.#membersChecked, (one) => this.#commit(one));
+    this.#committed = this.#commitAfter(this.#joined);
   }
 
   /** The error that names the nodes for which the stores are waiting. */
@@ -50,29 +46,29 @@ export class InitialVersion {
 
   /** Starts again, because the node has discarded its cluster for another. */
   restart(): void {
-    this.#committed = this.#runAfter(this.#committed, (one) => this.#commit(one));
+    this.#committed = this.#commitAfter(this.#committed);
   }
 
   /**
-   * Resolves once a store may open. No other node reads a store that is local to this one, so it needs no quorum.
+   * Resolves once a store may open. No other node reads a store that is local to this one, so it waits for none.
    * @throws {@link ActorError} ACTOR_NODE_STOPPED if the node stops first.
    */
   async beforeStoreOpens(scope: StateStore['scope']): Promise<void> {
-    await (scope === 'node' ? this.#membersChecked : this.#committed);
+    await (scope === 'node' ? this.#joined : this.#committed);
     if (this.#options.stopSignal.aborted) throw nodeStoppedError();
   }
 
-  #runAfter(previous: Promise<void>, step: Step): Promise<void> {
-    return previous.then(() => outsideAsyncContext(this.#options.runtime, () => this.#repeat(step)));
+  #commitAfter(previous: Promise<void>): Promise<void> {
+    return previous.then(() => outsideAsyncContext(this.#options.runtime, () => this.#repeatCommit()));
   }
 
-  /** Repeats the step until it succeeds or the node stops. Never rejects. */
-  async #repeat(step: Step): Promise<void> {
+  /** Repeats the commit until it succeeds or the node stops. Never rejects. */
+  async #repeatCommit(): Promise<void> {
     const { runtime, logger, stopSignal, runningIncarnation } = this.#options;
     for (; !stopSignal.aborted; await pause(runtime, commandRetryMs, stopSignal)) {
       const incarnation = runningIncarnation();
       try {
-        if (incarnation !== undefined && (await step(incarnation))) break;
+        if (incarnation !== undefined && (await this.#commit(incarnation))) break;
       } catch (error) {
         logger.debug({ err: error }, 'failed to commit the version of the cluster; retrying');
       }
@@ -80,25 +76,31 @@ export class InitialVersion {
     this.#blocker = undefined;
   }
 
-  async #checkNodes(incarnation: Incarnation, below: 'membersBelow' | 'nodesBelow'): Promise<boolean> {
+  async #checkNodes(incarnation: Incarnation): Promise<boolean> {
     const { runtime, stopSignal } = this.#options;
     const versions = new MemberVersions(incarnation);
-    const unknown = await versions.awaitKnown('members', runtime.monotonicMs() + commandRetryMs, stopSignal);
-    const outdated = versions[below](previousReleaseVersion);
+    const unknown = await versions.awaitKnown(
+      'participants',
+      runtime.monotonicMs() + commandRetryMs,
+      stopSignal,
+    );
+    if (unknown.length > 0) incarnation.components.versionReports.ask(unknown);
+    const outdated = versions.nodesBelow(previousReleaseVersion, 'participants');
     if (outdated.length > 0) this.#blocker = outdatedNodesError(outdated);
     else
       this.#blocker = unknown.length > 0 ? unknownVersionError('The stores stay closed', unknown) : undefined;
     return this.#blocker === undefined;
   }
 
+  /** Resolves with false, or rejects, if it must be tried again. */
   async #commit(incarnation: Incarnation): Promise<boolean> {
     const { coordination } = incarnation.components;
-    if (coordination === undefined) return true;
+    if (coordination === undefined) return this.#checkNodes(incarnation);
     const { table, clusterChanges } = coordination.ownership;
     const limits = { signal: this.#options.stopSignal };
     if (!table.isActive(releaseVersion)) await clusterChanges.catchUp(limits);
     if (table.isActive(releaseVersion)) return true;
-    if (!(await this.#checkNodes(incarnation, 'nodesBelow'))) return false;
+    if (!(await this.#checkNodes(incarnation))) return false;
     const version = (await this.#isNewCluster(incarnation)) ? releaseVersion : previousReleaseVersion;
     return table.isActive(version) || clusterChanges.raiseVersion(version, limits);
   }

@@ -1,8 +1,10 @@
-// Finds out which release each other node runs. The evidence is the node's session handshake, or its registration in the
-// shard table. A node that has given neither has an unknown version, which never counts as a supported one.
+// Finds out which release each other node runs. The evidence is the node's session handshake, its registration in the
+// shard table, or another member's report of its handshake. A node without any has an unknown version, which never counts
+// as a supported one.
 
-import { ActorError, type NodeId } from '@actor/core';
+import { ActorError, type Member, type NodeId } from '@actor/core';
 import { type Host, versionOfHost } from '../clustering/ownership/host.ts';
+import { announcesEntityTypes } from '../clustering/ownership/hosting.ts';
 import { outdatedNodesError } from '../clustering/remoting/previous-release.ts';
 import { previousReleaseVersion, releaseVersion } from '../clustering/versions.ts';
 import { pollUntilNoNodesRemain } from './cluster-change.ts';
@@ -11,8 +13,13 @@ import type { Incarnation } from './incarnation.ts';
 /** How long a starting node waits for the handshake of a member, which may have just failed. */
 export const handshakeWaitMaxMs = 5_000;
 
-/** `consensus` includes the nodes of the consensus that are not members, such as a voter that is down. */
-type Scope = 'members' | 'consensus';
+/**
+ * - `members`: all members.
+ * - `consensus`: also the nodes of the consensus that are not members, such as a voter that is down.
+ * - `participants`: the members that can vote or run entities. That is all of them without a consensus, and while the
+ *   shard table is new, because this node may not have received the cluster's table yet.
+ */
+type Scope = 'members' | 'consensus' | 'participants';
 
 export class MemberVersions {
   readonly #incarnation: Incarnation;
@@ -22,16 +29,14 @@ export class MemberVersions {
   }
 
   /** Returns the members that are known to have a lower version. */
-  membersBelow(version: number): readonly NodeId[] {
-    return [...this.#versions('members')].flatMap(([nodeId, own = Infinity]) =>
-      own < version ? nodeId : [],
-    );
+  membersBelow(version: number, scope: Scope): readonly NodeId[] {
+    return [...this.#versions(scope)].flatMap(([nodeId, own = Infinity]) => (own < version ? nodeId : []));
   }
 
   /** Also returns the hosts of the shard table, which lists a crashed process until its lease has expired. */
-  nodesBelow(version: number): readonly NodeId[] {
+  nodesBelow(version: number, scope: Scope = 'members'): readonly NodeId[] {
     const hosts = this.#hosts().filter((host) => versionOfHost(host) < version);
-    return [...new Set([...this.membersBelow(version), ...hosts.map(({ nodeId }) => nodeId)])].sort();
+    return [...new Set([...this.membersBelow(version, scope), ...hosts.map(({ nodeId }) => nodeId)])].sort();
   }
 
   /** Waits until the version of each node is known, and resolves with the nodes for which it isn't at the deadline. */
@@ -52,9 +57,8 @@ export class MemberVersions {
   /** Returns the version of each other node, or undefined if it is unknown. */
   #versions(scope: Scope): ReadonlyMap<NodeId, number | undefined> {
     const { components, membership, options } = this.#incarnation;
-    const incarnations = new Map(
-      membership.members().map(({ nodeId, incarnation }) => [nodeId, incarnation]),
-    );
+    const members = scope === 'participants' ? this.#participants() : membership.members();
+    const incarnations = new Map(members.map(({ nodeId, incarnation }) => [nodeId, incarnation]));
     // A registration is evidence only for its own process. A crashed one has the higher incarnation if a clock was set back.
     const registered = new Map(
       this.#hosts()
@@ -65,8 +69,25 @@ export class MemberVersions {
     return new Map(
       [...incarnations.keys(), ...voters.map(({ nodeId }) => nodeId)]
         .filter((nodeId) => nodeId !== options.config.nodeId)
-        .map((nodeId) => [nodeId, components.handshakes.versionOf(nodeId) ?? registered.get(nodeId)]),
+        .map((nodeId) => [
+          nodeId,
+          components.handshakes.versionOf(nodeId) ??
+            registered.get(nodeId) ??
+            components.versionReports.versionOf(nodeId, incarnations.get(nodeId)),
+        ]),
     );
+  }
+
+  #participants(): readonly Member[] {
+    const { components, membership } = this.#incarnation;
+    const { coordination } = components;
+    if (coordination === undefined || coordination.ownership.table.isNew) return membership.members();
+    const voters = coordination.nodes().filter(({ isVoter }) => isVoter);
+    const ids = new Set([...voters, ...this.#hosts()].map(({ nodeId }) => nodeId));
+    // A node announces the entity types with `exclusive: false`, which it runs without the consensus.
+    return membership
+      .members()
+      .filter(({ nodeId, metadata }) => ids.has(nodeId) || announcesEntityTypes(metadata));
   }
 
   #hosts(): readonly Host[] {
@@ -75,14 +96,25 @@ export class MemberVersions {
 }
 
 /**
- * Waits for the handshakes of the members. A member that stays silent doesn't fail the start, but keeps the stores closed.
- * @throws {@link ActorError} ACTOR_PROTOCOL_MISMATCH if a member is older than the previous release.
+ * Waits for the handshakes of the members that can vote or run entities. A silent one doesn't fail the start, but keeps the
+ * shared stores closed.
+ * @throws {@link ActorError} ACTOR_PROTOCOL_MISMATCH if such a member is older than the previous release.
  */
 export async function requireSupportedMembers(incarnation: Incarnation): Promise<void> {
   const { config, signal } = incarnation.options;
+  const table = incarnation.components.coordination?.ownership.table;
   const versions = new MemberVersions(incarnation);
-  await versions.awaitKnown('members', config.runtime.monotonicMs() + handshakeWaitMaxMs, signal);
-  const outdated = versions.membersBelow(previousReleaseVersion);
+  const untilMs = config.runtime.monotonicMs() + handshakeWaitMaxMs;
+  const findOutdated = (): readonly NodeId[] => versions.membersBelow(previousReleaseVersion, 'participants');
+  await versions.awaitKnown('participants', untilMs, signal);
+  // The table may yet arrive, and show that those members have no part in the cluster.
+  await pollUntilNoNodesRemain(
+    () => (table?.isNew === true ? findOutdated() : []),
+    config.runtime,
+    untilMs,
+    signal,
+  );
+  const outdated = findOutdated();
   if (outdated.length > 0) throw outdatedNodesError(outdated);
 }
 

@@ -2,8 +2,11 @@
 // handshake. The tests with real nodes of the previous release are in tools/released.
 import {
   actor,
+  ActorError,
   ask,
+  type ConsensusEvent,
   durable,
+  FeedSource,
   memoryStateStore,
   type ProposeOptions,
   protocol,
@@ -106,12 +109,109 @@ describe('the first version', () => {
 
   test('without a consensus, no version is committed', async () => {
     await start('ab', () => ({}), memoryStateStore);
-    expect(await settle(world.node('a').upgrade())).toEqual({ version: 8 });
+    expect(await settle(world.node('a').upgrade())).toEqual({ version: 8, hasConsensus: false });
     expect(versionsOf('ab')).toEqual([undefined, undefined]);
   });
 });
 
+/** Starts a, b and c on durable logs, in a cluster that has the previous release's version. */
+async function startBeforeUpgrade(): Promise<void> {
+  for (const name of 'abc') poses.set(name, 8);
+  await start('abc');
+  poses.clear();
+  expect(versionsOf('abc')).toEqual([8, 8, 8]);
+}
+
+describe('a restart with one broken link', () => {
+  async function expectReadyWithout(peer: string, restart: () => Promise<void>): Promise<void> {
+    await settle(world.node('b').stop());
+    world.network.partition(['b'], [peer]);
+    await restart();
+    expect(world.view('b')).toContain(peer);
+    expect(world.node('b').health().reasons).toEqual([]);
+  }
+
+  test.each([
+    ['local', memoryStateStore],
+    ['shared', () => sharedStore().store],
+  ])('opens a %s store without a consensus', async (_, storeOf) => {
+    await start('abc', () => ({}), storeOf);
+    await expectReadyWithout('c', () => start('b', () => ({}), storeOf));
+  });
+
+  test('keeps a shared store closed if another member knows that the node behind that link is too old', async () => {
+    await world.of('ab');
+    poses.set('d', 0);
+    await world.start('d');
+    await settle(world.node('b').stop());
+    world.network.partition(['b'], ['d']);
+    const { store, starts } = sharedStore();
+    await start(
+      'b',
+      () => ({}),
+      () => store,
+    );
+    expect([starts(), world.node('b').health().reasons]).toEqual([
+      0,
+      [expect.stringContaining('on d is too old')],
+    ]);
+  });
+
+  test('learns the release of a voter without entities from another member', async () => {
+    for (const name of 'abc') poses.set(name, 8);
+    await settle(
+      Promise.all(
+        [
+          create('a', world.withRaft('a'), replicatedState()),
+          create('b', world.withRaft('b'), replicatedState()),
+          world.make('c', world.withRaft('c')),
+        ].map((node) => node.start()),
+      ),
+    );
+    await advance(10_000);
+    poses.clear();
+    expect(versionsOf('abc')).toEqual([8, 8, 8]);
+    await expectReadyWithout('c', () => start('b'));
+  });
+
+  test('doesn’t wait for a member that has neither entities nor a vote', async () => {
+    await startBeforeUpgrade();
+    poses.set('d', 'silent');
+    await world.start('d', world.withRaft('d'));
+    await expectReadyWithout('d', () => start('b'));
+  });
+});
+
 describe('a node that is too old', () => {
+  test('stops neither a restart nor a new node, if it has no part in the consensus', async () => {
+    await startBeforeUpgrade();
+    poses.set('old', 0);
+    await world.start('old', world.withRaft('old'));
+    for (const names of ['b', 'abc', 'd']) {
+      if (names !== 'd') await settle(Promise.all([...names].map((name) => world.node(name).stop())));
+      await start(names);
+      for (const name of names)
+        expect(world.node(name).health()).toMatchObject({
+          ready: true,
+          warnings: expect.arrayContaining([expect.stringContaining('on old is too old')]),
+        });
+    }
+  });
+
+  test('fails the start of a node if it is a voter, even without entities', async () => {
+    for (const name of 'abc') poses.set(name, 8);
+    await world.of('abc', {}, Object.fromEntries([...'abc'].map((name) => [name, world.withRaft(name)])));
+    await advance(10_000);
+    await settle(world.node('b').stop());
+    poses.set('c', 0);
+    const { store, starts } = sharedStore();
+    await expect(settle(create('b', world.withRaft('b'), store).start())).rejects.toMatchObject({
+      code: 'ACTOR_PROTOCOL_MISMATCH',
+      details: { nodes: ['c'] },
+    });
+    expect(starts()).toBe(0);
+  });
+
   test('fails the start of a node that joins it, before a store opens', async () => {
     poses.set('old', 0);
     await world.start('old', { joinAddresses: [] });
@@ -215,6 +315,22 @@ describe('a node that is too old', () => {
     expect((ownedBy('a') ?? 0) + (ownedBy('b') ?? 0) + (ownedBy('d') ?? 0)).toBe(8);
     expect(ownedBy('d')).toBeGreaterThan(0);
   });
+});
+
+test('start() rejects with the reason if the consensus fails while the node joins', async () => {
+  const error = new ActorError('ACTOR_PROTOCOL_MISMATCH', 'The cluster uses version 10.');
+  const consensus: ConsensusFactory = (context) => {
+    const events = new FeedSource<ConsensusEvent>();
+    context.runtime.after(10, () => events.publish({ kind: 'failed', error }));
+    return Object.assign(raft()(context), { events: () => events.open({}) });
+  };
+  await world.start('b');
+  world.network.isolate('b');
+  const node = world.make('a', { consensus });
+  await expect(settle(node.start())).rejects.toBe(error);
+  expect(world.eventLog('a')).toEqual(expect.arrayContaining(['joining', 'failed']));
+  expect(world.eventLog('a')).not.toContain('running');
+  expect(node.health().reasons.join()).toContain(error.message);
 });
 
 test('a fix that waits for the upgrade is a health warning until the upgrade', () => {

@@ -139,3 +139,6 @@ function parseHostedType(word: string): readonly [name: string, hosting: HostedE
   };
   return [name, { ...numbers, outgrown: /^[0-9a-f]{1,64}$/.test(outgrown) ? BigInt(`0x${outgrown}`) : 0n }];
 }
+
+/** Returns true if the member's metadata lists an entity type. */
+export const announcesEntityTypes = (metadata: Metadata): boolean => metadata[metadataKey] !== undefined;

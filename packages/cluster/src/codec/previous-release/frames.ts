@@ -21,8 +21,9 @@ export const previousFormatOf = (channel: string): FrameFormat => formatsByChann
 
 /**
  * A frame of 4187d223 starts with 0, 1 or `{`, and never with the marker. The exception is a membership frame, which starts
- * with a checksum. Its version follows that, where a current frame has a letter of its first field's name.
+ * with a checksum. Its version follows that, where a current frame has a letter of its first field's name. A channel that 4187d223
+ * lacks has only current frames.
  */
 export const isPreviousFrame = (channel: string, frame: Uint8Array): boolean =>
-  frame[0] !== frameMarker ||
+  (frame[0] !== frameMarker && channel in formatsByChannel) ||
   (channel === 'membership' && frame[membershipVersionOffset] === membershipVersion);
