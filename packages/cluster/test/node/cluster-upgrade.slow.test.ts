@@ -159,19 +159,15 @@ describe('a restart with one broken link', () => {
 
   test('learns the release of a voter without entities from another member', async () => {
     for (const name of 'abc') poses.set(name, 8);
-    await settle(
-      Promise.all(
-        [
-          create('a', world.withRaft('a'), replicatedState()),
-          create('b', world.withRaft('b'), replicatedState()),
-          world.make('c', world.withRaft('c')),
-        ].map((node) => node.start()),
-      ),
-    );
+    await world.of('abc', {}, Object.fromEntries([...'abc'].map((name) => [name, world.withRaft(name)])));
     await advance(10_000);
     poses.clear();
     expect(versionsOf('abc')).toEqual([8, 8, 8]);
-    await expectReadyWithout('c', () => start('b'));
+    await settle(world.node('b').stop());
+    await advance(10_000);
+    // A node needs its link to the leader in any case.
+    const follower = world.node('a').inspect().leader === 'a' ? 'c' : 'a';
+    await expectReadyWithout(follower, () => start('b'));
   });
 
   test('doesn’t wait for a member that has neither entities nor a vote', async () => {
