@@ -113,6 +113,28 @@ test('a shop whose buyers wait for a minute settles at its capacity', { timeout:
   await expectAnsweredAtCapacity(world, 'a', results);
 });
 
+test(
+  'an overload outlasts the bursts of runs that it admits, even if each takes over ten seconds',
+  { timeout: 600_000 },
+  async () => {
+    const world = new World({ hasOutbox: true });
+    const buy = await startShop(world, 'a');
+    const burst = (count: number, name: string): Promise<string[]> =>
+      Promise.all(ids(count, name).map((buyer) => resultOf(buy(buyer, 30_000))));
+    // The shop sells 5 seats a second, so this backlog starts an overload, and is gone after 40 seconds.
+    const first = burst(200, 'first-');
+    await world.pass(42_000);
+    expect(await first).toContain('ACTOR_ASK_TIMEOUT unknown');
+    // These buyers are admitted together, because none of their runs has waited yet.
+    const second = burst(100, 'second-');
+    const later = ids(450).map((buyer, at) =>
+      resultOf(world.sleep(5_000 + at * 67).then(() => buy(buyer, 30_000))),
+    );
+    expect(new Set(await world.settle(second))).toEqual(new Set(['ok']));
+    expect(new Set(await world.settle(Promise.all(later)))).toEqual(new Set(['ok', rejected]));
+  },
+);
+
 test('a shop that is deployed during a rush returns to its capacity', { timeout: 600_000 }, async () => {
   const world = new World({ hasOutbox: true, hasRaft: true });
   let buy = await startShop(world, 'a');

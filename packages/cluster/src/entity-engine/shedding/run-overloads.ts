@@ -3,8 +3,8 @@
 // calls.
 //
 // An overload starts when a caller times out while runs are behind. It is prolonged while runs wait longer
-// than that caller's timeout, or while admitted asks queue behind delayed runs or their calls. Rejections
-// don't prolong it, because the rejected callers might have been answered in time.
+// than that caller's timeout, or while the work that it has admitted is delayed. Rejections don't prolong it,
+// because the rejected callers might have been answered in time.
 
 import type { QueueEstimate } from '@actor/core/internal';
 import type { Ask } from './ask.ts';
@@ -43,18 +43,35 @@ const inboxWaitFraction = 0.15;
  * that are too far apart to measure their rate.
  */
 const timeoutMaxMs = 5_000;
-/** How long runs must keep up for an overload to end. It must exceed the gaps between bursts of runs. */
+/** How long runs must keep up for an overload to end. */
 const quietMs = 10_000;
-/**
- * An admitted ask prolongs an overload only if runs or their calls have waited for this fraction of its
- * timeout.
- */
+/** Runs keep up if neither they nor their calls have waited for this fraction of the timeout. */
 const caughtUpFraction = 0.05;
+/**
+ * Runs and calls count as admitted by an overload if they have waited for this fraction of the time since it last
+ * admitted an ask. The fraction is below 1, because they begin to wait some time after their ask. Work that the
+ * overload doesn't limit, such as an import with longer timeouts, keeps being replaced and soon falls below it.
+ */
+const admittedFraction = 0.5;
 const saturatedLoad = 0.75;
+
+class RunOverload extends Overload {
+  /** The last time at which an ask that the overload affects could join the runs or their calls. */
+  lastAdmittedMs = -Infinity;
+
+  /**
+   * Returns the wait of runs or calls that prolongs the overload. An admitted burst can take longer than `quietMs`,
+   * during which every ask is rejected. If the overload ended then, the node would accept every run for a whole timeout.
+   */
+  prolongingWaitMs(nowMs: number): number {
+    const caughtUpMs = Math.min(this.timeoutMs, timeoutMaxMs) * caughtUpFraction;
+    return Math.min(this.timeoutMs, Math.max(caughtUpMs, (nowMs - this.lastAdmittedMs) * admittedFraction));
+  }
+}
 
 export class RunOverloads {
   readonly types: QueuedType[] = [];
-  readonly #overloads = new Map<QueueEstimate, Overload>();
+  readonly #overloads = new Map<QueueEstimate, RunOverload>();
   readonly #loop: { readonly load: number } | undefined;
 
   /** @param loop - the recent utilization of the node's event loop, from 0 to 1 */
@@ -68,8 +85,9 @@ export class RunOverloads {
    */
   noteTimeout(runs: QueueEstimate, timeoutMs: number, nowMs: number): void {
     if (!hasWaited(runs, timeoutMs * inboxWaitFraction, nowMs)) return;
-    const overload = this.#overloads.get(runs) ?? new Overload(quietMs);
+    const overload = this.#overloads.get(runs) ?? new RunOverload(quietMs);
     this.#overloads.set(runs, overload);
+    if (!overload.affects(timeoutMs)) overload.lastAdmittedMs = nowMs;
     overload.noteTimeout(timeoutMs, nowMs);
   }
 
@@ -85,15 +103,14 @@ export class RunOverloads {
       // Check the inbox too: its calls may come from runs that `runs` omits, because they are remote or
       // passivated.
       const haveWaited = (waitMs: number): boolean => inboxWaitMs > waitMs || hasWaited(runs, waitMs, nowMs);
-      overload.noteQueue(overload.timeoutMs > 0 && haveWaited(overload.timeoutMs), nowMs);
+      overload.noteQueue(overload.timeoutMs > 0 && haveWaited(overload.prolongingWaitMs(nowMs)), nowMs);
       if (!overload.affects(timeoutMs)) continue;
       if (inboxWaitMs > cappedMs * inboxWaitFraction) return true;
       const { lengthMin, waitFraction } = runs === runQueue ? runLimitForStarts : runLimit;
       const isFull = runs.length >= lengthMin && runs.isLongerThan(cappedMs * waitFraction, nowMs);
       const own = runs === runQueue ? undefined : type;
       if (isFull && this.#competes(runs, own, cappedMs * nodeWaitFraction, nowMs)) return true;
-      const joinsRuns = runs === runQueue || inboxWaitMs > 0;
-      overload.noteQueue(joinsRuns && haveWaited(cappedMs * caughtUpFraction), nowMs);
+      if (runs === runQueue || inboxWaitMs > 0) overload.lastAdmittedMs = nowMs;
     }
     return false;
   }
