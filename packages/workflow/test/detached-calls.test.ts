@@ -4,7 +4,7 @@ import { silentLogger } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import type { RetryOptions } from '../src/index.ts';
 import { jobOf, type JobRun, Wallet, WalletWorld } from './wallet-world.ts';
-import { day, ids } from './world.ts';
+import { day, ids, World } from './world.ts';
 
 const pay = (run: JobRun, cents: number, retry?: RetryOptions): Promise<number> =>
   run.entities(Wallet).get('ann').ask.pay(cents, { retry });
@@ -158,4 +158,28 @@ test('calls whose payloads exceed the limit are reported instead of retried', as
   expect([(await world.settle(one.status())).failedCalls?.length, (await world.log()).length]).toEqual([
     1, 2,
   ]);
+});
+
+describe("the retry of a call that can't be sent", () => {
+  /** Ends a run that has such a call, because the store has no queue. */
+  async function endRun(options: { keepMs?: number }) {
+    const world = new World();
+    const one = (await world.node('a', racing(10, { max: 3, minMs: 5_000 }), options)).get('1');
+    expect(await world.settle(one.run(''))).toBe('timed out');
+    return { world, one };
+  }
+
+  test("doesn't make an id whose run has expired look running", async () => {
+    const { world, one } = await endRun({ keepMs: 0 });
+    await world.pass(60_000);
+    expect(await world.settle(one.status())).toMatchObject({ state: 'new' });
+    expect(await world.settle(one.run('second round'))).toBe('timed out');
+  });
+
+  test("doesn't start the id's next run before its delay", async () => {
+    const { world, one } = await endRun({});
+    await world.settle(one.start('second round', { replace: true, afterMs: day }));
+    await world.pass(60_000);
+    expect(await world.settle(one.status())).toMatchObject({ state: 'sleeping' });
+  });
 });
