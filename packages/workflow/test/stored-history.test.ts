@@ -134,6 +134,21 @@ describe('a stored state of an earlier release', () => {
     expect(statuses).toMatchObject([{ state: 'scheduled' }, { state: 'done' }]);
   });
 
+  test('is converted for queries before its first load, so that schedule is found as stuck', async () => {
+    const schedule = { token: 't', input: '""', count: 0 };
+    const world = await storing(stateWith({ lives: 0, schedule, summary: { state: 'running' } }));
+    const runs = await world.node('a', threeSteps);
+    world.loads.length = 0;
+    // The first query computes the row, and the second reads it from the store.
+    for (let count = 0; count < 2; count += 1) {
+      const { items } = await world.settle(runs.find({ where: { state: 'stuck' } }));
+      expect(items).toMatchObject([{ id: '1', state: 'stuck' }]);
+      expect(await world.settle(runs.count({ where: { state: 'running' } }))).toBe(0);
+      await world.pass(2_000);
+    }
+    expect(world.loads).not.toContain('job/1');
+  });
+
   test('undoes the first step of a run that the previous release hands over from an untracked batch', async () => {
     const world = new World();
     const limited = jobOf((run) => run.step('a', never, { limit, undo: () => void undone.push('a') }));

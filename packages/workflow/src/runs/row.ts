@@ -5,7 +5,8 @@
 // The same holds from one call to the next, because the row names a call only once the run's reminder has fired during
 // the wait. A row without a reminder always names the call.
 //
-// The cluster identifies an index by the source text of `fields`. Any edit of that function rebuilds the row of every run.
+// The cluster identifies an index by the source text of `fields`, and of the actor's `state` and `apply`. Any edit of
+// those functions rebuilds the row of every run. So the hook `convertForIndex` calls `readHistory`, and `fields` doesn't.
 
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 

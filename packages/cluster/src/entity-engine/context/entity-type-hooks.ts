@@ -18,6 +18,12 @@ export interface EntityTypeHooks {
    */
   readonly convertState?: ((stored: never, id: string) => unknown) | undefined;
   /**
+   * Takes the place of `convertState` for a type that records events, and converts its state itself after they are
+   * applied. It must be pure. Every index row is computed from its result: in writes, builds, queries and imports.
+   * It is not part of the index's identity, so a stored row stays valid until its entity writes.
+   */
+  readonly convertForIndex?: ((stored: unknown) => unknown) | undefined;
+  /**
    * An indexed field that `convertState` derives from the id, and that the previous release indexes as null if the
    * stored state lacks it. Exactly one list must contain it, as its first field. Queries include such rows at once,
    * and the index builder rewrites them.
