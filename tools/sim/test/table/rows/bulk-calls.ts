@@ -35,7 +35,9 @@ const isUndone = ({ number }: Call): boolean => number % 3 === 1;
 
 function timesShown(call: Call): Bounds {
   if (isUndone(call)) return [0, call.outcome === 'stored' ? 0 : 1];
-  return call.reset?.by === 'removal' ? [0, 1] : timesStored(call);
+  if (call.reset?.by === 'removal') return [0, 1];
+  // The call is deduplicated by its run's id, which can start again after `keepMs`.
+  return call.isRepeatedLate === true ? [1, 2] : timesStored(call);
 }
 
 export const bulkCalls: Row = {
