@@ -6,7 +6,7 @@ import {
   gatedFixes,
   previousReleaseVersion,
   releaseVersion,
-} from '../../packages/cluster/src/clustering/versions.ts';
+} from '../../packages/cluster/src/clustering/remoting/versions.ts';
 import { read, sources } from '../workspace.ts';
 
 /** These files track and commit the version, and gate no format. */

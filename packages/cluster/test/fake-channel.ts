@@ -4,7 +4,7 @@ import { silentLogger } from '@actor/core';
 import type { Channel } from '@actor/core/plugin';
 import { Handshakes } from '../src/clustering/remoting/handshakes.ts';
 import type { FrameForm, NodeProtocol } from '../src/clustering/remoting/node-protocol.ts';
-import { releaseVersion } from '../src/clustering/versions.ts';
+import { releaseVersion } from '../src/clustering/remoting/versions.ts';
 
 export function fakeChannel<Message>(protocol: NodeProtocol<Message>, frameMaxBytes = 1_000_000) {
   const sent: { readonly to: string; readonly frame: Uint8Array; readonly message: Message }[] = [];

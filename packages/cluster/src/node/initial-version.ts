@@ -6,7 +6,7 @@ import type { ActorError, Logger, Runtime, StateStore } from '@actor/core';
 import { onAbort, pause } from '@actor/core/plugin';
 import { commandRetryMs } from '../clustering/ownership/table-command.ts';
 import { outdatedNodesError } from '../clustering/remoting/previous-release.ts';
-import { previousReleaseVersion, releaseVersion } from '../clustering/versions.ts';
+import { previousReleaseVersion, releaseVersion } from '../clustering/remoting/versions.ts';
 import { outsideAsyncContext } from '../primitives/async-context.ts';
 import { nodeStoppedError } from './errors.ts';
 import type { Incarnation } from './incarnation.ts';

@@ -6,7 +6,7 @@ import { ActorError, type Member, type NodeId } from '@actor/core';
 import { type Host, versionOfHost } from '../clustering/ownership/host.ts';
 import { announcesEntityTypes } from '../clustering/ownership/hosting.ts';
 import { outdatedNodesError } from '../clustering/remoting/previous-release.ts';
-import { previousReleaseVersion, releaseVersion } from '../clustering/versions.ts';
+import { previousReleaseVersion, releaseVersion } from '../clustering/remoting/versions.ts';
 import { pollUntilNoNodesRemain } from './cluster-change.ts';
 import type { Incarnation } from './incarnation.ts';
 

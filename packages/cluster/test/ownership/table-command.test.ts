@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { Host } from '../../src/clustering/ownership/host.ts';
 import { ShardTable } from '../../src/clustering/ownership/shard-table.ts';
 import { encode, encodeValueEntry } from '../../src/clustering/ownership/table-command.ts';
-import { releaseVersion } from '../../src/clustering/versions.ts';
+import { releaseVersion } from '../../src/clustering/remoting/versions.ts';
 
 const host = { nodeId: 'a', incarnation: 1, origin: 'tcp://a:1', metadata: {}, appVersion: '', knows: 1 };
 const kinds = [{ name: 'cart', shards: 4, where: {} }];

@@ -6,7 +6,7 @@ import { peerLoadProtocol } from '../../src/clustering/load/peer-loads.ts';
 import { membershipProtocol } from '../../src/clustering/membership/messages.ts';
 import { NodeChannel } from '../../src/clustering/remoting/node-channel.ts';
 import { formOf } from '../../src/clustering/remoting/node-protocol.ts';
-import { previousReleaseVersion } from '../../src/clustering/versions.ts';
+import { previousReleaseVersion } from '../../src/clustering/remoting/versions.ts';
 import { frameMarker } from '../../src/codec/message-frame.ts';
 import { fakeChannel } from '../fake-channel.ts';
 import { samples } from './node-message-samples.ts';

@@ -10,7 +10,7 @@ import type { LeaseMessage } from './lease-message.ts';
 import type { ShardTable } from './shard-table.ts';
 import type { StaleEpochs } from './stale-epochs.ts';
 import { type Host, versionOfHost } from './host.ts';
-import { previousReleaseVersion, releaseVersion } from '../versions.ts';
+import { previousReleaseVersion, releaseVersion } from '../remoting/versions.ts';
 import { encode, splitIfTooLarge, type Move, type TableCommand } from './table-command.ts';
 import type { NodeChannel } from '../remoting/node-channel.ts';
 

@@ -6,7 +6,7 @@ import { isRecord } from '@actor/core/internal';
 import type { SettingsChange } from './agreement.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
 import type { Host } from './host.ts';
-import { releaseVersion } from '../versions.ts';
+import { releaseVersion } from '../remoting/versions.ts';
 
 /** The delay before a failed command is proposed again. It is short, because a shard, lease or lock waits for it. */
 export const commandRetryMs = 200;

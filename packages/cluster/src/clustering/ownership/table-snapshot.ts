@@ -15,7 +15,7 @@ import {
   isString,
   isNonNegativeInteger,
 } from './table-command.ts';
-import { releaseVersion } from '../versions.ts';
+import { releaseVersion } from '../remoting/versions.ts';
 
 export interface TableSnapshot {
   /** The table version that a node must support to restore this snapshot. */

@@ -5,7 +5,7 @@
 
 import type { ActorError, NodeId } from '@actor/core';
 import { setNewest } from '../../primitives/bounded-map.ts';
-import { previousReleaseVersion, releaseVersion } from '../versions.ts';
+import { previousReleaseVersion, releaseVersion } from './versions.ts';
 import type { Handshake } from './handshake.ts';
 import { outdatedNodesError } from './previous-release.ts';
 

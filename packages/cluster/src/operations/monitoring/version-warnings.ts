@@ -3,7 +3,7 @@
 
 import type { NodeId } from '@actor/core';
 import { outdatedNodesError } from '../../clustering/remoting/previous-release.ts';
-import type { GatedFix } from '../../clustering/versions.ts';
+import type { GatedFix } from '../../clustering/remoting/versions.ts';
 
 /** @param clusterVersion - undefined if no version has been committed */
 export function versionWarnings(
