@@ -1,13 +1,12 @@
 // Tests the handover of `ctx.local` between the latest release and the current code.
 
-import { memoryStateStore } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { current, type Packages, released } from './versions.int.ts';
 
 test('a handover survives an upgrade and a rollback, unless the release has run the room without taking it', async () => {
   const simulation = new Simulation({ seed: 1 });
-  const store = memoryStateStore()();
+  const store = released.core.memoryStateStore()();
   store.stop = () => Promise.resolve();
 
   /** Starts a node, makes one move, and stops the node. Returns the number of moves that `local` has counted. */

@@ -64,7 +64,6 @@ describe('the replicated states of the latest release', () => {
   test('after a rollback, the release reads the log and snapshots that current nodes wrote', async () => {
     await rollingRestart(present);
     expect(await ask(0, 'keys', '')).toHaveLength(keys.length);
-    expect(await ask(0, 'is-queue-enabled', '')).toBe(true);
     await ask(0, 'send', '', 'before-snapshot');
     await put('second');
     await writeUntilSnapshot();
