@@ -77,14 +77,8 @@ export class InitialVersion {
   }
 
   async #checkNodes(incarnation: Incarnation): Promise<boolean> {
-    const { runtime, stopSignal } = this.#options;
     const versions = new MemberVersions(incarnation);
-    const unknown = await versions.awaitKnown(
-      'participants',
-      runtime.monotonicMs() + commandRetryMs,
-      stopSignal,
-    );
-    if (unknown.length > 0) incarnation.components.versionReports.ask(unknown);
+    const unknown = await versions.awaitOrAskParticipants(this.#options.stopSignal);
     const outdated = versions.nodesBelow(previousReleaseVersion, 'participants');
     if (outdated.length > 0) this.#blocker = outdatedNodesError(outdated);
     else

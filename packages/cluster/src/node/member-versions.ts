@@ -5,6 +5,7 @@
 import { ActorError, type Member, type NodeId } from '@actor/core';
 import { type Host, versionOfHost } from '../clustering/ownership/host.ts';
 import { announcesEntityTypes } from '../clustering/ownership/hosting.ts';
+import { commandRetryMs } from '../clustering/ownership/table-command.ts';
 import { outdatedNodesError } from '../clustering/remoting/previous-release.ts';
 import { previousReleaseVersion, releaseVersion } from '../clustering/remoting/versions.ts';
 import { pollUntilNoNodesRemain } from './cluster-change.ts';
@@ -43,6 +44,15 @@ export class MemberVersions {
   awaitKnown(scope: Scope, untilMs: number, signal?: AbortSignal): Promise<readonly NodeId[]> {
     const { runtime } = this.#incarnation.options.config;
     return pollUntilNoNodesRemain(() => this.#unknownNodes(scope), runtime, untilMs, signal);
+  }
+
+  /** Waits briefly for the participants' versions. Asks the other members about those that stay unknown, and returns them. */
+  async awaitOrAskParticipants(signal?: AbortSignal): Promise<readonly NodeId[]> {
+    const { options, components } = this.#incarnation;
+    const untilMs = options.config.runtime.monotonicMs() + commandRetryMs;
+    const unknown = await this.awaitKnown('participants', untilMs, signal);
+    if (unknown.length > 0) components.versionReports.ask(unknown);
+    return unknown;
   }
 
   #unknownNodes(scope: Scope): readonly NodeId[] {
@@ -106,7 +116,8 @@ export async function requireSupportedMembers(incarnation: Incarnation): Promise
   const versions = new MemberVersions(incarnation);
   const untilMs = config.runtime.monotonicMs() + handshakeWaitMaxMs;
   const findOutdated = (): readonly NodeId[] => versions.membersBelow(previousReleaseVersion, 'participants');
-  await versions.awaitKnown('participants', untilMs, signal);
+  while (config.runtime.monotonicMs() < untilMs)
+    if ((await versions.awaitOrAskParticipants(signal)).length === 0) break;
   // The table may yet arrive, and show that those members have no part in the cluster.
   await pollUntilNoNodesRemain(
     () => (table?.isNew === true ? findOutdated() : []),

@@ -139,22 +139,21 @@ describe('a restart with one broken link', () => {
     await expectReadyWithout('c', () => start('b', () => ({}), storeOf));
   });
 
-  test('keeps a shared store closed if another member knows that the node behind that link is too old', async () => {
+  test('refuses to start if another member knows that the node behind that link is too old', async () => {
     await world.of('ab');
     poses.set('d', 0);
     await world.start('d');
     await settle(world.node('b').stop());
     world.network.partition(['b'], ['d']);
     const { store, starts } = sharedStore();
-    await start(
-      'b',
-      () => ({}),
-      () => store,
-    );
-    expect([starts(), world.node('b').health().reasons]).toEqual([
-      0,
-      [expect.stringContaining('on d is too old')],
-    ]);
+    await expect(
+      start(
+        'b',
+        () => ({}),
+        () => store,
+      ),
+    ).rejects.toThrow('on d is too old');
+    expect(starts()).toBe(0);
   });
 
   test('learns the release of a voter without entities from another member', async () => {
