@@ -225,7 +225,7 @@ test.each([
     'a store that lists tombstones as states',
     wrap(memoryStateStore(), (inner) => ({
       index: undefined,
-      save: (key, value, fence) => inner.save(key, value, fence),
+      save: (key, value, fence, options) => inner.save(key, value, fence, { changes: options?.changes }),
     })),
   ],
 ])('the export of %s has the deduplication keys of an unfinished deletion', async (_, store) => {
