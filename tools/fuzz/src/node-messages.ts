@@ -31,10 +31,10 @@ export function protocolTarget<Message>(
   };
 }
 
-/** Combines the targets of protocols other than `membership`, which alone seals its frames in its own way. */
+/** Combines the targets of protocols other than `membership`, which all seal their frames as `leases` does. */
 export const combinedTarget = (...targets: readonly FuzzTarget[]): FuzzTarget => ({
   seeds: targets.flatMap(({ seeds }) => seeds),
-  seal: (input) => seal('', input),
+  seal: (input) => seal('leases', input),
   read: allDecoders(...targets.map(({ read }) => read)),
 });
 

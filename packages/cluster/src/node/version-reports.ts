@@ -14,7 +14,7 @@ interface VersionMessage {
   readonly version?: number | undefined;
 }
 
-export const versionProtocol: NodeProtocol<VersionMessage> = nodeProtocol(
+const versionProtocol: NodeProtocol<VersionMessage> = nodeProtocol(
   'versions',
   'control',
   schema.object<VersionMessage>({
