@@ -11,6 +11,14 @@ export const upgradeSteps = {
   tests: 'List the errors that a test expects',
   imports: 'Import each name from its entry point',
   stores: 'Complete a custom store',
+  stateChanges: 'Declare each change of a state',
+  handlerCalls: 'Change other entities through the outbox or with a key',
+  failures: 'Say where a failure goes',
+  disks: 'Say where the data is stored',
+  ranges: 'Give each range a bound',
+  schemas: 'Give a schema to everything that a gateway sends',
+  credentials: 'Let the gateway check credentials again',
+  subjects: 'State whose data it is',
 } as const;
 
 export type UpgradeStep = keyof typeof upgradeSteps;
