@@ -6,6 +6,7 @@ import {
   keySlot,
   type Nesting,
   nestingInside,
+  outsideNesting,
   Part,
   type PartBuilder,
   type PartOwner,
@@ -42,44 +43,46 @@ export class CollectionPart extends Part implements Entries, SlotHolder {
     return this.#source.size;
   }
 
-  has(key: unknown): boolean {
+  has(given: unknown): boolean {
+    const key = this.#keyFor(given);
     return this.#source.has(key);
   }
 
-  get(key: unknown): unknown {
+  get(given: unknown): unknown {
+    const key = this.#keyFor(given);
     if (this.kind === 'set') return key;
-    if (this.#slots.has(key)) return this.#slots.get(key);
+    if (this.#slots.has(key)) return this.owner.handOut(this.#slots.get(key), outsideNesting);
     const committed = this.#valueIn(this.#source, key);
     const value = this.handOut(committed);
-    if (!Object.is(value, committed)) this.#slots.set(key, value);
+    // The owner caches the drafts of an adopted collection's values, which the handler may replace through the original.
+    if (!Object.is(value, committed) && !this.isAdopted) this.#slots.set(key, value);
     return value;
   }
 
-  set(key: unknown, value: unknown): void {
-    this.owner.beginWrite();
-    if (isObject(key)) {
-      this.#ownSource();
-      // Wrap the key, so that `admit` replaces only objects inside it. The key itself must keep its identity.
-      this.owner.admit([key]);
-    }
+  set(given: unknown, value: unknown): void {
+    this.#beginWrite();
+    // The handler can reach a key by iterating, so the collection holds the key's draft.
+    const key = this.owner.handOut(given, outsideNesting);
+    if (isObject(key)) this.#ownSource();
     if (!this.#source.has(key)) {
       this.#put(this.#ownSource(), key, value);
       if (isObject(key)) this.#lastKeys ??= new Set();
       this.#lastKeys?.add(key);
     }
-    this.#slots.set(key, this.kind === 'map' ? this.owner.admit(value) : value);
+    this.#slots.set(key, this.kind === 'map' ? this.owner.admit(value) : key);
     if (isObject(key) || isObject(value)) this.owner.noteAssigned(this, key);
   }
 
-  delete(key: unknown): boolean {
-    this.owner.beginWrite();
+  delete(given: unknown): boolean {
+    this.#beginWrite();
+    const key = this.#keyFor(given);
     this.#slots.delete(key);
     this.#lastKeys?.delete(key);
     return this.#source.has(key) && this.#ownSource().delete(key);
   }
 
   clear(): void {
-    this.owner.beginWrite();
+    this.#beginWrite();
     if (this.#ownsSource) this.#source.clear();
     else this.#source = this.#create();
     this.#ownsSource = true;
@@ -103,8 +106,22 @@ export class CollectionPart extends Part implements Entries, SlotHolder {
   }
 
   content(): object {
+    if (!this.isAdopted) return this.#contentWith((value) => this.owner.withChanges(value));
+    const content = this.#create();
+    for (const [key, value] of (this.rawContent() as Collection).entries())
+      this.#put(content, this.handOut(key), this.#slots.has(key) ? this.get(key) : this.handOut(value));
+    return content;
+  }
+
+  rawContent(): object {
+    return this.#contentWith((value) => value);
+  }
+
+  #contentWith(resolve: (value: unknown) => unknown): object {
     if (this.kind === 'set' || this.#slots.size === 0) return this.#source;
-    return new Map([...(this.#source as Map<unknown, unknown>), ...this.#slots]);
+    const content = new Map(this.#source as Map<unknown, unknown>);
+    for (const [key, value] of this.#slots) content.set(key, resolve(value));
+    return content;
   }
 
   adoptSlot(key: unknown, adopt: (value: unknown) => unknown): void {
@@ -152,6 +169,18 @@ export class CollectionPart extends Part implements Entries, SlotHolder {
     return result;
   }
 
+  #beginWrite(): void {
+    this.owner.beginWrite();
+    if (this.isOutside) this.owner.noteCopied(this.#base);
+  }
+
+  /** Returns the key of `#source` for a key that the handler passes, which may be the original of a draft. */
+  #keyFor(given: unknown): unknown {
+    if (!isObject(given)) return given;
+    if (this.isAdopted) this.#ownSource();
+    return this.owner.draftOf(given);
+  }
+
   #hasCommittedKeys(): boolean {
     if (this.#source === this.#base) return true;
     if (this.#source.size !== this.#base.size) return false;
@@ -164,6 +193,7 @@ export class CollectionPart extends Part implements Entries, SlotHolder {
   /** Returns a source that may be changed. Its keys are those that the handler sees. */
   #ownSource(): Collection {
     if (this.#ownsSource) return this.#source;
+    if (this.isOutside) this.owner.noteCopied(this.#base);
     const source = this.#source;
     const copy = this.#create();
     for (const [committedKey, committed] of source.entries()) {

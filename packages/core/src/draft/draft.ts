@@ -7,7 +7,8 @@
 import { hasToJson } from '../values/object-kind.ts';
 import { type ActorError, configError } from '../errors.ts';
 import { CollectionPart } from './collection-part.ts';
-import { absent, adoptedNesting, type Nesting, partOf, type SlotHolder } from './part.ts';
+import { OutsideObjects } from './outside-objects.ts';
+import { absent, adoptedNesting, type Nesting, outsideNesting, partOf, type SlotHolder } from './part.ts';
 import { Payload } from './payload.ts';
 import { copyExcept, plainCopy } from './plain-copy.ts';
 import { copyLeaf, dataKind, isObject, isSameLeaf } from './plain-data.ts';
@@ -48,8 +49,12 @@ export class Draft implements BuildSource, SlotHolder {
   #expectedLeaves: Map<object, object> | undefined;
   /** In a read-only draft: the slots that have received an object in the current `allowWrites`. */
   #assigned: [holder: SlotHolder, key: unknown][] | undefined;
-  /** The draft of each adopted or borrowed object, so that every read of that object returns the same draft. */
+  /** The draft of each object that `allowWrites` has copied, so that every read of that object returns the same draft. */
   #adopted: Map<object, unknown> | undefined;
+  #outside: OutsideObjects | undefined;
+  /** The copies of dates and bytes that the handler has got. */
+  #leafCopies: Set<object> | undefined;
+  #isStateAssigned = false;
 
   /** @param readOnlyReason - if given, a write outside `allowWrites` throws an error with this message */
   constructor(base: unknown, readOnlyReason?: string) {
@@ -60,12 +65,13 @@ export class Draft implements BuildSource, SlotHolder {
 
   get state(): unknown {
     if (this.#state === absent) this.#state = this.handOut(this.#base, '');
-    return this.#state;
+    return this.#isStateAssigned ? this.handOut(this.#state, outsideNesting) : this.#state;
   }
 
   set state(value: unknown) {
     this.beginWrite();
     this.#state = this.admit(value);
+    this.#isStateAssigned = true;
     this.noteAssigned(this, undefined);
   }
 
@@ -80,7 +86,7 @@ export class Draft implements BuildSource, SlotHolder {
 
   /**
    * Lets the synchronous `body` write to a read-only draft. The objects that it puts into the state are copied
-   * when it ends, because a later write to them could not be detected. If it throws, its writes remain.
+   * when it ends, so that the next body finds them as a replay would. If it throws, its writes remain.
    */
   allowWrites<T>(body: () => T): T {
     if (this.#isWritable) return body();
@@ -88,12 +94,15 @@ export class Draft implements BuildSource, SlotHolder {
     const assigned = (this.#assigned = []) as [SlotHolder, unknown][];
     this.#isWritable = true;
     try {
-      return body();
+      const result = body();
+      this.#outside?.requireUnchanged();
+      return result;
     } finally {
       this.#isWritable = false;
       for (const [leaf, expected] of this.#expectedLeaves ?? [])
         if (!isSameLeaf(leaf, expected)) this.#expectedLeaves?.set(leaf, copyLeaf(leaf));
       for (const [holder, key] of assigned) holder.adoptSlot(key, (value) => this.#adopt(value));
+      this.#outside = undefined;
     }
   }
 
@@ -108,7 +117,7 @@ export class Draft implements BuildSource, SlotHolder {
   finish(omitsUndefinedFields = false): { state: unknown; growthBytes: number } {
     if (!this.#mayHaveChanged) return { state: this.#base, growthBytes: 0 };
     if (!this.#isWritable) this.#checkLeaves();
-    this.#payload?.requireCopiesCurrent();
+    this.#outside?.requireUnchanged();
     const builder = new StateBuilder('state', this.#payload, this, omitsUndefinedFields);
     const state = builder.buildRoot(this.#state, this.#base);
     return { state, growthBytes: Object.is(state, this.#base) ? 0 : builder.growthBytes };
@@ -121,33 +130,40 @@ export class Draft implements BuildSource, SlotHolder {
 
   // The remaining public methods are for the draft's parts and its builder.
 
-  beginWrite(base?: object): void {
+  beginWrite(): void {
     if (this.#isSealed) throw endedError();
     if (!this.#isWritable) throw this.#readOnlyError();
     this.#mayHaveChanged = true;
-    if (base !== undefined) this.#payload?.noteCopied(base);
+  }
+
+  noteCopied(original: object): void {
+    this.#outside?.noteCopied(original);
   }
 
   admit(value: unknown): unknown {
-    if (!isObject(value)) return value;
     const part = partOf(value);
     // Copy a value from another draft, such as that of an earlier transaction, because it is read-only.
-    if (part !== undefined) return part.owner === this ? value : plainCopy(value);
-    if (this.#payload === undefined) return value;
-    return this.#payload.replaceBorrowed(value, (borrowed) => this.handOut(borrowed, adoptedNesting));
+    return part === undefined || part.owner === this ? value : plainCopy(value);
   }
 
   draftOf(value: unknown): unknown {
-    return this.#adopted?.get(value as object) ?? value;
+    return this.#outside?.drafts.get(value as object) ?? this.#adopted?.get(value as object) ?? value;
+  }
+
+  withChanges(assigned: unknown): unknown {
+    return this.#outside?.hasCopies === true ? this.handOut(assigned, outsideNesting) : assigned;
   }
 
   handOut(value: unknown, nesting: Nesting): unknown {
     if (!isObject(value) && typeof value !== 'function') return value;
     if (!nesting.startsWith(adoptedNesting)) return this.#wrap(value, nesting, true);
     if (this.#isGuarded(value)) return value;
+    const drafts = nesting.startsWith(outsideNesting)
+      ? (this.#outside ??= new OutsideObjects()).drafts
+      : (this.#adopted ??= new Map<object, unknown>());
     // Unlike the committed tree, an adopted value may have a cycle, which `finish` detects by identity.
-    const wrapped = this.#adopted?.get(value) ?? this.#wrap(value, nesting, false);
-    (this.#adopted ??= new Map()).set(value, wrapped);
+    const wrapped = drafts.get(value) ?? this.#wrap(value, nesting, false);
+    drafts.set(value, wrapped);
     return wrapped;
   }
 
@@ -159,11 +175,11 @@ export class Draft implements BuildSource, SlotHolder {
         return new RecordPart(this, kind, nesting, value).facade;
       case 'map':
       case 'set':
-        this.#payload?.noteCopied(value);
         return new CollectionPart(this, kind, nesting, value).facade;
       case 'leaf': {
-        this.#payload?.noteCopied(value);
+        if (nesting.startsWith(outsideNesting)) this.noteCopied(value);
         const copy = copyLeaf(value);
+        (this.#leafCopies ??= new Set()).add(copy);
         this.#mayHaveChanged = true;
         if (this.#readOnlyReason !== undefined) (this.#expectedLeaves ??= new Map()).set(copy, value);
         return copy;
@@ -203,18 +219,19 @@ export class Draft implements BuildSource, SlotHolder {
     this.#state = adopt(this.#state);
   }
 
-  /** Copies an object of the application, and returns a draft of the copy, so that later writes are detected. */
+  /** Returns the draft of a copy that has no outside object in it. */
   #adopt(value: unknown): unknown {
-    if (!isObject(value) || this.#isGuarded(value)) return value;
+    const isOwn = (one: object): boolean => this.#isGuarded(one) && partOf(one)?.isOutside !== true;
+    if (!isObject(value) || isOwn(value)) return value;
     return this.handOut(
-      copyExcept(value, (one) => this.#isGuarded(one)),
+      copyExcept(value, isOwn, (one) => this.draftOf(one) as object),
       adoptedNesting,
     );
   }
 
-  /** Returns true if this draft detects writes to the object. */
+  /** Returns true if this draft has created the object, so that no write to it reaches other code. */
   #isGuarded(value: object): boolean {
-    return partOf(value)?.owner === this || this.#expectedLeaves?.has(value) === true;
+    return partOf(value)?.owner === this || this.#leafCopies?.has(value) === true;
   }
 
   #checkLeaves(): void {

@@ -3,7 +3,8 @@
 // - A facade is the proxy or collection through which the handler uses a part.
 // - A slot is one field, element or entry of a container.
 // - A leaf is a date or bytes. Its changes can't be intercepted, so the handler gets a copy.
-// - An adopted value is an object from outside the committed state that the draft has wrapped to track its writes.
+// - An adopted value is an object that the committed state doesn't have, and that the draft has wrapped to track its writes.
+// - An outside object is an adopted value that other code may share, so the draft never writes to it.
 //
 // A part is created when the handler first reads its slot. It knows its committed value, but not its parent.
 
@@ -27,19 +28,23 @@ export const nestingInside = (nesting: Nesting, kind: ContainerKind): Nesting =>
 
 /** The nesting of an adopted value. It equals no real nesting, so the builder validates and copies the value. */
 export const adoptedNesting: Nesting = '+';
+/** The nesting of an outside object. */
+export const outsideNesting: Nesting = '++';
 
 /** The draft that a part belongs to. */
 export interface PartOwner {
-  /**
-   * Throws if the draft is sealed or read-only. A part calls it before each write. `base` is the object that it wraps.
-   */
-  beginWrite(base?: object): void;
+  /** Throws if the draft is sealed or read-only. A part calls it before each write. */
+  beginWrite(): void;
+  /** Reports that the part of an outside object no longer follows that object. */
+  noteCopied(original: object): void;
   /** Returns what the handler gets for a committed value: a facade, a copy of a leaf, or the value itself. */
   handOut(value: unknown, nesting: Nesting): unknown;
-  /** Returns what to put into a slot for an assigned value. Other drafts are copied, and borrowed objects are wrapped. */
+  /** Returns what to put into a slot for an assigned value. Other drafts are copied. */
   admit(value: unknown): unknown;
-  /** Returns the draft of an adopted or borrowed object, or else the value itself. */
+  /** Returns the draft of an adopted object, or else the value itself. */
   draftOf(value: unknown): unknown;
+  /** Returns an assigned value with the changes that the handler has made to it through the state. */
+  withChanges(assigned: unknown): unknown;
   /** Reports that the handler has put an object into a slot. */
   noteAssigned(holder: SlotHolder, key: unknown): void;
 }
@@ -81,8 +86,14 @@ export abstract class Part {
     return this.nesting.startsWith(adoptedNesting);
   }
 
+  get isOutside(): boolean {
+    return this.nesting.startsWith(outsideNesting);
+  }
+
   /** Returns the current content as an ordinary container. It may hold committed values, so it is read-only. */
   abstract content(): object;
+  /** Does the same, but leaves the adopted objects unwrapped, so the caller must look up their drafts. */
+  abstract rawContent(): object;
   /** Returns the next committed value, which is the previous one if nothing has changed. */
   abstract build(builder: PartBuilder): object;
 

@@ -3,11 +3,10 @@
 // copy would lack. It is borrowed instead: the handler gets the original, and the state gets its plain data.
 
 import { prototypesOf } from '../values/hidden-content.ts';
-import { hasToJson, objectKind, typeTag, usesToJson } from '../values/object-kind.ts';
-import { type ActorError, configError } from '../errors.ts';
+import { objectKind, typeTag, usesToJson } from '../values/object-kind.ts';
 import { partOf } from './part.ts';
 import { plainCopy } from './plain-copy.ts';
-import { copyLeaf, dataKind, type Fields, isObject, isSameLeaf } from './plain-data.ts';
+import { copyLeaf, dataKind, type Fields, isObject } from './plain-data.ts';
 
 export class Payload {
   /** The value that the handler gets. */
@@ -16,10 +15,6 @@ export class Payload {
   #borrowed: Set<object> | undefined;
   /** The borrowed objects whose children are not in `#borrowed` yet. */
   #unvisited: object[] | undefined;
-  /** For each borrowed object that the state has copied, a function that tells whether it is unchanged since. */
-  #copyChecks: Map<object, () => boolean> | undefined;
-  /** Such a check for every borrowed object. It detects changes since the handler first put an object into the state. */
-  #shareChecks: Map<object, () => boolean> | undefined;
 
   constructor(sent: object) {
     const root = (this.value = this.#copyShallow(sent));
@@ -34,24 +29,6 @@ export class Payload {
       return copy;
     };
     for (const copy of unfilled) replaceChildren(copy, copyOf);
-  }
-
-  /** Replaces the caller's objects in a value that enters the state. The handler's own containers keep their identity. */
-  replaceBorrowed(value: object, replace: (borrowed: object) => unknown): unknown {
-    if (this.#borrowed === undefined) return value;
-    this.#shareChecks ??= new Map(
-      Array.from(this.#allBorrowed() ?? [], (one) => [one, createUnchangedCheck(one)]),
-    );
-    const containers = new Set<object>();
-    const visit = (one: object): unknown => {
-      if (this.#isBorrowed(one)) return replace(one);
-      const isData = dataKind(one) !== 'opaque' || this.#copiedInstances?.has(one) === true;
-      if (isData && partOf(one) === undefined && !Object.isFrozen(one)) containers.add(one);
-      return one;
-    };
-    const result = visit(value);
-    for (const container of containers) replaceChildren(container, visit);
-    return result;
   }
 
   /**
@@ -71,31 +48,6 @@ export class Payload {
     if (kind !== 'other' || typeof (instance as Fields)['then'] === 'function') return instance;
     // An instance with methods and no public fields may keep its content private.
     return hasFields || !prototypesOf(instance).some(hasMethods) ? { ...instance } : instance;
-  }
-
-  /** Records that the state has its own copy of an object's top level, which later changes of the object don't reach. */
-  noteCopied(value: object): void {
-    if (this.#isBorrowed(value) && this.#copyChecks?.has(value) !== true)
-      (this.#copyChecks ??= new Map()).set(value, createUnchangedCheck(value));
-  }
-
-  /**
-   * Throws if a borrowed object has changed since the state copied it. The state would miss that change, although it
-   * would have it if the caller were on another node.
-   */
-  requireCopiesCurrent(): void {
-    for (const isUnchanged of this.#copyChecks?.values() ?? [])
-      if (!isUnchanged()) throw changedError('after the state had copied it');
-  }
-
-  /**
-   * Throws if the value is an object of the caller that has changed, because a retry would apply the change again.
-   * The state holds such an object where no draft can replace it: as a key, or in a container that the handler created.
-   */
-  requireUnchanged(value: object): void {
-    // The fields behind a `toJSON` are not stored, and may be caches.
-    if (this.#shareChecks?.get(value)?.() === false && !hasToJson(value))
-      throw changedError('while the state shared it with the caller');
   }
 
   /** Returns the fields of a DTO that was copied for the handler, and any other value as it is. */
@@ -143,24 +95,6 @@ export class Payload {
       for (const child of childrenOf(next)) if (isObject(child)) this.#borrow(child);
     return this.#borrowed;
   }
-}
-
-const changedError = (when: string): ActorError =>
-  configError(
-    `The payload contains an object that is not plain data, such as a class instance. It or its content was changed ${when}. Send plain data, or store a structuredClone() of the changed value.`,
-  );
-
-function createUnchangedCheck(value: object): () => boolean {
-  if (dataKind(value) === 'leaf') {
-    const copy = copyLeaf(value);
-    // Another thread may write to shared memory at any time.
-    return () => isSharedMemory(value) || isSameLeaf(value, copy);
-  }
-  const before = [...childrenOf(value)];
-  return () => {
-    const after = [...childrenOf(value)];
-    return after.length === before.length && after.every((child, at) => Object.is(child, before[at]));
-  };
 }
 
 const isSharedMemory = (leaf: object): boolean =>

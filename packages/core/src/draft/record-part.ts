@@ -8,6 +8,7 @@ import {
   inspectKey,
   type Nesting,
   nestingInside,
+  outsideNesting,
   Part,
   type PartBuilder,
   partKey,
@@ -61,7 +62,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
   set(_target: object, key: Key, value: unknown, receiver: unknown = this.facade): boolean {
     // The write is meant for an object that inherits from the facade.
     if (receiver !== this.facade) return Reflect.set({}, key, value, receiver);
-    this.owner.beginWrite(this.#base);
+    this.#beginWrite();
     if (this.#isLength(key)) return this.#setLength(value as number);
     if (!Object.hasOwn(this.#source, key)) setField(this.#changeKeys(), key, value);
     this.#write(this.#slotKey(key), value);
@@ -69,13 +70,13 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
   }
 
   deleteProperty(_target: object, key: Key): boolean {
-    this.owner.beginWrite(this.#base);
+    this.#beginWrite();
     this.#slots?.delete(this.#slotKey(key));
     return !Object.hasOwn(this.#source, key) || Reflect.deleteProperty(this.#changeKeys(), key);
   }
 
   defineProperty(target: object, key: Key, property: PropertyDescriptor): boolean {
-    this.owner.beginWrite(this.#base);
+    this.#beginWrite();
     const exists = Object.hasOwn(this.#source, key);
     const { writable = exists, enumerable = exists, configurable = exists } = property;
     if (!('value' in property && writable && enumerable && configurable))
@@ -116,9 +117,17 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
 
   content(): object {
     if (this.isAdopted) return Object.assign(this.#copySource(), this.facade);
+    return this.#contentWith((value) => this.owner.withChanges(value));
+  }
+
+  rawContent(): object {
+    return this.#contentWith((value) => value);
+  }
+
+  #contentWith(resolve: (value: unknown) => unknown): object {
     if (this.#slots === undefined) return this.#source;
     const content = this.#copySource();
-    this.#slots.forEach((value, key) => setField(content, key, value));
+    this.#slots.forEach((value, key) => setField(content, key, resolve(value)));
     return content;
   }
 
@@ -134,7 +143,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
   }
 
   moveElements(start: number, count: number, items: readonly unknown[]): unknown[] {
-    this.owner.beginWrite(this.#base);
+    this.#beginWrite();
     // `slice` through the proxy would take longer than the rest of this method.
     const removed: unknown[] = [];
     for (let at = 0; at < count; at += 1)
@@ -206,18 +215,24 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
 
   #read(key: Key): unknown {
     const slot = this.#slots?.get(key);
-    if (slot !== undefined) return slot.value;
+    if (slot !== undefined)
+      return slot.isAssigned ? this.owner.handOut(slot.value, outsideNesting) : slot.value;
     const committed = this.#source[key];
     if (typeof committed !== 'object' && typeof committed !== 'function') return committed;
     const value = this.handOut(committed);
-    // Don't cache the children of an adopted object by key, because the handler may replace them through the payload.
+    // Don't cache the children of an adopted object by key, because the handler may replace them through the original.
     // The owner caches their drafts by identity.
     if (value !== committed && !this.isAdopted) (this.#slots ??= new Slots()).set(key, value);
     return value;
   }
 
+  #beginWrite(): void {
+    this.owner.beginWrite();
+    if (this.isOutside) this.owner.noteCopied(this.#base);
+  }
+
   #write(key: Key, value: unknown): void {
-    const slot = (this.#slots ??= new Slots()).set(key, this.owner.admit(value));
+    const slot = (this.#slots ??= new Slots()).set(key, this.owner.admit(value), isObject(value));
     if (isObject(value)) this.owner.noteAssigned(slot, key);
   }
 

@@ -11,9 +11,12 @@ export type Key = string | symbol | number;
 /** A box for one value. It doesn't store its key, so a reference to it stays valid when array elements shift. */
 export class Slot implements SlotHolder {
   value: unknown;
+  /** True if the handler has assigned an object, which may be an outside one. */
+  readonly isAssigned: boolean;
 
-  constructor(value: unknown) {
+  constructor(value: unknown, isAssigned: boolean) {
     this.value = value;
+    this.isAssigned = isAssigned;
   }
 
   adoptSlot(_key: unknown, adopt: (value: unknown) => unknown): void {
@@ -34,8 +37,8 @@ export class Slots {
     return typeof key === 'number' ? this.#elements[key] : this.#fields?.get(key);
   }
 
-  set(key: Key, value: unknown): Slot {
-    const slot = new Slot(value);
+  set(key: Key, value: unknown, isAssigned = false): Slot {
+    const slot = new Slot(value, isAssigned);
     if (typeof key === 'number') this.#elements[key] = slot;
     else (this.#fields ??= new Map()).set(key, slot);
     this.#addedCount += 1;

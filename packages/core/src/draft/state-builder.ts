@@ -106,7 +106,8 @@ export class StateBuilder implements PartBuilder {
     });
   }
 
-  #build(value: unknown, before: unknown, nesting: Nesting): unknown {
+  #build(given: unknown, before: unknown, nesting: Nesting): unknown {
+    const value = isObject(given) && this.#source !== undefined ? this.#source.draftOf(given) : given;
     if (Object.is(value, before)) return before;
     if (typeof value === 'symbol') this.reject('it is a symbol');
     if (typeof value === 'function') return this.#keepOpaque(value);
@@ -114,7 +115,6 @@ export class StateBuilder implements PartBuilder {
       this.grow(primitiveBytes(value));
       return value;
     }
-    if (this.#source !== undefined) this.#payload?.requireUnchanged(value);
     const part = partOf(value);
     const kind = part?.kind ?? dataKind(value);
     if (kind === 'opaque') {
@@ -135,7 +135,9 @@ export class StateBuilder implements PartBuilder {
     const isReused =
       part !== undefined && part.owner === this.#source && part.nesting === nesting && part.placedBy !== this;
     if (isReused) part.placedBy = this;
-    const result = isReused ? part.build(this) : this.#copy(value, kind, nestingInside(nesting, kind));
+    // Reading an adopted value through its facade would create a draft of everything in it.
+    const content = part?.isAdopted === true && part.owner === this.#source ? part.rawContent() : value;
+    const result = isReused ? part.build(this) : this.#copy(content, kind, nestingInside(nesting, kind));
     this.#ancestors.pop();
     return result;
   }

@@ -61,10 +61,12 @@ describe('finish', () => {
     const line = { qty: 1 };
     state.lines.push(line);
     line.qty++;
-    expect(state.lines[2]).toBe(line);
+    expect(state.lines[2]).toEqual({ qty: 2 });
+    expect(state.lines.indexOf(line)).toBe(2);
+    line.qty++;
     const next = finish();
     line.qty++;
-    expect(next.lines[2]).toEqual({ qty: 2 });
+    expect(next.lines[2]).toEqual({ qty: 3 });
   });
 
   test('counts only what is added to a queue', () => {
@@ -158,6 +160,90 @@ describe('finish', () => {
     const { draft, state } = open({ deep: nest(0) });
     state.deep = nest(state.deep);
     expect(draft.finish().growthBytes).toBe(Infinity);
+  });
+});
+
+describe('an object that other code shares', () => {
+  const places: [string, (state: State, shared: State) => State][] = [
+    ['a field', (state, shared) => ((state.extra = shared), state.extra as State)],
+    ['a shallow copy', (state, shared) => ((state.extra = { ...shared }), state.extra as State)],
+    ['an element', (state, shared) => (state.lines.unshift(shared as never), state.lines[0] as never)],
+    ['a map', (state, shared) => state.byName.set('new', shared as never).get('new') as never],
+    ['a set', (state, shared) => [...state.tags.add(shared)].at(-1) as State],
+    ['a key', (state, shared) => [...state.byName.set(shared as never, { qty: 0 }).keys()].at(-1) as never],
+  ];
+  const writeEverywhere = (one: State): void => {
+    one.count += 1;
+    one.lines.push({ qty: 3 });
+    one.lines[0]!.qty += 1;
+    one.byName.get('tea')!.qty += 1;
+    one.byName.delete('none');
+    for (const tag of one.tags) if (typeof tag === 'object') Object.assign(tag!, { id: 2 });
+    one.at.setTime(6);
+    one.bytes[0] = 1;
+  };
+
+  describe.each([undefined, 'read-only'])('in a draft (%s)', (reason) => {
+    test.each(places)('is not reached by a write through %s', (_name, place) => {
+      const expected = create();
+      writeEverywhere(place(expected, create()));
+      const shared = create();
+      const { draft, state, finish } = open(create(), reason);
+      draft.allowWrites(() => writeEverywhere(place(state, shared)));
+      expect(shared).toEqual(create());
+      expect(plainCopy(state)).toEqual(expected);
+      expect(finish()).toEqual(expected);
+    });
+
+    test.each<(shared: State) => unknown>([
+      (shared) => shared.count++,
+      (shared) => shared.lines.pop(),
+      (shared) => shared.byName.clear(),
+      (shared) => shared.tags.add('b'),
+      (shared) => shared.at.setTime(7),
+    ])('rejects %s after the state has made its copy', (change) => {
+      const shared = create();
+      const { draft, state, finish } = open(create(), reason);
+      const run = (): unknown => {
+        draft.allowWrites(() => {
+          state.extra = shared;
+          writeEverywhere(state.extra as State);
+          change(shared);
+        });
+        return finish();
+      };
+      expect(run).toThrow('then changed the original');
+    });
+  });
+
+  test('is not reached when it replaces the whole state', () => {
+    const shared = create();
+    const { draft, finish } = open(create());
+    draft.state = shared;
+    writeEverywhere(draft.state as State);
+    expect(shared).toEqual(create());
+    expect(finish().count).toBe(2);
+  });
+
+  test('starts unchanged in each event, as it does in a replay', () => {
+    const shared = { emails: [] as string[] };
+    const { draft, state, finish } = open<Record<string, typeof shared>>({}, 'read-only');
+    for (const name of ['ada', 'bob'])
+      draft.allowWrites(() => {
+        state[name] = shared;
+        state[name].emails.push(name);
+      });
+    expect(finish()).toEqual({ ada: { emails: ['ada'] }, bob: { emails: ['bob'] } });
+  });
+
+  test('is found in a set, and follows its variable until the state writes to it', () => {
+    const { state, finish } = open(create());
+    const member = { id: 2 };
+    const counts = (state.extra ??= new Map()) as Map<string, number>;
+    for (const name of ['a', 'a', 'b']) if (!(state.extra as typeof counts).has(name)) counts.set(name, counts.size);
+    state.tags.add(member).add(member);
+    expect([state.tags.size, state.tags.has(member), state.tags.delete(member)]).toEqual([3, true, true]);
+    expect(finish()).toEqual({ ...create(), extra: new Map(Object.entries({ a: 0, b: 1 })) });
   });
 });
 
