@@ -223,11 +223,12 @@ test('an invalid deadline is rejected', async () => {
   await expect(open({ definition: { handlerTimeoutMs: NaN } })).rejects.toThrow('handlerTimeoutMs');
 });
 
-test('a part of the state in ctx.local stays readable after its handler has missed its deadline', async () => {
+test('a part of the state stays readable after its handler has missed its deadline', async () => {
   const box = await open({ options });
   await box.act((ctx) => ctx.state.list.push('EUR'));
-  const hung = box.actAsync((ctx) => ((ctx.local.list = ctx.state.list), hang()));
+  let list: unknown[] = [];
+  const hung = box.actAsync((ctx) => ((list = ctx.state.list), hang()));
   await expect(hung).rejects.toMatchObject(timedOut);
-  expect(await box.act((ctx) => ctx.local.list[0])).toBe('EUR');
-  await expect(box.act((ctx) => ctx.local.list.push('USD'))).rejects.toThrow('The handler has ended');
+  expect(await box.act(() => list[0])).toBe('EUR');
+  await expect(box.act(() => list.push('USD'))).rejects.toThrow('The handler has ended');
 });

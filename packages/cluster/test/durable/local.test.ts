@@ -1,5 +1,6 @@
 // Tests that `ctx.local` doesn't stay ahead of the store.
 
+import { refuse } from '@actor/core';
 import { expect, test } from 'vitest';
 import { Box, type Context, open } from './harness.ts';
 
@@ -41,13 +42,45 @@ test('an outbox message that can never be stored uses up an attempt with each in
   expect(warnings.flatMap(({ attempts }) => attempts ?? [])).toEqual([1, 2, 3]);
 });
 
-test('a handler that throws keeps its instance', async () => {
-  const { all, act, call } = await open();
+const refuseElsewhere = (ctx: Context) => ctx.entities(Box).get('other').ask.act(0);
+
+test.each<[string, (ctx: Context) => unknown]>([
+  ['throws', () => Promise.reject(new Error('The search service is down.'))],
+  ['never returns', () => new Promise(() => {})],
+  ["passes on another entity's refusal", refuseElsewhere],
+])('an instance whose handler %s is discarded, and the calls around it succeed', async (_, fail) => {
+  const { all, call, callAsync, register, stored } = await open({ options: { handlerTimeoutMs: 100 } });
+  register(() => {
+    throw refuse(Box, 'no', {});
+  });
+  const failing = (ctx: Context) => (add('lost')(ctx), fail(ctx));
+  expect(await all(call(add('a')), callAsync(failing), call(add('b')))).toEqual([1, expect.any(Error), 2]);
+  expect((await stored()).list).toEqual(['a', 'b']);
+});
+
+test('a handler that has missed its deadline cannot reach the local values of later handlers', async () => {
+  const { all, act, callAsync, pause } = await open({ options: { handlerTimeoutMs: 100 } });
   await all(
-    call((ctx) => {
-      ctx.local.failures = 1;
+    callAsync(async (ctx) => {
+      await pause(200);
+      ctx.local.count = 7;
+      await new Promise(() => {});
+    }),
+    pause(300),
+  );
+  expect(await act(add('b'))).toBe(1);
+});
+
+test('a refusal keeps the instance, and so does an error if no handler uses ctx.local', async () => {
+  const { all, act, call, seen } = await open();
+  await all(
+    call(() => {
       throw new Error('invalid');
     }),
+    call((ctx) => {
+      ctx.local.refusals = 1;
+      throw refuse(Box, 'no', {});
+    }),
   );
-  expect(await act((ctx) => ctx.local.failures)).toBe(1);
+  expect([await act((ctx) => ctx.local.refusals), seen.starts]).toEqual([1, 1]);
 });

@@ -124,24 +124,21 @@ test('a list of an instance with methods keeps its items if it is stored, read a
 
 test.each<(state: any, order: any) => unknown>([
   (state, { lines }) => ((state.list = lines), state.list.push(2), lines.push(3)),
-  (state, { at }) => (state.list.push(at), at.setTime(1)),
+  (state, { at }) => (state.list.push(at), state.list[0].setTime(2), at.setTime(1)),
 ])('a change to an instance with methods that the state would lose is rejected: %s', async (change) => {
   const sent = Object.assign(new Order(), { at: new Date(0) });
   const { reply, list } = await send(sent, (ctx, order) => change(ctx.state, order));
-  expect([reply.message, list]).toEqual([expect.stringContaining('after the state had copied it'), []]);
+  expect([reply.message, list]).toEqual([expect.stringContaining('then changed the original'), []]);
 });
 
 test.each<(state: any, order: Order) => Order>([
   (state, order) => ((state.list = []), state.list.push(order), state.list[0]),
   (state, order) => (state.list.push(new Set()), state.list[0].add(order), [...state.list[0]][0]),
-])("a call that stores and changes the schema's own object is rejected: %s", async (store) => {
-  const discount = (ctx: Parameters<Handler>[0], order: Order) =>
-    void (store(ctx.state, order).lines[0]!.cents -= 10);
-  const { reply, list } = await send(new Order(), discount);
-  expect([reply?.message, list]).toEqual([expect.stringContaining('shared it with the caller'), []]);
-  const cloned = await send(new Order(), (ctx, order) => discount(ctx, structuredClone(order)));
-  const unchanged = await send(new Order(), (ctx, order) => void store(ctx.state, order));
-  expect([cloned.list.length, unchanged.list.length]).toEqual([1, 1]);
+])("a change through the state doesn't reach the schema's own object: %s", async (store) => {
+  const sent = new Order();
+  const { list } = await send(sent, (ctx, order) => void (store(ctx.state, order).lines[0]!.cents -= 10));
+  const [stored] = list[0] instanceof Set ? list[0] : list;
+  expect([stored, sent]).toEqual([{ lines: [{ cents: 90 }] }, new Order()]);
 });
 
 test('a list includes the instance with methods that was pushed to it', async () => {

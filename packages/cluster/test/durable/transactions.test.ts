@@ -101,11 +101,11 @@ test('a caller that times out leaves no half of a change', async () => {
 
 test('an error is logged and returned, and restarts nothing', async () => {
   const { call, all, act, seen, warnings } = await open();
-  await act((ctx) => (ctx.local.kept = 1));
+  await act((ctx) => (ctx.state.n = 1));
   const [error] = await all(call(() => JSON.parse('{')));
   expect(error).toMatchObject({ code: 'ACTOR_REMOTE', details: { remote: { name: 'SyntaxError' } } });
   expect(warnings).toMatchObject([{ message: 'actor failed', err: expect.any(SyntaxError) }]);
-  expect([await act((ctx) => ctx.local.kept), seen.starts]).toEqual([1, 1]);
+  expect([await act((ctx) => ctx.state.n), seen.starts]).toEqual([1, 1]);
 });
 
 test('a handler that changes nothing writes nothing and creates no entity', async () => {
@@ -285,12 +285,11 @@ describe('work after the commit', () => {
 
   test('the cancellation of a timer is rolled back, or takes effect before the next message', async () => {
     const { act, call, all, stored } = await open();
-    await act(
-      (ctx) => void (ctx.local.timers = [ctx.after(5, message('add', 1)), ctx.after(5, message('add', 10))]),
-    );
+    let timers: { cancel(): void }[] = [];
+    await act((ctx) => void (timers = [ctx.after(5, message('add', 1)), ctx.after(5, message('add', 10))]));
     await all(
-      call((ctx) => (ctx.local.timers[0].cancel(), JSON.parse('{'))),
-      call((ctx) => (ctx.local.timers[1].cancel(), ctx.state.list.push('written after the timer is due'))),
+      call(() => (timers[0]!.cancel(), JSON.parse('{'))),
+      call((ctx) => (timers[1]!.cancel(), ctx.state.list.push('written after the timer is due'))),
     );
     expect((await stored()).n).toBe(1);
   });

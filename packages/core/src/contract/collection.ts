@@ -74,7 +74,7 @@ export interface CollectionReader<T> {
 export interface CollectionItems<T> extends CollectionReader<T> {
   /**
    * Adds an item after all items that were appended before, and returns its key. The keys are the numbers from 1
-   * upwards, padded with zeros to 16 digits.
+   * upwards, padded with zeros to 16 digits. They continue after any such key that `put` has written.
    */
   append(value: T): string;
   /** Adds or replaces the item with this key, which has at most 256 bytes in UTF-8. */

@@ -18,6 +18,7 @@ import type { Messages, Protocol } from '../contract/protocol.ts';
 import { type ActorRef, isActorRef } from '../contract/ref.ts';
 import type { Reminder, ReminderTime, WakeOptions } from '../contract/reminder.ts';
 import type { Topic } from '../contract/topic.ts';
+import { endedError } from '../draft/draft.ts';
 import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
 import type { ChangeStager } from '../kernel/tenure.ts';
 import type { Caller } from '../kernel/run.ts';
@@ -69,6 +70,9 @@ export class TransactionContext
   }
 
   override get local(): unknown {
+    const { outcome, hasRefused } = this.#transaction;
+    // A handler that has missed its deadline may still be running beside later ones.
+    if (outcome === 'rolled-back' && !hasRefused && !this.#host.hasUsedLocal) throw endedError();
     this.#host.hasUsedLocal = true;
     return super.local;
   }

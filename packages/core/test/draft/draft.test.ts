@@ -240,7 +240,8 @@ describe('an object that other code shares', () => {
     const { state, finish } = open(create());
     const member = { id: 2 };
     const counts = (state.extra ??= new Map()) as Map<string, number>;
-    for (const name of ['a', 'a', 'b']) if (!(state.extra as typeof counts).has(name)) counts.set(name, counts.size);
+    for (const name of ['a', 'a', 'b'])
+      if (!(state.extra as typeof counts).has(name)) counts.set(name, counts.size);
     state.tags.add(member).add(member);
     expect([state.tags.size, state.tags.has(member), state.tags.delete(member)]).toEqual([3, true, true]);
     expect(finish()).toEqual({ ...create(), extra: new Map(Object.entries({ a: 0, b: 1 })) });

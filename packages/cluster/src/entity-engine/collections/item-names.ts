@@ -22,6 +22,11 @@ export const hashEntityKey = (entityKey: string): string => queuePosition(entity
 /** Returns the key of a collection's item that was appended as the given number, starting at 1. */
 export const appendedKeyOf = (count: number): string => String(count).padStart(16, '0');
 
+/** Returns the number for which {@link appendedKeyOf} returns this key, if there is one. */
+export function numberOfKey(key: string): number | undefined {
+  return /^\d{16}$/.test(key) && Number.isSafeInteger(Number(key)) ? Number(key) : undefined;
+}
+
 export class ItemNames {
   /** The bytes that all names start with, as Latin-1. A string takes a seventh of the memory of a `Uint8Array`. */
   readonly #prefix: string;

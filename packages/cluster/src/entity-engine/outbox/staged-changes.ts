@@ -22,7 +22,7 @@ export interface StagedItem extends ItemChange {
 export class StagedChanges implements ChangeSize {
   readonly messages: NewMessage[] = [];
   readonly items: Map<string, StagedItem> = new Map();
-  /** The number of the last appended item, by collection. */
+  /** The highest number that a key has had, by collection. */
   readonly appended: Map<string, number> = new Map();
   bytes = 0;
   countedBytes = 0;
