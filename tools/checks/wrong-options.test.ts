@@ -71,7 +71,7 @@ const machine = { apply: () => bytes, query: () => bytes, async *snapshot() {}, 
 const raftCluster = new ClusterManager({
   ...node,
   clusterName: 'agreeing',
-  consensus: raft({ bootstrapExpect: 1, bootstrapSettleMs: 0 }),
+  consensus: raft({ storage: memoryStorage(), bootstrapExpect: 1, bootstrapSettleMs: 0 }),
 });
 await raftCluster.start();
 const group = await raftCluster.replicate('g', machine);
@@ -79,7 +79,7 @@ afterAll(() => raftCluster.stop());
 
 const unreachablePostgres = postgres({ pool: { connect: () => Promise.reject(new Error('away')) } });
 const consensuses = {
-  raft: raft({ bootstrapExpect: 1 }),
+  raft: raft({ storage: memoryStorage(), bootstrapExpect: 1 }),
   postgres: unreachablePostgres.consensus,
   gossip: gossip(),
 };
@@ -170,7 +170,7 @@ const factories: readonly Case[] = [
   ['stopOnSignal', (o) => stopOnSignal(cluster, o)(), {}, 'afterStop'],
   ['tracing', tracing, {}, 'tracerProvider'],
   ['postgres', postgres, {}, 'keepEvents'],
-  ['raft', raft, {}, 'forwarding'],
+  ['raft', raft, { storage: memoryStorage() }, 'forwarding'],
   [
     'the core of Raft',
     (o) => new Raft(o),

@@ -4,7 +4,7 @@ import { ClusterManager, replicatedState } from '@actor/cluster';
 import { silentLogger } from '@actor/core';
 import { FaultNetwork, Simulation } from '@actor/core/testkit';
 import { gossip } from '@actor/gossip';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';
 import { counter } from '../src/counter.ts';
@@ -25,7 +25,7 @@ async function startCluster() {
       joinAddresses: names.map((host) => ({ host, port: 1 })),
       transport: network.wrap(memory({ fabric })),
       gossip: gossip(),
-      consensus: raft(),
+      consensus: raft({ storage: memoryStorage() }),
       bootstrapExpect: 3,
       askTimeoutMs: 60_000,
       runtime: simulation.runtime(name),

@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { ClusterManager, replicatedState } from '@actor/cluster';
 import { silentLogger } from '@actor/core';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { api } from '../src/api.ts';
@@ -17,7 +17,7 @@ const cluster = new ClusterManager({
   clusterName: 'shop',
   nodeName: 'a',
   transport,
-  consensus: raft(),
+  consensus: raft({ storage: memoryStorage() }),
   bootstrapExpect: 1,
   logger: silentLogger,
 });

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { ClusterManager, replicatedState } from '@actor/cluster';
 import { ask, durable, protocol, silentLogger } from '@actor/core';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, onTestFinished, vi } from 'vitest';
 import { admin } from '../../ops/src/index.ts';
@@ -25,7 +25,7 @@ async function startNode(name: string, fabric: ReturnType<typeof memoryFabric>) 
     bootstrapExpect: names.length,
     logger: silentLogger,
     transport: memory({ fabric }),
-    consensus: raft(),
+    consensus: raft({ storage: memoryStorage() }),
     metadata: where,
   });
   const counter = durable(Counter, {

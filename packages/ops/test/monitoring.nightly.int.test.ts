@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ask, durable, memoryStateStore, protocol, silentLogger, tell } from '@actor/core';
 import { ClusterManager } from '@actor/cluster';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 import { workflow, workflows } from '@actor/workflow';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -97,7 +97,7 @@ describe.runIf(found.folder !== undefined)('with Prometheus', () => {
         bootstrapExpect: 3,
         joinAddresses: ports.map((other) => `127.0.0.1:${other}`),
         transport: tcp({ secret: 'a secret that only this test uses' }),
-        consensus: raft(),
+        consensus: raft({ storage: memoryStorage() }),
       });
       node.entities(cart, { store: memoryStateStore(), stateLoss: 'accepted' });
       const job = workflow(protocol('job', { run: ask<void, void>() }), async () => {});

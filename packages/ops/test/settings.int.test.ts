@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterManager } from '@actor/cluster';
 import { ActorError, type Logger, silentLogger } from '@actor/core';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { run } from '../src/cli/run.ts';
@@ -31,7 +31,7 @@ beforeAll(async () => {
   cluster = new ClusterManager({
     ...config,
     transport: tcp({ secret: first }),
-    consensus: raft({ bootstrapSettleMs: 0 }),
+    consensus: raft({ storage: memoryStorage(), bootstrapSettleMs: 0 }),
   });
   const authenticate = ({ token: shown }: { token?: string | undefined }) =>
     shown === 'guest' && { subject: 'guest', may: ['see'] as const };
@@ -74,7 +74,11 @@ test('set reads secrets from files, and the log names the user and the settings 
     logger: silentLogger,
     joinAddresses: [cluster.address],
   };
-  await using other = new ClusterManager({ ...config, transport: tcp({ secret: next }), consensus: raft() });
+  await using other = new ClusterManager({
+    ...config,
+    transport: tcp({ secret: next }),
+    consensus: raft({ storage: memoryStorage() }),
+  });
   await other.start();
   expect(other.members()).toHaveLength(2);
   await other.leave();

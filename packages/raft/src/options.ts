@@ -10,15 +10,13 @@ import {
   type Timing,
   unchangeable,
 } from '@actor/core/plugin';
-import { memoryStorage } from './storage/memory.ts';
 
 export interface RaftOptions {
   /**
-   * The storage for the Raft log: `fileStorage({ dir })`, or a log storage from another package.
-   * @defaultValue `memoryStorage()`, which loses the group's data if a majority of the nodes stops at the
-   * same time
+   * The storage for the Raft log: `fileStorage({ dir })`, or a log storage from another package. For a test,
+   * pass `memoryStorage()`, which loses the data if a majority of the nodes stops at the same time.
    */
-  readonly storage?: ((context: PluginContext) => LogStorage) | undefined;
+  readonly storage: (context: PluginContext) => LogStorage;
   /**
    * The addresses of the initial nodes, in addition to those that the cluster discovers. The list may include
    * this node's own address.
@@ -104,7 +102,6 @@ export interface RaftOptions {
 }
 
 export interface ResolvedRaftOptions extends ReturnType<typeof raftOptions.read> {
-  readonly storage: (context: PluginContext) => LogStorage;
   readonly peers: readonly NodeAddress[];
 }
 
@@ -127,12 +124,19 @@ export const storage: OptionRule = rules.that(
   'a log storage, such as fileStorage({ dir })',
 );
 
+const storageChoice =
+  'must be fileStorage({ dir }), or memoryStorage() if the data may be lost; see "Say where the data is stored" in UPGRADING.md';
+
 export const raftOptions: OptionTable<
   RaftOptions,
-  'storage' | 'bootstrapExpect' | 'electionTimeoutMs' | 'heartbeatIntervalMs'
+  'bootstrapExpect' | 'electionTimeoutMs' | 'heartbeatIntervalMs'
 > = new OptionTable(
   {
-    storage: { rule: storage, change: { restart: 'the log is already open' } },
+    storage: {
+      rule: (value, show) => (value === undefined ? storageChoice : storage(value, show)),
+      required: true,
+      change: { restart: 'the log is already open' },
+    },
     peers: {
       rule: rules.listOf(peerAddressRule),
       default: [],
@@ -179,7 +183,7 @@ export const raftOptions: OptionTable<
  */
 export function resolveOptions(options: RaftOptions): ResolvedRaftOptions {
   const resolved = raftOptions.read(options);
-  return { ...resolved, storage: resolved.storage ?? memoryStorage(), peers: resolved.peers.map(toAddress) };
+  return { ...resolved, peers: resolved.peers.map(toAddress) };
 }
 
 /**
@@ -187,7 +191,7 @@ export function resolveOptions(options: RaftOptions): ResolvedRaftOptions {
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID listing every invalid change.
  */
 export function applyOptionChanges(before: ResolvedRaftOptions, changes: object): ResolvedRaftOptions {
-  return { ...raftOptions.changed(before, changes), storage: before.storage, peers: before.peers };
+  return { ...raftOptions.changed(before, changes), peers: before.peers };
 }
 
 /** The length of a tick, and the election and heartbeat intervals in ticks. */

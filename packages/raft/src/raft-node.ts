@@ -111,11 +111,6 @@ export class RaftNode {
       const { storage, peers } = this.options;
       const disk = await Disk.open({ context, storage, signal, onFailure });
       this.disk = disk;
-      if (!disk.log.durable)
-        logger.warn(
-          {},
-          'the Raft log is in memory and is lost if a majority of the nodes stops at the same time; use `fileStorage` to persist it',
-        );
       const { charter } = disk.identity.founding ?? {};
       if (charter === undefined) requireBootstrapExpect(this.options, context);
       signal?.throwIfAborted();

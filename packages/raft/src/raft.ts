@@ -63,7 +63,7 @@ export type CommittedReceipt = Extract<Receipt, { readonly kind: 'committed' }>;
  * await consensus.start();
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID listing every invalid option.
  */
-export function raft(options: RaftOptions = {}): (context: ConsensusContext) => RaftConsensus {
+export function raft(options: RaftOptions): (context: ConsensusContext) => RaftConsensus {
   const resolved = resolveOptions(options);
   return (context) => new RaftConsensus(context, resolved);
 }

@@ -1,9 +1,19 @@
 import { defaultTiming } from '@actor/core/plugin';
 import { describe, expect, test } from 'vitest';
-import { raft } from '../src/index.ts';
+import { memoryStorage, raft } from '../src/index.ts';
 import { resolveOptions, toTickTiming } from '../src/options.ts';
 
+const storage = memoryStorage();
+
 describe('options', () => {
+  test('raft() needs a storage, and its error names both choices and the upgrade step', () => {
+    const message = /raft\.storage is missing.*fileStorage.*memoryStorage.*"Say where the data is stored"/s;
+    // @ts-expect-error -- The options are required.
+    expect(() => raft()).toThrow(message);
+    // @ts-expect-error -- The storage is required.
+    expect(() => raft({ votersMax: 3 })).toThrow(message);
+  });
+
   test('raft() reports all invalid options in one error', () => {
     const wrong = {
       votersMax: 4,
@@ -19,28 +29,29 @@ describe('options', () => {
   });
 
   test('an option set to undefined gets its default', () => {
-    expect(resolveOptions({ keepEntries: undefined, votersMax: undefined })).toEqual({
-      ...resolveOptions({}),
-      storage: expect.anything(),
-    });
+    expect(resolveOptions({ storage, keepEntries: undefined, votersMax: undefined })).toEqual(
+      resolveOptions({ storage }),
+    );
   });
 });
 
 describe('tick timing', () => {
   test("the timing defaults to the host's election timeout, with ten heartbeats per timeout", () => {
-    expect(toTickTiming(resolveOptions({}), defaultTiming)).toEqual({
+    expect(toTickTiming(resolveOptions({ storage }), defaultTiming)).toEqual({
       tickMs: 50,
       heartbeatTicks: 2,
       electionTicks: 20,
       electionTimeoutMs: 1_000,
     });
-    expect(toTickTiming(resolveOptions({}), { ...defaultTiming, electionTimeoutMs: 300 })).toMatchObject({
+    expect(
+      toTickTiming(resolveOptions({ storage }), { ...defaultTiming, electionTimeoutMs: 300 }),
+    ).toMatchObject({
       tickMs: 15,
     });
   });
 
   test('a heartbeat interval above a third of the election timeout is rejected', () => {
-    const options = resolveOptions({ heartbeatIntervalMs: 400 });
+    const options = resolveOptions({ storage, heartbeatIntervalMs: 400 });
     expect(() => toTickTiming(options, defaultTiming)).toThrow(
       'at most a third of the election timeout (1000 ms)',
     );

@@ -3,7 +3,7 @@
 import { ClusterManager, replicatedState } from '@actor/cluster';
 import { ask, durable, protocol, reliable, silentLogger } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';
 import { errorResponse } from '../src/errors/index.ts';
@@ -16,7 +16,11 @@ async function startNodes(...others: string[]) {
   async function start(nodeName: string, joinAddresses: string[]) {
     const cluster = new ClusterManager({
       ...{ clusterName: 'shop', nodeName, joinAddresses, logger: silentLogger },
-      ...{ runtime: simulation.runtime(nodeName), transport: memory({ fabric }), consensus: raft() },
+      ...{
+        runtime: simulation.runtime(nodeName),
+        transport: memory({ fabric }),
+        consensus: raft({ storage: memoryStorage() }),
+      },
     });
     const probe = durable(Probe, {
       state: () => ({}),

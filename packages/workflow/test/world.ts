@@ -16,7 +16,7 @@ import {
 } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { type SimulatedRuntime, Simulation } from '@actor/core/testkit';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { type Workflow, type WorkflowMessages, workflows, type WorkflowsOptions } from '../src/index.ts';
 
@@ -124,7 +124,7 @@ export class World {
       interceptors: this.interceptors,
       startPaused: this.startPaused,
       entitiesMaxBytes: this.entitiesMaxBytes,
-      ...(this.#hasRaft && { consensus: raft() }),
+      ...(this.#hasRaft && { consensus: raft({ storage: memoryStorage() }) }),
     });
     this.#nodes.set(name, { cluster, runtime, port });
     const registered = register(cluster);

@@ -2,7 +2,7 @@
 // runs.
 import type { AgreedSettings } from '@actor/core';
 import type { ConsensusFactory } from '@actor/core/plugin';
-import { fileStorage, raft } from '@actor/raft';
+import { fileStorage, memoryStorage, raft } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterConfig, ClusterManager, Lock } from '../../src/index.ts';
@@ -164,7 +164,7 @@ describe('reconfigureCluster() errors', () => {
   });
 
   const notReconfigurable: ConsensusFactory = (context) =>
-    Object.assign(raft()(context), { prepareChange: undefined as never });
+    Object.assign(raft({ storage: memoryStorage() })(context), { prepareChange: undefined as never });
 
   test.each<[unknown, Partial<ClusterConfig>, string]>([
     [{}, {}, 'must contain leaseMs or electionTimeoutMs'],
@@ -172,7 +172,11 @@ describe('reconfigureCluster() errors', () => {
     [{ maxRetries: 1 }, {}, 'maxRetries is not a cluster-wide setting'],
     [{ leaseMs: 700 }, { consensus: undefined }, 'A consensus is required'],
     [{ leaseMs: 700 }, { consensus: notReconfigurable }, 'the plugin does not support reconfiguration'],
-    [{ electionTimeoutMs: 700 }, { consensus: raft({ lease: true }) }, 'raft({ lease: true })'],
+    [
+      { electionTimeoutMs: 700 },
+      { consensus: raft({ storage: memoryStorage(), lease: true }) },
+      'raft({ lease: true })',
+    ],
   ])(
     'the cluster-wide change %j is rejected with an error that explains why (%#)',
     async (changes, config, expectedMessage) => {

@@ -1,7 +1,7 @@
 // Tests that a config based on `defaultConfig()` behaves like one that omits the options.
 
 import { actor, protocol } from '@actor/core';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { describe, expect, test } from 'vitest';
 import { toPlainConfig } from '../../src/config/default-config.ts';
@@ -11,7 +11,7 @@ import { World } from '../world.ts';
 
 const transport = memory({ fabric: memoryFabric() });
 const required = { clusterName: 'shop', nodeName: 'a', transport };
-const consensus = Object.assign(raft(), { leaseMs: 10_000 });
+const consensus = Object.assign(raft({ storage: memoryStorage() }), { leaseMs: 10_000 });
 
 const timeoutsOf = (config: ClusterDefaults): readonly number[] => [
   ...[config.heartbeatIntervalMs, config.electionTimeoutMs, config.leaseMs],
@@ -61,7 +61,12 @@ test('a config without nodeName and transport is rejected with an error that nam
 });
 
 test('spreading defaultConfig() into a config does not restrict which options compile', async () => {
-  const options = { nodeName: 'a', transport, consensus: raft(), logLevel: 'silent' } as const;
+  const options = {
+    nodeName: 'a',
+    transport,
+    consensus: raft({ storage: memoryStorage() }),
+    logLevel: 'silent',
+  } as const;
   const node = new ClusterManager({
     ...defaultConfig(),
     ...options,

@@ -1,5 +1,5 @@
 import { actor, protocol } from '@actor/core';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ClusterManager } from '../../src/index.ts';
 import { World } from '../world.ts';
@@ -14,9 +14,13 @@ test('exclusive: true without a consensus is both a type error and a runtime err
   const loose = new ClusterManager(world.config('a'));
   // @ts-expect-error There is no consensus.
   expect(() => loose.entities(counter, { exclusive: true })).toThrow('exclusive: requires a consensus');
-  const off = new ClusterManager({ ...world.config('b'), consensus: raft(), enableConsensus: false });
+  const off = new ClusterManager({
+    ...world.config('b'),
+    consensus: raft({ storage: memoryStorage() }),
+    enableConsensus: false,
+  });
   // @ts-expect-error It is turned off.
   expect(() => off.entities(counter, { exclusive: true })).toThrow('exclusive: requires a consensus');
-  const strict = new ClusterManager({ ...world.config('c'), consensus: raft() });
+  const strict = new ClusterManager({ ...world.config('c'), consensus: raft({ storage: memoryStorage() }) });
   expect(strict.entities(counter, { exclusive: true }).get('user-1').address).toBe('entity://counter/user-1');
 });

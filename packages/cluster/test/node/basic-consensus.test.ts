@@ -3,7 +3,7 @@
 
 import { actor, ask, durable, protocol } from '@actor/core';
 import { basicConsensus } from '@actor/core/plugin';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
@@ -119,7 +119,7 @@ describe('a node with a basic consensus', () => {
   });
 
   test.each([
-    ['raft()', { consensus: raft() }],
+    ['raft()', { consensus: raft({ storage: memoryStorage() }) }],
     ['no consensus', {}],
   ])('refuses a node with %s', async (_, options) => {
     await startA({});

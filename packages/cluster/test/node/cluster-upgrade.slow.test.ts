@@ -13,7 +13,7 @@ import {
   type StateStoreFactory,
 } from '@actor/core';
 import type { ConsensusFactory } from '@actor/core/plugin';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { Handshakes } from '../../src/clustering/remoting/handshakes.ts';
@@ -95,14 +95,14 @@ describe('the first version', () => {
   test('a new log in memory doesn’t make the data of another store new', async () => {
     await start(
       'a',
-      () => ({ consensus: raft(), joinAddresses: [] }),
+      () => ({ consensus: raft({ storage: memoryStorage() }), joinAddresses: [] }),
       () => sharedStore().store,
     );
     expect(versionsOf('a')).toEqual([8]);
   });
 
   test('a log in memory is never new, because a store may open later, or on another node', async () => {
-    await world.of('abc', { consensus: raft() });
+    await world.of('abc', { consensus: raft({ storage: memoryStorage() }) });
     await advance(10_000);
     expect(versionsOf('abc')).toEqual([8, 8, 8]);
   });
@@ -220,7 +220,7 @@ describe('a node that is too old', () => {
   test('fails that start even if only its registration shows its release', async () => {
     poses.set('old', 'silent');
     const consensus: ConsensusFactory = (context) => {
-      const plugin = raft()(context);
+      const plugin = raft({ storage: memoryStorage() })(context);
       const propose = plugin.propose.bind(plugin);
       const asOld = (entry: Uint8Array) =>
         Buffer.from(Buffer.from(entry).toString().replace('"knows":9', '"knows":7'));
@@ -229,12 +229,19 @@ describe('a node that is too old', () => {
       });
     };
     await start('d', () => ({ nodeName: 'old', consensus, joinAddresses: [] }));
-    const node = create('a', { consensus: raft(), joinAddresses: ['d.test:1'] }, replicatedState());
+    const node = create(
+      'a',
+      { consensus: raft({ storage: memoryStorage() }), joinAddresses: ['d.test:1'] },
+      replicatedState(),
+    );
     await expect(settle(node.start())).rejects.toMatchObject(tooOld);
   });
 
   test('gets no vote and no log, but learns that a cluster exists, so that it bootstraps no other', async () => {
-    const config = (): Partial<ClusterConfig> => ({ consensus: raft(), joinAddresses: ['a.test:1'] });
+    const config = (): Partial<ClusterConfig> => ({
+      consensus: raft({ storage: memoryStorage() }),
+      joinAddresses: ['a.test:1'],
+    });
     await start('ab', config, () => sharedStore().store);
     expect(versionsOf('ab')).toEqual([8, 8]);
     poses.set('old', 0);
@@ -248,7 +255,10 @@ describe('a node that is too old', () => {
   });
 
   test('gets no vote before its handshake, unlike a current node after its own', async () => {
-    const config = (): Partial<ClusterConfig> => ({ consensus: raft(), joinAddresses: ['a.test:1'] });
+    const config = (): Partial<ClusterConfig> => ({
+      consensus: raft({ storage: memoryStorage() }),
+      joinAddresses: ['a.test:1'],
+    });
     await start('ab', config, () => sharedStore().store);
     poses.set('old', 'silent');
     await world.start('old', config());
@@ -317,7 +327,7 @@ test('start() rejects with the reason if the consensus fails while the node join
   const consensus: ConsensusFactory = (context) => {
     const events = new FeedSource<ConsensusEvent>();
     context.runtime.after(10, () => events.publish({ kind: 'failed', error }));
-    return Object.assign(raft()(context), { events: () => events.open({}) });
+    return Object.assign(raft({ storage: memoryStorage() })(context), { events: () => events.open({}) });
   };
   await world.start('b');
   world.network.isolate('b');

@@ -4,7 +4,7 @@ import { ask, durable, memoryStateStore, protocol } from '@actor/core';
 import { noMetrics } from '@actor/core/plugin';
 import { Chronicle } from '@actor/core/testkit';
 import { staticDiscovery } from '@actor/discovery-static';
-import { raft, RaftConsensus } from '@actor/raft';
+import { memoryStorage, raft, RaftConsensus } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { memory } from '@actor/transport-memory';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -40,7 +40,7 @@ async function untilOneCluster(names: string) {
 }
 
 async function start(name: string, seeds: string, changes: Partial<ClusterConfig> = {}) {
-  const log = storage === 'memory' ? { consensus: raft() } : world.withRaft(name);
+  const log = storage === 'memory' ? { consensus: raft({ storage: memoryStorage() }) } : world.withRaft(name);
   const node = world.make(name, { ...log, joinAddresses: at(seeds), ...changes });
   const replica = storage === 'replicas on disk' ? simulatedReplica({ dir: 'states' }) : undefined;
   node.entities(counter, { store: replicatedState({ storage: replica }), shards: 2 });
@@ -87,7 +87,10 @@ describe('nodes without data', () => {
       await advance(10_000);
       expect(clusterIdOf('b')).toBeUndefined();
       world.crash('b');
-      await start('b', '', { ...config, consensus: raft({ forceBootstrap: true }) });
+      await start('b', '', {
+        ...config,
+        consensus: raft({ storage: memoryStorage(), forceBootstrap: true }),
+      });
       await untilOneCluster('b');
       expect(warningsOf('b')).toContain('has forceBootstrap');
     },
@@ -107,7 +110,7 @@ describe('nodes without data', () => {
 
   test('join one of them that is forced, although a listed node is absent', async () => {
     await start('b', 'abc', { bootstrapExpect: 3 });
-    await start('a', 'abc', { consensus: raft({ forceBootstrap: true }) });
+    await start('a', 'abc', { consensus: raft({ storage: memoryStorage(), forceBootstrap: true }) });
     await untilOneCluster('ab');
   });
 
@@ -290,12 +293,4 @@ test('an older cluster has no claim on a node that only has the name of a member
   await advance(6_000);
   expect(warningsOf('a')).toContain('A second cluster');
   expect(await settle(counterOn('a').add(1))).toBe(2);
-});
-
-test('a node whose log is in memory warns only if it stores entities there', async () => {
-  storage = 'memory';
-  await start('a', '');
-  await world.start('b', { consensus: raft(), joinAddresses: [] });
-  for (const name of 'ab') await untilOneCluster(name);
-  expect([...'ab'].map(warningsOf)).toEqual([expect.stringContaining('only in memory'), '']);
 });

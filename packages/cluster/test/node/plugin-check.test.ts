@@ -27,7 +27,9 @@ const plugins = {
   transport: (overrides: object) => ({ transport: overriding(memory({ fabric: world.fabric }), overrides) }),
   discovery: (overrides: object) => ({ discovery: overriding(new Registry().factory, overrides) }),
   gossip: (overrides: object) => ({ gossip: overriding(heartbeats(), overrides) }),
-  consensus: (overrides: object) => ({ consensus: overriding(raft(), overrides) }),
+  consensus: (overrides: object) => ({
+    consensus: overriding(raft({ storage: memoryStorage() }), overrides),
+  }),
   storage: (overrides: object) => ({ consensus: raft({ storage: overriding(memoryStorage(), overrides) }) }),
 } satisfies Record<string, (overrides: object) => Partial<ClusterConfig>>;
 
@@ -107,7 +109,11 @@ test('a node runs with plugins that lack only non-essential methods', async () =
 describe('health()', () => {
   /** Returns a consensus whose events and leader the test controls. */
   const scriptedConsensus = (events: FeedSource<ConsensusEvent>, more: object): ConsensusFactory =>
-    overriding(raft(), { events: () => events.open(), isSettled: undefined, ...more });
+    overriding(raft({ storage: memoryStorage() }), {
+      events: () => events.open(),
+      isSettled: undefined,
+      ...more,
+    });
   const noLeader = expect.stringContaining('The consensus has not reported a leader');
 
   test('health() reports a missing leader before the first election, and again after a long time without a leader', async () => {

@@ -1,6 +1,6 @@
 // Tests of `propose` and `read` on the consensus that `cluster.plugin()` returns.
 import type { ConsensusFactory } from '@actor/core/plugin';
-import { fileStorage, raft, RaftConsensus, type RaftOptions } from '@actor/raft';
+import { fileStorage, memoryStorage, raft, RaftConsensus, type RaftOptions } from '@actor/raft';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterConfig } from '../../src/index.ts';
@@ -24,7 +24,7 @@ const propose = (name: string, text: string) => settle(consensusOf(name).propose
 const read = async (name: string): Promise<string> =>
   Buffer.from(await settle(consensusOf(name).read())).toString();
 
-function nodeConfig(name: string, options: RaftOptions = {}): Partial<ClusterConfig> {
+function nodeConfig(name: string, options: Partial<RaftOptions> = {}): Partial<ClusterConfig> {
   const make = raft({ storage: fileStorage({ dir: 'data', segmentBytes: 65_536 }), ...options });
   const consensus: ConsensusFactory = (context) => {
     const plugin = make(context);
@@ -34,7 +34,7 @@ function nodeConfig(name: string, options: RaftOptions = {}): Partial<ClusterCon
   return { ...world.withRaft(name), consensus };
 }
 
-async function startCluster(names: string, options?: RaftOptions): Promise<void> {
+async function startCluster(names: string, options?: Partial<RaftOptions>): Promise<void> {
   await world.of(names, {}, Object.fromEntries([...names].map((name) => [name, nodeConfig(name, options)])));
   await world.simulation.runUntil(() => [...names].every((name) => world.node(name).health().ready));
 }
@@ -155,7 +155,9 @@ test('a cluster restarts even if its log holds a proposed value in the format of
 test('propose() and read() work with a subclass of the consensus plugin', async () => {
   class Custom extends RaftConsensus {}
   const consensus: ConsensusFactory = (context) =>
-    Object.freeze(Object.setPrototypeOf(raft()(context), Custom.prototype)) as Custom;
+    Object.freeze(
+      Object.setPrototypeOf(raft({ storage: memoryStorage() })(context), Custom.prototype),
+    ) as Custom;
   const node = await world.start('a', { joinAddresses: [], consensus });
   const custom = node.plugin(Custom);
   await settle(custom.propose(Buffer.from('blue')));

@@ -2,7 +2,7 @@
 // epoch interrupts no handler.
 import { actor, ask, durable, memoryStateStore, protocol, type StateStore } from '@actor/core';
 import { type ConsensusFactory } from '@actor/core/plugin';
-import { fileStorage, raft, RaftConsensus, recover } from '@actor/raft';
+import { fileStorage, memoryStorage, raft, RaftConsensus, recover } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterManager } from '../../src/index.ts';
@@ -49,11 +49,16 @@ function watchSurpasses(): () => readonly string[] {
 
 describe('after the log is lost', () => {
   test('lock fencing tokens keep increasing after a fast-growing consensus log is lost', async () => {
-    const before = await world.start('a', { joinAddresses: [], consensus: raft() });
+    const before = await world.start('a', {
+      joinAddresses: [],
+      consensus: raft({ storage: memoryStorage() }),
+    });
     await growLog(before);
     const last = await acquireToken(before);
     world.crash('a');
-    const token = await acquireToken(await world.start('a', { joinAddresses: [], consensus: raft() }));
+    const token = await acquireToken(
+      await world.start('a', { joinAddresses: [], consensus: raft({ storage: memoryStorage() }) }),
+    );
     expect(token).toBeGreaterThan(last);
     expect(Number.isSafeInteger(token)).toBe(true);
   });
@@ -62,7 +67,7 @@ describe('after the log is lost', () => {
     const surpasses = watchSurpasses();
     let last = 0;
     for (let run = 1; run <= 2; run += 1) {
-      const nodes = await world.of('abc', { consensus: raft() });
+      const nodes = await world.of('abc', { consensus: raft({ storage: memoryStorage() }) });
       for (const node of nodes) node.entities(probe, { shards: 16 });
       const epochs = await epochsOn(world.node('a'));
       expect(Math.min(...epochs)).toBeGreaterThan(last);
@@ -104,7 +109,7 @@ describe('when a store has seen a higher epoch', () => {
   const Account = protocol('account', { add: ask<number, number>() });
   /** A consensus whose epochs count from 1, like the PostgreSQL consensus. */
   const consensus: ConsensusFactory = (context) =>
-    Object.defineProperty(raft()(context), 'foundedUs', { value: undefined });
+    Object.defineProperty(raft({ storage: memoryStorage() })(context), 'foundedUs', { value: undefined });
 
   async function hostAccounts(
     node: ClusterManager,

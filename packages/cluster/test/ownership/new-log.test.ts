@@ -1,7 +1,7 @@
 // Tests of a cluster that starts with a new ownership log, while its stores still hold the epochs of the
 // previous log.
 import { ask, durable, memoryStateStore, type MemoryStateStore, message, protocol, tell } from '@actor/core';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import type { ClusterConfig, EntitiesOf } from '../../src/index.ts';
@@ -52,9 +52,9 @@ test('entities keep their state and get higher epochs each time the consensus lo
   let last = 0;
   for (const [start, changes] of [
     {},
-    { consensus: raft() },
-    { consensus: raft() },
-    { consensus: raft() },
+    { consensus: raft({ storage: memoryStorage() }) },
+    { consensus: raft({ storage: memoryStorage() }) },
+    { consensus: raft({ storage: memoryStorage() }) },
   ].entries())
     for (const id of ['home', 'news', 'about', 'jobs', 'help']) {
       const pages = id === 'home' ? await restartWithNewLog(store, changes) : world.node('a').entities(Page);
@@ -70,7 +70,7 @@ test('entities keep their state and get higher epochs each time the consensus lo
 test('lock tokens keep increasing each time the log is recreated', async () => {
   let last = 0;
   for (let start = 0; start < 3; start += 1) {
-    const node = await world.start('a', { joinAddresses: [], consensus: raft() });
+    const node = await world.start('a', { joinAddresses: [], consensus: raft({ storage: memoryStorage() }) });
     for (let taken = 0; taken < 10; taken += 1) {
       const lock = await settle(node.lock('report'));
       expect(lock.token).toBeGreaterThan(last);
@@ -86,6 +86,6 @@ test('reminders that were set before the consensus log was recreated are still d
   const pages = await restartWithNewLog(store, {});
   await settle(pages.remind('home', 'late', { afterMs: 60_000 }, message('ring')));
   let hasRung = false;
-  await restartWithNewLog(store, { consensus: raft() }, () => (hasRung = true));
+  await restartWithNewLog(store, { consensus: raft({ storage: memoryStorage() }) }, () => (hasRung = true));
   await world.simulation.runUntil(() => hasRung, { what: 'the reminder is sent', withinMs: 90_000 });
 });

@@ -1,7 +1,7 @@
 // Tests that a write which has timed out can't change an entity after its next load in the same epoch.
 
 import { ActorError, live, memoryStateStore, message, silentLogger } from '@actor/core';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { describe, expect, test, vi } from 'vitest';
 import { OpenWrites } from '../../src/entity-engine/persistence/open-writes.ts';
 import { type Context, Log, open, type Setup, type State } from '../durable/harness.ts';
@@ -26,7 +26,7 @@ async function openWithLateWrites({ definition, options }: Setup = {}) {
   const node = await open({
     ...(definition && { definition }),
     store,
-    config: { consensus: raft() },
+    config: { consensus: raft({ storage: memoryStorage() }) },
     options: { shards: 1, index, ...options },
   });
   return {

@@ -12,7 +12,7 @@ import {
   tell,
 } from '@actor/core';
 import { taggedJsonSize } from '@actor/core/plugin';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { describe, expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
@@ -58,7 +58,11 @@ const jsonStore =
 
 async function open(store: StateStoreFactory) {
   const world = new World();
-  const cluster = await world.start('a', { joinAddresses: [], consensus: raft(), bootstrapExpect: 1 });
+  const cluster = await world.start('a', {
+    joinAddresses: [],
+    consensus: raft({ storage: memoryStorage() }),
+    bootstrapExpect: 1,
+  });
   const ref = cluster.entities(file, { store, stateLoss: 'accepted', shards: 1 }).get('x');
   /** Resolves with the error that has rejected the call's write, if any. */
   const errorOf = (call: Promise<unknown>): Promise<unknown> =>

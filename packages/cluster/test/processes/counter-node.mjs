@@ -1,7 +1,7 @@
-// A node with plain `raft()` and one counter. Its argument has more of its config, and it answers its parent's requests.
+// A node with a Raft log in memory and one counter. Its argument has more of its config, and it answers its parent's requests.
 import { ClusterManager, replicatedState } from '@actor/cluster';
 import { ask, durable, protocol, reliable, silentLogger } from '@actor/core';
-import { raft, RaftConsensus } from '@actor/raft';
+import { memoryStorage, raft, RaftConsensus } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 
 const { discovery, ...config } = JSON.parse(process.argv[2]);
@@ -10,7 +10,7 @@ const cluster = new ClusterManager({
   clusterName: 'shop',
   logger: silentLogger,
   transport: tcp({ secret: 'correct horse battery staple' }),
-  consensus: raft(),
+  consensus: raft({ storage: memoryStorage() }),
   discovery: plugin?.[discovery.kind](discovery.options),
   ...config,
 });

@@ -3,7 +3,7 @@
 import { actor, ask, protocol, silentLogger, systemRuntime, tell } from '@actor/core';
 import { realTime } from '@actor/core/testkit';
 import { gossip } from '@actor/gossip';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 import { expect, onTestFinished, test } from 'vitest';
 import { Authority } from '../../../transport-tcp/test/certificates.ts';
@@ -41,7 +41,7 @@ function createNode(
     nodeName,
     logger: silentLogger,
     ...securityConfig,
-    consensus: raft(),
+    consensus: raft({ storage: memoryStorage() }),
     bootstrapExpect: 3,
     joinAddresses: first ? [first.address] : [],
     // Long timeouts keep a busy test machine from expiring a lease or declaring a node dead.

@@ -2,7 +2,7 @@
 // a short delay.
 
 import { ask, durable, protocol } from '@actor/core';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type ClusterConfig, type ClusterManager, replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
@@ -97,7 +97,7 @@ const waitUntilReady = (name: string): Promise<void> =>
 
 test.each<readonly [string, (name: string) => Partial<ClusterConfig>, boolean]>([
   ['restarts nodes with their disks', (name) => world.withRaft(name), false],
-  ['replaces diskless nodes with new ones', () => ({ consensus: raft() }), true],
+  ['replaces diskless nodes with new ones', () => ({ consensus: raft({ storage: memoryStorage() }) }), true],
 ])('no request fails during a rolling deploy that %s', { timeout: 240_000 }, async (_, config, isNew) => {
   await world.simulation.settle(Promise.all([...'abc'].map((name) => start(name, config(name)))));
   for (const name of 'abc') await waitUntilReady(name);

@@ -12,7 +12,7 @@ const decoder = new TextDecoder();
  *
  * @example
  * const machine = new Chronicle();
- * const consensus = raft()({ ...host.context, machine });
+ * const consensus = raft({ storage })({ ...host.context, machine });
  */
 export class Chronicle implements StateMachine {
   /**

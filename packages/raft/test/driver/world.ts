@@ -47,7 +47,7 @@ export interface SimulatedNode {
   readonly warnings: string[];
 }
 
-export interface NodeOptions extends RaftOptions {
+export interface NodeOptions extends Partial<RaftOptions> {
   readonly clusterName?: string;
   readonly disk?: SimulatedFiles;
   /** The name of the simulated process, for running two nodes with one name. @defaultValue the node id */
@@ -59,7 +59,7 @@ export interface NodeOptions extends RaftOptions {
   readonly isPermanentObserver?: boolean;
 }
 
-export interface WorldOptions extends RaftOptions {
+export interface WorldOptions extends Partial<RaftOptions> {
   readonly seed?: number;
   readonly timing?: Partial<Timing>;
   /** The transport's maximum frame size. */
@@ -73,7 +73,7 @@ export class World {
   readonly #fabric: MemoryFabric = memoryFabric();
   readonly #disks = new Map<string, SimulatedFiles>();
   readonly #names: readonly string[];
-  readonly #options: RaftOptions;
+  readonly #options: Partial<RaftOptions>;
   readonly #timing: Partial<Timing>;
   readonly #transport: TransportFactory;
   #moves = 1;

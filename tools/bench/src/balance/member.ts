@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { ClusterManager } from '@actor/cluster';
 import { actor, ask, protocol, silentLogger } from '@actor/core';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 import { serve } from '../child.ts';
 import { processorMs } from '../growth/meter.ts';
@@ -52,7 +52,7 @@ async function start({ self, ports, steps, intervalMs, minLoad }: MemberOptions)
     port: ports[self],
     logger: silentLogger,
     transport: tcp({ insecure: true }),
-    consensus: raft(),
+    consensus: raft({ storage: memoryStorage() }),
     rebalanceIntervalMs: intervalMs,
     rebalanceMinLoad: minLoad,
     joinAddresses: ports.slice(0, 3).map((port) => `127.0.0.1:${port}`),

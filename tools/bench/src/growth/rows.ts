@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { ClusterManager, type ClusterConfig, replicatedState } from '@actor/cluster';
 import { actor, ask, durable, protocol, reliable, silentLogger } from '@actor/core';
 import { gossip } from '@actor/gossip';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { lmdbStateStore } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { type Cost, measureWithMemory, measureCpu } from './meter.ts';
@@ -62,7 +62,7 @@ async function startNodes(count: number, config: () => Partial<ClusterConfig> = 
   return [first, ...others];
 }
 
-const consensus = (): Partial<ClusterConfig> => ({ consensus: raft() });
+const consensus = (): Partial<ClusterConfig> => ({ consensus: raft({ storage: memoryStorage() }) });
 
 /** Measures the CPU time that one node spends on membership per second. */
 async function membership(count: number, config?: () => Partial<ClusterConfig>): Promise<Cost> {
@@ -143,7 +143,9 @@ export const rows: Readonly<Record<string, Row>> = {
     usual: 10_000,
     async measure(count) {
       const snapshotAfterBytes = (count * stateBytes) / 2;
-      const [node] = await startNodes(1, () => ({ consensus: raft({ snapshotAfterBytes, keepEntries: 0 }) }));
+      const [node] = await startNodes(1, () => ({
+        consensus: raft({ storage: memoryStorage(), snapshotAfterBytes, keepEntries: 0 }),
+      }));
       const entities = node.entities(stored, { store: replicatedState(), passivateAfterMs: 1_000 });
       const text = 'x'.repeat(stateBytes);
       await entities.get('first').ask.set(text, longTimeout);

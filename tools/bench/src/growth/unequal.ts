@@ -4,7 +4,7 @@ import { ClusterManager } from '@actor/cluster';
 import { actor, protocol, silentLogger, tell } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { gossip } from '@actor/gossip';
-import { raft } from '@actor/raft';
+import { memoryStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { type Cost, measureCpu } from './meter.ts';
 
@@ -30,7 +30,7 @@ export async function unequalNodes(count: number): Promise<Cost> {
       transport,
       runtime,
       logger: silentLogger,
-      consensus: raft(),
+      consensus: raft({ storage: memoryStorage() }),
       gossip: gossip(),
     });
     const job = actor(Job, { on: { run: () => runtime.work(messageMs) } });

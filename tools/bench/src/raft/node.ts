@@ -1,7 +1,7 @@
 // An @actor/raft node, set up as an application would use it.
 import { type NodeAddress } from '@actor/core';
 import { pluginHost, type PluginHost, type TransportFactory } from '@actor/core/plugin';
-import { fileStorage, raft, type RaftConsensus } from '@actor/raft';
+import { fileStorage, memoryStorage, raft, type RaftConsensus } from '@actor/raft';
 import { electionTimeoutMs } from './cluster.ts';
 import { encode, KeyValues } from './key-values.ts';
 import type { Store } from './store.ts';
@@ -32,7 +32,7 @@ export class Node implements Store {
     const listen = peers[self] ?? { host: '127.0.0.1', port: 0 };
     const timing = { leaderTimeoutMs: startMs };
     const host = pluginHost({ nodeId: String(self), clusterName: 'bench', transport, listen, timing });
-    const storage = dir === undefined ? undefined : fileStorage({ dir });
+    const storage = dir === undefined ? memoryStorage() : fileStorage({ dir });
     const consensus = raft({ storage, peers, electionTimeoutMs, bootstrapExpect: peers.length })({
       ...host.context,
       machine: new KeyValues(),

@@ -3,7 +3,7 @@ import { ClusterManager, replicatedState } from '@actor/cluster';
 import { ask, durable, type Logger, type NodeAddress, protocol, silentLogger } from '@actor/core';
 import { type DiscoveryFactory } from '@actor/core/plugin';
 import { FaultNetwork, SimulatedFiles, type Simulation } from '@actor/core/testkit';
-import { fileStorage, raft, type RaftConsensus } from '@actor/raft';
+import { fileStorage, memoryStorage, raft, type RaftConsensus } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import type { Plan } from './plan.ts';
@@ -59,9 +59,9 @@ export class Machines {
     const { source, storage } = this.#plan;
     const runtime = this.#simulation.runtime(name);
     const addresses = list.map((other) => this.#addressOf(other));
-    const createRaft = raft(
-      storage === 'memory' ? {} : { storage: fileStorage({ dir: 'raft', segmentBytes: 262_144 }) },
-    );
+    const createRaft = raft({
+      storage: storage === 'memory' ? memoryStorage() : fileStorage({ dir: 'raft', segmentBytes: 262_144 }),
+    });
     const cluster = new ClusterManager({
       clusterName: 'shop',
       nodeName: name,

@@ -11,7 +11,7 @@ export interface Plan {
   readonly calmMs: number;
   /** The duration of the phase in which faults are injected. */
   readonly faultsMs: number;
-  readonly raft: RaftOptions & { readonly electionTimeoutMs: number };
+  readonly raft: Omit<RaftOptions, 'storage'> & { readonly electionTimeoutMs: number };
   readonly segmentBytes: number;
   /** The network's delays when no fault is active. */
   readonly calm: { readonly delayMinMs: number; readonly delayMeanMs: number };
