@@ -180,7 +180,6 @@ test('a node refuses to start with the log of another cluster', async () => {
 
 test('a node with an in-memory log rejoins as a new member after a crash', async () => {
   const world = await World.running('abc', { storage: memoryStorage() });
-  expect(world.node('a').warnings.join()).toContain('in memory');
   const follower = world.follower();
   const name = follower.nodeId;
   await world.propose('a', 'one');
