@@ -8,7 +8,6 @@ import {
   type Arguments,
   type AskSpec,
   type Headers,
-  type Logger,
   type Messages,
   type Protocol,
   type RunTags,
@@ -20,17 +19,18 @@ import {
   OptionTable,
   systemCode,
   taggedJsonSize,
+  upgradeHint,
 } from '@actor/core/plugin';
 
-import { rejectCancelledWait } from './connection/cancelled-wait.ts';
-import type { Pool, Row } from './connection/pool.ts';
-import { checkOutIdleConnection } from './connection/transaction-status.ts';
+import type { Row } from './connection/pool.ts';
 import { quoteIdentifier } from './schema/schema.ts';
 import { receiverHash } from './store/message-columns.ts';
 
-/** A database client that can run a statement with parameters, such as a `pg` client. */
+/** A connection that runs statements with parameters inside a transaction, such as a `pg` client. */
 export interface Queryable {
   query(text: string, values: unknown[]): Promise<{ readonly rows: readonly object[] }>;
+  /** Only a pool has this property, and a pool commits each statement on its own. */
+  readonly totalCount?: never;
 }
 
 /** The options of `Postgres.outbox`. */
@@ -73,7 +73,6 @@ export type SqlOutbox<M extends Messages> = {
 
 interface OutboxTarget {
   readonly client: Queryable;
-  readonly logger: Logger | undefined;
   readonly schema: string;
   readonly contentMaxBytes: number;
 }
@@ -119,6 +118,7 @@ export function sqlOutbox<M extends Messages>(
   options: SqlOutboxOptions | undefined,
 ): SqlOutbox<M> {
   argumentRules.check({ client: target.client, protocol, id });
+  if ('totalCount' in target.client) throw noTransactionError('is a pool');
   const { clusterName, headers } = outboxOptions.read(options);
   return createTransactionOutbox(protocol, headers, (content, name) => {
     assertFits(content, name, target.contentMaxBytes);
@@ -136,76 +136,67 @@ function assertFits(content: Uint8Array, name: string, maxBytes: number): void {
   });
 }
 
-/** Inserts a message if exactly one cluster matches and that cluster is enabled, and throws otherwise. */
+/**
+ * Inserts a message if the client is inside a transaction, and exactly one cluster matches and is enabled. Throws
+ * otherwise.
+ *
+ * The server decides whether there is a transaction, so the rule holds for every driver. A transaction that already
+ * has an id has run an earlier statement. Otherwise the statement only returns a token, and is sent again. The token
+ * still matches only if both statements ran in one transaction.
+ */
 async function insertMessage(
-  target: OutboxTarget,
+  { client, schema }: OutboxTarget,
   clusterName: string | undefined,
   receiver: string,
   content: Buffer,
 ): Promise<void> {
-  const { schema } = target;
   const name = quoteIdentifier(schema);
+  // The result's columns have one-word names, because an ORM may convert names to camel case.
   const text = `
-    with clusters as (
-      select cluster, is_enabled from ${name}.entity_cluster left join ${name}.queue_cluster using (cluster)
-      where cluster = coalesce($1::text, cluster) limit 2
+    with clusters as materialized (
+      select cluster, is_enabled as enabled, token, coalesce(token = $1::text, pg_current_xact_id_if_assigned() is not null) as inside
+      from ${name}.entity_cluster left join ${name}.queue_cluster using (cluster),
+        concat(pg_backend_pid(), ' ', extract(epoch from transaction_timestamp())) as token
+      where cluster = coalesce($2::text, cluster) limit 2
     ), inserted as (
       insert into ${name}.entity_message (cluster, receiver_hash, id, receiver, sender, sent_ms, content)
-      select cluster, $2::bytea, replace(gen_random_uuid()::text, '-', ''), $3::bytea, $4::bytea,
-        floor(extract(epoch from clock_timestamp()) * 1000), $5::bytea
-      from clusters where is_enabled and (select count(*) from clusters) = 1
+      select cluster, $3::bytea, replace(gen_random_uuid()::text, '-', ''), $4::bytea, $5::bytea,
+        floor(extract(epoch from clock_timestamp()) * 1000), $6::bytea
+      from clusters where inside and enabled and (select count(*) from clusters) = 1
     )
-    select cluster, is_enabled from clusters`;
+    select enabled, inside, token from clusters`;
   const names = [receiverHash(receiver), Buffer.from(receiver), Buffer.from(sqlTransactionSenderKey)];
-  let clusters: readonly Row[];
-  try {
-    clusters = await runStatement(target, text, [clusterName ?? null, ...names, content]);
-  } catch (cause) {
-    // Other errors stay as the driver threw them, so that the application's own retry logic recognizes them.
-    if (!missingTableSqlStates.has(systemCode(cause))) throw cause;
-    const message = `schema: the schema "${schema}" has no message queue. Check the schema and the database, and start one node of this release with db.state to create the tables.`;
-    throw new ActorError('ACTOR_CONFIG_INVALID', message, {
-      cause,
-      details: { path: 'schema' },
-      outcome: 'none',
-    });
-  }
-  if (clusters.length !== 1) throw unknownClusterError(schema, clusterName, clusters.length);
-  // An ORM may convert the names of columns to camel case.
-  if ((clusters[0]?.['is_enabled'] ?? clusters[0]?.['isEnabled']) !== true) {
+  const tryInsert = async (token: unknown): Promise<Row> => {
+    let rows: readonly object[];
+    try {
+      ({ rows } = await client.query(text, [token, clusterName ?? null, ...names, content]));
+    } catch (cause) {
+      // Other errors stay as the driver threw them, so that the application's own retry logic recognizes them.
+      throw missingTableSqlStates.has(systemCode(cause)) ? missingQueueError(schema, cause) : cause;
+    }
+    if (rows.length !== 1) throw unknownClusterError(schema, clusterName, rows.length);
+    const row = rows[0] as Row;
+    if (row['enabled'] === true) return row;
     const message = `The cluster's data in the schema "${schema}" has a format without a message queue. Start one node of this release with db.state, which converts it.`;
     throw new ActorError('ACTOR_PROTOCOL_MISMATCH', message, { outcome: 'none' });
-  }
+  };
+  const first = await tryInsert(null);
+  if (first['inside'] !== true && (await tryInsert(first['token']))['inside'] !== true)
+    throw noTransactionError('is not inside a transaction');
 }
 
-/**
- * Returns whether a client is a `pg.Pool` of any version, with the original `query` method. An application's own
- * method may choose a transaction on purpose, so it is never bypassed.
- */
-function isPool(client: Queryable): client is Queryable & Pool {
-  for (let type = Reflect.getPrototypeOf(client); type !== null; type = Reflect.getPrototypeOf(type))
-    if (Object.hasOwn(type, 'totalCount'))
-      return 'connect' in type && Reflect.get(type, 'query') === Reflect.get(client, 'query');
-  return false;
+function noTransactionError(problem: string): ActorError {
+  const message = `client: the client of db.outbox ${problem}, so a rollback could not withdraw the message. Pass the connection that has run BEGIN, and await the message before COMMIT; ${upgradeHint('failures')}.`;
+  return new ActorError('ACTOR_CONFIG_INVALID', message, { details: { path: 'client' }, outcome: 'none' });
 }
 
-/** Runs a statement in the client's transaction. On a pool, the statement is committed on its own. */
-async function runStatement(
-  { client, logger }: OutboxTarget,
-  text: string,
-  values: unknown[],
-): Promise<readonly Row[]> {
-  if (!isPool(client)) return (await client.query(text, values)).rows as readonly Row[];
-  // The pool's own timeouts apply, as they do to the application's other statements.
-  const connection = await checkOutIdleConnection(client, { logger, withTimeout: (response) => response });
-  try {
-    const { rows } = await rejectCancelledWait(connection, () => connection.query(text, values));
-    connection.release();
-    return rows;
-  } catch (error) {
-    connection.release(error as Error);
-    throw error;
-  }
+function missingQueueError(schema: string, cause: unknown): ActorError {
+  const message = `schema: the schema "${schema}" has no message queue. Check the schema and the database, and start one node of this release with db.state to create the tables.`;
+  return new ActorError('ACTOR_CONFIG_INVALID', message, {
+    cause,
+    details: { path: 'schema' },
+    outcome: 'none',
+  });
 }
 
 function unknownClusterError(schema: string, clusterName: string | undefined, matches: number): ActorError {

@@ -1,11 +1,10 @@
-import { type Logger, protocol, silentLogger, systemRuntime, tell } from '@actor/core';
+import { type Logger, silentLogger, systemRuntime } from '@actor/core';
 import { Pool, type PoolClient } from 'pg';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import { Database } from '../src/connection/database.ts';
 import type { Connection, Pool as AnyPool } from '../src/connection/pool.ts';
 import { ReservedConnection } from '../src/connection/reserved-connection.ts';
-import { postgres } from '../src/index.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 
 const runtime = systemRuntime();
@@ -132,30 +131,6 @@ describe.skipIf(!hasPostgres)("the connections of an application's pool", () => 
         expect(await items()).toEqual([]);
       },
     );
-  });
-
-  test.each(mistakes)(
-    'db.outbox commits its message on a pool whose connection has %s',
-    async (_, mistake) => {
-      const { pool, releaseAfter, warn } = setUp((given) => given);
-      const db = postgres({ pool });
-      const store = db.state({ runtime, clusterName: 'test', logger: { ...silentLogger, warn } } as never);
-      await store.start();
-      onTestFinished(() => store.stop());
-      await releaseAfter(mistake);
-      await db.outbox(pool, protocol('mail', { send: tell() }), 'bob').tell.send();
-      const { rowCount } = await observer.query('delete from actor.entity_message');
-      expect([rowCount, warn.mock.calls.length]).toEqual([1, 1]);
-    },
-  );
-
-  test("db.outbox uses the application's own query method of a pool", async () => {
-    const query = vi.fn(async () => ({ rows: [{ is_enabled: true }] }));
-    const pool = Object.assign(setUp((given) => given).pool, { query });
-    await postgres({ pool })
-      .outbox(pool, protocol('mail', { send: tell() }), 'bob')
-      .tell.send();
-    expect(query).toHaveBeenCalledOnce();
   });
 
   test('an idle connection of pg needs no extra statement', async () => {

@@ -328,8 +328,58 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
       expect(await queue.heads('', 9)).toMatchObject([{ receiver: 'mail/bob\0', count: 3 }]);
     });
 
+    test('a pool, and any client outside a transaction, is rejected and queues nothing', async () => {
+      await (await open('outside')).stop();
+      const [db, client] = [postgres({ schema: 'outside' }), await connect()];
+      const invalid = { code: 'ACTOR_CONFIG_INVALID', details: { path: 'client' }, outcome: 'none' };
+      // @ts-expect-error A pool runs no transaction.
+      expect(() => db.outbox(pool, Mail, 'bob')).toThrow(/is a pool.*UPGRADING/);
+      const query = (text: string, values: unknown[]) => pool.query(text, values);
+      for (const outside of [client, { query }])
+        await expect(db.outbox(outside, Mail, 'bob').tell.paid(1)).rejects.toMatchObject(invalid);
+      await client.query('begin; create table outside.note (); commit');
+      await expect(db.outbox(client, Mail, 'bob').tell.paid(1)).rejects.toMatchObject(invalid);
+      expect(await sql('select from outside.entity_message')).toEqual([]);
+    });
+
+    test('a message that outlasts its transaction does not join the next one', async () => {
+      await (await open('next')).stop();
+      const client = await connect();
+      const query = async (text: string, values: unknown[]) => {
+        const result = await client.query(text, values);
+        await client.query('rollback');
+        await client.query('begin; select pg_current_xact_id()');
+        return result;
+      };
+      await client.query('begin');
+      const sending = postgres({ schema: 'next' }).outbox({ query }, Mail, 'bob').tell.paid(1);
+      await expect(sending).rejects.toThrow('is not inside a transaction');
+      await client.query('rollback');
+    });
+
+    test('concurrent messages keep their order, and cost one statement each once the transaction has written', async () => {
+      const { queue } = await open('once');
+      const client = await connect();
+      let previous = client.query('begin');
+      const query = vi.fn(
+        (text: string, values: unknown[]) => (previous = previous.then(() => client.query(text, values))),
+      );
+      const { tell: mail } = postgres({ schema: 'once' }).outbox({ query }, Mail, 'bob');
+      await Promise.all([mail.paid(1), mail.paid(2), mail.paid(3)]);
+      query.mockClear();
+      await mail.paid(4);
+      await client.query('commit');
+      expect(query).toHaveBeenCalledOnce();
+      const sent = (await queue.read('mail/bob', page)).map(({ content }) =>
+        new TaggedJson().decode(content),
+      );
+      expect(sent).toMatchObject([1, 2, 3, 4].map((payload) => ({ payload })));
+    });
+
     test('a start is queued with its user', async () => {
-      const query = vi.fn((_: string, __: unknown[]) => Promise.resolve({ rows: [{ is_enabled: true }] }));
+      const query = vi.fn((_: string, __: unknown[]) =>
+        Promise.resolve({ rows: [{ enabled: true, inside: true }] }),
+      );
       await postgres({})
         .outbox({ query }, Mail, 'bob')
         .start({ at: new Date(7) }, { subject: 'ann' });
@@ -341,7 +391,9 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
 
     test('a message is queued with its version', async () => {
       const NewMail = protocol('mail', { paid: tell({ version: 2, migrate: (sum: number) => ({ sum }) }) });
-      const query = vi.fn((_: string, __: unknown[]) => Promise.resolve({ rows: [{ is_enabled: true }] }));
+      const query = vi.fn((_: string, __: unknown[]) =>
+        Promise.resolve({ rows: [{ enabled: true, inside: true }] }),
+      );
       await postgres({}).outbox({ query }, NewMail, 'bob').tell.paid({ sum: 5 });
       expect(String(query.mock.lastCall?.[1].at(-1))).toBe('{"name":"paid@2","payload":{"sum":5}}');
     });
@@ -365,8 +417,12 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     });
 
     test('db.outbox rejects a message unless it can identify one cluster with an enabled queue', async () => {
-      const send = (clusterName?: string) =>
-        postgres({ schema: 'late' }).outbox(pool, Counter, '1', { clusterName }).tell.add(1);
+      const client = await connect();
+      const send = async (clusterName?: string) => {
+        await client.query('begin');
+        const outbox = postgres({ schema: 'late' }).outbox(client, Counter, '1', { clusterName });
+        await outbox.tell.add(1).finally(() => client.query('commit'));
+      };
       await expect(send()).rejects.toThrow('has no message queue');
       await earlier('late');
       await expect(send()).rejects.toThrow('has no message queue');

@@ -23,8 +23,9 @@ const mail = durable(Mail, {
 
 test('db.outbox delivers the messages of committed transactions in order, including those sent before a node started', async () => {
   const db = fakePostgres();
-  const pool = {};
-  await Promise.all(['first', 'second'].map((text) => db.outbox(pool, Mail, 'bob').tell.send(text)));
+  const client = {};
+  expect(() => db.outbox({ totalCount: 0 }, Mail, 'bob')).toThrow('is a pool');
+  await Promise.all(['first', 'second'].map((text) => db.outbox(client, Mail, 'bob').tell.send(text)));
   await db.once('committed', (tx) => db.outbox(tx, Mail, 'bob').tell.send(3n));
   const rolledBack = db.once('rolled back', async (tx) => {
     await db.outbox(tx, Mail, 'bob').tell.send('never');

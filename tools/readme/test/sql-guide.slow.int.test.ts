@@ -5,6 +5,8 @@ import { ClusterManager } from '@actor/cluster';
 import { ask, durable, protocol, silentLogger, tell } from '@actor/core';
 import type { Committable, Postgres } from '@actor/postgres';
 import { memory, memoryFabric } from '@actor/transport-memory';
+import { drizzle } from 'drizzle-orm/node-postgres';
+import { CamelCasePlugin, CompiledQuery, Kysely, PostgresDialect } from 'kysely';
 import type { Pool } from 'pg';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
@@ -62,7 +64,7 @@ async function start() {
   });
   const wallets = cluster.entities(wallet, { store: db.state, shards: 1 });
   await cluster.start();
-  return { pool, recipes, cluster, wallets, starts };
+  return { db, pool, recipes, cluster, wallets, starts };
 }
 
 describe.skipIf(!hasPostgres)('the SQL guide', () => {
@@ -109,5 +111,22 @@ describe.skipIf(!hasPostgres)('the SQL guide', () => {
     await expect(shop.recipes[orm].signUp(`${orm} deferred`)).rejects.toThrow(/commit|unique/);
     const queued = (name: string) => count('actor.entity_message where receiver', `wallet/${orm} ${name}`);
     expect([await queued('ada'), await queued('deferred')]).toEqual([1, 0]);
+  });
+
+  test('db.outbox rejects Drizzle’s and Kysely’s handles outside a transaction', async () => {
+    const { db, pool } = shop;
+    const kysely = new Kysely({ dialect: new PostgresDialect({ pool }), plugins: [new CamelCasePlugin()] });
+    const send = (through: Pick<typeof kysely, 'executeQuery'>) => {
+      const query = (sql: string, values: unknown[]) =>
+        through.executeQuery<object>(CompiledQuery.raw(sql, values));
+      return db.outbox({ query }, Wallet, 'outside').tell.bonus(1);
+    };
+    await shop.cluster.stop();
+    // @ts-expect-error Drizzle's client is the pool.
+    expect(() => db.outbox(drizzle({ client: pool }).$client, Wallet, 'outside')).toThrow('is a pool');
+    await expect(send(kysely)).rejects.toThrow('is not inside a transaction');
+    await expect(kysely.connection().execute(send)).rejects.toThrow('is not inside a transaction');
+    await kysely.transaction().execute(send);
+    expect(await count('actor.entity_message where receiver', 'wallet/outside')).toBe(1);
   });
 });

@@ -58,7 +58,9 @@ async function writeWaitingMessages({ wallets, db }: ShopNode, location: string)
   if (db === undefined) return;
   const client = new pg.Client(location);
   await client.connect();
+  await client.query('begin');
   await db.outbox(client, Payee, 'sql', { clusterName: 'bank' }).tell.credit({ amount: 8, profile });
+  await client.query('commit');
   await client.end();
 }
 

@@ -112,10 +112,6 @@ export class Database {
     return this.#options.pool;
   }
 
-  get logger(): Logger | undefined {
-    return this.#options.logger;
-  }
-
   /**
    * Runs a single statement.
    * @throws {@link ActorError} with `outcome: 'none'` if the statement certainly had no effect.

@@ -11,7 +11,6 @@ import type { Connection, Pool } from './pool.ts';
 export type TransactionStatus = 'idle' | 'open' | 'failed';
 
 export interface IdleConnectionOptions {
-  /** Without a logger, a closed connection is reported as a process warning. */
   readonly logger: Logger | undefined;
   /** Adds a timeout to the wait for the server's response. */
   readonly withTimeout: <T>(response: Promise<T>) => Promise<T>;
@@ -72,9 +71,7 @@ export async function checkOutIdleConnection(
     connection.release(new Error('The connection was returned to the pool inside a transaction.'));
     const warning =
       'closed a PostgreSQL connection that was returned to the pool inside a transaction; run COMMIT or ROLLBACK before release()';
-    // oxlint-disable-next-line no-restricted-globals -- a process without a node has no logger
-    if (logger === undefined) process.emitWarning(warning, 'OpenTransactionWarning');
-    else logger.warn({ status }, warning);
+    logger?.warn({ status }, warning);
   }
   const message = `The pool returned ${checkOutAttemptsMax} connections in a row that were inside a transaction. Run COMMIT or ROLLBACK before release().`;
   throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', message, { outcome: 'none' });
