@@ -153,12 +153,11 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   }
 
   /**
-   * Checks the permissions of one user again, on every gateway with the same name. It runs `to` and `allow`
-   * for the user's open streams and subscriptions, and ends those that are denied. Once the promise resolves,
-   * the ended streams and subscriptions receive no further values. The user's sessions and other calls are
-   * not affected.
-   * @throws {@link ActorError} if a gateway has not confirmed within 15 seconds. All other gateways have
-   * finished by then, and it is safe to call again. ACTOR_NODE_NOT_STARTED if this gateway is not open.
+   * Checks the credentials and permissions of one user again, on every gateway with the same name. It runs
+   * `authenticate` as `recheckMs` does, and `to` and `allow` for the user's open streams and subscriptions. Once the
+   * promise resolves, the sessions, streams and subscriptions that were denied receive no further values.
+   * @throws {@link ActorError} if `authenticate` failed, or a gateway has not confirmed within 15 seconds. All other
+   * gateways have finished by then, and it is safe to call again. ACTOR_NODE_NOT_STARTED if this gateway is not open.
    *
    * @example
    * await db.removeMember('lobby', 'ada');

@@ -40,7 +40,9 @@ const logTextByLimit = {
   nameMaxChars: 'a call was rejected because a name or key is too long',
   payloadDepthMax: 'a call was rejected because its payload is nested too deeply',
   decisionMs: 'a call was rejected because to() or allow() took too long',
-  authenticateMs: 'a client was rejected because authenticate() took too long',
+  authenticateMs: 'a client was rejected or not checked again, because authenticate() took too long',
+  outageMaxMs:
+    'a session or an event stream permits nothing, because authenticate() has been failing for too long',
   unreadMaxBytes: 'a topic value was skipped because the subscriber is lagging',
   readyHoldMs: 'a subscription was not ready in time, so later calls of its client stopped waiting for it',
   replyHoldMs: "a client's views did not catch up with a reply in time, so they were marked as stale",

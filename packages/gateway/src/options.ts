@@ -35,7 +35,8 @@ export interface GatewayOptions<U extends User = User> {
   /**
    * Identifies a client's user from `{ token, cookies, headers }`. It returns `{ subject, expiresAtMs? }`
    * with any fields of your own, or undefined to reject the client. It is called for each connection, each
-   * token refresh and each HTTP request.
+   * token refresh and each HTTP request. Unless it returns `expiresAtMs`, it is called again with the same
+   * credentials every `recheckMs`.
    */
   readonly authenticate: Authenticate<U>;
   /**
@@ -147,7 +148,7 @@ export interface GatewayOptions<U extends User = User> {
   readonly sessionsMax?: number | undefined;
   /**
    * The maximum number of connections that may be waiting for authentication. The same limit applies
-   * separately to HTTP requests.
+   * separately to HTTP requests, and to the periodic calls of `authenticate`, which wait at the limit.
    * @defaultValue 1,000
    */
   readonly handshakesMax?: number | undefined;
@@ -167,7 +168,8 @@ export interface GatewayOptions<U extends User = User> {
    */
   readonly beatMs?: number | undefined;
   /**
-   * How often `to` and `allow` run again for open streams, watches and subscriptions, in milliseconds.
+   * How often `authenticate` runs again for sessions and event streams, and `to` and `allow` for open streams, watches
+   * and subscriptions, in milliseconds.
    * @defaultValue 60,000
    */
   readonly recheckMs?: number | undefined;

@@ -12,7 +12,7 @@ import {
   tooManyHandshakesError,
   unavailable,
 } from './access/failures.ts';
-import { Authenticator, type RequestHeaders } from './access/authenticator.ts';
+import { authenticateFailedError, Authenticator, type RequestHeaders } from './access/authenticator.ts';
 import { Authorizer } from './access/authorizer.ts';
 import type { Connection } from './connection.ts';
 import type { GatewayContext } from './context.ts';
@@ -107,12 +107,8 @@ export class GatewayService {
   }
 
   async recheck(subject: string): Promise<void> {
-    const local = this.#recheckLocally(subject);
-    try {
-      await this.#relay.recheck(subject);
-    } finally {
-      await local;
-    }
+    const results = await Promise.allSettled([this.#recheckLocally(subject), this.#relay.recheck(subject)]);
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
   }
 
   drain(drainMs: number): void {
@@ -206,11 +202,16 @@ export class GatewayService {
     this.requests.end(error, subject);
   }
 
-  #recheckLocally(subject: string): Promise<void> {
+  /** @throws {@link ActorError} if `authenticate` failed, because the user's credentials may then be revoked. */
+  async #recheckLocally(subject: string): Promise<void> {
     const { authorizer, sessions } = this.#context;
-    return authorizer.pendingDecisions.recheck(subject, () =>
-      Promise.all([sessions.recheck(subject), this.requests.recheck(subject)]),
+    const results: boolean[] = [];
+    await authorizer.pendingDecisions.recheck(subject, async () =>
+      results.push(
+        ...(await Promise.all([sessions.recheck(subject), this.requests.recheck(subject)])).flat(),
+      ),
     );
+    if (results.includes(false)) throw authenticateFailedError();
   }
 
   /**

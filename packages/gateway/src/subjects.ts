@@ -8,7 +8,7 @@ import type { Settings } from './options.ts';
 interface SubjectSession {
   readonly isDisconnected: boolean;
   end(error?: ActorError): void;
-  recheck(): Promise<void>;
+  recheck(): Promise<boolean>;
 }
 
 interface SharedBudget {

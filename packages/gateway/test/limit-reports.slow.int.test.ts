@@ -121,6 +121,15 @@ const overWebSocket: readonly Scenario<World>[] = [
     },
   ],
   [
+    'outageMaxMs',
+    { recheckMs: 100_000, beatMs: 3_600_000 },
+    async (world) => {
+      await world.raw();
+      world.authenticate = () => Promise.reject(new Error('The provider is down.'));
+      await world.pass(1_020_000);
+    },
+  ],
+  [
     'windowBytes',
     {},
     async (world) => {

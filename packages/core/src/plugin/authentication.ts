@@ -31,7 +31,7 @@ export interface User {
   readonly subject: string;
   /**
    * When the credentials expire, in milliseconds since the Unix epoch (a JWT's `exp` times 1,000). If
-   * omitted, they never expire.
+   * omitted, a gateway authenticates them again periodically. A token that is valid only once therefore needs it.
    */
   readonly expiresAtMs?: number | undefined;
 }

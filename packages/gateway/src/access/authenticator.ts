@@ -5,6 +5,7 @@
 import type { RefusalReason } from '@actor/client/wire';
 import { type ActorError, type Counter, type Credentials, isActorError, type User } from '@actor/core';
 import { authenticated, credentialsOf, isOwnOrigin } from '@actor/core/internal';
+import { Semaphore } from '@actor/core/plugin';
 import type { GatewayContext } from '../context.ts';
 import { parseOrigin } from '../options.ts';
 import { publicError } from './failures.ts';
@@ -25,7 +26,19 @@ const tokenRejectedReason: RefusalReason = 'token-rejected';
 export const isTokenRejected = (error: ActorError): boolean =>
   error.details['reason'] === tokenRejectedReason;
 
+export const authenticateFailedError = (outcome: 'none' | 'unknown' = 'none'): ActorError =>
+  publicError('ACTOR_UNAUTHENTICATED', 'authenticate() failed at the gateway.', { retryable: true, outcome });
+
+export const userChangedError = (): ActorError =>
+  publicError(
+    'ACTOR_UNAUTHENTICATED',
+    'The signed-in user has changed, and this client belongs to the previous one. Reload the page, or create a new client.',
+    { details: { reason: 'user-changed' satisfies RefusalReason } },
+  );
+
 export class Authenticator {
+  /** Limits the periodic calls of `authenticate` that run at once. Each login has at most one that waits. */
+  readonly periodicChecks: Semaphore;
   readonly #context: GatewayContext;
   readonly #allowedOrigins: ReadonlySet<unknown>;
   readonly #loggedOrigins = new Set<string>();
@@ -38,6 +51,7 @@ export class Authenticator {
 
   constructor(context: GatewayContext) {
     this.#context = context;
+    this.periodicChecks = new Semaphore(context.settings.handshakesMax);
     this.#allowedOrigins = new Set(context.settings.origins.map(parseOrigin));
     this.#rejectionCounter = context.metrics.counter(
       'actor_gateway_refusals_total',
@@ -97,9 +111,7 @@ export class Authenticator {
       const max = isActorError(error) ? error.details['authenticateMs'] : undefined;
       if (max !== undefined) limits.recordHit('authenticateMs', { max });
       clientLog.error({ err: error, hint: invalidTokenHint }, 'failed to authenticate a client');
-      throw publicError('ACTOR_UNAUTHENTICATED', 'authenticate() failed at the gateway.', {
-        retryable: true,
-      });
+      throw authenticateFailedError();
     } finally {
       this.#signOutsDuringAuthentication.delete(ended);
     }

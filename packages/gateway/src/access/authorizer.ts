@@ -6,8 +6,10 @@ import { type ClientTarget, isThenable, type Method, shortHash } from '@actor/co
 import { conform, withTimeout } from '@actor/core/plugin';
 import type { GatewayContext } from '../context.ts';
 import { markCausedByLimit } from '../limits.ts';
+import { authenticateFailedError } from './authenticator.ts';
 import type { ExposedMessage, ExposedTopic } from './exposures.ts';
 import { forbiddenError, invalidPayloadError, publicError, unavailable } from './failures.ts';
+import type { Login } from './login.ts';
 import { PendingDecisions } from './pending-decisions.ts';
 
 const decisionTimeoutMs = 5_000;
@@ -76,10 +78,12 @@ export class Authorizer {
 
   /**
    * Checks that the user may still read an open stream from the actor `ref`.
-   * @throws the errors of {@link authorizeCall}, and a retryable error if `to` returns a different actor than
-   * before.
+   * @throws the errors of {@link authorizeCall}, and a retryable error if the login is suspended or `to` returns a
+   * different actor than before.
    */
-  async reauthorizeStream(exposed: ExposedMessage, user: User, key: string, ref: ActorRef): Promise<void> {
+  async reauthorizeStream(exposed: ExposedMessage, login: Login, key: string, ref: ActorRef): Promise<void> {
+    if (login.isSuspended) throw authenticateFailedError('unknown');
+    const { user } = login;
     const { address } = await this.authorizeCall(exposed, user, key).catch((error: ActorError) => {
       // The stream's handler has already started. The error's outcome must therefore be
       // `unknown`, because `none` would tell the client that the call never ran.
@@ -104,6 +108,12 @@ export class Authorizer {
     );
     const isAllowed = await this.pendingDecisions.track(user.subject, decision);
     if (isAllowed === undefined) throw forbiddenError(topic.name);
+  }
+
+  /** Checks that the user may still have an open subscription. */
+  async reauthorizeSubscription(exposed: ExposedTopic, login: Login, key: string): Promise<void> {
+    if (login.isSuspended) throw authenticateFailedError();
+    await this.authorizeSubscription(exposed, login.user, key);
   }
 
   /**

@@ -16,8 +16,8 @@ export interface OpenRequest {
   readonly isView: boolean;
   readonly response: ServerResponse;
   readonly controller: AbortController;
-  /** Checks the user's permission again. It is set once an event stream has opened. */
-  checkPermission?: () => Promise<void>;
+  /** It is set once an event stream has opened. See `HttpCall.onStream`. */
+  recheck?: () => Promise<boolean>;
 }
 
 interface Quota {

@@ -30,6 +30,7 @@ import {
   unavailable,
 } from '../access/failures.ts';
 import { toDeduplicationKey, requireShortString } from '../access/authorizer.ts';
+import type { Login } from '../access/login.ts';
 import { parsePayload } from '../access/payload.ts';
 import { isNotDurableError, toAskKey } from '../access/reliable-asks.ts';
 import { describeExcess, markCausedByLimit, type Limit } from '../limits.ts';
@@ -189,11 +190,11 @@ export class SessionCalls implements ServingLine {
   }
 
   /** Ends the streams that the user is no longer allowed to read. */
-  async recheck(): Promise<void> {
+  async recheck(login: Login): Promise<void> {
     const checks = [...this.#openCalls.values()].map(async ({ sink, exposed, key, ref }) => {
       if (sink.kind !== 'stream') return;
       await this.#context.authorizer
-        .reauthorizeStream(exposed, this.#caller.user, key, ref)
+        .reauthorizeStream(exposed, login, key, ref)
         .catch((error: ActorError) => {
           if (!sink.closed) sink.breakOff(error);
         });

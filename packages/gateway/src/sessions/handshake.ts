@@ -7,6 +7,7 @@ import type { AccessContext } from '../access/access.ts';
 import { badFrameError, tooManyHandshakesError, unavailable } from '../access/failures.ts';
 import type { RequestHeaders } from '../access/authenticator.ts';
 import { negotiateVersion } from '../access/client-version.ts';
+import { Login } from '../access/login.ts';
 import { closeCodes, type Connection, type ConnectionListener } from '../connection.ts';
 import { markCausedByLimit } from '../limits.ts';
 import { readFrame } from './frame.ts';
@@ -129,7 +130,8 @@ export class Handshake implements ConnectionListener {
     await authenticator.authenticate(authenticator.readCredentials(headers, token), (user) => {
       if (this.#isFinished) return;
       requireExpectedUser(fields, version, user);
-      sessions.attachConnection(connection, user, headers, { version, resume, backlog });
+      const login = new Login(this.#context, user, headers, token);
+      sessions.attachConnection(connection, login, { version, resume, backlog });
       this.#isFinished = true;
     });
   }

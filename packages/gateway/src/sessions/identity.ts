@@ -2,9 +2,9 @@
 // refuses the connection if `authenticate` returns another user. The check needs no state, so it also holds on a node that has just started.
 
 import { createHash } from 'node:crypto';
-import type { RefusalReason } from '@actor/client/wire';
 import type { ActorError, User } from '@actor/core';
-import { badFrameError, toFailure, publicError } from '../access/failures.ts';
+import { userChangedError } from '../access/authenticator.ts';
+import { badFrameError, toFailure } from '../access/failures.ts';
 import type { Frame } from './frame.ts';
 
 /**
@@ -16,13 +16,6 @@ export const hashSubjectToUserId = (subject: string): string =>
   // Hash the string as UTF-16. UTF-8 would encode all unpaired surrogates as the same bytes, so two different
   // subjects could get the same hash.
   createHash('sha256').update(`actor.v1 ${subject}`, 'utf16le').digest().toString('base64url', 0, 16);
-
-export const userChangedError = (): ActorError =>
-  publicError(
-    'ACTOR_UNAUTHENTICATED',
-    'The signed-in user has changed, and this client belongs to the previous one. Reload the page, or create a new client.',
-    { details: { reason: 'user-changed' satisfies RefusalReason } },
-  );
 
 /** Extracts the opaque user id from the end of a session id. In version 8, a hello may have that in place of `identity`. */
 const identityFromSessionId = (session: unknown): string | undefined =>

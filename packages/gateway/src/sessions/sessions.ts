@@ -1,16 +1,15 @@
 // Manages the sessions on this node. A single timer drives all of them.
 
-import type { ActorError, Timer, User } from '@actor/core';
+import type { ActorError, Timer } from '@actor/core';
 import { Deadlines } from '@actor/core/internal';
 import { publicError, shuttingDownError, unavailable } from '../access/failures.ts';
-import type { RequestHeaders } from '../access/authenticator.ts';
+import type { Login } from '../access/login.ts';
 import type { Connection } from '../connection.ts';
 import { randomId } from '../context.ts';
 import type { ViewsContext } from '../views/shared-views.ts';
 import { Broadcasts } from './broadcasts.ts';
 import { CatchUpAllowances } from './catch-up.ts';
 import { hashSubjectToUserId } from './identity.ts';
-import { Login } from './login.ts';
 import { Session, type SessionContext } from './session.ts';
 
 /** The fields of a hello frame with which a client resumes a session. */
@@ -82,13 +81,8 @@ export class Sessions {
    * Attaches the connection to the session that it resumes, or to a new session.
    * @throws {@link ActorError} the error with which to refuse the client.
    */
-  attachConnection(
-    connection: Connection,
-    user: User,
-    headers: RequestHeaders,
-    { version, resume, backlog }: SessionRequest,
-  ): void {
-    const login = new Login(user, headers, this.#context.runtime.wallMs());
+  attachConnection(connection: Connection, login: Login, { version, resume, backlog }: SessionRequest): void {
+    const { user } = login;
     const existing = resume && this.#sessionsById.get(resume.session);
     const connect = (session: Session): void =>
       session.connect(connection, version, login, this.#allowances.begin(user.subject, backlog));
@@ -117,8 +111,9 @@ export class Sessions {
     this.#tick();
   }
 
-  async recheck(subject: string): Promise<void> {
-    await Promise.all(this.#context.subjects.get(subject).sessions.map((session) => session.recheck()));
+  /** Rechecks each session of the user. A result is false if `authenticate` failed. */
+  recheck(subject: string): Promise<readonly boolean[]> {
+    return Promise.all(this.#context.subjects.get(subject).sessions.map((session) => session.recheck()));
   }
 
   /** Ends the sessions of one subject, or all sessions. */

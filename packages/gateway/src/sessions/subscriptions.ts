@@ -6,6 +6,7 @@ import type { AccessContext } from '../access/access.ts';
 import type { ExposedTopic } from '../access/exposures.ts';
 import { publicError } from '../access/failures.ts';
 import { requireShortString } from '../access/authorizer.ts';
+import type { Login } from '../access/login.ts';
 import type { Broadcast, Broadcasts, BroadcastListener } from './broadcasts.ts';
 import type { CallerSession } from './calls.ts';
 import type { QueuedCall } from './queued-call.ts';
@@ -146,16 +147,14 @@ export class Subscriptions implements BroadcastListener {
   }
 
   /** Ends the subscriptions that the user is no longer allowed to have. */
-  async recheck(): Promise<void> {
+  async recheck(login: Login): Promise<void> {
     const checks = this.#openSubscriptions.map((subscription) => {
       const { id, exposed, key } = subscription;
-      return this.#context.authorizer
-        .authorizeSubscription(exposed, this.#subscriber.user, key)
-        .catch((error: unknown) => {
-          if (!this.#openSubscriptions.includes(subscription)) return;
-          this.cancel(id);
-          this.#subscriber.sendError(id, error);
-        });
+      return this.#context.authorizer.reauthorizeSubscription(exposed, login, key).catch((error: unknown) => {
+        if (!this.#openSubscriptions.includes(subscription)) return;
+        this.cancel(id);
+        this.#subscriber.sendError(id, error);
+      });
     });
     await Promise.all(checks);
   }
