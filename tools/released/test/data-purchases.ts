@@ -1,6 +1,6 @@
 // The tests of the stored data for replies and strict runs. `data/write-purchases.ts` shows what their data contains.
 
-import { reliable } from '@actor/core';
+import { reliable, withHeaders } from '@actor/core';
 import { expect, test } from 'vitest';
 import { withPurchases } from '../data/deployment.ts';
 import type { Observed } from '../data/fixture.ts';
@@ -23,6 +23,11 @@ export function testReplies({ node }: OpenCopy): void {
       code: 'ACTOR_KEY_REUSED',
     });
     expect(await till('keyed').entries(undefined, longTimeout)).toEqual([5, 7]);
+  });
+
+  test('a reply that was stored without its user also answers a repeat that has a subject', async () => {
+    const { ask } = reliable(withHeaders(withPurchases(node()).tills.get('keyed'), { subject: 'ada' }));
+    expect(await ask.add({ cents: 5 }, withKey('add-5'))).toBe(5);
   });
 
   test('unusual values are unchanged in a state and a stored reply, and match the payload of a repeated ask', async () => {

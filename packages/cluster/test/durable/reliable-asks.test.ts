@@ -1,4 +1,4 @@
-import { actor, ask, durable, memoryStateStore, protocol, refuse, reliable } from '@actor/core';
+import { actor, ask, durable, memoryStateStore, protocol, refuse, reliable, withHeaders } from '@actor/core';
 import { expect, test, vi } from 'vitest';
 import { World } from '../world.ts';
 import { Box, type Context, open, type Setup, Witness, writeMs } from './harness.ts';
@@ -94,6 +94,27 @@ test('the same key with another payload is rejected', async () => {
   const { keyed, all, stored } = await openBox();
   expect(await all(keyed(add)('a'), keyed(add)('a'))).toMatchObject([1, { code: 'ACTOR_KEY_REUSED' }]);
   expect(await stored()).toMatchObject({ n: 1 });
+});
+
+test.each([
+  ['ada', 'bob'],
+  ['ada', undefined],
+  [undefined, 'bob'],
+])('the key of the subject %s has no effect for %s, who does not get its reply', async (first, second) => {
+  const { boxes, register, all, stored } = await openBox();
+  const at = register(add);
+  const send = (subject: string | undefined) =>
+    reliable(withHeaders(boxes.get('x'), subject === undefined ? {} : { subject })).ask.act(at, { key: '1' });
+  const expected = [
+    1,
+    { code: 'ACTOR_KEY_REUSED', message: expect.stringContaining('subject') as string },
+    1,
+  ];
+  // The first round finds the reply before it is written, and the second one after a reload.
+  for (let round = 0; round < 2; round += 1) {
+    expect(await all(send(first), send(second), send(first))).toMatchObject(expected);
+    expect(await stored()).toMatchObject({ n: 1 });
+  }
 });
 
 test.each([

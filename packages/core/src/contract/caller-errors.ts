@@ -308,8 +308,15 @@ export function notDurableError(actor: string, { name }: Pick<Method, 'name'>): 
   });
 }
 
-export function keyReusedError(actor: string, method: string): ActorError {
-  const why = `${actor} has already handled "${method}" with this key and a different payload. Use a new key for a new request.`;
+export function keyReusedError(
+  actor: string,
+  method: string,
+  use: 'other-payload' | 'other-user',
+): ActorError {
+  const why =
+    use === 'other-payload'
+      ? `${actor} has already handled "${method}" with this key and a different payload. Use a new key for a new request.`
+      : `${actor} has already handled "${method}" with this key and a different subject header. If each user makes a request of their own, put the user's id in the key. If they repeat one request, send it with one subject.`;
   return new ActorError('ACTOR_KEY_REUSED', why, { details: { actor, method } });
 }
 

@@ -18,7 +18,7 @@ export interface ReliableRef<P extends Protocol = Protocol> {
   /**
    * Asks a `durable()` entity with retries. The handler takes effect once per key, and every repeat gets the
    * reply or the refusal that was stored with its changes.
-   * @throws {@link ActorError} as `tell` does, and ACTOR_KEY_REUSED if the key was used with another payload,
+   * @throws {@link ActorError} as `tell` does, and ACTOR_KEY_REUSED if the key was used with another payload or `subject` header,
    * ACTOR_REPLY_EXPIRED if the reply is no longer stored, or ACTOR_CONFIG_INVALID for another kind of receiver.
    * @example
    * const balance = await reliable(wallets.get('ann')).ask.pay(500, { key: 'order-7' });

@@ -51,7 +51,7 @@ export interface StartResult<R = unknown> extends RunStatus<R> {
 export interface SendOptions extends WaitOptions {
   /**
    * The deduplication key, from 1 to 256 characters. The run accepts one message per key and name, and a
-   * repeated ask gets the same reply.
+   * repeated ask gets the same reply. An ask with another `subject` rejects with ACTOR_KEY_REUSED instead.
    * @defaultValue a new key for each call
    */
   readonly key?: string | undefined;

@@ -23,6 +23,8 @@ export interface Receipt {
   readonly isOfEarlierRun?: boolean | undefined;
   /** A hash of the payload, if a client sent it. */
   readonly digest?: string | undefined;
+  /** For an ask with a chosen key, the hash of its `subject`, or empty if it had none. If it is missing, the user is unknown. */
+  readonly user?: string | undefined;
   /** For a start that found a run, that run's token. */
   readonly token?: string | undefined;
 }

@@ -51,10 +51,10 @@ export function rejectExpiredRetry(runner: Runner, { retryMs, ageMs = 0 }: CallI
   throw new ActorError('ACTOR_KEY_EXPIRED', why);
 }
 
-export const keyReusedError = (runner: Runner, name: string): ActorError =>
+export const keyReusedError = (runner: Runner, name: string, differing = 'payload'): ActorError =>
   new ActorError(
     'ACTOR_KEY_REUSED',
-    `${describeRun(runner)} has received "${name}" with this key and another payload. Use a new key.`,
+    `${describeRun(runner)} has received "${name}" with this key and another ${differing}. Use a new key.`,
   );
 
 /** Returns the receipts that the id's next run takes over, because their calls may still be repeated. */

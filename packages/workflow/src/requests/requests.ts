@@ -4,6 +4,7 @@
 import { ActorError } from '@actor/core';
 import type { TakenMessage } from '@actor/core/internal';
 import { childOutcomeMessageName, hasEnded, findReceipt } from '../history/history.ts';
+import { hashUser } from '../history/starts.ts';
 import { toRunHistory } from '../replay/run-history.ts';
 import { serializedByteLength, type Serialized } from '../history/values.ts';
 import {
@@ -38,6 +39,8 @@ type MessageRequest = Omit<SendRequest, 'key'> & { readonly key?: string };
 
 const inboxMax = 1_000;
 const inboxMaxBytes = 150_000;
+
+const userOf = ({ subject }: MessageRequest): string => hashUser(subject) ?? '';
 
 /**
  * Validates and serializes the payload of a message.
@@ -126,6 +129,8 @@ export async function handleSendRequest(
   const wasDeleted =
     known?.isOfEarlierRun === true || (isEarly && isForDeletedRun(runner, request, known !== undefined));
   const receipt = isEarly && !wasDeleted ? undefined : known;
+  if (receipt?.user !== undefined && receipt.user !== userOf(request))
+    throw keyReusedError(runner, name, 'subject');
   const isAnswered = receipt?.answer !== undefined || receipt?.isAnswerDropped === true;
   if ((isOver || wasDeleted) && (receipt === undefined || (kind === 'ask' && !isAnswered)))
     throw new WorkflowError(
@@ -192,7 +197,9 @@ function addToInbox(runner: Runner, request: MessageRequest, key: string): void 
     );
   if (history.summary.state === 'new') runner.setSummary({ state: 'new' });
   const message = { name, key, value, atMs: runner.nowMs, ...(subject && { sentBy: subject }) };
-  const call = { ...retainedUntil(runner, request), ...(digest && { digest }) };
+  // Another user can repeat only a key that the caller has chosen.
+  const user = kind === 'ask' && request.isKeyReusable === true && { user: userOf(request) };
+  const call = { ...retainedUntil(runner, request), ...(digest && { digest }), ...user };
   runner.submit({ is: 'message', message, isKeyed, call, ...(kind === 'ask' && { isAsk: true }) });
 }
 

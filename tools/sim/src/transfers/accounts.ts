@@ -9,6 +9,7 @@ import {
   type Runtime,
   type StateStore,
   type StateStoreFactory,
+  withHeaders,
 } from '@actor/core';
 import { defineAccount, defineWallet } from './durable-accounts.ts';
 import { retryDeadLetters, retryFailingMessages } from './operator.ts';
@@ -89,9 +90,12 @@ async function sendTransfer(
   }
 }
 
-async function stamp(wallet: ActorRef<typeof Wallet>, serial: number): Promise<string> {
+async function stamp(wallet: ActorRef<typeof Wallet>, serial: number, subject: string): Promise<string> {
   try {
-    return await reliable(wallet).ask.stamp(serial, { key: `${serial}`, timeoutMs });
+    return await reliable(withHeaders(wallet, { subject })).ask.stamp(serial, {
+      key: `${serial}`,
+      timeoutMs,
+    });
   } catch (error) {
     if (!isRefusal(error, Wallet, 'declined')) throw error;
     return `declined ${JSON.stringify(error.details)}`;
@@ -158,7 +162,7 @@ export function hostAccounts(
     if (call.f === 'retry dead letters') return retryDeadLetters(cluster);
     if (call.f === 'retry failing messages') return retryFailingMessages(cluster, runtime, call.account);
     if (call.f === 'delete wallet') return wallets?.delete(call.id, { timeoutMs });
-    if (call.f === 'stamp') return stamp(cluster.entities(Wallet).get(call.id), call.serial);
+    if (call.f === 'stamp') return stamp(cluster.entities(Wallet).get(call.id), call.serial, call.subject);
     const { type, id } = call.f === 'transfer' ? call.transfer.from : call.account;
     const account = accounts[type]?.get(id);
     if (account === undefined) throw new TypeError(`This node doesn't host "${type}".`);

@@ -47,6 +47,9 @@ const situationsByCode: Readonly<Record<string, Situation>> = {
   ACTOR_ASK_TIMEOUT: 'calls that timed out',
 };
 
+/** Returns true if two users may send the key of this stamp. */
+const isContested = (serial: number): boolean => serial % 4 === 0;
+
 function drawDelivery(random: RandomStream): Delivery {
   if (random.chance(0.15)) return { reliably: 'tell' };
   const delivery: Delivery = random.chance(0.25) ? { reliably: 'ask' } : {};
@@ -100,7 +103,8 @@ export class DurableCalls {
     if (route.via !== undefined) {
       const serial = this.#stamped.push(route.via) - 1;
       const recent = Math.max(0, serial - random.below(4));
-      for (const one of [serial, recent, random.below(serial + 1)]) start(this.#stamp(node, one));
+      for (const one of [serial, recent, random.below(serial + 1)]) start(this.#stamp(node, one, 'ada'));
+      if (isContested(recent)) start(this.#stamp(node, recent, 'bob'));
     }
     const errors = (await Promise.allSettled(calls)).flatMap((one) =>
       one.status === 'rejected' ? [one.reason as unknown] : [],
@@ -117,9 +121,14 @@ export class DurableCalls {
     this.#options.count('reads');
   }
 
-  async #stamp(node: TransferNode, serial: number): Promise<void> {
-    const reply = await node.callAccounts({ f: 'stamp', id: this.#stamped[serial] ?? '', serial });
-    this.#checkReply(node, `stamp ${serial}`, reply, 'repeated replies of wallets');
+  /** The user counts as part of the reply, so the check also fails if two users get the reply of one key. */
+  async #stamp(node: TransferNode, serial: number, subject: string): Promise<void> {
+    try {
+      const reply = await node.callAccounts({ f: 'stamp', id: this.#stamped[serial] ?? '', serial, subject });
+      this.#checkReply(node, `stamp ${serial}`, { subject, reply }, 'repeated replies of wallets');
+    } catch (error) {
+      if (!isContested(serial) || !isActorError(error, 'ACTOR_KEY_REUSED')) throw error;
+    }
   }
 
   /** Checks that all replies to a reliable ask are equal. */

@@ -162,7 +162,7 @@ export type TransferCall =
   | { readonly f: 'statement' | 'position'; readonly account: Address }
   | { readonly f: 'delete wallet'; readonly id: string }
   /** Sends a reliable ask to a wallet, with `serial` as its key. Returns a string that differs for each run of the handler. */
-  | { readonly f: 'stamp'; readonly id: string; readonly serial: number }
+  | { readonly f: 'stamp'; readonly id: string; readonly serial: number; readonly subject: string }
   | { readonly f: 'retry dead letters' }
   | { readonly f: 'retry failing messages'; readonly account: Address }
   | { readonly f: 'inspect stores' }

@@ -6,7 +6,13 @@
 // for their windows. It can't calculate them, because `deduplicateForMs` may have changed since they were written.
 
 import { ActorError, type ActorErrorOptions, type Runtime } from '@actor/core';
-import { type ReplyLookup, shortHash, type StoredReply, toSortedJson } from '@actor/core/internal';
+import {
+  type ReplyLookup,
+  type ReplyRequest,
+  shortHash,
+  type StoredReply,
+  toSortedJson,
+} from '@actor/core/internal';
 import { assert, type StateItems, toTaggedJson } from '@actor/core/plugin';
 import type { StateFormat } from '../persistence/state-format.ts';
 import { ItemNames, replyGeneration } from '../collections/item-names.ts';
@@ -41,6 +47,8 @@ export interface ReplyItem {
   readonly type: string;
   /** The hash of the request's payload. */
   readonly request: string;
+  /** The hash of the request's `subject` header, or empty if it had none. If it is missing, the user is unknown. */
+  readonly user?: string;
   readonly value?: unknown;
   readonly refusal?: ActorErrorOptions & { readonly message: string };
 }
@@ -71,7 +79,7 @@ export class StoredReplies {
   #unwritten: Map<string, Uint8Array> | undefined;
   readonly #windows: KeyWindows;
   /** The last ask for which `find` found no stored reply. Its handler runs next. */
-  #newAsk: { readonly receipt: string; readonly hash: string; readonly request: string } | undefined;
+  #newAsk: Readonly<Record<'receipt' | 'hash' | 'request' | 'user', string>> | undefined;
   readonly #cleanups = new WindowCleanups();
 
   constructor(context: StoredRepliesContext, entityKey: string, items: StateItems) {
@@ -89,7 +97,7 @@ export class StoredReplies {
   /** @throws if the payload is not plain data, or the stored reply can't be decoded. */
   find(
     receipt: string,
-    payload: unknown,
+    { payload, subject }: ReplyRequest,
     upcoming: (max: number) => readonly string[],
     entityId: string,
   ): ReplyLookup {
@@ -106,8 +114,11 @@ export class StoredReplies {
     if (found instanceof Promise) return found;
     if (found instanceof ActorError) throw found;
     const request = hashRequest(payload);
-    if (found === false) return void (this.#newAsk = { receipt, hash, request });
+    const user = subject === undefined ? '' : shortHash(JSON.stringify([subject]));
+    if (found === false) return void (this.#newAsk = { receipt, hash, request, user });
     const record = this.#context.payloads.decodeEvent(found) as ReplyItem;
+    // The key is not scoped to the user. Two clerks who repeat one refund would otherwise pay it twice.
+    if (user !== (record.user ?? user)) return 'other-user';
     if (record.request !== request) return 'other-payload';
     if (record.refusal === undefined) return { value: record.value };
     const { message, ...options } = record.refusal;
@@ -125,7 +136,7 @@ export class StoredReplies {
     lifetimeMs: number | undefined,
   ): EncodedReply {
     assert(this.#newAsk?.receipt === receipt, 'a reply belongs to the ask that was last found to be new');
-    const { hash, request } = this.#newAsk;
+    const { hash, request, user } = this.#newAsk;
     const refusal = error && {
       message: error.message,
       details: error.details,
@@ -133,7 +144,8 @@ export class StoredReplies {
       outcome: error.outcome,
     };
     const { type } = parseEntityKey(this.#entityKey);
-    const record: ReplyItem = refusal === undefined ? { type, request, value } : { type, request, refusal };
+    const record: ReplyItem =
+      refusal === undefined ? { type, request, user, value } : { type, request, user, refusal };
     const { payloads } = this.#context;
     const bytes = payloads.encodePayload(record);
     const storedBytes = payloads.sizeOf(bytes);

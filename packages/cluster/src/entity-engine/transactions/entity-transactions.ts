@@ -10,6 +10,7 @@ import {
   noIndexError,
   type PendingWrite,
   type ReplyLookup,
+  type ReplyRequest,
   type TransactionStore,
   type WakeOptions,
 } from '@actor/core/internal';
@@ -139,9 +140,13 @@ export class EntityTransactions implements TransactionStore {
     return this.#unwritten.some(({ content }) => content.keys.includes(receipt));
   }
 
-  findReply(receipt: string, payload: unknown, upcoming: (max: number) => readonly string[]): ReplyLookup {
+  findReply(
+    receipt: string,
+    request: ReplyRequest,
+    upcoming: (max: number) => readonly string[],
+  ): ReplyLookup {
     const { entity } = this.#target;
-    return entity.stager().replies.find(receipt, payload, upcoming, entity.entityId);
+    return entity.stager().replies.find(receipt, request, upcoming, entity.entityId);
   }
 
   getItem(collection: Collection<unknown>, key: string): Promise<unknown> {
