@@ -90,7 +90,9 @@ export const folderImports = {
       'outbox',
       'persistence',
       'queries',
+      'work',
     ],
+    'operations/work': ['context', 'entities', 'outbox', 'persistence', 'reminders'],
     'operations/export': [
       'codec',
       'collections',
@@ -119,6 +121,7 @@ export const folderImports = {
       'persistence',
       'remoting',
       'services',
+      'work',
     ],
   },
   workflow: {

@@ -29,6 +29,7 @@ export const consolePermissions: Readonly<Record<RequestName, AdminRight>> = {
   pendingMessages: 'read',
   postponedMessages: 'read',
   deadLetters: 'read',
+  findWork: 'read',
   call: 'call',
   reliableCall: 'call',
   remind: 'call',
@@ -36,6 +37,16 @@ export const consolePermissions: Readonly<Record<RequestName, AdminRight>> = {
   retryMessage: 'call',
   retryDeadLetter: 'call',
   deleteDeadLetter: 'call',
+  eraseWork: 'call',
+};
+
+/** The field that `confirm` must repeat, what that field identifies, and the words of the audit log. */
+const entityTarget = { field: 'id', noun: 'entity', action: 'calling an entity' };
+const deadLetterTarget = { field: 'messageId', noun: 'message', action: 'changing a dead letter' };
+const changeTargets: Partial<Record<RequestName, typeof entityTarget>> = {
+  retryDeadLetter: deadLetterTarget,
+  deleteDeadLetter: deadLetterTarget,
+  eraseWork: { field: 'subject', noun: 'subject', action: "erasing a subject's work" },
 };
 
 export interface ConsoleRequest {
@@ -65,8 +76,7 @@ export async function handleConsoleRequest(
   if ('status' in read) return read;
   const { confirm, once, ...question } = read.body as Readonly<Record<string, unknown>>;
   const permission = consolePermissions[name];
-  const isAboutDeadLetter = name === 'retryDeadLetter' || name === 'deleteDeadLetter';
-  const [field, noun] = isAboutDeadLetter ? ['messageId', 'message'] : ['id', 'entity'];
+  const { field, noun, action } = changeTargets[name] ?? entityTarget;
   if (permission === 'call' && !isDevelopment && (confirm === undefined || confirm !== question[field]))
     return textResponse(428, `Nothing was sent. Repeat the ${noun} id in the "confirm" field.\n`);
   const refusal =
@@ -76,11 +86,7 @@ export async function handleConsoleRequest(
   const ask = (): Promise<AdminResponse> => askNode(name, question, context);
   if (permission === 'see' || isDevelopment) return ask();
   audit.add({ console: name, ...pickAuditLogFields(name, question) });
-  if (permission === 'call')
-    return audit.track(
-      `an operator is ${isAboutDeadLetter ? 'changing a dead letter' : 'calling an entity'}`,
-      ask,
-    );
+  if (permission === 'call') return audit.track(`an operator is ${action}`, ask);
   audit.record('an operator is reading entity data');
   return ask();
 }
@@ -131,10 +137,10 @@ function rejectDuplicateRequest(once: unknown, seenRequestIds: Set<string>): Adm
 /** Returns the fields of a request that are safe to log. Payloads and search values are left out. */
 function pickAuditLogFields(
   request: RequestName,
-  { kind, id, message, name, store, messageId }: Readonly<Record<string, unknown>>,
+  { kind, id, message, name, store, messageId, subject }: Readonly<Record<string, unknown>>,
 ): AuditFields {
   const named = request === 'collection' ? { collection: name } : { reminder: name };
-  const fields = Object.entries({ entities: kind, entity: id, message, ...named, store, messageId });
+  const fields = Object.entries({ entities: kind, entity: id, message, ...named, store, messageId, workOf: subject });
   return Object.fromEntries(
     fields.flatMap(([key, value]) => (typeof value === 'string' ? [[key, value]] : [])),
   );

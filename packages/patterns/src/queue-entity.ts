@@ -12,6 +12,7 @@ import {
   queueProtocol,
   repeatableHeader,
   stampHeader,
+  subjectHeader,
   unstoredRefusal,
 } from './queue-protocol.ts';
 import {
@@ -20,6 +21,7 @@ import {
   type Args,
   cancel,
   checkStarted,
+  countInputs,
   deleteCleared,
   erase,
   holderOf,
@@ -53,14 +55,17 @@ export function queueEntity(
           throw ctx.headers?.[repeatableHeader] === 'true'
             ? unstoredRefusal(Queue, ctx.self.address, 'full')
             : refuse(Queue, 'full');
-        return add(ctx, input, JSON.parse(ctx.headers?.[stampHeader] ?? '{}') as Partial<Stamp>, Queue);
+        // A handle of the previous release states the subject in the header of that name.
+        const subject = (ctx.headers?.[subjectHeader] ?? ctx.headers?.['subject']) || undefined;
+        return add(ctx, { ...input, subject }, JSON.parse(ctx.headers?.[stampHeader] ?? '{}') as Partial<Stamp>, Queue);
       },
       submit(ctx, value) {
         if (isFull(ctx)) throw refuse(Queue, 'full');
-        add(ctx, { value, version }, outboxStampOf(ctx, ctx.args.order?.(value)), Queue);
+        add(ctx, { value, version, subject: ctx.statedSubject }, outboxStampOf(ctx, ctx.args.order?.(value)), Queue);
       },
       cancel,
       erase: async (ctx, { owner, after }) => erase(ctx, owner, after),
+      count: async (ctx, { owner, after }) => countInputs(ctx, owner, after),
       async clear(ctx) {
         Object.assign(ctx.state, { waiting: 0, cursor: ctx.state.last });
         // An order that was too high, or has started over, would keep discarding the key's inputs.

@@ -32,6 +32,7 @@ export interface RunQueueStatus {
 /** `older` asks the sender to check its stamp against the entity's clock, and to send the input again. */
 type AddRefusals = { full: void; older: { nowMs: number } };
 type Erasure = { readonly owner: Owner; readonly after: string | undefined };
+export type InputCount = { readonly count: number; readonly next: string | undefined };
 
 export type QueueMessages = HolderMessages & {
   /** The caller names the input's version, which can differ from the entity's during a deploy. */
@@ -41,6 +42,8 @@ export type QueueMessages = HolderMessages & {
   clear: AskSpec<void, void>;
   /** Erases an owner's inputs from one page, and replies with the cursor of the next. */
   erase: AskSpec<Erasure, string | undefined>;
+  /** Counts an owner's inputs in one page. */
+  count: AskSpec<Erasure, InputCount>;
   deleteCleared: TellSpec<void>;
   wake: TellSpec<void>;
   ended: TellSpec<RunEnded>;
@@ -50,6 +53,8 @@ export type QueueMessages = HolderMessages & {
 
 /** The header with the `Stamp` of an `add`. It can't be in the payload, which a repeat with the same key must not change. */
 export const stampHeader = 'queue-stamp';
+/** The header with the `subject` option of an `add`, or an empty string. It always overrides an inherited one. */
+export const subjectHeader = 'queue-subject';
 /** The header that marks an `add` with an idempotency key. */
 export const repeatableHeader = 'queue-repeatable';
 
@@ -64,6 +69,7 @@ export function queueProtocol(
     cancel: ask<string>(),
     clear: ask(),
     erase: ask<Erasure, string | undefined>(),
+    count: ask<Erasure, InputCount>(),
     deleteCleared: tell(),
     wake: tell(),
     ended: tell<RunEnded>(),

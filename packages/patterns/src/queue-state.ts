@@ -7,7 +7,7 @@ import type { Holder, HolderChecks } from './holder-checks.ts';
 import { deletionsPerWriteMax, everyMinute, idleQueueKeepMs, itemKeyOf } from './hosting.ts';
 import { isOlder, type Stamp } from './input-order.ts';
 import type { Owner } from './owner.ts';
-import { type QueueMessages, type RunQueueStatus, unstoredRefusal } from './queue-protocol.ts';
+import { type InputCount, type QueueMessages, type RunQueueStatus, unstoredRefusal } from './queue-protocol.ts';
 import { readValue, type StoredValue, type Versioned } from './stored-value.ts';
 
 export interface QueueSettings extends Versioned<unknown> {
@@ -78,7 +78,7 @@ export function refuseRestore(exported: unknown, stored: unknown): string | unde
 /** Adds an input. It reads no item, so that it stays synchronous and concurrent calls share a write. */
 export function add(
   ctx: Context,
-  input: StoredValue,
+  input: Omit<Job, 'runId'>,
   sent: Partial<Stamp>,
   Queue: Protocol<QueueMessages>,
 ): string {
@@ -89,7 +89,7 @@ export function add(
     if (stamp.isCorrectable !== true) return state.newest.runId;
     throw unstoredRefusal(Queue, ctx.self.address, 'older', { nowMs });
   }
-  const runId = enqueue(ctx, { ...input, subject: ctx.headers?.['subject'] });
+  const runId = enqueue(ctx, input);
   if (args.debounce) state.newest = { ...stamp, runId };
   return runId;
 }
@@ -128,16 +128,27 @@ export async function cancel(ctx: Context, runId: string): Promise<void> {
   await advance(ctx);
 }
 
+const isOwnedBy = (ctx: Context, owner: Owner, job: Job): boolean =>
+  owner.label === undefined
+    ? job.subject === owner.startedBy
+    : (ctx.args.label?.(readValue(ctx.copy(job), ctx.args)) ?? ctx.entityId) === owner.label;
+
+export async function countInputs(ctx: Context, owner: Owner, after: string | undefined): Promise<InputCount> {
+  const { current } = ctx.state;
+  const { items, hasMore } = await ctx.collection(Waiting).range({ after, limit: deletionsPerWriteMax });
+  const jobs = items.map(({ value }) => value);
+  if (!hasMore && current !== undefined && current.isErased !== true) jobs.push(current.job);
+  const count = jobs.filter((job) => isOwnedBy(ctx, owner, job)).length;
+  return { count, next: hasMore ? items.at(-1)?.key : undefined };
+}
+
 export async function erase(
   ctx: Context,
   owner: Owner,
   after: string | undefined,
 ): Promise<string | undefined> {
-  const { state, args } = ctx;
-  const isOwned = (job: Job): boolean =>
-    owner.label === undefined
-      ? job.subject === owner.startedBy
-      : (args.label?.(readValue(ctx.copy(job), args)) ?? ctx.entityId) === owner.label;
+  const { state } = ctx;
+  const isOwned = (job: Job): boolean => isOwnedBy(ctx, owner, job);
   const { items, hasMore } = await ctx.collection(Waiting).range({ after, limit: deletionsPerWriteMax });
   const owned = items.filter(({ value }) => isOwned(value));
   for (const { key } of owned) {

@@ -26,7 +26,8 @@ import { correctStamp, createStamp } from './input-order.ts';
 import { type Owner, parseOwner } from './owner.ts';
 import { forEachFound, oneCallOf } from './pages.ts';
 import { queueEntity } from './queue-entity.ts';
-import { type QueueMessages, repeatableHeader, type RunQueueStatus, stampHeader } from './queue-protocol.ts';
+import { type QueueMessages, repeatableHeader, type RunQueueStatus, stampHeader, subjectHeader } from './queue-protocol.ts';
+import { createInputScan, eraseInputs, type QueueFields } from './queue-work.ts';
 import { isIdle, type QueueSettings, refuseRestore, statusOf } from './queue-state.ts';
 import { issueOf, type Versioned, versionRows } from './stored-value.ts';
 
@@ -47,7 +48,7 @@ export interface RunQueueOptions<M extends WorkflowMessages = WorkflowMessages> 
 
 /** The options of {@link RunQueueHandle.add}. */
 export interface AddOptions extends ReliableOptions {
-  /** The user for whom you add the input, which becomes `run.startedBy`. */
+  /** Whose data the input is. It becomes `run.startedBy`. */
   readonly subject?: string | undefined;
 }
 
@@ -84,7 +85,7 @@ export interface RunQueue<I> extends Protocol<{
   connect(cluster: ClusterManager): RunQueueHandle<I>;
   /**
    * Adds an input as part of a handler's transaction, through the outbox. If the queue is full, the entity gets its
-   * `onFailure` message, or else the input becomes a dead letter.
+   * `onFailure` message, or else the input becomes a dead letter. The option `subject` becomes `run.startedBy`.
    */
   add<M extends Messages>(
     ctx: Pick<DurableContext<M, unknown, unknown>, 'outbox' | 'self'>,
@@ -135,7 +136,7 @@ function createHandle(
   Queue: Protocol<QueueMessages>,
   options: Settings,
 ): RunQueueHandle<unknown> {
-  const queues = cluster.entities<typeof Queue, { waiting: number; isIdle?: boolean }>(Queue);
+  const queues = cluster.entities<typeof Queue, QueueFields>(Queue);
   const asksOf = (key: string) => reliable(queues.get(key)).ask;
   return {
     async add(value, given) {
@@ -148,8 +149,10 @@ function createHandle(
         throw optionsError([
           { path: 'subject', message: `must have 1 to ${subjectMaxChars} characters, not ${shown(subject)}` },
         ]);
+      // A queue of the previous release reads only the header `subject`.
+      const stated = { [subjectHeader]: subject ?? '', ...(subject !== undefined && { subject }) };
       const send = (headers: Record<string, string>) =>
-        reliable(withHeaders(queue, { ...headers, ...(subject !== undefined && { subject }) })).ask.add(
+        reliable(withHeaders(queue, { ...headers, ...stated })).ask.add(
           { value, version: options.version },
           call,
         );
@@ -174,10 +177,7 @@ function createHandle(
       await forEachFound(
         (after) => queues.find({ after }, call),
         async (queue) => {
-          if (queue.isIdle === true) return;
-          let after: string | undefined;
-          do after = await asksOf(queue.id).erase({ owner, after }, call);
-          while (after !== undefined);
+          if (queue.isIdle !== true) await eraseInputs(queues.get(queue.id), owner, call);
         },
       );
     },
@@ -205,7 +205,7 @@ export function createRunQueue(name: string, options: Settings): RunQueue<unknow
       cluster.entities(entity, {
         ...hosting,
         args: () => ({ ...options, checks, randomId: () => randomIdOn(cluster) }),
-        hooks: { warnings: () => checks.warnings(), refuseRestore },
+        hooks: { warnings: () => checks.warnings(), refuseRestore, work: { inputs: createInputScan(cluster, Queue) } },
         index: {
           fields: (state) => ({ waiting: state.waiting, isIdle: isIdle(state) }),
           lists: [['waiting']],

@@ -11,6 +11,7 @@ import {
   type Messages,
   type Protocol,
   type RunTags,
+  type SubjectOption,
   type TellSpec,
 } from '@actor/core';
 import {
@@ -49,7 +50,7 @@ export interface SqlOutboxOptions {
 
 /** A function that queues a message with the payload type `P`. A `void` payload may be omitted. */
 export type Enqueue<P> = (
-  ...payload: [P] extends [void] ? [payload?: undefined] : undefined extends P ? [payload?: P] : [payload: P]
+  ...args: Arguments<P, SubjectOption>
 ) => Promise<void>;
 
 /** Queues messages for one entity or workflow run in a SQL transaction. `Postgres.outbox` returns it. */

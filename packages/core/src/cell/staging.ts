@@ -66,6 +66,7 @@ export function createOutbox(context: StagingContext, protocol: Protocol, id: st
         const content = {
           name: start?.name ?? formatStoredName({ name: method.name, version }),
           startOptions: start?.startOptions,
+          subject: isStart ? undefined : subject,
           payload,
           headers,
           onFailure: onFailure && formatStoredName({ name: onFailure, failedName: method.name, version }),

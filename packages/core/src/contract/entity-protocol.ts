@@ -14,6 +14,7 @@ export interface ReminderRequest {
   readonly name: string;
   readonly time: ReminderTime;
   readonly message: Message;
+  readonly subject?: string | undefined;
 }
 
 /**
@@ -41,6 +42,11 @@ export type EntityMessages = {
   readonly $remind: AskSpec<ReminderRequest, void>;
   /** Cancels the reminder with the given name. */
   readonly $forget: AskSpec<string, void>;
+  /**
+   * Cancels the entity's reminders of this subject, and makes the entity discard the outbox messages that it has read but
+   * not yet delivered. The reply is true if the entity is active.
+   */
+  readonly $erase: AskSpec<string, boolean>;
   readonly $reminders: AskSpec<void, readonly Reminder[]>;
   /** Returns the entity's `deleteAt`, or null if it has none. */
   readonly $expiresAt: AskSpec<void, number | null>;
@@ -62,6 +68,7 @@ export const EntityProtocol: Protocol<EntityMessages> = makeProtocol('$entity', 
   $ping: ask(),
   $remind: ask<ReminderRequest>(),
   $forget: ask<string>(),
+  $erase: ask<string, boolean>(),
   $reminders: ask<void, readonly Reminder[]>(),
   $expiresAt: ask<void, number | null>(),
   $allReminders: ask<{ readonly after?: string | undefined }, ReminderPage>(),

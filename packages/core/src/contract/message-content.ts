@@ -25,6 +25,13 @@ export interface MessageContent {
    * convert the payload that `onFailure` returns.
    */
   readonly isNormalized?: true | undefined;
+  /** Whose data the message is. A start has its subject in `startOptions`. */
+  readonly subject?: string | undefined;
+  /**
+   * True if a run or an entity waits for this message, or for the reply to it. An erasure lets such a message arrive, and
+   * deletes it only as a dead letter. A start with `onEnd` counts too. It is set only together with `subject`.
+   */
+  readonly isAwaited?: true | undefined;
   /** The options of a workflow's start, other than `onFailure`. `onEnd` is a stored name. */
   readonly startOptions?: Omit<OutboxStartOptions<never, string>, 'onFailure'> | undefined;
 }

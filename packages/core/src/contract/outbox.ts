@@ -62,8 +62,18 @@ export type TellsAccepting<M extends Messages, U> = {
   [K in keyof M]: M[K] extends TellSpec<infer P, unknown, unknown> ? ([U] extends [P] ? K : never) : never;
 }[keyof M];
 
+/** States whose data a piece of pending work is. */
+export interface SubjectOption {
+  /**
+   * The id of the user or customer whose data this is, with up to 1,024 characters. `cluster.findWork` and
+   * `cluster.eraseWork` select by it. It is never taken from the `subject` header, which says who called.
+   * @defaultValue none
+   */
+  readonly subject?: string | undefined;
+}
+
 /** The options of one outbox message. `N` is the union of the sender's messages that can report its failure. */
-export interface OutboxOptions<N> {
+export interface OutboxOptions<N> extends SubjectOption {
   /**
    * The name of one of the sender's own tells. If the receiver refuses the message or can't handle it, the sender
    * gets that tell exactly once, with an {@link Undelivered} payload.

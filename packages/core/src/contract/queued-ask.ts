@@ -7,7 +7,6 @@
 //
 // A reply has the form of an `onFailure` message, and is stored in the same way.
 
-import type { Headers } from './envelope.ts';
 import type { DeliveryFailure } from './outbox.ts';
 import type { MessageContent } from './message-content.ts';
 
@@ -61,12 +60,12 @@ export function stageQueuedAsk(
   ctx: object,
   to: { readonly type: string; readonly id: string },
   ask: QueuedAsk,
-  headers: Headers | undefined,
+  origin: Pick<MessageContent, 'headers' | 'subject' | 'isAwaited'>,
 ): void {
   const message = {
     name: queuedAskName,
     payload: ask,
-    headers,
+    ...origin,
     onFailure: queuedReplyName,
   };
   stageQueuedMessage(ctx, to, message);

@@ -49,6 +49,8 @@ export type SavedReminder<T extends Message = Message> =
       readonly time: ReminderTime;
       /** The message that the entity receives when the reminder is due. */
       readonly message: T;
+      /** Whose data the reminder is. */
+      readonly subject?: string | undefined;
     }
   | { readonly name: string; readonly time: null; readonly message?: Message | undefined };
 

@@ -1,6 +1,8 @@
 // Builds the messages that an application queues in its own database transaction, outside any entity. A store's plugin
 // only has to insert them.
 
+import { withoutGaps } from '../options/partial-options.ts';
+import { subjectOptions } from './call-options.ts';
 import type { Headers } from './envelope.ts';
 import type { MessageContent } from './message-content.ts';
 import type { RunTags } from './outbox.ts';
@@ -30,7 +32,7 @@ export function createTransactionOutbox(
         name: storedNameOf(protocol, name),
         payload,
         headers,
-        ...(isStart && taggedStartContent(tags)),
+        ...(isStart ? taggedStartContent(tags) : withoutGaps(subjectOptions.read(tags))),
       };
       await insert(encodeContent(content), content.name);
     };

@@ -16,6 +16,9 @@ import type { Message } from '../contract/envelope.ts';
 import type { Outbox } from '../contract/outbox.ts';
 import type { Messages, Protocol } from '../contract/protocol.ts';
 import { type ActorRef, isActorRef } from '../contract/ref.ts';
+import { subjectOptions } from '../contract/call-options.ts';
+import type { SubjectOption } from '../contract/outbox.ts';
+import type { ReplySink } from '../contract/reply.ts';
 import type { Reminder, ReminderTime, WakeOptions } from '../contract/reminder.ts';
 import type { Topic } from '../contract/topic.ts';
 import { endedError } from '../draft/draft.ts';
@@ -43,6 +46,7 @@ export class TransactionContext
   implements DurableContext<Messages, unknown, unknown, unknown, unknown>
 {
   readonly sentMs: number | undefined;
+  readonly statedSubject: string | undefined;
   readonly #host: TransactionHost;
   readonly #context: CellContext;
   readonly #transaction: Transaction;
@@ -59,10 +63,11 @@ export class TransactionContext
     context: CellContext,
     transaction: Transaction,
     method: string,
-    sentMs: number | undefined,
+    delivery: Pick<ReplySink, 'sentMs' | 'subject'> | undefined,
   ) {
     super(context);
-    this.sentMs = sentMs;
+    this.sentMs = delivery?.sentMs;
+    this.statedSubject = delivery?.subject;
     this.#method = method;
     this.#host = host;
     this.#context = context;
@@ -108,8 +113,8 @@ export class TransactionContext
     };
   }
 
-  remind(name: string, time: ReminderTime, message: Message): void {
-    this.#schedule({ remind: { name, time, message } });
+  remind(name: string, time: ReminderTime, message: Message, options?: SubjectOption): void {
+    this.#schedule({ remind: { name, time, message, subject: options && subjectOptions.read(options).subject } });
   }
 
   forget(name: string): void {

@@ -10,6 +10,7 @@ import { parseSettingChanges } from './setting-arguments.ts';
 import { readTransferCommand, type TransferCommand, transferOptions } from './transfer/transfer-arguments.ts';
 import { findTokenProblem } from '../token.ts';
 import { usageError, type Shell } from './shell.ts';
+import { readWorkCommand, type WorkCommand } from './work-arguments.ts';
 import { readRunCommand, type RunCommand } from './workflow-arguments.ts';
 
 const commandNames = [
@@ -20,6 +21,7 @@ const commandNames = [
   'workflows',
   'entities',
   'outbox',
+  'work',
   'watch',
   'leave',
   'set',
@@ -44,6 +46,8 @@ export interface Command {
   readonly run?: RunCommand | undefined;
   /** The parsed subcommand of the `outbox` command. */
   readonly deadLetters?: DeadLetterCommand | undefined;
+  /** The parsed subcommand of the `work` command. */
+  readonly work?: WorkCommand | undefined;
   /** The operands of `entities call`. */
   readonly call?: CallCommand | undefined;
   /** The operands of `entities show`. */
@@ -101,7 +105,8 @@ export function readArguments(args: readonly string[], env: Shell['env']): Comma
   const deadLetters =
     commandName === 'outbox' && rest.length > 0 ? readDeadLetterCommand(rest, values) : undefined;
   const entities = commandName === 'entities' ? readEntitiesCommand(rest, values) : undefined;
-  const subcommand = (run && { run }) ?? entities ?? (deadLetters && { deadLetters });
+  const work = commandName === 'work' ? { work: readWorkCommand(rest, values) } : undefined;
+  const subcommand = (run && { run }) ?? entities ?? work ?? (deadLetters && { deadLetters });
   if (subcommand === undefined) rejectUnsupportedOptions(values, commandName, ['dry-run']);
   // `--dry-run` is also an option of `import`. A subcommand has already checked whether it supports it.
   const { 'dry-run': _, ...otherValues } = values;

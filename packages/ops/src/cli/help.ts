@@ -32,6 +32,8 @@ const helpFor = ({
   ${command} outbox retry STORE ID       queue a dead letter for its receiver again
   ${command} outbox retry STORE --all    retry dead letters, and messages that wait for a retry
   ${command} outbox delete STORE ID      delete a dead letter
+  ${command} work list SUBJECT           list a subject's runs, inputs, reminders and messages
+  ${command} work erase SUBJECT          erase them all; safe to repeat
   ${command} leave NODE                remove NODE from the cluster before scaling down
   ${command} set NODE NAME=VALUE…      change settings of NODE until its process exits
   ${command} set-cluster NAME=VALUE…   change leaseMs or electionTimeoutMs on all nodes
@@ -57,12 +59,13 @@ Options:
 `;
 
 const subcommandHelp = `
-Options for workflows, entities and outbox:
+Options for workflows, entities, outbox and work:
 
   --all              retry, cancel: act on all that match the filter instead of one ID
                      list, dead-letters: print every page
   --dry-run          with retry or cancel --all: only list and count the matches
-  --yes              confirm --all without prompting
+  --yes              confirm --all or work erase without prompting
+  --except-types A,B work: the retired entity types, which no node hosts
   --limit N          the size of a page (default: 50 runs or 20 dead letters)
   --after CURSOR     continue a list from this cursor
   --key KEY          call: the idempotency key, to repeat a call safely; use a new one for each

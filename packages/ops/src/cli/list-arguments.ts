@@ -20,6 +20,7 @@ export const listOptions = {
   after: { type: 'string' },
   reason: { type: 'string' },
   reuse: { type: 'string' },
+  'except-types': { type: 'string' },
   yes: { type: 'boolean' },
   'dry-run': { type: 'boolean' },
   'allow-steps-after-failure': { type: 'boolean' },

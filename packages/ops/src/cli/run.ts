@@ -21,6 +21,7 @@ import { formatTopLines } from './top.ts';
 import { runExport } from './transfer/export-command.ts';
 import { runImport } from './transfer/import-command.ts';
 import { runUpgrade } from './upgrade.ts';
+import { runWorkCommand } from './work.ts';
 import { runWorkflowsCommand } from './workflows.ts';
 import { raftGroups } from '../page/raft-groups.ts';
 
@@ -75,6 +76,7 @@ async function execute(command: Command, shell: Shell): Promise<number> {
   if (command.name === 'resume') return runResume(command, endpoint, shell);
   const context = { isJson: command.isJson, endpoint, shell };
   if (command.name === 'workflows') return runWorkflowsCommand(command, context);
+  if (command.work !== undefined) return runWorkCommand(command.work, context);
   if (command.entity !== undefined) return showEntity(command.entity, context);
   if (command.call !== undefined) return callEntity(command.call, context);
   if (command.name === 'outbox') return runOutboxCommand(command, endpoint, shell);

@@ -67,6 +67,8 @@ export class BatchEnqueuer {
 
   async enqueue(input: unknown, options: EnqueueOptions | undefined): Promise<string> {
     const { timeoutMs: wantedMs, signal, ...runOptions } = enqueueOptions.read(options);
+    // Only a run with its own entity has an index row, by which an erasure finds it.
+    if (runOptions.subject !== undefined) return enqueueRun(this.#target, input, options);
     rejectRunOptions(runOptions);
     signal?.throwIfAborted();
     const timeoutMs = Math.min(wantedMs, startRetryMaxMs);

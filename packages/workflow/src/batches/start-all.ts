@@ -2,6 +2,7 @@
 // same batches, so the call is idempotent.
 
 import { ActorError, type Protocol, type Runtime } from '@actor/core';
+import { subjectOptions } from '@actor/core/internal';
 import { optionRules as rules, optionsError, OptionTable, shown } from '@actor/core/plugin';
 import { batchSizeMax } from '../history/history.ts';
 import { startRetryMaxMs } from '../history/starts.ts';
@@ -11,9 +12,15 @@ import { retryStart } from '../handle/retry-ask.ts';
 import type { StartOptions } from '../contract/run-handle.ts';
 import { toStartTime, delayOptions } from '../handle/call-options.ts';
 import { newToken } from '../handle/token.ts';
-import { batchId, runIdAt } from '../handle/batch-ids.ts';
+import { batchId, runIdAt, separateRunId } from '../handle/batch-ids.ts';
+import { RemoteRunHandle } from '../handle/run-handle.ts';
 
 export interface StartAllOptions extends Omit<StartOptions, 'replace' | 'subject' | 'label'> {
+  /**
+   * Whose data all the inputs are. Such runs share no writes, so they start no faster than with `start`.
+   * @defaultValue none
+   */
+  readonly subject?: string | undefined;
   /**
    * The prefix of the runs' ids, from 1 to 256 characters. A repeated call with the same key and inputs
    * starts nothing and returns the same ids.
@@ -22,8 +29,9 @@ export interface StartAllOptions extends Omit<StartOptions, 'replace' | 'subject
   readonly key?: string | undefined;
 }
 
-const startAllOptions: OptionTable<StartAllOptions, 'signal' | 'afterMs' | 'at' | 'key'> = new OptionTable({
+const startAllOptions: OptionTable<StartAllOptions, 'signal' | 'afterMs' | 'at' | 'key' | 'subject'> = new OptionTable({
   ...delayOptions.rows,
+  ...subjectOptions.rows,
   key: { rule: rules.text(256) },
 });
 
@@ -54,32 +62,43 @@ export async function startAll(
   options: StartAllOptions | undefined,
 ): Promise<readonly string[]> {
   const { runtime, refOf } = target;
-  const { key = newToken(runtime), ...rest } = startAllOptions.read(options);
+  const { key = newToken(runtime), subject, ...rest } = startAllOptions.read(options);
   const { timeoutMs: wantedMs, signal, ...time } = delayOptions.read(rest);
   const timeoutMs = Math.min(wantedMs, startRetryMaxMs);
   const untilMs = runtime.monotonicMs() + timeoutMs;
-  const batches = splitIntoBatches(serializeInputs(target, inputs)).map((serialized, number) => ({
+  const serializedInputs = serializeInputs(target, inputs);
+  if (subject !== undefined) {
+    // Only a run with its own entity has an index row, by which an erasure finds it.
+    const runs = serializedInputs.map(({ text }, at) => ({ id: separateRunId(key, at), text }));
+    await forEachConcurrently(runs, ({ id, text }) =>
+      new RemoteRunHandle(id, refOf(id), target.protocol, runtime).start(target.values.read(text || undefined), { ...rest, subject }),
+    );
+    return runs.map(({ id }) => id);
+  }
+  const batches = splitIntoBatches(serializedInputs).map((serialized, number) => ({
     id: batchId(key, number),
     serialized,
   }));
-  const waiting = batches.toReversed();
-  const send = async (): Promise<void> => {
-    for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
-      const [{ ask }, request] = [
-        refOf(next.id),
-        { inputs: next.serialized, retryMs: timeoutMs, ...toStartTime(time) },
-      ];
-      await retryStart(runtime, { timeoutMs, untilMs, signal }, (askOptions) =>
-        ask['workflow-batch'](request, askOptions),
-      );
-    }
+  await forEachConcurrently(batches, ({ id, serialized }) => {
+    const request = { inputs: serialized, retryMs: timeoutMs, ...toStartTime(time) };
+    return retryStart(runtime, { timeoutMs, untilMs, signal }, (askOptions) =>
+      refOf(id).ask['workflow-batch'](request, askOptions),
+    );
+  });
+  return batches.flatMap(({ id: batch, serialized }) => serialized.map((_, at) => runIdAt({ batch, at })));
+}
+
+/** Sends the items in order, a few at a time, and stops at the first failure. */
+async function forEachConcurrently<T>(items: readonly T[], send: (item: T) => Promise<unknown>): Promise<void> {
+  const waiting = items.toReversed();
+  const work = async (): Promise<void> => {
+    for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) await send(next);
   };
   try {
-    await Promise.all(Array.from({ length: concurrentBatchesMax }, send));
+    await Promise.all(Array.from({ length: concurrentBatchesMax }, work));
   } finally {
     waiting.length = 0;
   }
-  return batches.flatMap(({ id: batch, serialized }) => serialized.map((_, at) => runIdAt({ batch, at })));
 }
 
 /** Validates and serializes all inputs, so that one invalid input rejects the call before any run starts. */

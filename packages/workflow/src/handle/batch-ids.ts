@@ -9,6 +9,9 @@ export interface BatchPosition {
 
 export const batchId = (key: string, number: number): string => `${key}/batch-${number}`;
 
+/** Returns the id of a run that `startAll` starts outside a batch. */
+export const separateRunId = (key: string, index: number): string => `${key}/run-${index}`;
+
 /** Returns the id of a batch of `enqueue`. No key of `startAll` yields it. */
 export const enqueuedBatchId = (token: string): string => `${token}/batch-00`;
 

@@ -5,7 +5,7 @@
 
 import type { RunEnded } from '@actor/core';
 import { stageQueuedMessage, type TakenMessage } from '@actor/core/internal';
-import { hasEnded, type ParentRunAddress } from '../history/history.ts';
+import { hasEnded, messageOriginOf, type ParentRunAddress } from '../history/history.ts';
 import type { ValueCodec } from '../history/values.ts';
 import type { Journal, RunContext } from './journal.ts';
 import { buildRunStatus } from './run-status.ts';
@@ -26,7 +26,7 @@ export function toEndListener(
  * reminder causes another write.
  */
 export function stageEndNotice(ctx: RunContext, journal: Journal, values: ValueCodec): boolean {
-  const { parent, summary, round } = journal.history;
+  const { parent, summary } = journal.history;
   if (parent?.onEnd === undefined || !hasEnded(summary)) return false;
   const id = ctx.entityId ?? '';
   const { type, name } = parent.onEnd;
@@ -41,7 +41,7 @@ export function stageEndNotice(ctx: RunContext, journal: Journal, values: ValueC
       state === 'done'
         ? { id, state, result }
         : { id, state: 'cancelled', cancelled, ...(error && { error }) };
-    stageQueuedMessage(ctx, { type, id: parent.id }, { name, payload, headers: round?.trace });
+    stageQueuedMessage(ctx, { type, id: parent.id }, { name, payload, ...messageOriginOf(journal.history) });
   } catch (error) {
     ctx.log.warn({ err: error }, 'failed to queue the onEnd message of a run; it will be retried later');
     return false;

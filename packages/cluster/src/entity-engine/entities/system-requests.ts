@@ -7,6 +7,7 @@ import { pause, storageError } from '@actor/core/plugin';
 import type { SetReminderAttempt } from '../reminders/reminder-factory.ts';
 import type { PageRequest, Reminders } from '../reminders/reminders.ts';
 import type { EntityLocation } from '../shards/shard.ts';
+import type { Activation } from './activation.ts';
 import { rejectIfDeleteForbidden } from './deletions.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
@@ -16,6 +17,7 @@ export type RequestHandler = (entity: EntityLocation, envelope: Envelope) => boo
 export interface SystemRequestsOptions extends TypeContext {
   /** The reminders of the entity type. Undefined if the type has no store. */
   readonly reminders: Reminders | undefined;
+  readonly findActivation: (entity: EntityLocation) => Activation | undefined;
   /** Resolves with the encoded reply to an encoded query. */
   readonly answerQuery: (request: string) => Promise<string>;
 }
@@ -41,12 +43,29 @@ export function createSystemRequestHandlers(
   return new Map<string, RequestHandler>([
     ['$remind', (entity, envelope) => remind(entity, withIdempotencyToken(envelope, options.reminders))],
     ['$forget', handler((reminders, entity, name) => reminders.forget(entity, name as string))],
+    ['$erase', eraseHandler(options)],
     ['$reminders', handler((reminders, entity) => reminders.list(entity))],
     ['$expiresAt', handler(async (reminders, entity) => (await reminders.expiresAt(entity)) ?? null)],
     ['$allReminders', handler((reminders, { shard }, page) => reminders.page(shard, page as PageRequest))],
     ['$query', (_, envelope) => handleQuery(options, envelope)],
     ['$delete', ({ id }, envelope) => handleForbiddenDelete(options, id, envelope)],
   ]);
+}
+
+function eraseHandler(options: SystemRequestsOptions): RequestHandler {
+  const { findActivation, localSystem } = options;
+  const eraseReminders = reminderHandler(options, async (reminders, entity, subject) => {
+    await reminders.erase(entity, subject as string);
+    return findActivation(entity) !== undefined;
+  });
+  return (entity, envelope) => {
+    const activation = findActivation(entity);
+    activation?.mail?.inbox?.discardPage();
+    if (options.reminders !== undefined || envelope.reply?.kind !== 'ask') return eraseReminders(entity, envelope);
+    localSystem.handled();
+    envelope.reply.resolve(activation !== undefined);
+    return true;
+  };
 }
 
 function reminderHandler(options: SystemRequestsOptions, call: ReminderCall): RequestHandler {
@@ -65,7 +84,7 @@ function reminderHandler(options: SystemRequestsOptions, call: ReminderCall): Re
       return true;
     }
     // A write may outlast the caller's timeout, whose outcome is then unknown.
-    if (['$remind', '$forget'].includes(envelope.method.name)) reply.stage = 'started';
+    if (['$remind', '$forget', '$erase'].includes(envelope.method.name)) reply.stage = 'started';
     call(reminders, entity, payload, headers).then(
       (value) => {
         localSystem.handled();

@@ -49,6 +49,8 @@ export class Inbox {
   /** The results of the current page's messages whose handlers have ended before their writes. They never reject. */
   readonly #queuedWrites: Promise<{ readonly error: unknown } | undefined>[] = [];
   #isRunning = false;
+  /** True if messages were erased since the current page was requested. */
+  #isPageStale = false;
   /** The times of the oldest notifications whose messages are being delivered, and have not been read yet. */
   #deliveringSinceMs: number | undefined;
   #unreadSinceMs: number | undefined;
@@ -96,6 +98,11 @@ export class Inbox {
     this.#waitingCount += 1;
     this.#unreadSinceMs ??= this.#context.runtime.monotonicMs();
     if (!this.#isRunning) void this.#run();
+  }
+
+  /** Delivers no more messages of the page that has been read, because some may have been erased. */
+  discardPage(): void {
+    this.#isPageStale = true;
   }
 
   /** Resolves when the inbox has passed on a message, or has found none to pass on. */
@@ -182,6 +189,7 @@ export class Inbox {
       // Skip the messages that are already handled or stashed, whichever source they came from. Two sources
       // may be different names for the same queue.
       const skippedIds = new Set([...changes.handled.map(({ id }) => id), ...stashed.map((one) => one.key)]);
+      this.#isPageStale = false;
       const page = await this.#context.queueOf(source).read(key, {
         limit,
         maxBytes: pageMaxBytes,
@@ -193,7 +201,7 @@ export class Inbox {
       let deliveredCount = 0;
       for (const message of page) {
         const { sender, attempts, dueMs } = message;
-        if (!this.#mayDeliver || deliveredCount >= pageMessagesMax) break;
+        if (!this.#mayDeliver || this.#isPageStale || deliveredCount >= pageMessagesMax) break;
         // An unstashed message may have failed since this page was read.
         if (this.#open.blocks(sender)) skippedSenders.add(sender);
         if (skippedIds.has(message.id) || skippedSenders.has(sender)) continue;
@@ -210,6 +218,7 @@ export class Inbox {
       }
       if (this.#queuedWrites.length > 0) await this.#awaitQueuedWrites();
       if (changes.outboxMarkerAfterDeletion !== undefined) await this.#dequeueHandledMessages(source);
+      if (this.#isPageStale) return true;
       if (!this.#owner.acceptsMessages()) return deliveredCount < page.length || isPageFull(page, limit);
       if (!isPageFull(page, limit)) return deliveredCount >= pageMessagesMax;
       // If this page has delivered messages, return so that the other queues are read before the next page.
@@ -329,6 +338,7 @@ export class Inbox {
       return this.#outcomes.store(delivery, toActorError(error));
     }
     delivery.startOptions = decoded.startOptions;
+    delivery.subject = decoded.subject;
     delivery.isAsk = decoded.name === queuedAskName;
     this.#isDeliveringAsks ||= delivery.isAsk;
     if (delivery.isAsk && !this.#owner.isDurable)

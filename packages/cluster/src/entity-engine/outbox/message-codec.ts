@@ -57,12 +57,13 @@ export class MessageCodec {
   }
 
   /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE if the payload would not arrive unchanged. */
-  encode({ name, payload, headers, onFailure, isNormalized, startOptions }: MessageContent): Uint8Array {
+  encode(content: MessageContent): Uint8Array {
+    const { name, payload, headers, onFailure, isNormalized, startOptions, subject, isAwaited } = content;
     const problem = findProblem(payload, payloadLimits, encodingPurpose);
     if (problem !== undefined) throw toNotSerializableError(problem, encodingPurpose);
     try {
       // Undefined fields are omitted. For short strings, `Buffer.from` is four times as fast as a `TextEncoder`.
-      return Buffer.from(toTaggedJson({ name, payload, headers, onFailure, isNormalized, startOptions }));
+      return Buffer.from(toTaggedJson({ name, payload, headers, onFailure, isNormalized, startOptions, subject, isAwaited }));
     } catch (error) {
       throw notSerializable(payload, error, payloadLimits, encodingPurpose);
     }
@@ -150,8 +151,14 @@ export function createFailureMessage(message: QueuedMessage, failure: string, ru
   const { name, version } = parseStoredName(original.name);
   const failedName = version === 1 || original.startOptions !== undefined ? name : undefined;
   const { headers, isNormalized } = original;
-  const content = toJson({ name: onFailure, payload, headers, failedName, isNormalized });
+  const content = toJson({ name: onFailure, payload, headers, failedName, isNormalized, ...subjectFieldsOf(original) });
   return { ...fresh, receiver: sender, sender: receiver, content };
+}
+
+/** Returns whose data a message is, and whether its sender or receiver waits for it. */
+export function subjectFieldsOf(content: MessageContent): Pick<MessageContent, 'subject' | 'isAwaited'> {
+  const { startOptions, subject = startOptions?.subject, isAwaited } = content;
+  return { subject, isAwaited: subject !== undefined && startOptions?.onEnd !== undefined ? true : isAwaited };
 }
 
 /** Returns the message that replaces a dead letter to deliver it again. */
@@ -172,7 +179,7 @@ export function createRetryOfDeadLetter({ sender, content }: QueuedMessage, runt
  * Parses a stored outbox message as plain JSON. If the content is malformed, it returns a message with an
  * empty name whose payload is the raw text.
  */
-function parseContent(content: Uint8Array): MessageContent {
+export function parseContent(content: Uint8Array): MessageContent {
   const text = textDecoder.decode(content);
   try {
     const message = JSON.parse(text) as MessageContent;

@@ -1,6 +1,6 @@
 // Validates the reminders that an application sets, and turns them into changes for a reminder store.
 
-import type { Headers } from '@actor/core';
+import type { Headers, SubjectOption } from '@actor/core';
 import type { KeepOptions, ReminderRequest, SavedReminder } from '@actor/core/internal';
 import { optionRules as rules, OptionTable, requireText } from '@actor/core/plugin';
 import type { Calendar } from './calendar.ts';
@@ -36,8 +36,8 @@ export interface SetReminderAttempt {
  */
 const scheduleReserveBytes = 60;
 
-const savedReminderOptions = new OptionTable<SavedReminder, keyof SavedReminder>(
-  { name: { rule: rules.anything }, time: { rule: rules.anything }, message: { rule: rules.anything } },
+const savedReminderOptions = new OptionTable<SavedReminder & SubjectOption, keyof SavedReminder | 'subject'>(
+  { name: { rule: rules.anything }, time: { rule: rules.anything }, message: { rule: rules.anything }, subject: { rule: rules.anything } },
   { called: 'remind' },
 );
 
@@ -72,7 +72,7 @@ export class ReminderFactory {
   /** Like `createSetChange`, for a message that already has its stored name, because any node may have sent it. */
   createStoredSetChange(
     id: string,
-    { name, time, message, token, askedMs }: ReminderRequest & SetReminderAttempt,
+    { name, time, message, subject, token, askedMs }: ReminderRequest & SetReminderAttempt,
     headers: Headers | undefined,
     isStarting: boolean,
   ): ReminderChange {
@@ -88,6 +88,7 @@ export class ReminderFactory {
       message: method,
       ...(payload !== undefined && { payload }),
       ...(headers !== undefined && { headers }),
+      ...(subject !== undefined && { subject }),
       ...(cron !== undefined && { cron }),
       ...(timezone !== undefined && { timezone }),
       bytes: 0,

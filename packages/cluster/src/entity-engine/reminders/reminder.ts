@@ -18,6 +18,8 @@ export interface StoredReminder extends Recurrence {
   readonly payload?: unknown;
   /** The headers of the message whose handler set the reminder. */
   readonly headers?: Headers | undefined;
+  /** Whose data the reminder is. */
+  readonly subject?: string | undefined;
   /** The stored size of the reminder. */
   readonly bytes: number;
   readonly course: ScheduleState;
@@ -98,6 +100,20 @@ export const createRemovalChanges = (
   Array.from(reminders)
     .filter(([, reminder]) => renewals.has(renewalTokenOf(reminder)))
     .map(([name, reminder]) => ({ id, name, token: reminder.token, renewal: renewalTokenOf(reminder) }));
+
+/** Returns the changes that remove a subject's reminders, and keep a due occurrence or a replacement of another subject. */
+export const createErasureChanges = (
+  id: string,
+  reminders: RemindersByName,
+  subject: string,
+): readonly ReminderChange[] =>
+  [...reminders].flatMap(([name, reminder]) => {
+    const { next, ...current } = reminder;
+    if (current.subject !== subject && next?.subject !== subject) return [];
+    const alone = { ...current, bytes: current.bytes - (next?.bytes ?? 0) };
+    const set = [alone, next].find((one) => one?.subject !== subject);
+    return { id, name, token: reminder.token, renewal: renewalTokenOf(reminder), set };
+  });
 
 export function applyChange(
   reminders: Map<string, StoredReminder>,

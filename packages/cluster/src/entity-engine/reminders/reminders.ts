@@ -12,7 +12,7 @@ import { Dispatcher, type DispatcherOptions } from './dispatcher.ts';
 import { ExpiryChecker, type ExpiryCheckerOptions } from './expiry-checker.ts';
 import { deadlineOf } from './expiry-rule.ts';
 import { EntityReminders, type EntityRemindersContext, type RemindedEntity } from './entity-reminders.ts';
-import { type RemindersByName, type ReminderCounts, expiryReminder, renewalTokenOf } from './reminder.ts';
+import { type RemindersByName, type ReminderCounts, createErasureChanges, expiryReminder, renewalTokenOf } from './reminder.ts';
 import { ReminderList } from './reminder-list.ts';
 import { ReminderStores, type ReminderStoresOptions } from './reminder-stores.ts';
 import { ReminderFactory, type ReminderFactoryOptions, type SetReminderAttempt } from './reminder-factory.ts';
@@ -125,6 +125,12 @@ export class Reminders implements EntityRemindersContext {
   async forget({ id, shard }: EntityLocation, name: string): Promise<void> {
     requireText('name', name);
     await this.stores.change(shard, { id, name });
+  }
+
+  /** Removes the entity's reminders of a subject, without activating the entity. */
+  async erase({ id, shard }: EntityLocation, subject: string): Promise<void> {
+    const stored = await (await this.stores.openStoreOrList(shard)).read(id);
+    await Promise.all(createErasureChanges(id, stored, subject).map((one) => this.stores.change(shard, one)));
   }
 
   /** Resolves with the entity's reminders, earliest first. Their messages are as stored, and the caller migrates them. */

@@ -3,6 +3,8 @@
 
 import type { NodeId } from '@actor/core';
 import type { RunOutline } from '../../entity-engine/context/entity-type-hooks.ts';
+import type { PendingWork } from '../../entity-engine/context/pending-work.ts';
+import type { WorkRequest } from '../work/subject-work.ts';
 
 /**
  * An application value converted to JSON for display. It uses the type tags of payloads, such as `{ "$date": "…" }`, and three more:
@@ -148,6 +150,16 @@ export interface ConsoleQuestions {
   readonly deadLetters: { readonly question: OutboxPageRequest; readonly answer: OutboxMessagePage };
   /** Queues a dead letter for its receiver again. The answer is false if the dead letter no longer exists. */
   readonly retryDeadLetter: { readonly question: OutboxMessageRef; readonly answer: boolean };
+  /** Lists a page of a subject's work. An item has only `kind` and `type` if its type is hidden or has no host. */
+  readonly findWork: {
+    readonly question: WorkRequest;
+    readonly answer: {
+      readonly items: readonly (PendingWork | Pick<PendingWork, 'kind' | 'type'>)[];
+      readonly next?: string | undefined;
+    };
+  };
+  /** Erases a page of a subject's work. The erasure is complete when the answer has no `next`. */
+  readonly eraseWork: { readonly question: WorkRequest; readonly answer: { readonly next?: string | undefined } };
   /** Deletes a dead letter. The answer is false if it no longer exists. */
   readonly deleteDeadLetter: { readonly question: OutboxMessageRef; readonly answer: boolean };
 }

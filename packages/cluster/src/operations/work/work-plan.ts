@@ -1,0 +1,42 @@
+// Decides which node does which scan of a search for a subject's work, and in which order.
+
+import { ActorError, type NodeId } from '@actor/core';
+import type { NodeOffer, Stage } from './node-work.ts';
+
+export interface PlannedScan {
+  /** Orders the scans, and identifies one in a cursor. */
+  readonly key: string;
+  readonly stage: Stage;
+  readonly name: string;
+  readonly nodeId: NodeId;
+}
+
+/** Work mostly moves in this direction, so a search meets what has moved on while it ran. */
+const stages: readonly Stage[] = ['reminders', 'messages', 'inputs', 'parents', 'runs'];
+
+/**
+ * Returns one scan for each body of data. The first node that offers it does it.
+ * @throws {@link ActorError} ACTOR_NO_ROUTE if a type that is not excepted has no host.
+ */
+export function planScans(
+  offers: ReadonlyMap<NodeId, NodeOffer>,
+  exceptTypes: readonly string[],
+): readonly PlannedScan[] {
+  const covered = new Set([...exceptTypes, ...[...offers.values()].flatMap((one) => one.hostedTypes)]);
+  const unhosted = new Set([...offers.values()].flatMap((one) => one.otherTypes.filter((type) => !covered.has(type))));
+  if (unhosted.size > 0) {
+    const types = [...unhosted].toSorted();
+    const why = `No node hosts "${types.join('", "')}", so the work there is unknown. Start a node that does, or name the types that you have retired in exceptTypes (--except-types).`;
+    throw new ActorError('ACTOR_NO_ROUTE', why, { details: { types } });
+  }
+  const taken = new Set<string>();
+  const scans: PlannedScan[] = [];
+  for (const [nodeId, offer] of offers)
+    for (const { stage, names } of offer.scans) {
+      const keyOf = (name: string): string => `${stages.indexOf(stage)} ${name}`;
+      const [name = ''] = names.toSorted();
+      if (!names.some((one) => taken.has(keyOf(one)))) scans.push({ key: keyOf(name), stage, name, nodeId });
+      for (const one of names) taken.add(keyOf(one));
+    }
+  return scans.toSorted((a, b) => (a.key < b.key ? -1 : 1));
+}
