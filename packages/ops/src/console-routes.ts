@@ -140,7 +140,15 @@ function pickAuditLogFields(
   { kind, id, message, name, store, messageId, subject }: Readonly<Record<string, unknown>>,
 ): AuditFields {
   const named = request === 'collection' ? { collection: name } : { reminder: name };
-  const fields = Object.entries({ entities: kind, entity: id, message, ...named, store, messageId, workOf: subject });
+  const fields = Object.entries({
+    entities: kind,
+    entity: id,
+    message,
+    ...named,
+    store,
+    messageId,
+    workOf: subject,
+  });
   return Object.fromEntries(
     fields.flatMap(([key, value]) => (typeof value === 'string' ? [[key, value]] : [])),
   );

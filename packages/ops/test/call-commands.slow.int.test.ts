@@ -1,6 +1,6 @@
 // Tests `entities call`, `workflows start`, and the filters for a run's user and label.
 
-import { actor, ask, durable, memoryStateStore, protocol, refuse, tell, view } from '@actor/core';
+import { actor, ask, durable, memoryStateStore, message, protocol, refuse, tell, view } from '@actor/core';
 import { workflow, workflows } from '@actor/workflow';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
@@ -164,4 +164,34 @@ test('--user and --label list runs in all states, and restrict a bulk action', a
   expect(
     JSON.parse((await command('workflows cancel repair --all --user=ada --yes --json')).out),
   ).toMatchObject({ applied: ['c'] });
+});
+
+test("the work command lists and erases a subject's work, for users with the permission", async () => {
+  const { command, repairs, cluster, lines } = await start();
+  const store = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
+  const vaults = cluster.entities(durable(protocol('vault', { open: tell() }), { on: { open() {} } }), {
+    ...store,
+    inspect: false,
+  });
+  await vaults.remind('secret', 'later', { afterMs: 1e9 }, message('open'), { subject: 'ada' });
+  for (const subject of ['ada', 'eve']) await repairs.get(subject).run(1, { subject });
+  expect((await command('work list ada', 'dan')).stderr).toContain('"read" permission');
+  expect((await command('work list ada', 'bob')).out).toBe(
+    'reminder     vault  (hidden)\nrun          repair/ada  done\n',
+  );
+  expect((await command('work erase ada --yes', 'bob')).stderr).toContain('"call" permission');
+  expect(await command('work erase ada')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('--yes'),
+  });
+  expect(await command('work erase ada --yes')).toMatchObject({ code: 0, out: '"ada" has no work left.\n' });
+  expect(JSON.stringify(lines)).toContain('"workOf":"ada"');
+  expect((await command('work list ada')).out).toBe('"ada" has no work.\n');
+  expect(JSON.parse((await command('work list eve --json')).out)).toEqual({
+    kind: 'run',
+    type: 'repair',
+    id: 'eve',
+    state: 'done',
+  });
+  expect((await command('work erase')).code).toBe(2);
 });

@@ -37,7 +37,7 @@ describe('arguments', () => {
   test.each([
     [
       ['stauts'],
-      'Unknown command "stauts". Use one of: status, top, shards, raft, workflows, entities, outbox, watch, leave, set, set-cluster, upgrade, backup, resume, export, import, dev. See --help.',
+      'Unknown command "stauts". Use one of: status, top, shards, raft, workflows, entities, outbox, work, watch, leave, set, set-cluster, upgrade, backup, resume, export, import, dev. See --help.',
     ],
     [['status', '--jsn'], "Unknown option '--jsn'. See --help."],
     [['status', 'node-1'], 'Unexpected argument "node-1": status takes no arguments. See --help.'],

@@ -17,6 +17,7 @@ const readRoutes = [
   'pendingMessages',
   'postponedMessages',
   'deadLetters',
+  'findWork',
 ];
 const actionRoutes = [
   'call',
@@ -26,6 +27,7 @@ const actionRoutes = [
   'retryMessage',
   'retryDeadLetter',
   'deleteDeadLetter',
+  'eraseWork',
 ];
 /** A request body that is valid for every console route. */
 const add = {
@@ -36,6 +38,7 @@ const add = {
   time: { afterMs: 1e9 },
   store: 'order@a',
   messageId: '1.gone',
+  subject: '7',
   confirm: '7',
 };
 

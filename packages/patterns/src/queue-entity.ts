@@ -57,11 +57,21 @@ export function queueEntity(
             : refuse(Queue, 'full');
         // A handle of the previous release states the subject in the header of that name.
         const subject = (ctx.headers?.[subjectHeader] ?? ctx.headers?.['subject']) || undefined;
-        return add(ctx, { ...input, subject }, JSON.parse(ctx.headers?.[stampHeader] ?? '{}') as Partial<Stamp>, Queue);
+        return add(
+          ctx,
+          { ...input, subject },
+          JSON.parse(ctx.headers?.[stampHeader] ?? '{}') as Partial<Stamp>,
+          Queue,
+        );
       },
       submit(ctx, value) {
         if (isFull(ctx)) throw refuse(Queue, 'full');
-        add(ctx, { value, version, subject: ctx.statedSubject }, outboxStampOf(ctx, ctx.args.order?.(value)), Queue);
+        add(
+          ctx,
+          { value, version, subject: ctx.statedSubject },
+          outboxStampOf(ctx, ctx.args.order?.(value)),
+          Queue,
+        );
       },
       cancel,
       erase: async (ctx, { owner, after }) => erase(ctx, owner, after),

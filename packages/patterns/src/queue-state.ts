@@ -7,7 +7,12 @@ import type { Holder, HolderChecks } from './holder-checks.ts';
 import { deletionsPerWriteMax, everyMinute, idleQueueKeepMs, itemKeyOf } from './hosting.ts';
 import { isOlder, type Stamp } from './input-order.ts';
 import type { Owner } from './owner.ts';
-import { type InputCount, type QueueMessages, type RunQueueStatus, unstoredRefusal } from './queue-protocol.ts';
+import {
+  type InputCount,
+  type QueueMessages,
+  type RunQueueStatus,
+  unstoredRefusal,
+} from './queue-protocol.ts';
 import { readValue, type StoredValue, type Versioned } from './stored-value.ts';
 
 export interface QueueSettings extends Versioned<unknown> {
@@ -133,7 +138,11 @@ const isOwnedBy = (ctx: Context, owner: Owner, job: Job): boolean =>
     ? job.subject === owner.startedBy
     : (ctx.args.label?.(readValue(ctx.copy(job), ctx.args)) ?? ctx.entityId) === owner.label;
 
-export async function countInputs(ctx: Context, owner: Owner, after: string | undefined): Promise<InputCount> {
+export async function countInputs(
+  ctx: Context,
+  owner: Owner,
+  after: string | undefined,
+): Promise<InputCount> {
   const { current } = ctx.state;
   const { items, hasMore } = await ctx.collection(Waiting).range({ after, limit: deletionsPerWriteMax });
   const jobs = items.map(({ value }) => value);

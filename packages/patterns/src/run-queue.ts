@@ -26,7 +26,13 @@ import { correctStamp, createStamp } from './input-order.ts';
 import { type Owner, parseOwner } from './owner.ts';
 import { forEachFound, oneCallOf } from './pages.ts';
 import { queueEntity } from './queue-entity.ts';
-import { type QueueMessages, repeatableHeader, type RunQueueStatus, stampHeader, subjectHeader } from './queue-protocol.ts';
+import {
+  type QueueMessages,
+  repeatableHeader,
+  type RunQueueStatus,
+  stampHeader,
+  subjectHeader,
+} from './queue-protocol.ts';
 import { createInputScan, eraseInputs, type QueueFields } from './queue-work.ts';
 import { isIdle, type QueueSettings, refuseRestore, statusOf } from './queue-state.ts';
 import { issueOf, type Versioned, versionRows } from './stored-value.ts';
@@ -205,7 +211,11 @@ export function createRunQueue(name: string, options: Settings): RunQueue<unknow
       cluster.entities(entity, {
         ...hosting,
         args: () => ({ ...options, checks, randomId: () => randomIdOn(cluster) }),
-        hooks: { warnings: () => checks.warnings(), refuseRestore, work: { inputs: createInputScan(cluster, Queue) } },
+        hooks: {
+          warnings: () => checks.warnings(),
+          refuseRestore,
+          work: { inputs: createInputScan(cluster, Queue) },
+        },
         index: {
           fields: (state) => ({ waiting: state.waiting, isIdle: isIdle(state) }),
           lists: [['waiting']],

@@ -12,10 +12,15 @@ const Job = protocol('job', { run: ask<string>() });
 
 function setUp(Queue: RunQueue<string>, { stepMs = 3_000, Hosted = Job, log = [] as string[] } = {}) {
   const sender = durable(
-    protocol('sender', { send: ask<string>(), rejected: tell<Undelivered<string, { full: void }>>() }),
+    protocol('sender', {
+      send: ask<string>(),
+      sendFor: ask<[string, string]>(),
+      rejected: tell<Undelivered<string, { full: void }>>(),
+    }),
     {
       on: {
         send: (ctx, text) => Queue.add(ctx, text, { onFailure: 'rejected' }),
+        sendFor: (ctx, [subject, text]) => Queue.add(ctx, text, { subject, onFailure: 'rejected' }),
         rejected: (_, { payload }) => void log.push(`rejected ${payload}`),
       },
     },
@@ -44,7 +49,8 @@ function setUp(Queue: RunQueue<string>, { stepMs = 3_000, Hosted = Job, log = []
       entities: cluster.entities(Queue),
       runs: workflows(cluster, job),
       sender: ref.ask,
-      sendAs: (subject: string, text: string) => withHeaders(ref, { subject }).ask.send(text),
+      sendAs: (subject: string, text: string) =>
+        withHeaders(ref, { subject: 'clerk' }).ask.sendFor([subject, text]),
     };
   });
   return { log, options: { host, standalone: true } };
@@ -118,10 +124,10 @@ describe('oneAtATime', () => {
     },
   );
 
-  test('an input that a handler adds through the handle has the user of that handler', () =>
+  test('an input that a handler adds through the handle does not get the user who called that handler', () =>
     testCluster(setUp(oneAtATime('queue', { workflow: Job, by })).options, async ({ app }) => {
       await app.runs.get(await app.addAs('ada', 'a1')).result();
-      expect(await app.runs.count({ where: { startedBy: 'ada' } })).toBe(1);
+      expect(await app.runs.count({ where: { startedBy: 'ada' } })).toBe(0);
     }));
 
   test('each run has the user of its own input', () =>

@@ -49,9 +49,7 @@ export interface SqlOutboxOptions {
 }
 
 /** A function that queues a message with the payload type `P`. A `void` payload may be omitted. */
-export type Enqueue<P> = (
-  ...args: Arguments<P, SubjectOption>
-) => Promise<void>;
+export type Enqueue<P> = (...args: Arguments<P, SubjectOption>) => Promise<void>;
 
 /** Queues messages for one entity or workflow run in a SQL transaction. `Postgres.outbox` returns it. */
 export type SqlOutbox<M extends Messages> = {

@@ -114,7 +114,9 @@ export class TransactionContext
   }
 
   remind(name: string, time: ReminderTime, message: Message, options?: SubjectOption): void {
-    this.#schedule({ remind: { name, time, message, subject: options && subjectOptions.read(options).subject } });
+    this.#schedule({
+      remind: { name, time, message, subject: options && subjectOptions.read(options).subject },
+    });
   }
 
   forget(name: string): void {

@@ -17,6 +17,15 @@ export function readWorkCommand(
 ): WorkCommand {
   if ((action !== 'list' && action !== 'erase') || !subject || surplus.length > 0)
     throw usageError('Usage: "work list SUBJECT" or "work erase SUBJECT".');
-  rejectUnsupportedOptions(values, `work ${action}`, action === 'list' ? ['except-types'] : ['except-types', 'yes']);
-  return { action, subject, exceptTypes: values['except-types']?.split(','), isConfirmed: values.yes === true };
+  rejectUnsupportedOptions(
+    values,
+    `work ${action}`,
+    action === 'list' ? ['except-types'] : ['except-types', 'yes'],
+  );
+  return {
+    action,
+    subject,
+    exceptTypes: values['except-types']?.split(','),
+    isConfirmed: values.yes === true,
+  };
 }

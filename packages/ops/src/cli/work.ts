@@ -20,12 +20,16 @@ export const runWorkCommand = (command: WorkCommand, context: WorkContext): Prom
   (command.action === 'list' ? list : erase)(command, context);
 
 /** Prints each page as it arrives. Only the exit code 0 says that the list is complete. */
-async function list({ subject, exceptTypes }: WorkCommand, { isJson, endpoint, shell }: WorkContext): Promise<number> {
+async function list(
+  { subject, exceptTypes }: WorkCommand,
+  { isJson, endpoint, shell }: WorkContext,
+): Promise<number> {
   let after: string | undefined;
   let count = 0;
   do {
     const { items, next } = await endpoint.askConsole('findWork', { subject, exceptTypes, after });
-    for (const item of items) shell.print(`${isJson ? JSON.stringify(item) : sanitizeText(formatItem(item))}\n`);
+    for (const item of items)
+      shell.print(`${isJson ? JSON.stringify(item) : sanitizeText(formatItem(item))}\n`);
     [after, count] = [next, count + items.length];
   } while (after !== undefined);
   if (count === 0 && !isJson) shell.print(`${sanitizeText(`"${subject}" has no work.`)}\n`);
@@ -37,11 +41,14 @@ async function erase(
   { isJson, endpoint, shell }: WorkContext,
 ): Promise<number> {
   const plan = `erase the runs, queued inputs, reminders and messages of "${subject}"`;
-  if (!isConfirmed) await requireConfirmation({ items: 'runs or messages', plan, question: `Permanently ${plan}?` }, shell);
+  if (!isConfirmed)
+    await requireConfirmation({ items: 'runs or messages', plan, question: `Permanently ${plan}?` }, shell);
   let after: string | undefined;
   do after = (await endpoint.askConsole('eraseWork', { subject, exceptTypes, after, confirm: subject })).next;
   while (after !== undefined);
-  shell.print(`${isJson ? JSON.stringify({ subject, isErased: true }) : sanitizeText(`"${subject}" has no work left.`)}\n`);
+  shell.print(
+    `${isJson ? JSON.stringify({ subject, isErased: true }) : sanitizeText(`"${subject}" has no work left.`)}\n`,
+  );
   return exitCode.ok;
 }
 

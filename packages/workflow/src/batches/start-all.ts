@@ -29,11 +29,12 @@ export interface StartAllOptions extends Omit<StartOptions, 'replace' | 'subject
   readonly key?: string | undefined;
 }
 
-const startAllOptions: OptionTable<StartAllOptions, 'signal' | 'afterMs' | 'at' | 'key' | 'subject'> = new OptionTable({
-  ...delayOptions.rows,
-  ...subjectOptions.rows,
-  key: { rule: rules.text(256) },
-});
+const startAllOptions: OptionTable<StartAllOptions, 'signal' | 'afterMs' | 'at' | 'key' | 'subject'> =
+  new OptionTable({
+    ...delayOptions.rows,
+    ...subjectOptions.rows,
+    key: { rule: rules.text(256) },
+  });
 
 export interface StartAllTarget {
   readonly protocol: Protocol;
@@ -71,7 +72,10 @@ export async function startAll(
     // Only a run with its own entity has an index row, by which an erasure finds it.
     const runs = serializedInputs.map(({ text }, at) => ({ id: separateRunId(key, at), text }));
     await forEachConcurrently(runs, ({ id, text }) =>
-      new RemoteRunHandle(id, refOf(id), target.protocol, runtime).start(target.values.read(text || undefined), { ...rest, subject }),
+      new RemoteRunHandle(id, refOf(id), target.protocol, runtime).start(
+        target.values.read(text || undefined),
+        { ...rest, subject },
+      ),
     );
     return runs.map(({ id }) => id);
   }
@@ -89,7 +93,10 @@ export async function startAll(
 }
 
 /** Sends the items in order, a few at a time, and stops at the first failure. */
-async function forEachConcurrently<T>(items: readonly T[], send: (item: T) => Promise<unknown>): Promise<void> {
+async function forEachConcurrently<T>(
+  items: readonly T[],
+  send: (item: T) => Promise<unknown>,
+): Promise<void> {
   const waiting = items.toReversed();
   const work = async (): Promise<void> => {
     for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) await send(next);

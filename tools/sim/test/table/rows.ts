@@ -29,6 +29,7 @@ import { sockets } from './rows/sockets.ts';
 import { sql } from './rows/sql.ts';
 import { steps } from './rows/steps.ts';
 import { stuckRuns } from './rows/stuck-runs.ts';
+import { subjects } from './rows/subjects.ts';
 import { totals } from './rows/totals.ts';
 import { undos } from './rows/undos.ts';
 
@@ -65,6 +66,7 @@ const rows: readonly Row[] = [
   fairQueues,
   feeds,
   chats,
+  subjects,
 ];
 
 /** Returns the rows of the features in a comma-separated list, or all rows. */

@@ -126,7 +126,12 @@ export class EntityHostFactory {
       shedder: new LoadShedder(context, this.#runOverloads),
       outbox: typeStore && outbox.registerEntityType(context, typeStore.store, typeStore.payloadFormat),
       isCongested: () => router.bufferQuota.isCongested(type),
-      requests: createSystemRequestHandlers({ ...context, reminders, answerQuery, findActivation: ({ id, shard }) => this.#options.hosts.get(type)?.find(id, shard.number) }),
+      requests: createSystemRequestHandlers({
+        ...context,
+        reminders,
+        answerQuery,
+        findActivation: ({ id, shard }) => this.#options.hosts.get(type)?.find(id, shard.number),
+      }),
       typeStore,
     });
   }

@@ -61,7 +61,8 @@ function eraseHandler(options: SystemRequestsOptions): RequestHandler {
   return (entity, envelope) => {
     const activation = findActivation(entity);
     activation?.mail?.inbox?.discardPage();
-    if (options.reminders !== undefined || envelope.reply?.kind !== 'ask') return eraseReminders(entity, envelope);
+    if (options.reminders !== undefined || envelope.reply?.kind !== 'ask')
+      return eraseReminders(entity, envelope);
     localSystem.handled();
     envelope.reply.resolve(activation !== undefined);
     return true;

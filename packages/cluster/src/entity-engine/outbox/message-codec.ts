@@ -63,7 +63,9 @@ export class MessageCodec {
     if (problem !== undefined) throw toNotSerializableError(problem, encodingPurpose);
     try {
       // Undefined fields are omitted. For short strings, `Buffer.from` is four times as fast as a `TextEncoder`.
-      return Buffer.from(toTaggedJson({ name, payload, headers, onFailure, isNormalized, startOptions, subject, isAwaited }));
+      return Buffer.from(
+        toTaggedJson({ name, payload, headers, onFailure, isNormalized, startOptions, subject, isAwaited }),
+      );
     } catch (error) {
       throw notSerializable(payload, error, payloadLimits, encodingPurpose);
     }
@@ -151,14 +153,24 @@ export function createFailureMessage(message: QueuedMessage, failure: string, ru
   const { name, version } = parseStoredName(original.name);
   const failedName = version === 1 || original.startOptions !== undefined ? name : undefined;
   const { headers, isNormalized } = original;
-  const content = toJson({ name: onFailure, payload, headers, failedName, isNormalized, ...subjectFieldsOf(original) });
+  const content = toJson({
+    name: onFailure,
+    payload,
+    headers,
+    failedName,
+    isNormalized,
+    ...subjectFieldsOf(original),
+  });
   return { ...fresh, receiver: sender, sender: receiver, content };
 }
 
 /** Returns whose data a message is, and whether its sender or receiver waits for it. */
 export function subjectFieldsOf(content: MessageContent): Pick<MessageContent, 'subject' | 'isAwaited'> {
   const { startOptions, subject = startOptions?.subject, isAwaited } = content;
-  return { subject, isAwaited: subject !== undefined && startOptions?.onEnd !== undefined ? true : isAwaited };
+  return {
+    subject,
+    isAwaited: subject !== undefined && startOptions?.onEnd !== undefined ? true : isAwaited,
+  };
 }
 
 /** Returns the message that replaces a dead letter to deliver it again. */

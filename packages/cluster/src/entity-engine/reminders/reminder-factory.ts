@@ -37,7 +37,12 @@ export interface SetReminderAttempt {
 const scheduleReserveBytes = 60;
 
 const savedReminderOptions = new OptionTable<SavedReminder & SubjectOption, keyof SavedReminder | 'subject'>(
-  { name: { rule: rules.anything }, time: { rule: rules.anything }, message: { rule: rules.anything }, subject: { rule: rules.anything } },
+  {
+    name: { rule: rules.anything },
+    time: { rule: rules.anything },
+    message: { rule: rules.anything },
+    subject: { rule: rules.anything },
+  },
   { called: 'remind' },
 );
 

@@ -12,7 +12,13 @@ import { Dispatcher, type DispatcherOptions } from './dispatcher.ts';
 import { ExpiryChecker, type ExpiryCheckerOptions } from './expiry-checker.ts';
 import { deadlineOf } from './expiry-rule.ts';
 import { EntityReminders, type EntityRemindersContext, type RemindedEntity } from './entity-reminders.ts';
-import { type RemindersByName, type ReminderCounts, createErasureChanges, expiryReminder, renewalTokenOf } from './reminder.ts';
+import {
+  type RemindersByName,
+  type ReminderCounts,
+  createErasureChanges,
+  expiryReminder,
+  renewalTokenOf,
+} from './reminder.ts';
 import { ReminderList } from './reminder-list.ts';
 import { ReminderStores, type ReminderStoresOptions } from './reminder-stores.ts';
 import { ReminderFactory, type ReminderFactoryOptions, type SetReminderAttempt } from './reminder-factory.ts';

@@ -159,7 +159,10 @@ export interface ConsoleQuestions {
     };
   };
   /** Erases a page of a subject's work. The erasure is complete when the answer has no `next`. */
-  readonly eraseWork: { readonly question: WorkRequest; readonly answer: { readonly next?: string | undefined } };
+  readonly eraseWork: {
+    readonly question: WorkRequest;
+    readonly answer: { readonly next?: string | undefined };
+  };
   /** Deletes a dead letter. The answer is false if it no longer exists. */
   readonly deleteDeadLetter: { readonly question: OutboxMessageRef; readonly answer: boolean };
 }

@@ -30,7 +30,10 @@ export async function scanMessages(
   const heads = await queue.heads(from.slice(0, -1), receiversMax + 1, { countMax: 1 });
   const items: PendingWork[] = [];
   for (const { receiver, position } of heads.slice(0, receiversMax)) {
-    const page = await queue.read(receiver, { ...readOptions, after: position === from ? Number(sequence) : 0 });
+    const page = await queue.read(receiver, {
+      ...readOptions,
+      after: position === from ? Number(sequence) : 0,
+    });
     const found = page.flatMap((message) => match(message, subject) ?? []);
     const deletions = erases ? found.flatMap(({ deletion }) => deletion ?? []) : [];
     if (deletions.length > 0) await queue.update(receiver, deletions).finally(() => onDeleted(receiver));
@@ -51,7 +54,9 @@ function match({ receiver, content: bytes, sequence, id }: QueuedMessage, subjec
     kind: isDead ? 'dead-letter' : 'message',
     ...parseEntityKey(isDead ? (content as DeadLetterContent).receiver : receiver),
     name:
-      content.name === queuedAskName ? (content.payload as QueuedAsk).name : parseStoredName(content.name).name,
+      content.name === queuedAskName
+        ? (content.payload as QueuedAsk).name
+        : parseStoredName(content.name).name,
   };
   const mustArrive = stated.isAwaited === true && !isDead;
   return { item, deletion: mustArrive ? undefined : { kind: 'delete' as const, sequence, id } };

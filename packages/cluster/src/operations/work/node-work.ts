@@ -59,14 +59,17 @@ export class NodeWork {
     const { entities } = incarnation();
     const hostedTypes = [...types.keys()];
     const scans = entities.outbox.listSources().map((names): OfferedScan => ({ stage: 'messages', names }));
-    const otherTypes = [...entities.clusterTypes];
+    const otherTypes = [...entities.recordedTypes];
     const seenStores = new Set<object>();
     for (const [type, { store: configured, hooks }] of types) {
       for (const stage of Object.keys(hooks?.work ?? {}) as HookStage[]) scans.push({ stage, names: [type] });
       const store = entities.storeOf(type)?.store;
       if (configured !== undefined && store === undefined) throw notReadyError(type);
       if (store?.index === undefined) continue;
-      scans.push({ stage: 'reminders', names: [formatSource(type, store.scope === 'node' ? nodeId : undefined)] });
+      scans.push({
+        stage: 'reminders',
+        names: [formatSource(type, store.scope === 'node' ? nodeId : undefined)],
+      });
       if (seenStores.has(store)) continue;
       seenStores.add(store);
       otherTypes.push(...((await store.index.otherKinds?.(hostedTypes))?.kinds ?? []));

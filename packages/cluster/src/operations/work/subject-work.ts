@@ -99,7 +99,10 @@ export class SubjectWork {
     const { subject } = subjectOptions.read({ subject: request.subject });
     // A missing subject must not select the work that has none.
     if (subject === undefined) throw optionsError([{ path: 'subject', message: 'is missing' }]);
-    const { timeoutMs, exceptTypes } = workOptions.read({ timeoutMs: request.timeoutMs, exceptTypes: request.exceptTypes });
+    const { timeoutMs, exceptTypes } = workOptions.read({
+      timeoutMs: request.timeoutMs,
+      exceptTypes: request.exceptTypes,
+    });
     const cursor = parseCursor(request.after);
     const items: PendingWork[] = [];
     const pageEndMs = runtime.monotonicMs() + pageMaxMs;
@@ -114,9 +117,14 @@ export class SubjectWork {
           items.push(...page.items);
           if (page.items.length > 0) cursor.foundInPass = cursor.pass;
           // The space sorts between this key and the next.
-          Object.assign(cursor, { key: page.next === undefined ? `${key} ` : key, after: page.next, failedMs: 0 });
+          Object.assign(cursor, {
+            key: page.next === undefined ? `${key} ` : key,
+            after: page.next,
+            failedMs: 0,
+          });
           progressMs = runtime.monotonicMs();
-          if (items.length >= pageItemsMax || progressMs > pageEndMs) return { items, next: JSON.stringify(cursor) };
+          if (items.length >= pageItemsMax || progressMs > pageEndMs)
+            return { items, next: JSON.stringify(cursor) };
         } while (cursor.after !== undefined);
       }
     } catch (error) {
@@ -148,7 +156,13 @@ export class SubjectWork {
   /** Asks every member, this node first, because only a node itself knows which stores it has. */
   async #collectOffers(): Promise<ReadonlyMap<NodeId, NodeOffer>> {
     const { nodeId: self, incarnation } = this.#options;
-    const nodeIds = new Set([self, ...incarnation().members().map(({ nodeId }) => nodeId).toSorted()]);
+    const nodeIds = new Set([
+      self,
+      ...incarnation()
+        .members()
+        .map(({ nodeId }) => nodeId)
+        .toSorted(),
+    ]);
     const offers = [...nodeIds].map(async (nodeId) => {
       const offer = await this.#ask(nodeId, 'workOffer', {}, offerTimeoutMs).catch((cause: unknown) => {
         // The request has no arguments, so only a node that doesn't know it finds it invalid.
@@ -163,7 +177,9 @@ export class SubjectWork {
 
   #ask(nodeId: NodeId, name: string, question: object, timeoutMs: number): Promise<unknown> {
     const { nodeId: self, incarnation } = this.#options;
-    return nodeId === self ? this.answer(name, question) : incarnation().askPeer(nodeId, name, question, timeoutMs);
+    return nodeId === self
+      ? this.answer(name, question)
+      : incarnation().askPeer(nodeId, name, question, timeoutMs);
   }
 }
 

@@ -23,7 +23,9 @@ export function planScans(
   exceptTypes: readonly string[],
 ): readonly PlannedScan[] {
   const covered = new Set([...exceptTypes, ...[...offers.values()].flatMap((one) => one.hostedTypes)]);
-  const unhosted = new Set([...offers.values()].flatMap((one) => one.otherTypes.filter((type) => !covered.has(type))));
+  const unhosted = new Set(
+    [...offers.values()].flatMap((one) => one.otherTypes.filter((type) => !covered.has(type))),
+  );
   if (unhosted.size > 0) {
     const types = [...unhosted].toSorted();
     const why = `No node hosts "${types.join('", "')}", so the work there is unknown. Start a node that does, or name the types that you have retired in exceptTypes (--except-types).`;
