@@ -140,6 +140,7 @@ function pickAuditLogFields(
   { kind, id, message, name, store, messageId, subject }: Readonly<Record<string, unknown>>,
 ): AuditFields {
   const named = request === 'collection' ? { collection: name } : { reminder: name };
+  const workOf = request === 'findWork' || request === 'eraseWork' ? subject : undefined;
   const fields = Object.entries({
     entities: kind,
     entity: id,
@@ -147,7 +148,7 @@ function pickAuditLogFields(
     ...named,
     store,
     messageId,
-    workOf: subject,
+    workOf,
   });
   return Object.fromEntries(
     fields.flatMap(([key, value]) => (typeof value === 'string' ? [[key, value]] : [])),

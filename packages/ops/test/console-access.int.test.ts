@@ -103,6 +103,7 @@ describe('in production', () => {
       [name === 'collection' ? 'collection' : 'reminder']: 'soon',
       store: 'order@a',
       messageId: '1.gone',
+      ...(name.endsWith('Work') && { workOf: '7' }),
     });
     expect(node.lines).toEqual([
       ...readRoutes.map(line),

@@ -95,7 +95,7 @@ test('a batched workflow can have a view, but neither messages nor a deadline', 
   await expect(caller).rejects.toThrow(invalid('protocol.price'));
 });
 
-test.each([{ subject: 'ann' }, { label: 'x' }, { afterMs: 0 }, { at: 1 }])(
+test.each([{ label: 'x' }, { afterMs: 0 }, { at: 1 }])(
   'a batched workflow rejects the option %o of enqueue()',
   async (options) => {
     const world = new World();

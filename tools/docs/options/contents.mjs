@@ -21,6 +21,7 @@ export const contents = {
     'cluster/entity-engine/entities/entity-events.ts eventsOptions': '`entities.events()`',
     'cluster/entity-engine/reminders/schedule-state.ts timeOptions': 'The time of a reminder',
     'cluster/entity-engine/entities/singleton.ts singletonOptions': '`cluster.singleton()`',
+    'cluster/operations/work/subject-work.ts workOptions': '`cluster.findWork()` and `cluster.eraseWork()`',
     'cluster/node/address-sender.ts sendOptions': '`cluster.send()`',
     'cluster/clustering/services/router.ts routerOptions': '`cluster.router()`',
     'cluster/clustering/ownership/lock.ts lockOptions': '`cluster.lock()`',
@@ -192,6 +193,7 @@ export const contents = {
     'raft/core/settings.ts coreOptions',
     // These tables are parts of others.
     'core/contract/call-options.ts runTagOptions',
+    'core/contract/call-options.ts subjectOptions',
     'cluster/config/config-check.ts presetOption',
     'core/system/system.ts reconfigureOptions',
     'workflow/handle/call-options.ts delayOptions',

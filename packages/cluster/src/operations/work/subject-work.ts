@@ -128,10 +128,13 @@ export class SubjectWork {
         } while (cursor.after !== undefined);
       }
     } catch (error) {
+      // This throws if this node has stopped, which no retry can outlast.
       incarnation();
       const isTransient = isActorError(error) && (error.retryable || stoppingCodes.includes(error.code));
       cursor.failedMs += runtime.monotonicMs() - progressMs + retryDelayMs;
       if (!isTransient || cursor.failedMs > timeoutMs) throw error;
+      // The failed scan may have erased something.
+      cursor.foundInPass = cursor.pass;
       await pause(runtime, retryDelayMs);
       return { items, next: JSON.stringify(cursor) };
     }

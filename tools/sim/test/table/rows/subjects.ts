@@ -1,4 +1,4 @@
-// Work with a subject: all users share one sender, one receiver and one queue, so `work erase` must pick a user's
+// Work with a subject: all users share one sender, one receiver and one queue, so `eraseWork` must pick a user's
 // reminders, messages, inputs and runs out of them. Everything else takes effect once, and in order.
 import assert from 'node:assert/strict';
 import { ask, durable, message, protocol, reliable, tell } from '@actor/core';
@@ -63,7 +63,7 @@ export const subjects: Row = {
           call: ({ user, id, text }) =>
             reliable(desks.get('all')).ask.file({ name: id, text, subject: subjectOf(user) }, { key: id }),
           remove: () => assert.fail(isShared),
-          erase: (user) => world.operator.run(`work erase ${subjectOf(user)} --yes`),
+          erase: (user) => cluster.eraseWork(subjectOf(user)),
           async check(user, calls) {
             followUps.check(calls);
             notified.check(calls);
