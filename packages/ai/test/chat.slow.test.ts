@@ -1,5 +1,14 @@
+import type { ClusterManager } from '@actor/cluster';
 import { live } from '@actor/client/live';
-import { ActorError } from '@actor/core';
+import {
+  ActorError,
+  ask,
+  durable,
+  protocol,
+  reliable,
+  type StateStoreFactory,
+  withHeaders,
+} from '@actor/core';
 import { testCluster } from '@actor/testkit';
 import {
   APICallError,
@@ -169,6 +178,29 @@ test('the answer gets the user and the body, and the page gets its FinalError', 
     await tab.sendMessage({ text: '1' }, { body: { a: 1 } });
     expect(tab.error?.message).toBe('ada sent {"a":1}');
   }));
+
+test('an answer that a handler starts does not belong to the user who called that handler', () => {
+  const host = (cluster: ClusterManager, store: StateStoreFactory) => {
+    const { Support, app } = supportApp();
+    const chats = app(cluster, store);
+    const desk = durable(protocol('desk', { open: ask() }), {
+      on: {
+        async open(ctx) {
+          await reliable(ctx.entities(Support).get('ada/one')).ask.send(
+            { message: question('a', '1') },
+            { key: 'a' },
+          );
+        },
+      },
+    });
+    return { chats, desk: cluster.entities(desk).get('d') };
+  };
+  return testCluster({ ...alone, host }, async ({ app: { chats, desk }, sleep }) => {
+    await withHeaders(desk, { subject: 'clerk' }).ask.open();
+    await sleep(5_000);
+    expect((await chats.runs.find()).items).toMatchObject([{ startedBy: null }]);
+  });
+});
 
 test("a user can't reach another user's chat, or write anything but a user's message", () =>
   inWorld(alone, async ({ open, ref, script, until }) => {

@@ -25,6 +25,7 @@ const hostWith = ({ brokenId, ...options }: Options) =>
       index: { fields: ({ value }) => ({ value }), lists: [['value']] },
     });
     return {
+      cluster,
       counters,
       raises: callEveryMatch(cluster, counters, {
         name: 'raise',
@@ -106,10 +107,10 @@ test.each(
   }),
 );
 
-test.each([{ startedBy: 'ada' }, { label: 'acme' }])(
-  'erase(%o) deletes runs, passes and undo logs',
+test.each([{ startedBy: 'ada' }, { label: 'acme' }, 'ada'])(
+  'erasing %o deletes runs, passes and undo logs',
   (owner) =>
-    withCounters('1111', { pauseMs: 2_000 }, async ({ app: { raises, logs, values }, sleep }) => {
+    withCounters('1111', { pauseMs: 2_000 }, async ({ app: { cluster, raises, logs, values }, sleep }) => {
       await raises.get('other').run(input);
       const others = await raises.count();
       const tags = { subject: 'ada', label: 'acme' };
@@ -118,7 +119,7 @@ test.each([{ startedBy: 'ada' }, { label: 'acme' }])(
       await raises.get('deleted').delete();
       await raises.get('open').start(input, tags);
       await sleep(1_000);
-      await raises.erase(owner);
+      await (typeof owner === 'string' ? cluster.eraseWork(owner) : raises.erase(owner));
       expect([await raises.count(), await logs.count(), await values()]).toEqual([others, 1, '4444']);
     }),
 );

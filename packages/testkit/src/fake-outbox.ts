@@ -1,6 +1,6 @@
 // Implements `outbox` of the fake database, which inserts its messages into the queue of its store.
 
-import type { Arguments, AskSpec, Messages, RunTags, StateStore, TellSpec } from '@actor/core';
+import type { Arguments, AskSpec, Messages, RunTags, StateStore, SubjectOption, TellSpec } from '@actor/core';
 import { type NewMessage, TaggedJson } from '@actor/core/plugin';
 
 /** Queues messages for one entity or workflow run, like `SqlOutbox` from @actor/postgres. */
@@ -23,9 +23,7 @@ export type FakeOutbox<M extends Messages> = {
   : unknown);
 
 /** A function that queues a message with the payload type `P`. A `void` payload may be omitted. */
-export type FakeEnqueue<P> = (
-  ...payload: [P] extends [void] ? [payload?: undefined] : undefined extends P ? [payload?: P] : [payload: P]
-) => Promise<void>;
+export type FakeEnqueue<P> = (...args: Arguments<P, SubjectOption>) => Promise<void>;
 
 export type PendingMessage = Pick<NewMessage, 'receiver' | 'content'>;
 

@@ -4,7 +4,7 @@ import { databaseLimits } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';
-import { type FakePostgres, fakePostgres } from '../src/index.ts';
+import { type FakePostgres, fakePostgres, testCluster } from '../src/index.ts';
 
 const Mail = protocol('mail', {
   send: tell<unknown>(),
@@ -74,4 +74,22 @@ test('the fake rejects a message and a result of once that PostgreSQL would reje
   });
   await expect(once).rejects.toMatchObject({ code: 'ACTOR_NOT_SERIALIZABLE' });
   expect(db.committed).toEqual([]);
+});
+
+test('a message of db.outbox can have a subject', () => {
+  const db = fakePostgres();
+  const host = (cluster: ClusterManager) => {
+    cluster.entities(mail, { store: db.state, args: () => ({ db }) });
+    return cluster;
+  };
+  return testCluster({ host, standalone: true }, async ({ app: cluster }) => {
+    await db.outbox({}, protocol('absent', { send: tell() }), 'x').tell.send(undefined, { subject: 'ada' });
+    expect((await cluster.findWork('ada').next()).value).toEqual({
+      kind: 'message',
+      type: 'absent',
+      id: 'x',
+      name: 'send',
+    });
+    await cluster.eraseWork('ada');
+  });
 });
