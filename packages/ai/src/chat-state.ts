@@ -36,4 +36,8 @@ export const chatIndex: IndexOptions<State, { user: string | undefined; updatedM
   lists: [['user', 'updatedMs']],
 };
 
-export const chatHooks: EntityTypeHooks = { convertState, fieldFromId: { name: 'user', of: userOf } };
+export const chatHooks: EntityTypeHooks = {
+  library: 'type',
+  convertState,
+  fieldFromId: { name: 'user', of: userOf },
+};

@@ -78,7 +78,10 @@ export function manyEntities(cluster: ClusterManager, entity: Entity, given: obj
     // The `onStart` of a deleted member could store it again.
     const ledgerOf = async (id: string) =>
       (await exists(id)) ? members.get(id).ask['totals-ledger'](one.name) : undefined;
-    return [name, cluster.entities(groupEntity(one, ledgerOf), { store, stateLoss, where })] as const;
+    return [
+      name,
+      cluster.entities(groupEntity(one, ledgerOf), { store, stateLoss, where, hooks: { library: 'helper' } }),
+    ] as const;
   });
   const handle = { ...entities, protocol: hosted.protocol, totals: Object.fromEntries(groups) };
   if (all.length === 0) return handle;

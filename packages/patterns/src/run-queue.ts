@@ -212,6 +212,7 @@ export function createRunQueue(name: string, options: Settings): RunQueue<unknow
         ...hosting,
         args: () => ({ ...options, checks, randomId: () => randomIdOn(cluster) }),
         hooks: {
+          library: 'type',
           warnings: () => checks.warnings(),
           refuseRestore,
           work: { inputs: createInputScan(cluster, Queue) },

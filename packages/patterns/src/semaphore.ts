@@ -141,7 +141,7 @@ export function createSemaphore(
       const entities = cluster.entities(slots, {
         ...hosting,
         args: () => checks,
-        hooks: { warnings: () => checks.warnings(), refuseRestore },
+        hooks: { library: 'type', warnings: () => checks.warnings(), refuseRestore },
         refuseDelete: () => 'its holders would lose their slots. Cancel the runs, or call forceRelease().',
       });
       return {

@@ -31,6 +31,7 @@ export interface IncarnationOptions {
   /** Returns the entity types that this node hosts. */
   readonly types: () => Iterable<EntityTypeConfig>;
   readonly protocolOf: EntitiesOptions['protocolOf'];
+  readonly namedTypes: EntitiesOptions['namedTypes'];
   readonly services: Services;
   readonly pause: Pause;
   readonly foreignNodes: ForeignNodes;

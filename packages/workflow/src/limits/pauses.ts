@@ -67,7 +67,7 @@ export function registerPausesEntity(cluster: ClusterManager, storage: PauseStor
   });
   // Don't change the name or the shard count. The cluster package relies on both to recognize this internal
   // entity type and to leave it out of the node's metadata.
-  cluster.entities(pauses, { ...storage, shards: 1, hooks: { isNewWork: () => false } });
+  cluster.entities(pauses, { ...storage, shards: 1, hooks: { library: 'helper', isNewWork: () => false } });
 }
 
 export const getPausesEntityRef = (cluster: ClusterManager): ActorRef<typeof PausedLimitsProtocol> =>

@@ -5,35 +5,31 @@
 // The same holds from one call to the next, because the row names a call only once the run's reminder has fired during
 // the wait. A row without a reminder always names the call.
 //
-// The cluster identifies an index by the source text of `fields`, and of the actor's `state` and `apply`. Any edit of
-// those functions rebuilds the row of every run. So the hook `convertForIndex` calls `readHistory`, and `fields` doesn't.
+// The cluster doesn't recheck the index of a library, so a stored row stays as it is until its run writes.
 
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
 import type { IndexOptions } from '@actor/cluster';
-import type { StoredHistory } from '../history/stored-history.ts';
+import { readHistory, type StoredHistory } from '../history/stored-history.ts';
 import { truncate } from '../history/values.ts';
 import type { RunFields } from '../contract/status.ts';
 
 export const runIndex: IndexOptions<StoredHistory, RunFields> = {
-  fields: ({
-    summary: { state, step, isRecentCall, error, dueMs, limit, turn },
-    sinceMs,
-    wakeMs,
-    first,
-    round,
-    schedule,
-  }) => ({
-    state,
-    since: new Date(sinceMs),
-    step: isRecentCall === true && wakeMs !== undefined ? null : (step ?? null),
-    error: error === undefined ? null : truncate(error.message, 200),
-    due: dueMs === undefined ? null : new Date(dueMs),
-    limit: limit ?? null,
-    turn: turn ?? null,
-    startedBy: (first ?? round ?? schedule)?.startedBy ?? null,
-    label: (first ?? round ?? schedule)?.label ?? null,
-  }),
+  fields(stored) {
+    const { summary, sinceMs, wakeMs, first, round, schedule } = readHistory(stored);
+    const { state, step, isRecentCall, error, dueMs, limit, turn } = summary;
+    return {
+      state,
+      since: new Date(sinceMs),
+      step: isRecentCall === true && wakeMs !== undefined ? null : (step ?? null),
+      error: error === undefined ? null : truncate(error.message, 200),
+      due: dueMs === undefined ? null : new Date(dueMs),
+      limit: limit ?? null,
+      turn: turn ?? null,
+      startedBy: (first ?? round ?? schedule)?.startedBy ?? null,
+      label: (first ?? round ?? schedule)?.label ?? null,
+    };
+  },
   lists: [
     ['state', 'since'],
     ['limit', 'turn'],

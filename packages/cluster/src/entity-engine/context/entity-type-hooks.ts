@@ -7,6 +7,12 @@ import type { HookStage, WorkScan } from './pending-work.ts';
 /** The entity option `hooks`. @experimental */
 export interface EntityTypeHooks {
   /**
+   * Set if a package defines the state and the index, and converts the data of its own releases. The node then neither
+   * compares the outline of the state, nor rechecks the index. It is `type` for a type that the application names and
+   * adds, and `helper` for one that a release of the package may add.
+   */
+  readonly library?: 'type' | 'helper' | undefined;
+  /**
    * True if the entities are workflow runs. They accept an outbox's `cancel()` and the options of its `start()`,
    * and their urgent outbox messages can overtake one that waits. Their expiry waits for a minute after an outage.
    */
@@ -18,12 +24,6 @@ export interface EntityTypeHooks {
    * A type that records events can't use it.
    */
   readonly convertState?: ((stored: never, id: string) => unknown) | undefined;
-  /**
-   * Takes the place of `convertState` for a type that records events, and converts its state itself after they are
-   * applied. It must be pure. Every index row is computed from its result: in writes, builds, queries and imports.
-   * It is not part of the index's identity, so a stored row stays valid until its entity writes.
-   */
-  readonly convertForIndex?: ((stored: unknown) => unknown) | undefined;
   /**
    * An indexed field that `convertState` derives from the id, and that the previous release indexes as null if the
    * stored state lacks it. Exactly one list must contain it, as its first field. Queries include such rows at once,

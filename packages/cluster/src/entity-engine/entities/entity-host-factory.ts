@@ -29,12 +29,13 @@ import { createLocalPayloads, type LinkSettings } from './local-payloads.ts';
 import type { MemoryLimit } from './memory-limit.ts';
 import type { StoreProofOptions } from './store-proof.ts';
 import { createSystemRequestHandlers } from './system-requests.ts';
+import type { TypeRecordContext } from './type-record.ts';
 import type { TypeContext } from '../context/type-context.ts';
 import type { EngineContext } from '../context/engine-context.ts';
 import type { EntityTypeConfig } from '../context/entity-options.ts';
 
 export interface EntityHostFactoryOptions
-  extends EngineContext, Pick<StoreProofOptions, 'identities' | 'reports'> {
+  extends EngineContext, TypeRecordContext, Pick<StoreProofOptions, 'identities' | 'reports'> {
   readonly link: LinkSettings;
   readonly load?: NodeLoad | undefined;
   readonly router: EntityRouter;

@@ -3,7 +3,7 @@
 
 import { type IndexRange, type IndexRow, isRowStamp } from '@actor/core/plugin';
 import type { AnyFields } from './query.ts';
-import { checksumOf } from './row-stamp.ts';
+import { checksumOf, withoutStamps } from './row-stamp.ts';
 import { sortKeyRange } from './sort-keys.ts';
 
 export class FieldFromId {
@@ -42,6 +42,3 @@ export class FieldFromId {
     return { ...row, fields: { ...fields, ...renewed } };
   }
 }
-
-const withoutStamps = (fields: AnyFields): AnyFields =>
-  Object.fromEntries(Object.entries(fields).filter(([name]) => !isRowStamp(name)));

@@ -1,42 +1,31 @@
-// Computes the "stamp" of an index row: one extra field whose name identifies the index definition that
-// computed the row, and whose value is a checksum of the computed fields.
+// Computes the "stamp" of an index row: one extra field whose name identifies the state version and the lists for
+// which the row was computed, and whose value is a checksum of the computed fields.
 //
-// Without the stamp, a node could not tell whether `fields` omits a field for this state, or an older
-// definition never computed it. The checksum also detects values that another application version has
-// overwritten. Stores persist stamps, so their format can't change.
+// Without the stamp, a node could not tell whether a row lacks the sort key of a sparse list on purpose. The checksum
+// detects values that another application version has overwritten. Stores persist stamps, so their format can't change.
 
 import { hash } from 'node:crypto';
 import { isRowStamp } from '@actor/core/plugin';
 import type { AnyFields } from './query.ts';
 
 const versionDigits = 3;
-const [definitionHashDigits, fieldsFunctionHashDigits] = [7, 4];
+const listsHashDigits = 7;
+/** Releases up to 4187d223 have a hash of the source text of `fields` in this place. */
+const stampSuffix = '0000';
 
 /**
  * Returns the name of the stamp field, which identifies an index definition in a row. It is `#` followed by
- * three hexadecimal parts: the state version, a hash of the whole definition, and a hash of the source text
- * of the `fields` function alone.
+ * the state version and a hash of the lists, in hexadecimal, and a suffix.
  */
-export function buildStampFieldName(
-  stateVersion: number,
-  fieldsSource: string,
-  others: readonly string[],
-): string {
+export function buildStampFieldName(stateVersion: number, lists: readonly string[]): string {
   const version = stateVersion.toString(16).padStart(versionDigits, '0').slice(-versionDigits);
-  const definition = hash('sha256', JSON.stringify([fieldsSource, ...others]), 'hex');
-  const fields = hash('sha256', fieldsSource, 'hex');
-  return `#${version}${definition.slice(0, definitionHashDigits)}${fields.slice(0, fieldsFunctionHashDigits)}`;
+  return `#${version}${hash('sha256', JSON.stringify(lists), 'hex').slice(0, listsHashDigits)}${stampSuffix}`;
 }
 
-/**
- * Returns true if none of the index definitions that computed this row had the same
- * `fields` function as the definition that `stamp` identifies. Functions are compared by a hash of their
- * source text. Returns false if the row doesn't record which definitions computed it.
- */
-export function isFromOtherFieldsFunction(fields: AnyFields, stamp: string): boolean {
-  const stamps = Object.keys(fields).filter(isRowStamp);
-  return stamps.length > 0 && !stamps.some((other) => other.endsWith(stamp.slice(-fieldsFunctionHashDigits)));
-}
+export const isEarlierStamp = (name: string): boolean => !name.endsWith(stampSuffix);
+
+export const withoutStamps = (fields: AnyFields): AnyFields =>
+  Object.fromEntries(Object.entries(fields).filter(([name]) => !isRowStamp(name)));
 
 /** Returns the state version that is encoded in the name of an index row's stamp field. */
 export const versionOfStamp = (name: string): number => Number.parseInt(name.slice(1, 1 + versionDigits), 16);

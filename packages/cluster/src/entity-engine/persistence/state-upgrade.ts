@@ -2,7 +2,6 @@
 
 import { ActorError, type Migrations } from '@actor/core';
 import { readableSince, versionAfter } from '@actor/core/internal';
-import { isPlainObject } from './missing-fields.ts';
 import { type NewerFields, restoreFields } from './newer-fields.ts';
 
 /** The migration steps from each earlier state version to the current one. */
@@ -79,3 +78,6 @@ function withMissingFields(value: unknown, more: unknown): unknown {
   const own = Object.entries(value).map(([name, one]) => [name, withMissingFields(one, others[name])]);
   return { ...others, ...(Object.fromEntries(own) as object) };
 }
+
+const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;

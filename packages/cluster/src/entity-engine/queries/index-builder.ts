@@ -11,7 +11,7 @@ import { BuildConflicts } from './build-conflicts.ts';
 import { pauseAfterStep } from './build-pause.ts';
 import { idOf } from '../../primitives/state-key.ts';
 import { fitsRowSizeLimit, isSameValue, type IndexDefinition } from '../indexes/index-definition.ts';
-import { stateVersionsInStamps, versionOfStamp } from '../indexes/row-stamp.ts';
+import { checksumOf, stateVersionsInStamps, versionOfStamp, withoutStamps } from '../indexes/row-stamp.ts';
 import { nextSortKey } from '../indexes/sort-keys.ts';
 import {
   staleRowsMax,
@@ -262,10 +262,10 @@ function mergeRows(theirs: IndexRow, ours: IndexRow, index: IndexDefinition): In
     ...entries.filter(([name]) => !isRowStamp(name)),
     ...stamps.slice(-otherDefinitionsPerRowMax),
   ];
-  const both = {
-    ...ours,
-    fields: { ...Object.fromEntries(retained), ...ours.fields },
-    places: { ...theirs.places, ...ours.places },
-  };
+  const fields = { ...Object.fromEntries(retained), ...ours.fields };
+  // Versions that differ only in their fields share a stamp, so its checksum must be valid for both.
+  if (Object.hasOwn(theirs.fields, index.stampFieldName))
+    fields[index.stampFieldName] = checksumOf(withoutStamps(fields));
+  const both = { ...ours, fields, places: { ...theirs.places, ...ours.places } };
   return fitsRowSizeLimit(both.fields) && Object.keys(both.places).length <= mergedSortKeysMax ? both : ours;
 }

@@ -6,7 +6,7 @@
 // rows, or one can't be recomputed, it uses their stored sort keys instead.
 //
 // The reader rejects the query if those sort keys can't be trusted. That is the case if a recomputed sample
-// differs from them, or if the `fields` function was edited without adding or removing a field.
+// differs from them.
 
 import { ActorError, isActorError } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
@@ -50,7 +50,7 @@ const scanPageSize = 1_000;
 
 export class StoreReader {
   readonly #options: StoreReaderOptions;
-  #cachedSampleCheck: { readonly checked: Promise<boolean>; expiresMs: number } | undefined;
+  #cachedSampleCheck: { readonly checked: Promise<unknown>; expiresMs: number } | undefined;
 
   constructor(options: StoreReaderOptions) {
     this.#options = options;
@@ -131,9 +131,10 @@ export class StoreReader {
       const mayUseUnstamped = (): boolean =>
         range === stamped && range.isSparse !== true && !rows.isIndexUnreliable(list);
       if (isTooMany) {
-        const isTrusted =
-          mayUseUnstamped() && (await this.#hasSortKeys(range)) && (await this.#verifyStaleRowSample(behind));
-        if (isTrusted && mayUseUnstamped()) continue;
+        if (mayUseUnstamped() && (await this.#hasSortKeys(range))) {
+          await this.#verifyStaleRowSample(behind);
+          if (mayUseUnstamped()) continue;
+        }
         const isBlocked = behind.some((key) => rows.unindexedKeys.has(key));
         throw indexBuildingError(range, isBlocked ? rows.lastFailure : builder.lastError);
       }
@@ -160,26 +161,19 @@ export class StoreReader {
 
   /**
    * Recomputes a sample of stale index rows from their states, and compares them with the stored rows. Each
-   * list (composite index) whose stored sort keys differ is marked as unreliable. Resolves with false if the
-   * `fields` function was edited in a way that makes all stale rows unusable.
+   * list (composite index) whose stored sort keys differ is marked as unreliable.
    */
-  async #verifyStaleRowSample(keys: readonly string[]): Promise<boolean> {
+  async #verifyStaleRowSample(keys: readonly string[]): Promise<void> {
     const { runtime } = this.#options;
     const { rows } = this.#rowsAndBuilder;
     if (this.#cachedSampleCheck !== undefined && runtime.monotonicMs() < this.#cachedSampleCheck.expiresMs)
-      return this.#cachedSampleCheck.checked;
-    const checked = Promise.all(keys.map((key) => rows.tryComputeRow(key))).then(
-      (made) =>
-        !rows.wasFieldsFunctionEdited(
-          made.flatMap((one) => (one === undefined || isActorError(one) ? [] : one)),
-        ),
-    );
+      return void (await this.#cachedSampleCheck.checked);
+    const checked = Promise.all(keys.map((key) => rows.tryComputeRow(key)));
     const sample = { checked, expiresMs: Infinity };
     this.#cachedSampleCheck = sample;
     try {
-      const isTrusted = await checked;
+      await checked;
       sample.expiresMs = runtime.monotonicMs() + sampleCheckCacheMs;
-      return isTrusted;
     } catch (error) {
       this.#cachedSampleCheck = undefined;
       throw error;

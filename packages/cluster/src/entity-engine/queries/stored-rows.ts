@@ -7,7 +7,6 @@ import { yieldIfDue } from '@actor/core/internal';
 import {
   type IndexRange,
   type IndexRow,
-  isRowStamp,
   messageOf,
   Semaphore,
   type StateIndex,
@@ -17,7 +16,7 @@ import { queueFullError } from '../../primitives/store-calls.ts';
 import { idOf } from '../../primitives/state-key.ts';
 import { type IndexDefinition, compositeIndexName } from '../indexes/index-definition.ts';
 import type { AnyFields } from '../indexes/query.ts';
-import { isFromOtherFieldsFunction, stateVersionsInStamps, versionOfStamp } from '../indexes/row-stamp.ts';
+import { stateVersionsInStamps, versionOfStamp } from '../indexes/row-stamp.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
 export interface StoredRowsOptions extends TypeContext {
@@ -58,11 +57,6 @@ export const isUnindexable = (error: unknown): boolean =>
 
 const isNewerVersionError = (error: unknown): boolean =>
   isActorError(error, 'ACTOR_SHARD_MOVING') && error.details['version'] !== undefined;
-
-function hasSameFieldNames({ stored, fields }: ComputedRow): boolean {
-  const names = Object.keys(stored.row?.fields ?? {}).filter((name) => !isRowStamp(name));
-  return names.length === Object.keys(fields).length && names.every((name) => Object.hasOwn(fields, name));
-}
 
 export class StoredRows {
   readonly #options: StoredRowsOptions;
@@ -134,9 +128,8 @@ export class StoredRows {
     const { index, store } = this.#options;
     const empty = { from: new Uint8Array(), before: new Uint8Array() };
     const range = await this.buildIndexRange(compositeIndexName([]), empty);
-    // A row also counts as stale if it lacks a field that all newly computed rows have. A deployment may add
-    // a field by editing a helper function that `fields` calls. That doesn't change the hash of the index
-    // definition, so comparing hashes would miss it.
+    // A row also counts as stale if it lacks a field that all newly computed rows have, because a new field
+    // doesn't change the stamp.
     const fields = [index.stampFieldName, ...(index.commonFieldNames ?? [])];
     return (await store.find({ ...range, fields, behindMax: limit }, { limit: 1 })).behind;
   }
@@ -176,21 +169,6 @@ export class StoredRows {
       if (isActorError(error) && isUnindexable(error)) return error;
       throw error;
     });
-  }
-
-  /**
-   * Returns true if the `fields` function was edited since these index rows were stored, but still returns
-   * the same field names. Such an edit probably changes some values, and a sample might not include the
-   * affected entities.
-   */
-  wasFieldsFunctionEdited(sample: readonly ComputedRow[]): boolean {
-    const { stampFieldName, fieldFromId } = this.#options.index;
-    // A package declares how its rows differ between releases. Its source text changes only with the bundler.
-    if (fieldFromId !== undefined) return false;
-    const edited = sample.filter(({ stored }) =>
-      isFromOtherFieldsFunction(stored.row?.fields ?? {}, stampFieldName),
-    );
-    return edited.length > 0 && edited.every(hasSameFieldNames);
   }
 
   /**

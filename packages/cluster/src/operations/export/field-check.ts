@@ -1,7 +1,7 @@
 // Finds the values that a deploy would lose: by comparing a state with the initial state, and a migration's result with
 // its input. It does no I/O. In a path, `[]` stands for any element, and `*` for any key of a dictionary.
 
-import { dataKind } from '@actor/core/internal';
+import { kindOfValue } from '../../entity-engine/persistence/state-outline.ts';
 
 /** A place in an entity's data that the new code may not expect. @experimental */
 export interface FieldIssue {
@@ -19,20 +19,13 @@ type Fields = Readonly<Record<string, unknown>>;
 /** Ends the walk through a value that contains itself. */
 const depthMax = 64;
 
-function typeOf(value: unknown): string {
-  if (value === null) return 'null';
-  if (typeof value !== 'object') return typeof value;
-  const kind = dataKind(value);
-  return kind === 'leaf' ? ('byteLength' in value ? 'bytes' : 'date') : kind;
-}
-
 const asFields = (value: unknown): Fields | undefined =>
-  typeOf(value) === 'object' ? (value as Fields) : undefined;
+  kindOfValue(value) === 'object' ? (value as Fields) : undefined;
 const join = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
 
 /** Returns the fields that the initial state has at any depth, and that `state` lacks or has with another type. */
 export function compareWithInitial(state: unknown, initial: unknown, path = '', depth = 0): FieldIssue[] {
-  const [actual, expected] = [typeOf(state), typeOf(initial)];
+  const [actual, expected] = [kindOfValue(state), kindOfValue(initial)];
   if (depth > depthMax || [actual, expected].some((type) => ['null', 'undefined', 'opaque'].includes(type)))
     return [];
   if (actual !== expected)
@@ -72,11 +65,11 @@ export function findLostValues(data: Omit<Place, 'before'> & { readonly before: 
 
 function describeLoss(value: unknown): string | undefined {
   if (value === undefined || Number.isNaN(value)) return String(value);
-  return typeOf(value) === 'date' && Number.isNaN(Number(value)) ? 'an invalid date' : undefined;
+  return kindOfValue(value) === 'date' && Number.isNaN(Number(value)) ? 'an invalid date' : undefined;
 }
 
 function entriesOf(value: unknown): ReadonlyMap<unknown, unknown> {
-  const type = typeOf(value);
+  const type = kindOfValue(value);
   if (type === 'object') return new Map(Object.entries(value as Fields));
   return new Map(['array', 'map', 'set'].includes(type) ? (value as Map<unknown, unknown>).entries() : []);
 }
@@ -84,7 +77,7 @@ function entriesOf(value: unknown): ReadonlyMap<unknown, unknown> {
 function* partsOf({ before, after, initial, path }: Place, depth: number): Iterable<Place> {
   if (typeof after !== 'object') return;
   const [earlier, declared] = [entriesOf(before[0]), asFields(initial)];
-  const isObject = typeOf(after) === 'object';
+  const isObject = kindOfValue(after) === 'object';
   for (const [key, part] of entriesOf(after)) {
     const name = isObject ? (key as string) : undefined;
     const isDeclared = name !== undefined && declared !== undefined && Object.hasOwn(declared, name);

@@ -1,0 +1,277 @@
+// The record that a store holds about an entity type, and the two checks that a node must pass before it uses the
+// type's data:
+//
+// - The outline of its `state()` is the one that is recorded for its state version.
+// - If the type is new to the store, the node names every other type that has states there. Otherwise a renamed
+//   protocol would start all its entities empty.
+//
+// A node passes the checks for all its types in one store, or for none, and records nothing until it has. It records
+// them when it starts. An empty replicated store must stay empty, so that its node can still join another cluster.
+// There, the node records them before it first stores or loads a state.
+//
+// This is a stored format. The key is `TYPE:outline`, and the value is the JSON text of `RecordContent`. Release
+// 4187d223 doesn't read it.
+
+import { ActorError, isActorError } from '@actor/core';
+import { upgradeHint } from '@actor/core/internal';
+import { messageOf, pause } from '@actor/core/plugin';
+import type { Ownership } from '../../clustering/ownership/ownership.ts';
+import { outsideAsyncContext } from '../../primitives/async-context.ts';
+import type { EngineContext } from '../context/engine-context.ts';
+import type { EntityTypeConfig } from '../context/entity-options.ts';
+import { findEarlierStamp } from '../queries/earlier-stamp.ts';
+import { EntityState } from '../persistence/entity-state.ts';
+import type { StateFormat } from '../persistence/state-format.ts';
+import {
+  describeChanges,
+  draftMigration,
+  findChanges,
+  type Outline,
+  outlineOf,
+} from '../persistence/state-outline.ts';
+import type { StoreAdapter } from '../persistence/store-adapter.ts';
+import { findOmittedTypes, hasStates } from './omitted-types.ts';
+import { stateVersionOf } from './state-version.ts';
+import type { StoreProof } from './store-proof.ts';
+
+/** What the records of one node share. */
+export interface TypeRecordContext {
+  /** Returns the types that the node hosts, has a handle for, or has passed to `omitTypes`. */
+  readonly namedTypes: () => readonly string[];
+  /** Returns the records of all types that the node hosts in this store, sorted by name. */
+  readonly recordsIn: (store: StoreAdapter) => readonly TypeRecord[];
+  /** Called if the node is refused after it has passed the checks, because another node has recorded a type first. */
+  readonly onLateRefusal: (type: string) => void;
+}
+
+interface TypeRecordOptions extends EngineContext, TypeRecordContext {
+  readonly type: string;
+  readonly config: EntityTypeConfig;
+  readonly ownership: Ownership;
+  readonly store: StoreAdapter;
+  readonly format: StateFormat;
+  readonly proof: Pick<StoreProof, 'prove'>;
+  readonly shardCountKey: string;
+}
+
+interface RecordContent {
+  /** The outline of each state version. */
+  readonly outlines?: Readonly<Record<number, Outline>> | undefined;
+  /** The stamps that the type's index rows have from an earlier release, by the stamp that they stand for. */
+  readonly stamps?: Readonly<Record<string, string>> | undefined;
+}
+
+const keyOf = (type: string): string => `${type}:outline`;
+/** The id that `args` gets for the outline, unless the type is a singleton. */
+const sampleId = '0';
+/** A write fails if another node writes the same record at the same time. */
+const writeAttemptsMax = 10;
+const writeRetryMaxMs = 100;
+const afresh = 'In development, you can instead start afresh: stop the application, and delete its data.';
+
+export class TypeRecord {
+  readonly #options: TypeRecordOptions;
+  #outline: readonly [Outline | undefined] | undefined;
+  #check: Promise<void> | undefined;
+  #write: Promise<void> | undefined;
+  #isAccepted = false;
+  #isStored = false;
+  #refusal: ActorError | undefined;
+
+  constructor(options: TypeRecordOptions) {
+    this.#options = options;
+  }
+
+  /** True if the last check has refused this type, or another one in the same store. */
+  get isRefused(): boolean {
+    return !this.#isAccepted && this.#all.some((record) => record.#refusal !== undefined);
+  }
+
+  /** True if the store has all that this node has to record. */
+  get isStored(): boolean {
+    return this.#isStored;
+  }
+
+  get #all(): readonly TypeRecord[] {
+    return this.#options.recordsIn(this.#options.store);
+  }
+
+  /** @throws {@link ActorError} ACTOR_CONFIG_INVALID if the node fails a check; any error of the store. */
+  async accept(): Promise<void> {
+    if (this.#isAccepted) return;
+    await Promise.all(this.#all.map((record) => record.#checkOnce()));
+    this.#isAccepted = true;
+  }
+
+  /** Runs `body` once the node has passed the checks. A refusal is retryable, so that messages wait for another node. */
+  ifAccepted<T>(body: () => Promise<T>): Promise<T> {
+    if (this.#isAccepted) return body();
+    return this.accept().then(body, (error: unknown) => {
+      throw this.isRefused ? unavailable(error) : error;
+    });
+  }
+
+  /** Records the node's types, unless that has to wait. @throws as {@link TypeRecord.accept} does. */
+  async storeAtStart(): Promise<void> {
+    const { store, type } = this.#options;
+    if (this.#isStored) return;
+    const mayWrite = store.group === undefined || this.#all.some(({ isStored }) => isStored);
+    if (mayWrite || (await hasStates(store, type))) await this.#storeAll();
+  }
+
+  /** Records the node's types, because a state is about to be stored or used. */
+  readonly store = async (): Promise<void> => {
+    if (this.#isStored) return;
+    await this.#storeAll().catch((error: unknown) => {
+      throw unavailable(error);
+    });
+  };
+
+  async #storeAll(): Promise<void> {
+    await this.accept();
+    // All nodes write in the same order. So if two with different outlines start at once, one gets all the types.
+    for (const record of this.#all) {
+      if (record.#isStored) continue;
+      await record.#checkOnce();
+      // The start of the other type reports that it is bound to another store.
+      if (record !== this && (await record.#options.proof.prove().catch(() => false)) === false) continue;
+      await record.#writeOnce();
+    }
+  }
+
+  #checkOnce(): Promise<void> {
+    return (this.#check ??= outsideAsyncContext(this.#options.runtime, async () => {
+      try {
+        this.#isStored = (await this.#findUpdate(await this.#read())) === undefined;
+        this.#refusal = undefined;
+      } catch (error) {
+        this.#check = undefined;
+        throw error;
+      }
+    }));
+  }
+
+  #writeOnce(): Promise<void> {
+    const { runtime, logger, type } = this.#options;
+    return (this.#write ??= outsideAsyncContext(runtime, async () => {
+      for (let attempt = 1; !this.#isStored; attempt += 1)
+        try {
+          await this.#tryWrite();
+          this.#isStored = true;
+        } catch (error) {
+          if (isActorError(error, 'ACTOR_STORAGE_FULL')) {
+            // The node must start, so that it can delete data. Its next start tries again.
+            logger.warn({ err: error, entities: type }, 'failed to record the outline of a state');
+            this.#isStored = true;
+          } else if (isActorError(error, 'ACTOR_LEASE_LOST') && attempt < writeAttemptsMax)
+            await pause(runtime, runtime.random() * writeRetryMaxMs);
+          else {
+            if (error === this.#refusal) this.#withdraw();
+            throw error;
+          }
+        }
+    }).finally(() => (this.#write = undefined)));
+  }
+
+  #withdraw(): void {
+    this.#check = undefined;
+    for (const record of this.#all.filter((one) => !one.#isStored)) {
+      record.#isAccepted = false;
+      this.#options.onLateRefusal(record.#options.type);
+    }
+  }
+
+  async #tryWrite(): Promise<void> {
+    const { store, format, runtime, type } = this.#options;
+    // Read first, because a load makes the write of another node fail.
+    const seen = await this.#read();
+    if (seen !== undefined && (await this.#findUpdate(seen)) === undefined) return;
+    const loaded = await EntityState.load(
+      { store, format, runtime, key: keyOf(type), isList: true },
+      undefined,
+    );
+    const update = await this.#findUpdate(parse(loaded.restore(() => undefined).state));
+    if (update !== undefined) await loaded.save({ state: JSON.stringify(update), receipts: [] });
+  }
+
+  async #read(): Promise<RecordContent | undefined> {
+    const { store, format, type } = this.#options;
+    const { value } = await store.read(keyOf(type));
+    return value && parse(format.decodeEntry(value)[0]);
+  }
+
+  /** Returns the record that this node has to store, if the stored one lacks something. @throws the refusal. */
+  async #findUpdate(stored: RecordContent | undefined): Promise<RecordContent | undefined> {
+    const { config, store, type, isInMaintenance } = this.#options;
+    const { index } = config;
+    const stamps = stored ? stored.stamps : index && (await findEarlierStamp(store, type, index));
+    index?.useStamps(stamps);
+    if (isInMaintenance) return undefined;
+    if (stored === undefined) await this.#requireNoOmission();
+    const version = stateVersionOf(config);
+    const [outline] = (this.#outline ??= [createOutline(config)]);
+    const recorded = stored?.outlines?.[version];
+    // Other stores have the shard count as a sign that the type has run.
+    if (outline === undefined) return !stored && (stamps || store.group) ? { stamps } : undefined;
+    if (recorded !== undefined) {
+      const changes = findChanges(recorded, outline);
+      if (changes.length === 0) return undefined;
+      if (!this.#isOnlyWriter || (await hasStates(store, type)))
+        this.#refuse(
+          'migrate',
+          `The state of "${type}" has changed without a migrate step: ${describeChanges(changes)}. Add this step to "migrate" in its definition, and fill in the values: ${draftMigration(version, changes)}`,
+        );
+    }
+    return { stamps, outlines: { ...stored?.outlines, [version]: outline } };
+  }
+
+  /** True if no other node can store a state of the recorded outline later. */
+  get #isOnlyWriter(): boolean {
+    const { store, peers, ownership, nodeId } = this.#options;
+    return store.scope === 'node' || (peers().length === 0 && ownership.hasHostOtherThan?.(nodeId) !== true);
+  }
+
+  async #requireNoOmission(): Promise<void> {
+    const { type, config, store, ownership, namedTypes, shardCountKey } = this.#options;
+    if (config.hooks?.library === 'helper') return;
+    if (store.group === undefined && (await store.read(shardCountKey)).value !== undefined) return;
+    const hasRecord = async (name: string): Promise<boolean> =>
+      (await store.read(keyOf(name))).value !== undefined;
+    const omitted = await findOmittedTypes({ type, store, ownership, named: namedTypes(), hasRecord });
+    if (omitted === undefined) return;
+    const list = omitted.map((name) => `'${name}'`).join(', ');
+    const what = list === '' ? 'a type' : list;
+    this.#refuse(
+      'omitTypes',
+      `This node adds the entity type "${type}", but the store has states of ${what}, which the node doesn't host. If you have renamed a protocol, restore its name, because states are stored under it. If the states are obsolete, or other nodes host them, add this to the application: cluster.omitTypes([${list || '<its name>'}])`,
+    );
+  }
+
+  #refuse(path: string, why: string): never {
+    const details = { path, kind: this.#options.type };
+    const message = `${why}. ${afresh} For more, ${upgradeHint('stateChanges')}.`;
+    throw (this.#refusal = new ActorError('ACTOR_CONFIG_INVALID', message, { details, outcome: 'none' }));
+  }
+}
+
+const parse = (text: unknown): RecordContent | undefined =>
+  typeof text === 'string' ? (JSON.parse(text) as RecordContent) : undefined;
+
+const unavailable = (cause: unknown): ActorError =>
+  new ActorError('ACTOR_STORAGE_UNAVAILABLE', messageOf(cause), { cause, outcome: 'none' });
+
+/** Returns undefined for a type whose package converts its states, or whose `state()` needs the id of a real entity. */
+function createOutline({ actor, args, hooks, singletonId }: EntityTypeConfig): Outline | undefined {
+  const { state = () => undefined } = actor.definition;
+  if (hooks?.library !== undefined || !('isDurable' in actor)) return undefined;
+  const withArgs = (): unknown => state(args(singletonId ?? sampleId));
+  const withoutArgs = (): unknown => state(undefined);
+  for (const create of state.length > 0 ? [withArgs, withoutArgs] : [withoutArgs, withArgs])
+    try {
+      // What differs between two calls, such as a random key, is no part of the outline.
+      return outlineOf([create(), create()]);
+    } catch {
+      // `args` may reject a made-up id, and `state` may need its arguments.
+    }
+  return undefined;
+}
