@@ -113,10 +113,11 @@ export class TypeRecord {
 
   /** Records the node's types, unless that has to wait. @throws as {@link TypeRecord.accept} does. */
   async storeAtStart(): Promise<void> {
-    const { store, type } = this.#options;
+    const { store } = this.#options;
     if (this.#isStored) return;
-    const mayWrite = store.group === undefined || this.#all.some(({ isStored }) => isStored);
-    if (mayWrite || (await hasStates(store, type))) await this.#storeAll();
+    const found = store.group === undefined ? undefined : await store.index?.otherKinds?.([]);
+    const isEmpty = found?.kinds.length === 0 && found.statesOfUnnamedKinds === 0;
+    if (!isEmpty || this.#all.some(({ isStored }) => isStored)) await this.#storeAll();
   }
 
   /** Records the node's types, because a state is about to be stored or used. */

@@ -1,0 +1,195 @@
+// A node is refused if its code doesn't match the stored data: if a state has changed without a step, or a type is dropped.
+
+import { ask, durable, type Migrations, protocol, type StateStoreFactory } from '@actor/core';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
+import { type ClusterConfig, type ClusterManager, replicatedState } from '../../src/index.ts';
+import { database } from '../queries/shop.ts';
+import { World } from '../world.ts';
+
+type State = Record<string, unknown>;
+type App = (cluster: ClusterManager, store: StateStoreFactory) => unknown;
+
+let world: World;
+beforeEach(() => void (world = new World()));
+afterEach(() => world.stop());
+const { settle, advance } = simulatedTime(() => world.simulation);
+
+const protocolOf = (name: string) => protocol(name, { put: ask<State, void>(), get: ask<void, State>() });
+const define = (name: string, state: (id: string) => State, migrate?: Migrations) =>
+  durable(protocolOf(name), {
+    state,
+    ...(migrate && { migrate: migrate as never }),
+    on: { put: (ctx, fields) => void Object.assign(ctx.state, fields), get: (ctx) => ({ ...ctx.state }) },
+  });
+const appOf =
+  (...types: ReturnType<typeof define>[]): App =>
+  (cluster, store) =>
+    types.map((type) => cluster.entities(type, { store, shards: 4, args: (id) => id }));
+
+const wallet = define('wallet', () => ({ balance: 0 }));
+const inCents = define('wallet', () => ({ cents: 0 }));
+const step = { 1: { state: ({ balance }: State) => ({ cents: balance }) } };
+const migrated = define('wallet', () => ({ cents: 0 }), step);
+const account = define('account', () => ({ balance: 0 }));
+const note = define('note', () => ({ text: '' }));
+
+const entity = (node: string, type = 'wallet', id = 'ada') =>
+  world.node(node).entities(protocolOf(type)).get(id).ask;
+const reasonsOf = (node: string): string => world.node(node).health().reasons.join();
+
+describe.each(['a database', 'a database and a consensus', 'a replicated store'])('with %s', (setup) => {
+  let store: StateStoreFactory;
+  beforeEach(() => void (store = setup === 'a replicated store' ? replicatedState() : database().factory));
+
+  /** Replaces the nodes at once. `cluster` names all nodes. */
+  async function deploy(apps: Record<string, App>, cluster = 'a', config: Partial<ClusterConfig> = {}) {
+    const names = Object.keys(apps);
+    for (const name of names) if (world.seats.has(name)) await settle(world.node(name).stop());
+    const joinAddresses = [...cluster].map((name) => `${name}.test:1`);
+    for (const name of names) {
+      const consensus = setup === 'a database' ? {} : world.withRaft(name);
+      apps[name]?.(world.make(name, { ...consensus, joinAddresses, ...config }), store);
+    }
+    await settle(Promise.all(names.map((name) => world.node(name).start())));
+    await advance(12_000);
+  }
+
+  async function withWallet(app = appOf(wallet), cluster = 'a'): Promise<void> {
+    await deploy(Object.fromEntries([...cluster].map((name) => [name, app])), cluster);
+    await settle(entity('a').put({ balance: 500 }));
+  }
+
+  test('a changed state is refused with the step to write, until the step is there', async () => {
+    await withWallet();
+    await deploy({ a: appOf(inCents) });
+    expect(reasonsOf('a')).toMatch(/^ACTOR_CONFIG_INVALID: .*"balance" is gone, "cents" is new.*start afresh/);
+    expect(reasonsOf('a')).toContain('1: { state: (old) => ({ ...old, cents: <number> }) }');
+    await expect(settle(entity('a').get())).rejects.toThrow();
+    await deploy({ a: appOf(migrated) });
+    expect(await settle(entity('a').get())).toEqual({ cents: 500 });
+  });
+
+  test('each state version has its own outline, so a rollback starts and a changed step is refused', async () => {
+    const added = (field: string) =>
+      appOf(define('wallet', () => ({ balance: 0, [field]: undefined }), { 1: { additive: true } }));
+    await withWallet();
+    await deploy({ a: added('nickname') });
+    await deploy({ a: appOf(wallet) });
+    expect(await settle(entity('a').get())).toEqual({ balance: 500 });
+    await deploy({ a: added('alias') });
+    expect(reasonsOf('a')).toContain('2: { state:');
+  });
+
+  test('a refused node records nothing, and takes no entity of any type from the others', async () => {
+    const noteWith = (field: string) => define('note', () => ({ [field]: '' }), { 1: {} });
+    await withWallet(appOf(note, wallet), 'abc');
+    await deploy({ c: appOf(noteWith('mistake'), inCents) }, 'abc', { appVersion: '9' });
+    expect(reasonsOf('c')).toContain('without a migrate step');
+    expect(world.node('c').inspect().shards).toMatchObject([{ owned: 0 }, { owned: 0 }]);
+    expect(await settle(entity('a').get())).toEqual({ balance: 500 });
+    await deploy({ c: appOf(noteWith('body'), wallet) }, 'abc');
+    expect([...'abc'].map(reasonsOf)).toEqual(['', '', '']);
+  });
+
+  test('of nodes that start at once with different states, only those with one of them serve', async () => {
+    const [one, other] = [appOf(note, wallet), appOf(inCents, define('note', () => ({ body: '' })))];
+    await deploy({ a: one, b: other, c: one }, 'abc');
+    const ids = Array.from({ length: 12 }, (_, at) => `${at}`);
+    const calls = ids.flatMap((id) => ['wallet', 'note'].map((type) => entity('a', type, id).put({ id })));
+    await settle(Promise.allSettled(calls));
+    await advance(5_000);
+    const ready = [...'abc'].filter((name) => reasonsOf(name) === '').join('');
+    expect(['ac', 'b']).toContain(ready);
+    const states = await settle(Promise.all(ids.map((id) => entity(ready[0] ?? '', 'wallet', id).get())));
+    for (const state of states) expect(state).toHaveProperty(ready === 'b' ? 'cents' : 'balance');
+  });
+
+  test('a node that runs alone may change a type without states', async () => {
+    await deploy({ a: appOf(note, wallet) });
+    await settle(entity('a', 'note').put({ text: 'x' }));
+    await deploy({ a: appOf(note, inCents) });
+    await settle(entity('a').put({ cents: 1 }));
+    await deploy({ a: appOf(note, wallet) });
+    expect(reasonsOf('a')).toContain('"cents" is gone');
+  });
+
+  test('an initial state may depend on the id, the time and randomness', async () => {
+    let calls = 0;
+    const state = (id: string) => ({ balance: 0, [`of${id}`]: new Date(calls), [`key${(calls += 1)}`]: 1 });
+    await withWallet(appOf(define('wallet', state)));
+    await deploy({ a: appOf(define('wallet', state)) });
+    expect(await settle(entity('a').get())).toMatchObject({ balance: 500 });
+  });
+
+  test('a type is checked although its `args` rejects a made-up id', async () => {
+    const args = (id: string): string => (id === 'ada' ? id : expect.unreachable());
+    const app =
+      (field: string): App =>
+      (cluster) =>
+        cluster.entities(
+          define('wallet', (id) => ({ [field]: 0, id })),
+          { store, args },
+        );
+    await withWallet(app('balance'));
+    await deploy({ a: app('cents') });
+    expect(reasonsOf('a')).toContain('"balance" is gone');
+  });
+
+  test('a singleton is checked', async () => {
+    const host = (type: typeof wallet) => (cluster: ClusterManager) =>
+      cluster.singleton(type, { name: 'bank', store, args: '' });
+    await deploy({ a: host(wallet) });
+    await settle(world.node('a').singleton(wallet.protocol, { name: 'bank' }).ask.put({ balance: 1 }));
+    await deploy({ a: host(inCents) });
+    expect(reasonsOf('a')).toContain('The state of "wallet.bank" has changed');
+  });
+
+  test('a library may change its states and add helper types', async () => {
+    await withWallet(appOf(wallet, note));
+    await settle(entity('a', 'note').put({ text: 'x' }));
+    const options = { store, shards: 4, args: (id: string) => id };
+    await deploy({
+      a(cluster) {
+        cluster.entities(inCents, { ...options, hooks: { library: 'type' } });
+        cluster.entities(account, { ...options, hooks: { library: 'helper' } });
+      },
+    });
+    expect(reasonsOf('a')).toBe('');
+  });
+
+  test('a node in maintenance mode is neither refused nor recorded', async () => {
+    await withWallet();
+    await deploy({ a: appOf(inCents) }, 'a', { maintenance: true });
+    expect(reasonsOf('a')).not.toContain('migrate');
+    await deploy({ a: appOf(wallet) });
+    expect(reasonsOf('a')).toBe('');
+  });
+
+  test('a renamed protocol is refused at every start, and the earlier name still works', async () => {
+    await withWallet(appOf(wallet), 'abc');
+    for (const name of 'cc') {
+      await deploy({ [name]: appOf(account) }, 'abc');
+      expect(reasonsOf(name)).toContain("cluster.omitTypes(['wallet'])");
+    }
+    await deploy({ c: appOf(wallet) }, 'abc');
+    expect([reasonsOf('c'), await settle(entity('c').get())]).toEqual(['', { balance: 500 }]);
+  });
+
+  test.each<[string, App]>([
+    ['omits', (cluster) => cluster.omitTypes(['wallet'])],
+    ['has a handle for', (cluster) => cluster.entities(wallet.protocol)],
+  ])('a node may add a type if it %s the stored one, and need not do so again', async (_, name) => {
+    await withWallet(appOf(wallet), 'abc');
+    await deploy({ c: (...all) => [name(...all), appOf(account)(...all)] }, 'abc');
+    expect(reasonsOf('c')).toBe('');
+    await deploy({ c: appOf(account) }, 'abc');
+    expect([reasonsOf('c'), await settle(entity('c').get())]).toEqual(['', { balance: 500 }]);
+  });
+
+  test('a node may drop a type if it adds none, even if its other types have no states', async () => {
+    await withWallet(appOf(wallet, note));
+    await deploy({ a: appOf(note) });
+    expect(reasonsOf('a')).toBe('');
+  });
+});
