@@ -166,6 +166,19 @@ describe.each(['a database', 'a database and a consensus', 'a replicated store']
     expect(reasonsOf('a')).toBe('');
   });
 
+  test('an import rejects the states of an export that has another outline', async () => {
+    await withWallet();
+    const { outlines, lines: texts } = await settle(world.node('a').exportPage({}));
+    const lines = texts.map((text, at) => ({ text, number: at + 2, position: at + 1 }));
+    const request = { exportId: 'e', digest: 'd', attemptId: 'a', replace: true, isCheck: true, outlines, lines };
+    const importWith = async (type: typeof wallet) => {
+      await deploy({ a: appOf(type) }, 'a', { maintenance: true });
+      return (await settle(world.node('a').importBatch(request))).problem?.cause;
+    };
+    expect(await importWith(inCents)).toContain('without a migrate step');
+    expect(await importWith(migrated)).toBeUndefined();
+  });
+
   test('a renamed protocol is refused at every start, and the earlier name still works', async () => {
     await withWallet(appOf(wallet), 'abc');
     for (const name of 'cc') {

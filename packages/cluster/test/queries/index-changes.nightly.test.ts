@@ -34,6 +34,7 @@ const withStatus: Index = {
   fields: ({ total, status }) => ({ total, status }),
   lists: [['total'], ['status']],
 };
+const shifted: Index = { ...withStatus, fields: ({ total, status }) => ({ total: total + 1_000, status }) };
 
 const inCents = defineOrder({ 1: { state: (old: OrderState) => ({ ...old, total: old.total * 100 }) } });
 
@@ -186,24 +187,20 @@ test('a corrupt state stops neither queries on existing composite indexes nor th
   });
 });
 
-test('a new field that only some states have appears in their query results, and is indexed in the background', async () => {
+test('a new field that only some states have appears in their query results and in their rows', async () => {
   await fill(await deploy(byTotal), 20);
   const index: Index = {
     ...byTotal,
     fields: ({ total }) => ({ total, ...(total === 9 && { isTop: true }) }),
   };
-  const stalled = stallBuild();
   const { items } = await settle((await deploy(index)).find({ where: { total: 9 } }));
   expect(items).toEqual([{ id: '9', total: 9, isTop: true }]);
-  stalled.mockRestore();
-  await deploy(index);
-  await advance(1_000);
   expect((await store.read?.('order/9'))?.row?.fields).toMatchObject({ isTop: true });
 });
 
-test('after a deploy changes how a field is computed, queries that use the field reject until its index is rebuilt', async () => {
+test('after a deploy changes the lists and how a field is computed, queries that use the field reject until its index is rebuilt', async () => {
   await fill(await deploy(byTotal), many);
-  const index: Index = { ...byTotal, fields: ({ total }) => ({ total: total + 1_000 }) };
+  const index = shifted;
   const query = { where: { total: { from: 1_000 } } };
   const stalled = stallBuild();
   await expect(settle((await deploy(index)).count(query))).rejects.toThrow('being built');
@@ -211,20 +208,6 @@ test('after a deploy changes how a field is computed, queries that use the field
   const orders = await deploy(index);
   await advance(1_000);
   expect(await settle(orders.count(query))).toBe(many);
-});
-
-test('after the `fields` function changes, queries reject until the index is rebuilt, even if few rows are affected', async () => {
-  const lists = [['isLarge']];
-  await fill(await deploy({ fields: ({ total }) => ({ isLarge: total > 1_000 }), lists }), many);
-  const stalled = stallBuild();
-  const orders = await deploy({ fields: ({ total }) => ({ isLarge: total === 99 }), lists });
-  const query = { where: { isLarge: true } };
-  await expect(settle(orders.count(query))).rejects.toMatchObject({ code: 'ACTOR_STORAGE_UNAVAILABLE' });
-  stalled.mockRestore();
-  await advance(5_000);
-  await settle(orders.count(query).catch(() => 0));
-  await advance(5_000);
-  expect(await settle(orders.count(query))).toBe(1);
 });
 
 test('index rows in the format of an older release can be queried at once, and are upgraded in the background', async () => {
@@ -241,8 +224,7 @@ test('index rows in the format of an older release can be queried at once, and a
   expect(read).not.toHaveBeenCalled();
 });
 
-describe('while another application version computes different values for the same indexed fields', () => {
-  const shifted: Index = { ...byTotal, fields: ({ total }) => ({ total: total + 1_000 }) };
+describe('while an application version with other lists computes different values for the same indexed fields', () => {
   const query = { where: { total: { before: 1_000 } } };
 
   async function overwritten(count: number): Promise<{ readonly ours: Orders; readonly theirs: Orders }> {

@@ -19,6 +19,8 @@ export interface ExportHeader extends ExportSelection {
   readonly consistent: boolean;
   /** The entity types in the file that no node hosted. */
   readonly unhosted?: readonly string[] | undefined;
+  /** The outlines of the states, by entity type. Only a node interprets them. */
+  readonly outlines?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** The last line, which shows that the file is complete. */

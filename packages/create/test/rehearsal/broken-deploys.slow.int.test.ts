@@ -125,6 +125,13 @@ test.each([
   expect((await failureOf(rehearseWith(bug))).causes[0]).toMatchObject(cause);
 });
 
+test('the rehearsal fails with the step to write if the deploy would be refused', async () => {
+  const { causes } = await failureOf(rehearseWith('a nested field is new'));
+  expect(causes).toContainEqual(
+    expect.objectContaining({ kind: 'changed-state', message: expect.stringContaining('...old.address') }),
+  );
+});
+
 test('if the code after a wait needs a new result, the report names that wait', async () => {
   const { runs } = await rehearseWith('the code after a wait needs a new result');
   expect(runs).toMatchObject([{ outcome: 'open', details: { 'waiting at "shipped"': 1 } }]);

@@ -49,6 +49,7 @@ export async function exportAfter<H>(
   const records: object[] = [];
   let node!: ClusterManager;
   let nowMs = 0;
+  let outlines: unknown;
   const host: typeof app = (cluster, store) => app((node = cluster), store);
   await testCluster({ host, standalone: true, expectedErrors: [/^/] }, async (test) => {
     await fill(test);
@@ -57,11 +58,11 @@ export async function exportAfter<H>(
     do {
       const page = await node.exportPage({ cursor });
       for (const line of page.lines) records.push(JSON.parse(line));
-      ({ cursor } = page);
+      ({ cursor, outlines } = page);
     } while (cursor !== undefined);
     nowMs = test.now();
   });
-  return writeExport(records, { createdAt: new Date(nowMs) });
+  return writeExport(records, { createdAt: new Date(nowMs), outlines });
 }
 
 /** Resolves with the report of a rehearsal that must fail. */

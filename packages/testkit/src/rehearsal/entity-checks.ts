@@ -14,7 +14,7 @@ export async function checkEntity(
   const { header, findings, collections } = rehearsal;
   const { type, id, version } = entity;
   try {
-    const result = await cluster.checkEntity({ type, id, collections });
+    const result = await cluster.checkEntity({ type, id, collections, outlines: header.outlines?.[type] });
     if (result === undefined && header.unhosted?.includes(type) === true)
       return findings.skip(`entities of ${type}, which the exporting cluster did not host either`, 1);
     if (result === undefined)
@@ -26,6 +26,7 @@ export async function checkEntity(
     }
     findings.tried[openStates.includes(result.runState ?? '') ? 'runs' : 'entities'] += 1;
     for (const add of [addRun, addFields, addViews, addReminders]) add(result, entity, rehearsal);
+    if (result.refusal !== undefined) findings.add({ kind: 'changed-state', type, id, message: result.refusal });
     if (result.indexLists === undefined) return;
     const lists = ['id', ...result.indexLists.map((list) => list.join(' + '))].join(', ');
     findings.skip(`queries of ${type}, whose index has only these lists: ${lists}`);

@@ -4,6 +4,7 @@
 export interface RehearsalCause {
   /**
    * - `unreadable`: the entity can't be loaded or started.
+   * - `changed-state`: the initial state has changed without a `migrate` step, so the deploy would be refused.
    * - `missing-field`, `changed-type`: the state differs from the initial state.
    * - `lost-value`: a migration has produced `undefined`, `NaN` or an invalid date.
    * - `view`: a view throws, or its value doesn't match its schema.
@@ -16,6 +17,7 @@ export interface RehearsalCause {
    */
   readonly kind:
     | 'unreadable'
+    | 'changed-state'
     | 'missing-field'
     | 'changed-type'
     | 'lost-value'

@@ -128,6 +128,25 @@ export class TypeRecord {
     });
   };
 
+  /** Resolves with the recorded outlines, for an export. */
+  async readOutlines(): Promise<RecordContent['outlines']> {
+    return (await this.#read())?.outlines;
+  }
+
+  /** Returns why this node must not use the states that were stored under these outlines, if so. */
+  describeMismatch(outlines: unknown): string | undefined {
+    const { type, config } = this.#options;
+    const version = stateVersionOf(config);
+    const [recorded, outline] = [(outlines as RecordContent['outlines'])?.[version], this.#ownOutline];
+    const changes = recorded && outline ? findChanges(recorded, outline) : [];
+    if (changes.length === 0) return undefined;
+    return `The state of "${type}" has changed without a migrate step: ${describeChanges(changes)}. Add this step to "migrate" in its definition, and fill in the values: ${draftMigration(version, changes)}`;
+  }
+
+  get #ownOutline(): Outline | undefined {
+    return (this.#outline ??= [createOutline(this.#options.config)])[0];
+  }
+
   async #storeAll(): Promise<void> {
     await this.accept();
     // All nodes write in the same order. So if two with different outlines start at once, one gets all the types.
@@ -210,19 +229,13 @@ export class TypeRecord {
     if (isInMaintenance) return undefined;
     if (stored === undefined) await this.#requireNoOmission();
     const version = stateVersionOf(config);
-    const [outline] = (this.#outline ??= [createOutline(config)]);
-    const recorded = stored?.outlines?.[version];
+    const outline = this.#ownOutline;
     // Other stores have the shard count as a sign that the type has run.
     if (outline === undefined) return !stored && (stamps || store.group) ? { stamps } : undefined;
-    if (recorded !== undefined) {
-      const changes = findChanges(recorded, outline);
-      if (changes.length === 0) return undefined;
-      if (!this.#isOnlyWriter || (await hasStates(store, type)))
-        this.#refuse(
-          'migrate',
-          `The state of "${type}" has changed without a migrate step: ${describeChanges(changes)}. Add this step to "migrate" in its definition, and fill in the values: ${draftMigration(version, changes)}`,
-        );
-    }
+    const mismatch = this.describeMismatch(stored?.outlines);
+    if (mismatch === undefined && stored?.outlines?.[version] !== undefined) return undefined;
+    if (mismatch !== undefined && (!this.#isOnlyWriter || (await hasStates(store, type))))
+      this.#refuse('migrate', mismatch);
     return { stamps, outlines: { ...stored?.outlines, [version]: outline } };
   }
 

@@ -33,7 +33,7 @@ interface Cursor {
 interface OpenExport {
   readonly attempt: ExportAttempt;
   readonly request: ExportRequest;
-  readonly summary: Pick<ExportPage, 'clusterName' | 'isConsistent' | 'unhostedTypes'>;
+  readonly summary: Pick<ExportPage, 'clusterName' | 'isConsistent' | 'unhostedTypes' | 'outlines'>;
   /** The fingerprint of the members, if the export began in maintenance mode. */
   readonly fingerprint: string | undefined;
 }
@@ -108,11 +108,11 @@ export class ExportService {
         this.#exports.delete(id);
         releasePermit();
       };
-      const { isConsistent, unhostedTypes } = source;
+      const { isConsistent, unhostedTypes, outlines } = source;
       this.#exports.set(id, {
         attempt: new ExportAttempt({ source, runtime, stopSignal, onEnd }),
         request,
-        summary: { clusterName, isConsistent, unhostedTypes },
+        summary: { clusterName, isConsistent, unhostedTypes, outlines },
         fingerprint: reports.isInMaintenance ? reports.fingerprint : undefined,
       });
       return id;

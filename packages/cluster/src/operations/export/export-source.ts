@@ -4,7 +4,7 @@ import { isActorError, type Runtime, type StateStore } from '@actor/core';
 import { retry, type StateIndex } from '@actor/core/plugin';
 import type { StoreAdapter } from '../../entity-engine/persistence/store-adapter.ts';
 import type { MemberReports } from './member-reports.ts';
-import type { ExportRequest, TransferScope } from './requests.ts';
+import type { ExportPage, ExportRequest, TransferScope } from './requests.ts';
 import {
   type ExportedType,
   type ListedType,
@@ -23,6 +23,7 @@ export interface ExportSource {
   readonly listed: readonly ListedType[];
   /** The names of the listed types that no node hosts, if there are any. */
   readonly unhostedTypes: readonly string[] | undefined;
+  readonly outlines: ExportPage['outlines'];
   /** The types that only other nodes host, if the export must know which messages they have handled. */
   readonly typesElsewhere: readonly string[];
   /** The snapshots to scan for damage, which cover the stores of the listed types. */
@@ -88,6 +89,9 @@ export async function openExportSource(options: ExportSourceOptions): Promise<Ex
         `The file lacks the parts that entities of "${request.type}" have in other types. Export all types, or one id.`,
       );
     for (const type of unhosted) types.set(type.name, type);
+    const outlines: Record<string, unknown> = {};
+    for (const { name, typeStore } of request.id === undefined ? hosted : types.values())
+      outlines[name] = await typeStore.record.readOutlines();
     const [only, ...others] = snapshots.values();
     const isOneSnapshot =
       only !== undefined &&
@@ -102,6 +106,7 @@ export async function openExportSource(options: ExportSourceOptions): Promise<Ex
       types,
       listed: [...hosted, ...unhosted],
       unhostedTypes: unhosted.length === 0 ? undefined : unhosted.map(({ name }) => name),
+      outlines,
       typesElsewhere: isInMaintenance ? scope.typesElsewhere : [],
       isConsistent: isInMaintenance || isOneSnapshot,
       warnings,

@@ -62,13 +62,18 @@ async function importLines(scope: TransferScope, request: ImportRequest, tally: 
     else if (isUnhosted(scope, request, record.type))
       tally.omit(`entities of the type "${record.type}", which no node hosts, here or where it was exported`);
     else {
-      await atLine(line, () => scope.requireType(record.type));
+      if (!states.has(record.type)) await atLine(line, () => requireSameState(scope, request, record.type));
       addTo(states, { number, position, record });
     }
   }
   for (const [name, lines] of states)
     await new TypeImport({ type: scope.requireType(name), request, tally }).run(lines);
   for (const [name, lines] of messages) await importMessages(scope, request, { name, lines }, tally);
+}
+
+function requireSameState(scope: TransferScope, { outlines }: ImportRequest, type: string): void {
+  const mismatch = scope.requireType(type).typeStore.record.describeMismatch(outlines?.[type]);
+  if (mismatch !== undefined) throw new Error(mismatch);
 }
 
 const isUnhosted = (

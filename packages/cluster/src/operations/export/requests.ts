@@ -29,6 +29,8 @@ export interface ExportPage {
   readonly lines: readonly string[];
   /** The cursor for the next page. Undefined on the last page. */
   readonly cursor?: string | undefined;
+  /** The recorded outlines of the states, by entity type. */
+  readonly outlines?: Readonly<Record<string, unknown>> | undefined;
   /** The entity types of the export that no node hosts. */
   readonly unhostedTypes?: readonly string[] | undefined;
   /** Says which data the export could not include. Only the last page has warnings. */
@@ -48,6 +50,8 @@ export interface ImportLine {
 export interface ImportRequest {
   /** The `exportId` of the file's header. */
   readonly exportId: string;
+  /** The `outlines` of the file's header. A type whose state has changed since without a step is rejected. */
+  readonly outlines?: ExportPage['outlines'];
   /** The `createdAt` of the file's header, in milliseconds since the epoch. */
   readonly exportedMs?: number | undefined;
   /** A hash of the file's records, with which the node detects that a resumed import has another file. */

@@ -43,6 +43,7 @@ export async function exportRecords(options: ExportOptions): Promise<ExportSumma
     type,
     id,
     unhosted,
+    outlines: page.outlines,
   };
   let records = 0;
   try {
