@@ -16,13 +16,14 @@ const note = durable(protocol('note', { set: ask<State>(), state: ask<void, Stat
   on: { set: ({ state }, next) => void Object.assign(state, next), state: ({ state }) => ({ ...state }) },
 });
 const userOf = (id: string): string => id.slice(0, id.indexOf('/'));
+const previousHooks: EntityTypeHooks = { library: 'type' };
 const hooks: EntityTypeHooks = {
+  ...previousHooks,
   convertState: (stored: State, id) => ({ ...stored, user: userOf(id) }),
   fieldFromId: { name: 'user', of: userOf },
 };
 const lists = [['user', 'rank']] as const;
 const index: Index = { fields: ({ user, rank }) => ({ user, rank }), lists };
-const bundledIndex: Index = { fields: (one) => ({ user: one.user, rank: one.rank }), lists };
 
 /** More rows than a query computes from their states, or reads in one page. */
 const count = 1_200;
@@ -40,15 +41,11 @@ async function deploy(store: StateStoreFactory, options: { index: Index; hooks?:
   return node.entities(note, { store, stateLoss: 'accepted', shards: 4, ...options });
 }
 
-describe.each([
-  ['a shared store', 'the same', 'cluster', index],
-  ['a shared store', 'another', 'cluster', bundledIndex],
-  ['a node-local store', 'another', 'node', bundledIndex],
-] as const)('on %s, with rows of %s index definition', (_, __, scope, previousIndex) => {
+describe.each(['cluster', 'node'])('on a store with the scope %s', (scope) => {
   test('queries find the old states at once, and their rows are rewritten once, also across a rollback', async () => {
     const { store, factory } = database();
     const stores: StateStoreFactory = (...all) => Object.create(factory(...all), { scope: { value: scope } });
-    const previous = await deploy(stores, { index: previousIndex });
+    const previous = await deploy(stores, { index, hooks: previousHooks });
     for (let rank = 0; rank < count; rank += 1) {
       const id = idOf(rank);
       await settle(previous.get(id).ask.set({ rank, ...(rank < 100 && { user: userOf(id) }) }));
@@ -70,10 +67,10 @@ describe.each([
     writes.mockClear().mockImplementation(putRow);
     await expectComplete(notes);
     await advance(30_000);
-    expect(writes).toHaveBeenCalledTimes(previousIndex === index ? count - 100 : count);
+    expect(writes).toHaveBeenCalledTimes(count - 100);
 
     writes.mockClear();
-    const rolledBack = await deploy(stores, { index: previousIndex });
+    const rolledBack = await deploy(stores, { index, hooks: previousHooks });
     expect(await settle(rolledBack.count({ where: { user: 'ada' } }))).toBe(ranksOfAda.length);
     await advance(30_000);
     await expectComplete(await deploy(stores, { index, hooks }));

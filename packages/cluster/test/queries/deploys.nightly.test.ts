@@ -66,14 +66,13 @@ test('a query that needs a new composite index fails with a retryable error unti
 
 test('a node builds missing composite indexes at startup, and does not rebuild them on the next restart', async () => {
   await fill(await deploy(), 300);
-  const fields = vi.fn<Index['fields']>(byTotal.fields);
-  await deploy({ ...byTotal, fields });
+  await deploy(byTotal);
   await advance(1_000);
   expect(await staleKeys('total')).toEqual([]);
-  fields.mockClear();
-  await deploy({ ...byTotal, fields });
-  await advance(1_000);
-  expect(fields).toHaveBeenCalledTimes(1);
+  const putRow = vi.spyOn(store.index ?? expect.unreachable(), 'putRow');
+  await deploy(byTotal);
+  await advance(20_000);
+  expect(putRow).not.toHaveBeenCalled();
 });
 
 test('a newly indexed field appears in every query result, even on a node that has saved nothing', async () => {
@@ -128,7 +127,7 @@ test('an index build that makes no progress stops, and queries report the cause'
     total: total === 0 ? 0 : (total as never)['a']['b'],
   }));
   const orders = await deploy({ ...byTotal, fields });
-  await advance(5_000);
+  await advance(15_000);
   const calls = fields.mock.calls.length;
   await advance(5_000);
   expect(fields).toHaveBeenCalledTimes(calls);

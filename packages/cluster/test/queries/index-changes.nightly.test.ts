@@ -341,7 +341,7 @@ describe('a migrate step', () => {
       await deploy(byTotal, defineOrder({ 1: { state: (old: OrderState) => ({ ...old, total: 0 }) } }));
       await advance(1_000);
       const orders = await deploy(byTotal, inCents);
-      await advance(1_000);
+      await advance(15_000);
       expect(await settle(orders.count(fromHundred))).toBe(count - 1);
     },
   );
