@@ -63,7 +63,9 @@ describe.each(['a database', 'a database and a consensus', 'a replicated store']
   test('a changed state is refused with the step to write, until the step is there', async () => {
     await withWallet();
     await deploy({ a: appOf(inCents) });
-    expect(reasonsOf('a')).toMatch(/^ACTOR_CONFIG_INVALID: .*"balance" is gone, "cents" is new.*start afresh/);
+    expect(reasonsOf('a')).toMatch(
+      /^ACTOR_CONFIG_INVALID: .*"balance" is gone, "cents" is new.*start afresh/,
+    );
     expect(reasonsOf('a')).toContain('1: { state: (old) => ({ ...old, cents: <number> }) }');
     await expect(settle(entity('a').get())).rejects.toThrow();
     await deploy({ a: appOf(migrated) });
@@ -93,7 +95,13 @@ describe.each(['a database', 'a database and a consensus', 'a replicated store']
   });
 
   test('of nodes that start at once with different states, only those with one of them serve', async () => {
-    const [one, other] = [appOf(note, wallet), appOf(inCents, define('note', () => ({ body: '' })))];
+    const [one, other] = [
+      appOf(note, wallet),
+      appOf(
+        inCents,
+        define('note', () => ({ body: '' })),
+      ),
+    ];
     await deploy({ a: one, b: other, c: one }, 'abc');
     const ids = Array.from({ length: 12 }, (_, at) => `${at}`);
     const calls = ids.flatMap((id) => ['wallet', 'note'].map((type) => entity('a', type, id).put({ id })));
@@ -170,7 +178,15 @@ describe.each(['a database', 'a database and a consensus', 'a replicated store']
     await withWallet();
     const { outlines, lines: texts } = await settle(world.node('a').exportPage({}));
     const lines = texts.map((text, at) => ({ text, number: at + 2, position: at + 1 }));
-    const request = { exportId: 'e', digest: 'd', attemptId: 'a', replace: true, isCheck: true, outlines, lines };
+    const request = {
+      exportId: 'e',
+      digest: 'd',
+      attemptId: 'a',
+      replace: true,
+      isCheck: true,
+      outlines,
+      lines,
+    };
     const importWith = async (type: typeof wallet) => {
       await deploy({ a: appOf(type) }, 'a', { maintenance: true });
       return (await settle(world.node('a').importBatch(request))).problem?.cause;

@@ -92,7 +92,10 @@ test('rows with the stamp of release 4187d223 stay valid, and new rows get that 
   await settle(world.node('a').stop());
   for (const key of await storeIndex.keys('order', { limit: many })) {
     const { row = expect.unreachable(), fence } = await store.read(key);
-    const fields = Object.entries(row.fields).map(([name, value]) => [isRowStamp(name) ? earlier : name, value]);
+    const fields = Object.entries(row.fields).map(([name, value]) => [
+      isRowStamp(name) ? earlier : name,
+      value,
+    ]);
     await storeIndex.putRow(key, { ...row, fields: Object.fromEntries(fields) as typeof row.fields }, fence);
   }
   const { fence } = await store.read('order:outline');

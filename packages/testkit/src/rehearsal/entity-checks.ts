@@ -26,7 +26,8 @@ export async function checkEntity(
     }
     findings.tried[openStates.includes(result.runState ?? '') ? 'runs' : 'entities'] += 1;
     for (const add of [addRun, addFields, addViews, addReminders]) add(result, entity, rehearsal);
-    if (result.refusal !== undefined) findings.add({ kind: 'changed-state', type, id, message: result.refusal });
+    if (result.refusal !== undefined)
+      findings.add({ kind: 'changed-state', type, id, message: result.refusal });
     if (result.indexLists === undefined) return;
     const lists = ['id', ...result.indexLists.map((list) => list.join(' + '))].join(', ');
     findings.skip(`queries of ${type}, whose index has only these lists: ${lists}`);
