@@ -1,5 +1,6 @@
 // Builds the message of an answer whose run has ended, from the answer's feed.
 
+import { reliable } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { Feeds } from '@actor/patterns';
 import type { ResultOf } from '@actor/workflow';
@@ -21,9 +22,15 @@ export interface Written {
 const notExecuted = { state: 'output-error', errorText: 'The tool was not executed.' };
 
 /** Closes the feed and reads it. Its expiry stays long, because the write that stores the answer can still fail. */
-export async function readWritten(feeds: Feeds<string>, id: string, signal: AbortSignal): Promise<Written> {
+export async function readWritten(
+  feeds: Feeds<string>,
+  id: string,
+  ctx: { readonly signal: AbortSignal; now(): number },
+): Promise<Written> {
+  const { signal } = ctx;
   const written: Written = { chunks: [], lateResults: [], isPageCall: new Map() };
-  await feeds.get(id).ask.close();
+  // Closing is safe to repeat. Each attempt has its own key, because the feed may have expired and started again since the last.
+  await reliable(feeds.get(id)).tell.end(undefined, { key: `close ${ctx.now()}`, signal, timeoutMs: 5_000 });
   for await (const { chunks, item } of readAnswer(feeds.read(id, { signal }))) {
     for (const chunk of chunks) if (!isPreliminary(chunk)) pushMerged(written.chunks, chunk);
     if ('toolCallId' in item) written.lateResults.push(item);

@@ -335,7 +335,7 @@ describe('call cycle detection', () => {
     const self = system.spawn(actor(Chain, { on: { next: () => '', self: () => '', go() {} } }));
     let run: Cause | undefined;
     for (let n = 1; n <= 1_000; n += 1)
-      run = new Run({ self, tenure: undefined, headers: undefined }, n, run);
+      run = new Run({ self, tenure: undefined, headers: undefined }, n, { cause: run });
     let length = 0;
     for (let link = run; link !== undefined; link = link.parent) length += 1;
     expect(length).toBeLessThanOrEqual(2 * causesMax);

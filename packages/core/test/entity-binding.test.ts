@@ -75,6 +75,7 @@ const clerk = actor(Clerk, {
 
 const storingClerk = withOwnWrites(clerk, {
   apply: (state: { written: string }, event: string) => void (state.written += event),
+  acceptsAsRead: () => false,
   repeaterOf: () => undefined,
   onKilled() {},
   onStopRequested() {},

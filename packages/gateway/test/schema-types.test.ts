@@ -88,7 +88,7 @@ test('the outbox, reminders, timers, streams, views, refusals and topics convert
     views: { first: (_, { size }) => (size > 0 ? {} : { size: 0 }) },
     on: {
       start(ctx) {
-        ctx.outbox(Log, 'other').tell.add('1');
+        ctx.outbox(Log, 'other').tell.add('1', { onFailure: 'failed' });
         ctx.outbox(Log, 'other').tell.add('99', { onFailure: 'failed' });
         ctx.remind('later', { afterMs: 1 }, message('add', '2'));
         ctx.after(1, message('add', '3'));

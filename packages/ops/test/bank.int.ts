@@ -18,8 +18,9 @@ import { authenticate } from './shop.int.ts';
 
 const Ledger = collection<string>('ledger');
 const Account = protocol('account', {
-  pay: ask<{ to: string; note: string }>(),
-  credit: tell<string, { closed: void }>(),
+  pay: ask<{ to: string; note: string }, void, { closed: void }>(),
+  /** Its handler uses a refusal that it doesn't declare, which makes the message a dead letter. */
+  credit: tell<string>(),
 });
 
 /** Starts the node. Ada sends each note to Bob, who refuses it until `script.isOpen` is set. */

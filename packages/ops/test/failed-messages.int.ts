@@ -31,9 +31,11 @@ export async function startNodeWithDeadLetters(count: number) {
     state: () => ({}),
     on: {
       start(ctx, total) {
-        for (let value = 0; value < total; value += 1) ctx.outbox(Mail, 'ada').tell.send(value);
-        ctx.outbox(Mail, 'ada').tell.remind(-1);
-        ctx.outbox(Mailing, 'bob').tell.send(-2);
+        // These declarations lack the receivers' refusals, so a refused message becomes a dead letter.
+        const mails = ctx.outbox(protocol('mail', { send: tell<number>(), remind: tell<number>() }), 'ada');
+        for (let value = 0; value < total; value += 1) mails.tell.send(value);
+        mails.tell.remind(-1);
+        ctx.outbox(protocol('mailing', { send: tell<number>() }), 'bob').tell.send(-2);
       },
       send() {
         throw refuse(Mailing, 'down', { why: 'no list' });

@@ -127,8 +127,9 @@ describe.runIf(hasChromium)('the console during an incident', () => {
   test('it folds a large state, keeps an opened fold across a change, and shows wide indexes and dead letters', async () => {
     const { cluster, page, open } = await openConsole();
     const Charger = protocol('charger', {
-      read: ask<number>(),
-      report: tell<string, { down: { why: string } }>(),
+      read: ask<number, void, { down: { why: string } }>(),
+      /** Its handler uses a refusal that it doesn't declare, which makes the message a dead letter. */
+      report: tell<string>(),
     });
     const charger = durable(Charger, {
       state: () => ({ readings: [] as { wattHours: number }[], certificate: hash(0).repeat(30), limit: 32 }),

@@ -6,6 +6,7 @@ import {
   type AskSpec,
   type Protocol,
   protocol,
+  refusals,
   type RunEnded,
   tell,
   type TellSpec,
@@ -65,7 +66,7 @@ export function queueProtocol(
   return protocol<QueueMessages>(name, {
     ...holderMessages,
     add: ask<StoredValue, string, AddRefusals>(),
-    submit: tell<unknown, { full: void }>({ version, migrate }),
+    submit: tell(undefined, refusals<{ full: void }>(), { version, migrate }),
     cancel: ask<string>(),
     clear: ask(),
     erase: ask<Erasure, string | undefined>(),

@@ -9,7 +9,7 @@ import {
   live,
   type LiveView,
   type Messages,
-  type OutboxOptions,
+  type RefusableOptions,
   type Protocol,
   reliable,
   type ReliableOptions,
@@ -91,12 +91,12 @@ export interface RunQueue<I> extends Protocol<{
   connect(cluster: ClusterManager): RunQueueHandle<I>;
   /**
    * Adds an input as part of a handler's transaction, through the outbox. If the queue is full, the entity gets its
-   * `onFailure` message, or else the input becomes a dead letter. The option `subject` becomes `run.startedBy`.
+   * `onFailure` message. The option `subject` becomes `run.startedBy`.
    */
   add<M extends Messages>(
     ctx: Pick<DurableContext<M, unknown, unknown>, 'outbox' | 'self'>,
     input: I,
-    options?: OutboxOptions<TellsAccepting<M, Undelivered<I, { full: void }>>>,
+    options: RefusableOptions<TellsAccepting<M, Undelivered<I, { full: void }>>>,
   ): void;
 }
 

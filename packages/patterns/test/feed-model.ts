@@ -15,12 +15,17 @@ const numberOf = (position: string): number => Number(position.split('-')[1]);
 
 export function feedModel(itemsMax: number, random: RandomStream) {
   const Feed = feed<string>(`feed-${itemsMax}`, { itemsMax });
-  const Writer = protocol(`writer-${itemsMax}`, { post: ask<string>(), write: tell<string>() });
+  const Writer = protocol(`writer-${itemsMax}`, {
+    post: ask<string>(),
+    write: tell<string>(),
+    lost: tell<unknown>(),
+  });
   const writer = durable(Writer, {
     on: {
       post: (ctx, value) => ctx.outbox(Writer, 'relay').tell.write(value),
+      lost: () => expect.unreachable(),
       write(ctx, value) {
-        ctx.outbox(Feed, 'f').tell.publish(value);
+        ctx.outbox(Feed, 'f').tell.publish(value, { onFailure: 'lost' });
         failSometimes(random);
       },
     },

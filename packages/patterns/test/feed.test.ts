@@ -1,5 +1,5 @@
 import { defineApp } from '@actor/cluster';
-import { ask, durable, live, protocol } from '@actor/core';
+import { ask, durable, live, protocol, tell } from '@actor/core';
 import { testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import { feed, type FeedItem, type FeedOptions } from '../src/index.ts';
@@ -95,10 +95,11 @@ test('a slow reader is refused if its closed feed is deleted before it has finis
 
 test('an entity closes a feed after the values that it has published', () => {
   const Numbers = feed<number>('numbers');
-  const writer = durable(protocol('writer', { write: ask() }), {
+  const writer = durable(protocol('writer', { write: ask(), lost: tell<unknown>() }), {
     on: {
+      lost: () => expect.unreachable(),
       write(ctx) {
-        for (const value of [1, 2]) ctx.outbox(Numbers, 'f').tell.publish(value);
+        for (const value of [1, 2]) ctx.outbox(Numbers, 'f').tell.publish(value, { onFailure: 'lost' });
         ctx.outbox(Numbers, 'f').tell.end();
       },
     },

@@ -33,6 +33,7 @@ const Latest = debounce('latest', {
 });
 const Relay = protocol('relay', {
   pass: tell<Note>(),
+  lost: tell<unknown>(),
   fail: tell<Note>(),
   slow: tell<Note>(),
   hang: tell<Note>(),
@@ -75,7 +76,8 @@ function setUp() {
   const host = defineApp((cluster) => {
     const relay = durable(Relay, {
       on: {
-        pass: (ctx, note) => Ordered.add(ctx, note, { subject: ctx.statedSubject }),
+        pass: (ctx, note) => Ordered.add(ctx, note, { subject: ctx.statedSubject, onFailure: 'lost' }),
+        lost: () => expect.unreachable(),
         fail() {
           throw refuse(protocol('other', { no: ask<void, void, { closed: void }>() }), 'closed');
         },

@@ -7,6 +7,7 @@ import {
   ActorError,
   type Arguments,
   type AskSpec,
+  type CanRefuse,
   type Headers,
   type Messages,
   type Protocol,
@@ -53,15 +54,11 @@ export type Enqueue<P> = (...args: Arguments<P, SubjectOption>) => Promise<void>
 
 /** Queues messages for one entity or workflow run in a SQL transaction. `Postgres.outbox` returns it. */
 export type SqlOutbox<M extends Messages> = {
-  /** The methods that enqueue a message, one for each tell of the protocol. */
+  /** The methods that enqueue a message, one for each tell of the protocol that declares no refusal. */
   readonly tell: {
-    readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: M[K] extends TellSpec<
-      infer P,
-      unknown,
-      unknown
-    >
-      ? Enqueue<P>
-      : never;
+    readonly [
+      K in keyof M as M[K] extends TellSpec<unknown> ? (CanRefuse<M[K]> extends true ? never : K) : never
+    ]: M[K] extends TellSpec<infer P, unknown, unknown> ? Enqueue<P> : never;
   };
 } & (M extends { readonly run: AskSpec<infer Input, unknown, unknown, unknown, unknown> }
   ? {

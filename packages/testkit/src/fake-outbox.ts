@@ -1,19 +1,24 @@
 // Implements `outbox` of the fake database, which inserts its messages into the queue of its store.
 
-import type { Arguments, AskSpec, Messages, RunTags, StateStore, SubjectOption, TellSpec } from '@actor/core';
+import type {
+  Arguments,
+  AskSpec,
+  CanRefuse,
+  Messages,
+  RunTags,
+  StateStore,
+  SubjectOption,
+  TellSpec,
+} from '@actor/core';
 import { type NewMessage, TaggedJson } from '@actor/core/plugin';
 
 /** Queues messages for one entity or workflow run, like `SqlOutbox` from @actor/postgres. */
 export type FakeOutbox<M extends Messages> = {
-  /** The methods that enqueue a message, one for each tell of the protocol. */
+  /** The methods that enqueue a message, one for each tell of the protocol that declares no refusal. */
   readonly tell: {
-    readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: M[K] extends TellSpec<
-      infer P,
-      unknown,
-      unknown
-    >
-      ? FakeEnqueue<P>
-      : never;
+    readonly [
+      K in keyof M as M[K] extends TellSpec<unknown> ? (CanRefuse<M[K]> extends true ? never : K) : never
+    ]: M[K] extends TellSpec<infer P, unknown, unknown> ? FakeEnqueue<P> : never;
   };
 } & (M extends { readonly run: AskSpec<infer Input, unknown, unknown, unknown, unknown> }
   ? {

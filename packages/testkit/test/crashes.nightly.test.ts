@@ -20,7 +20,7 @@ const walletsWith = (transfer: Transfer, db?: FakePostgres) =>
         ctx.state.cents -= 30;
         db?.onCommit(ctx, (tx) => tx.query('insert into transfer values ($1)', [to]));
         if (transfer === 'outbox') ctx.outbox(Wallet, to).tell.credit();
-        else ctx.entities(Wallet).get(to).tell.credit();
+        else ctx.afterCommit(() => ctx.entities(Wallet).get(to).as(Wallet).tell.credit());
         return to;
       },
       credit: (ctx) => void (ctx.state.cents += 30),

@@ -21,6 +21,7 @@ const Account = protocol('account', {
   refund: tell<Undelivered<number, { closed: void }>>(),
   balance: ask<void, number>(),
 });
+const WithoutRefusals = protocol('account', { credit: tell<number>() });
 const Unhosted = protocol('unhosted', { credit: tell<number>() });
 type Style = 'outbox' | 'no refund' | 'reliable after the commit' | 'reminder' | 'unhosted';
 
@@ -34,7 +35,8 @@ const account = durable(Account, {
         ctx.afterCommit(() => receiver.tell.credit(30, { key: 'transfer-1' }));
       } else if (style === 'reminder') ctx.remind('undo', { afterMs: 20_000 }, message('credit', 30));
       else if (style === 'unhosted') ctx.outbox(Unhosted, to).tell.credit(30);
-      else ctx.outbox(Account, to).tell.credit(30, style === 'no refund' ? {} : { onFailure: 'refund' });
+      else if (style === 'no refund') ctx.outbox(WithoutRefusals, to).tell.credit(30);
+      else ctx.outbox(Account, to).tell.credit(30, { onFailure: 'refund' });
     },
     credit(ctx, sum) {
       if (ctx.entityId === 'closed') throw refuse(Account, 'closed');

@@ -41,7 +41,7 @@ describe('withCrashes', () => {
       },
       transferWithPlainTell(ctx, to) {
         ctx.record(-30);
-        ctx.entities(Account).get(to).tell.credit(30);
+        ctx.afterCommit(() => ctx.entities(Account).get(to).as(Account).tell.credit(30));
       },
       lend(ctx, sum) {
         ctx.record(-sum);

@@ -109,7 +109,7 @@ describe.each(['handler', 'statements'])('a failure of the %s', (where) => {
       all(ctx: Context) {
         timer?.cancel();
         append(ctx);
-        ctx.outbox(Show, 'a').tell.post('outbox');
+        ctx.outbox(Show, 'a').tell.post('outbox', { onFailure: 'returned' });
         ctx.self.tell.post('tell');
         ctx.remind('later', { afterMs: 10 }, message('post', 'reminder'));
         ctx[end]();

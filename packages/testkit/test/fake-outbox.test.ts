@@ -1,5 +1,5 @@
 import { ClusterManager } from '@actor/cluster';
-import { ask, durable, protocol, silentLogger, tell } from '@actor/core';
+import { ask, durable, protocol, refusals, silentLogger, tell } from '@actor/core';
 import { databaseLimits } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
@@ -92,4 +92,11 @@ test('a message of db.outbox can have a subject', () => {
     });
     await cluster.eraseWork('ada');
   });
+});
+
+test('db.outbox rejects a tell that declares refusals, because no sender could receive them', async () => {
+  const Picky = protocol('picky', { send: tell(undefined, refusals<{ closed: void }>()) });
+  // @ts-expect-error the outbox lacks that tell
+  const sending: unknown = fakePostgres().outbox({}, Picky, 'bob').tell.send('hello');
+  await expect(sending).rejects.toThrow(/picky.send declares refusals.* no onFailure/);
 });

@@ -16,8 +16,9 @@ import { fakePostgres, sleepOn, testCluster } from '../src/index.ts';
 
 const Wallet = protocol('wallet', {
   topUp: ask<number, number>(),
-  send: ask<{ to: string; cents: number }>(),
-  credit: tell<number, { tooMuch: void }>(),
+  send: ask<{ to: string; cents: number }, void, { tooMuch: void }>(),
+  /** Its handler uses a refusal that it doesn't declare, which makes the message a dead letter. */
+  credit: tell<number>(),
   bonusIn: ask<number>(),
   time: ask<void, number>(),
   cents: view<void, number>(),

@@ -9,7 +9,7 @@ import type { ShopNode } from './deployment.ts';
 import type { ObservedShop } from './fixture.ts';
 import { pausedLimit } from './orders.ts';
 import { waitUntil } from './wait-until.ts';
-import { Payee } from './wallets.ts';
+import { Payee, withoutRefusals } from './wallets.ts';
 
 type HasCalled = (name: string) => Promise<void>;
 
@@ -59,7 +59,9 @@ async function writeWaitingMessages({ wallets, db }: ShopNode, location: string)
   const client = new pg.Client(location);
   await client.connect();
   await client.query('begin');
-  await db.outbox(client, Payee, 'sql', { clusterName: 'bank' }).tell.credit({ amount: 8, profile });
+  await db
+    .outbox(client, withoutRefusals(Payee), 'sql', { clusterName: 'bank' })
+    .tell.credit({ amount: 8, profile });
   await client.query('commit');
   await client.end();
 }

@@ -2,7 +2,7 @@
 
 import { actor, ask, durable, memoryStateStore, message, protocol, reliable, tell, topic } from '@actor/core';
 import { describe, expect, test } from 'vitest';
-import { Box, type Context, Log, open, Witness, writeMs } from './harness.ts';
+import { Box, type Context, Log, open, writeMs } from './harness.ts';
 
 const options = { handlerTimeoutMs: 1_000 };
 const hang = (): Promise<never> => new Promise(() => {});
@@ -99,7 +99,7 @@ describe('a hung handler', () => {
 });
 
 test('a handler that wakes up during a later transaction neither adds to it nor undoes it', async () => {
-  const { act, callAsync, all, pause, stored, items, seen, cluster } = await open({ options });
+  const { act, callAsync, all, pause, stored, items, seen, cluster, witness } = await open({ options });
   const News = topic<string>('news');
   const published = cluster.subscribe(News)[Symbol.asyncIterator]().next();
   let timer: ReturnType<Context['after']> | undefined;
@@ -119,7 +119,7 @@ test('a handler that wakes up during a later transaction neither adds to it nor 
     for (const change of changes) change();
     await pause(1_200);
     results = await Promise.allSettled(changes.map(async (change) => change()));
-    ctx.entities(Witness).get('w').tell.note('late');
+    witness.tell.note('late');
     ctx.publish(News, 'late');
     timer?.cancel();
   });

@@ -110,9 +110,12 @@ export async function open({ definition, options, config, store = memoryStateSto
     box,
     settings as EntityOptions<void, false> & { index: IndexOptions<State, Pick<State, 'n'>> },
   );
-  const witness = cluster
-    .entities(actor(Witness, { on: { note: (_, note) => void seen.notes.push(note), echo: (_, v) => v } }))
-    .get('w');
+  const witnessActor = actor(Witness, {
+    on: { note: (_, note) => void seen.notes.push(note), echo: (_, v) => v },
+  });
+  cluster.entities(witnessActor);
+  /** A plain actor, because a handler can't tell an entity. */
+  const witness = cluster.system.spawn(witnessActor);
   const slow = { timeoutMs: 60_000 };
   /** Calls a handler that is not async. The promise is not settled in the simulation. */
   const call = (body: Body, id = 'x'): Promise<any> => boxes.get(id).ask.act(register(body), slow);

@@ -19,11 +19,10 @@ const Counter = protocol('counter', { add: tell() });
 const counter = durable(Counter, { state: () => ({ n: 0 }), on: { add: (ctx) => void (ctx.state.n += 1) } });
 
 test('a part of the state that a handler returns or sends is an ordinary copy from that moment', async () => {
-  const { actAsync, seen, stored, items, cluster, simulation } = await open();
+  const { actAsync, seen, stored, items, cluster, simulation, witness } = await open();
   const News = topic<unknown>('news');
   const published = cluster.subscribe(News)[Symbol.asyncIterator]().next();
   const reply = await actAsync(async (ctx) => {
-    const witness = ctx.entities(Witness).get('w');
     const { list } = ctx.state;
     list.push(new Map([['at', new Date(1)]]));
     witness.tell.note({ list });
@@ -87,7 +86,10 @@ test('ctx.copy returns a part of the state that outlives the handler', async () 
 test.each<[string, (ctx: Context) => unknown]>([
   ['returns a promise', (ctx) => Promise.resolve().then(() => (ctx.state.n += 1))],
   ['sends an ask', (ctx) => void ctx.entities(Witness).get('w').ask.echo(1)],
-  ['sends an ask, a reliable tell', (ctx) => void reliable(ctx.entities(Witness).get('w')).tell.note(1)],
+  [
+    'sends an ask, a reliable tell',
+    (ctx) => void reliable(ctx.entities(Witness).get('w')).tell.note(1, { key: 'a' }),
+  ],
   ['reads a collection', (ctx) => void ctx.collection(Log).get('a')],
   ['sends an ask', (ctx) => void (async () => ctx.entities(Witness).get('w').ask.echo(1))().catch(() => {})],
   ['spawns a child', (ctx) => void ctx.spawn(actor(Counter, { on: { add() {} } }))],

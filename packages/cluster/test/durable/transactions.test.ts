@@ -12,7 +12,7 @@ import {
   withHeaders,
 } from '@actor/core';
 import { describe, expect, test } from 'vitest';
-import { Box, type Context, Log, open, Witness } from './harness.ts';
+import { Box, type Context, Log, open } from './harness.ts';
 
 const News = topic<string>('news');
 
@@ -28,7 +28,7 @@ async function openWithEverything() {
     ctx.outbox(Box, 'x').tell.add(1);
     ctx.remind('later', { afterMs: 100 }, message('add', 10));
     ctx.after(100, message('add', 100));
-    ctx.entities(Witness).get('w').tell.note('tell');
+    box.witness.tell.note('tell');
     ctx.publish(News, 'published');
     ctx.afterCommit(() => seen.notes.push('callback'));
   };
@@ -303,7 +303,7 @@ describe('work after the commit', () => {
     );
     await simulation.advance(100);
     expect(seen.notes).toEqual(['stored']);
-    expect(warnings).toMatchObject([{ message: expect.stringContaining('dropped a tell') }]);
+    expect(warnings).toMatchObject([{ message: expect.stringContaining('dropped a message') }]);
   });
 
   test('a reminder that a handler sets and a later one cancels in the same write is not stored', async () => {

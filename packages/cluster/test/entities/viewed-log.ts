@@ -59,7 +59,12 @@ export class LogWorld extends World {
       views: common.views,
       on: { act: async (ctx, index) => void (await this.#bodies[index]?.(ctx as never)), deliver() {} },
     });
-    const rules = { repeaterOf: () => undefined, onKilled() {}, onStopRequested() {} };
+    const rules = {
+      acceptsAsRead: () => false,
+      repeaterOf: () => undefined,
+      onKilled() {},
+      onStopRequested() {},
+    };
     return withOwnWrites(definition, { ...rules, apply: common.apply });
   }
 

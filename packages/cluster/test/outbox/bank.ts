@@ -47,9 +47,10 @@ export class Bank extends World {
         transfer: (ctx, { to, sum, isSaving, isAnonymous }) => {
           ctx.state.balance -= sum;
           ctx.collection(Ledger).append({ to, sum });
-          ctx
-            .outbox(isSaving ? Savings : Account, to)
-            .tell.credit(sum, isAnonymous ? {} : { onFailure: 'refund' });
+          const Receiver = isSaving ? Savings : Account;
+          if (isAnonymous)
+            ctx.outbox(protocol(Receiver.name, { credit: tell<number>() }), to).tell.credit(sum);
+          else ctx.outbox(Receiver, to).tell.credit(sum, { onFailure: 'refund' });
           if (ctx.state.balance < 0) throw refuse(own, 'tooLow');
         },
         credit: (ctx, sum) => {

@@ -14,6 +14,7 @@ const Order = protocol('order', {
   any: tell<{ to: string }>(),
   other: tell<Undelivered<string>>(),
   blind: tell<Undelivered<number>>(),
+  picky: tell<unknown, { no: void }>(),
 });
 const Ledger = collection<{ to: string; sum: number }>('ledger');
 
@@ -25,7 +26,13 @@ export const order = durable(Order, {
       run.tell.nudge();
       account.tell.credit(5, { onFailure: 'unpaid' });
       // @ts-expect-error the payload has the wrong type
-      account.tell.credit('5');
+      account.tell.credit('5', { onFailure: 'unpaid' });
+      // @ts-expect-error a message that declares refusals needs onFailure
+      account.tell.credit(5);
+      // @ts-expect-error other options don't replace it
+      account.tell.credit(5, { ignoreBacklog: true });
+      // @ts-expect-error that handler can refuse too
+      account.tell.credit(5, { onFailure: 'picky' });
       // @ts-expect-error an ask can't be queued
       account.tell.balance();
       // @ts-expect-error the sender has no such message
@@ -47,6 +54,7 @@ export const order = durable(Order, {
     any() {},
     other() {},
     blind() {},
+    picky() {},
   },
 });
 

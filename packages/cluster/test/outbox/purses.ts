@@ -16,7 +16,7 @@ import { World } from '../world.ts';
 
 const messages = {
   act: ask<void, unknown, { declined: void }>(),
-  receive: tell<void, { declined: void }>(),
+  receive: tell(),
   ring: tell<string>(),
 };
 export const Purse = protocol('purse', messages);

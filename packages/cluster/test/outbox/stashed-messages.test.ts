@@ -41,7 +41,7 @@ async function open(passivateAfterMs = 5_000) {
   const cluster = await world.start('a', { joinAddresses: [] });
   const options = { store: memoryStateStore(), stateLoss: 'accepted', passivateAfterMs } as const;
   const ignore = (): undefined => undefined;
-  const rules = { repeaterOf: ignore, onKilled: ignore, onStopRequested: ignore };
+  const rules = { acceptsAsRead: () => false, repeaterOf: ignore, onKilled: ignore, onStopRequested: ignore };
   const to = cluster.entities(withOwnWrites(box, rules), options).get('to');
   const senders = cluster.entities(sender, options);
   const act = (body: typeof script.act): Promise<unknown> => {

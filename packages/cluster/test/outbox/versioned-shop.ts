@@ -35,6 +35,9 @@ export const third: Version = {
 
 export function defineShop({ credit, toPayload, toSum, refund = tell<Returned>() }: Version) {
   const Shop = protocol('shop', { credit, creditLater: ask<number>(), balance: ask<void, number>() });
+  const ShopWithoutRefusals = protocol('shop', {
+    credit: tell<unknown>({ version: credit.version, migrate: credit.migrate }),
+  });
   const Payer = protocol('payer', {
     pay: ask<{ to: string; sum: number; isAnonymous?: boolean }>(),
     refund,
@@ -59,7 +62,8 @@ export function defineShop({ credit, toPayload, toSum, refund = tell<Returned>()
     on: {
       pay(ctx, { to, sum, isAnonymous }) {
         ctx.state.balance -= sum;
-        ctx.outbox(Shop, to).tell.credit(toPayload(sum), isAnonymous ? {} : { onFailure: 'refund' });
+        if (isAnonymous) ctx.outbox(ShopWithoutRefusals, to).tell.credit(toPayload(sum));
+        else ctx.outbox(Shop, to).tell.credit(toPayload(sum), { onFailure: 'refund' });
       },
       refund: (ctx, { payload }) => void (ctx.state.balance += toSum(payload as never)),
       balance: (ctx) => ctx.state.balance,

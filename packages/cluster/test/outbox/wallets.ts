@@ -14,7 +14,7 @@ import { World } from '../world.ts';
 
 const messages = {
   act: ask<void, unknown, { declined: void }>(),
-  credit: tell<number, { declined: void }>(),
+  credit: tell<number>(),
 };
 export const Wallet = protocol('wallet', messages);
 type Action = (ctx: DurableContext<typeof messages, { balance: number }, void>) => unknown;

@@ -33,8 +33,9 @@ const file = durable(
 );
 
 const Post = protocol('post', {
-  send: ask<{ lengths: number[] }>(),
-  put: tell<{ data: Uint8Array; isRefused: boolean }, { no: void }>(),
+  send: ask<{ lengths: number[] }, void, { no: void }>(),
+  /** Its handler uses a refusal that it doesn't declare, which makes the message a dead letter. */
+  put: tell<{ data: Uint8Array; isRefused: boolean }>(),
   received: ask<void, number[]>(),
 });
 const post = durable(Post, {

@@ -315,7 +315,7 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
   }
 
   protected override createRun(runId: number): Run {
-    if (this.phase !== 'starting') return new Run(this, runId, this.mailbox?.reply?.cause);
+    if (this.phase !== 'starting') return new Run(this, runId, this.mailbox?.reply);
     const asks: StartupAsks = new StartupAsks(this.kernel.runtime, () => {
       if (this.runId === runId) this.rejectStartupDeadlocks(asks);
       return this.runId === runId;

@@ -16,10 +16,12 @@ import type { OutboxStartOptions } from '../contract/outbox.ts';
 import { ask, protocol as defineProtocol, type Protocol } from '../contract/protocol.ts';
 import { queuedCancelName, startContent } from '../contract/queued-run-request.ts';
 import type { Recipient } from '../contract/recipient.ts';
+import { canRefuse } from '../contract/refusal.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { formatStoredName, messageVersionOf, storedNameOf } from '../contract/stored-name.ts';
-import { configError } from '../errors.ts';
+import { type ActorError, configError } from '../errors.ts';
 import type { ChangeStager } from '../kernel/tenure.ts';
+import { upgradeHint } from '../options/upgrade-steps.ts';
 import { InterceptedRecipient } from '../ref/intercepted-recipient.ts';
 import type { ContextOwner } from './context-owner.ts';
 
@@ -55,6 +57,7 @@ export function createOutbox(context: StagingContext, protocol: Protocol, id: st
         const { onFailure, onEnd, subject, label } = read;
         const own = context.cell.protocol;
         if (onFailure !== undefined) requireOwnTell(own, 'onFailure', onFailure);
+        else if (!isStart && canRefuse(protocol, method.name)) throw onFailureMissingError(protocol, method);
         if (onEnd !== undefined) requireOwnTell(own, 'onEnd', onEnd);
         const start = isStart
           ? startContent({ subject, label, onEnd: onEnd && storedNameOf(own, onEnd) })
@@ -124,10 +127,19 @@ export function createCollectionReader<T>(
   };
 }
 
-function requireOwnTell({ name, methods }: Protocol, path: string, value: string): void {
-  if (methods.get(value)?.kind === 'tell') return;
-  const why = `${path} must name a tell of the sender's protocol "${name}", not ${shown(value)}.`;
+function requireOwnTell(own: Protocol, path: string, value: string): void {
+  if (own.methods.get(value)?.kind !== 'tell') {
+    const why = `${path} must name a tell of the sender's protocol "${own.name}", not ${shown(value)}.`;
+    throw configError(why, { path, value });
+  }
+  if (!canRefuse(own, value)) return;
+  const why = `${path} can't name "${value}", because that tell declares refusals, and nothing would receive them: ${upgradeHint('failures')}.`;
   throw configError(why, { path, value });
+}
+
+function onFailureMissingError(protocol: Protocol, { name }: Method): ActorError {
+  const why = `${protocol.name}.${name} declares refusals, so it needs onFailure. Name the sender's tell that handles a refused message: ${upgradeHint('failures')}.`;
+  return configError(why, { path: 'onFailure' });
 }
 
 /** Passes a message through the system's send interceptors, and returns the headers that they give it, such as the trace context. */

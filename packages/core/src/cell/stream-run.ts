@@ -63,7 +63,7 @@ export class StreamRun implements Runnable, Caller {
   }
 
   cause(): Run {
-    this.#cause ??= new Run(this, this.#runId, this.#consumer.cause);
+    this.#cause ??= new Run(this, this.#runId, this.#consumer);
     return this.#cause;
   }
 

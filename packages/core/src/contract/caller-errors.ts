@@ -7,6 +7,7 @@ import type { Method } from './method.ts';
 import { toCallerRefusal } from './refusal.ts';
 import type { Stage } from './reply.ts';
 import { declaredNameOf } from './view-frame.ts';
+import { upgradeHint } from '../options/upgrade-steps.ts';
 import { receiverOutageOf } from '../receiver-outage.ts';
 import { storeDetails } from '../store-failure.ts';
 
@@ -306,6 +307,15 @@ export function notDurableError(actor: string, { name }: Pick<Method, 'name'>): 
   return new ActorError('ACTOR_CONFIG_INVALID', why, {
     details: { actor, method: name, path: 'durable' },
   });
+}
+
+/**
+ * Creates the error for a request that would change its receiver, although it has `readOnlyFor`.
+ * @experimental
+ */
+export function mayOnlyReadError(actor: string, method: string, readOnlyFor: string): ActorError {
+  const why = `${actor} rejected "${method}", because it makes a change, and a handler of ${readOnlyFor} waits for it in a call without a key, which may only read. In that handler, use ctx.outbox(), a call with a key, or ctx.afterCommit(): ${upgradeHint('handlerCalls')}.`;
+  return configError(why, { actor, method, readOnlyFor });
 }
 
 export function keyReusedError(

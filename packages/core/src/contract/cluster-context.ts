@@ -26,7 +26,7 @@ export interface ClusterContext {
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the actor's system doesn't belong to a cluster node,
    * the actor runs in a worker thread, or the argument is not a protocol.
    * @example
-   * const left = await ctx.entities(Stock).get(article).ask.take(1);
+   * const left = await ctx.entities(Stock).get(article).ask.count();
    */
   entities<P extends Protocol>(protocol: P): EntityHandle<P>;
   /**

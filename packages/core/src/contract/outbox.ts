@@ -57,9 +57,17 @@ export type RunEnded<R = unknown> =
         | undefined;
     };
 
-/** The names of the tells in `M` whose payload accepts a `U`. */
+/** True if the message with the declaration `S` declares a refusal. */
+export type CanRefuse<S> =
+  S extends Refusing<infer F> ? ([keyof F & string] extends [never] ? false : true) : false;
+
+/** The names of the tells in `M` whose payload accepts a `U`, and which declare no refusal. */
 export type TellsAccepting<M extends Messages, U> = {
-  [K in keyof M]: M[K] extends TellSpec<infer P, unknown, unknown> ? ([U] extends [P] ? K : never) : never;
+  [K in keyof M]: M[K] extends TellSpec<infer P, unknown, unknown>
+    ? [U, CanRefuse<M[K]>] extends [P, false]
+      ? K
+      : never
+    : never;
 }[keyof M];
 
 /** States whose data a piece of pending work is. */
@@ -76,7 +84,7 @@ export interface SubjectOption {
 export interface OutboxOptions<N> extends SubjectOption {
   /**
    * The name of one of the sender's own tells. If the receiver refuses the message or can't handle it, the sender
-   * gets that tell exactly once, with an {@link Undelivered} payload.
+   * gets that tell exactly once, with an {@link Undelivered} payload. It is required if the message declares refusals.
    * @defaultValue a message that fails is stored as a dead letter
    */
   readonly onFailure?: N | undefined;
@@ -86,6 +94,11 @@ export interface OutboxOptions<N> extends SubjectOption {
    * @defaultValue false: a full backlog throws ACTOR_MAILBOX_FULL
    */
   readonly ignoreBacklog?: boolean | undefined;
+}
+
+/** The options of an outbox message that declares refusals. */
+export interface RefusableOptions<N> extends OutboxOptions<N> {
+  readonly onFailure: N;
 }
 
 /** The options of a workflow's start by which `find` can find the run. */
@@ -124,11 +137,14 @@ export type FailureTells<S, Own extends Messages> = TellsAccepting<
 
 /** The function that stages a message with the declaration `S`, for a sender with the messages `Own`. */
 export type OutboxSend<S, Own extends Messages, Advice = never> = (
-  ...args: Arguments<
-    PayloadOf<S>,
-    OutboxOptions<FailureTells<S, Own> | (Advice extends true ? OnFailureAdvice : Advice)>
-  >
+  ...args: OutboxArguments<S, FailureTells<S, Own> | (Advice extends true ? OnFailureAdvice : Advice)>
 ) => void;
+
+/** The arguments of an outbox message with the declaration `S`. `N` is the union of the names that `onFailure` takes. */
+export type OutboxArguments<S, N> =
+  CanRefuse<S> extends true
+    ? [payload: PayloadOf<S>, options: RefusableOptions<N>]
+    : Arguments<PayloadOf<S>, OutboxOptions<N>>;
 
 /**
  * Stages messages for one entity with the messages `M`, on behalf of a sender with the messages `Own`. The outbox of

@@ -29,9 +29,7 @@ export type RefusalSchemas = Readonly<Record<string, StandardSchema | undefined>
 /** The part of a message declaration that carries the types of its refusals (expected errors). */
 export interface Refusing<F> {
   readonly [refusalsType]?: F;
-  /**
-   * The schemas of the refusals' details. They are present only if the refusals were declared with schemas.
-   */
+  /** The schemas of the refusals' details. It is present if the message was declared with {@link refusals}. */
   readonly refusals?: RefusalSchemas | undefined;
 }
 
@@ -164,7 +162,7 @@ export function refusals<S extends Readonly<Record<keyof S, StandardSchema<objec
   >
 >;
 export function refusals(schemas?: RefusalSchemas): Refusing<unknown> {
-  return schemas === undefined ? {} : { refusals: schemas };
+  return { refusals: schemas ?? {} };
 }
 
 /**

@@ -5,6 +5,8 @@
 import type { AskSpec, Messages, Protocol, StreamSpec, TellSpec } from './protocol.ts';
 import { refBrand } from '../values/ref-brand.ts';
 
+declare const protocolType: unique symbol;
+
 /**
  * The immediate result of a send. Any result other than `accepted` also produces a dead letter.
  *
@@ -152,6 +154,8 @@ export type ReliableAsks<M extends Messages> = {
  * give it one.
  */
 export interface ActorRef<P extends Protocol = Protocol> {
+  /** Lets the compiler infer `P` from a subtype. The union keeps it from affecting which refs are assignable. */
+  readonly [protocolType]?: P | Protocol;
   /** The actor's address, in the form `<origin>/<path>`. */
   readonly address: string;
   /** The actor's path without the origin, such as `cart` or `parent/child`. */
@@ -165,7 +169,8 @@ export interface ActorRef<P extends Protocol = Protocol> {
   /** The name of the actor's protocol, if it is known. */
   readonly protocolName: string | undefined;
   /**
-   * Sends a one-way message. It never throws: the return value and dead letters report failures.
+   * Sends a one-way message. The return value and dead letters report failures. It throws only if a handler of a
+   * `durable()` entity sends it to another entity.
    * @example
    * if (counter.tell.add(2) === 'rejected') console.log('the mailbox is full');
    */

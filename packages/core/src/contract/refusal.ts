@@ -114,6 +114,10 @@ export function isRefusal<M extends Messages, const N extends RefusalNames<M>>(
   return error.refusal?.protocol === protocol.name && error.refusal.name === name;
 }
 
+/** @internal Returns true if the message was declared with `refusals()`. A type argument leaves no trace at run time. */
+export const canRefuse = ({ messages }: Protocol, name: string): boolean =>
+  messages[name]?.refusals !== undefined;
+
 /** @internal Converts a refusal that a handler threw into the error that its caller receives. */
 export function toCallerRefusal(actor: string, method: string, error: ActorError): ActorError {
   const { details, message, refusal = { protocol: '', name: '' } } = error;

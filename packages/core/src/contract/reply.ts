@@ -40,6 +40,11 @@ export interface Cause {
 export interface Request {
   readonly cause: Cause | undefined;
   /**
+   * Set if the request may only read. It is the address of the `durable()` entity whose handler waits for it, directly or
+   * through other actors, and can still be rolled back. A request with this field also has a `cause`.
+   */
+  readOnlyFor?: string | undefined;
+  /**
    * The request's deadline on this process's monotonic clock, or Infinity. The request expires automatically
    * at that time. Code that forwards the request to another node sends the remaining time with it.
    */

@@ -8,10 +8,12 @@ import type { MessageContent } from './message-content.ts';
 import type { RunTags } from './outbox.ts';
 import type { Protocol } from './protocol.ts';
 import { taggedStartContent } from './queued-run-request.ts';
+import { canRefuse } from './refusal.ts';
 import { conform } from './standard-schema.ts';
 import { storedNameOf } from './stored-name.ts';
 import { TaggedJson } from '../values/tagged-json.ts';
-import { ActorError } from '../errors.ts';
+import { ActorError, configError } from '../errors.ts';
+import { upgradeHint } from '../options/upgrade-steps.ts';
 import { messageOf } from '../thrown.ts';
 
 /**
@@ -27,6 +29,7 @@ export function createTransactionOutbox(
   const enqueue =
     (name: string, isStart = false) =>
     async (payload: unknown, tags?: RunTags) => {
+      if (!isStart && canRefuse(protocol, name)) throw refusableError(protocol, name);
       assertValidPayload(protocol, name, payload);
       const content = {
         name: storedNameOf(protocol, name),
@@ -41,6 +44,11 @@ export function createTransactionOutbox(
     tell: Object.fromEntries(tells.map(({ name }) => [name, enqueue(name)])),
     ...(protocol.methods.get('run')?.kind === 'ask' && { start: enqueue('run', true) }),
   };
+}
+
+function refusableError(protocol: Protocol, name: string): ActorError {
+  const why = `${protocol.name}.${name} declares refusals, but a database transaction has no onFailure that could receive them. Send a tell that declares none, or start a workflow: ${upgradeHint('failures')}.`;
+  return configError(why, { method: name });
 }
 
 /** Validates a payload. The schema's output is discarded, because the receiver applies the schema itself. */

@@ -3,8 +3,7 @@
 
 import { bindOnRead } from '../bound-methods.ts';
 import type { CellContext } from '../cell/cell-context.ts';
-import type { EntityHandle } from '../contract/cluster-context.ts';
-import type { DurableBaseContext } from '../contract/durable.ts';
+import type { DurableBaseContext, HandlerRef } from '../contract/durable.ts';
 import type { Headers } from '../contract/envelope.ts';
 import type { Messages, Protocol } from '../contract/protocol.ts';
 import type { ActorRef } from '../contract/ref.ts';
@@ -78,8 +77,9 @@ export abstract class BaseContext implements DurableBaseContext<Messages, unknow
     return this.#context.now();
   }
 
-  entities<P extends Protocol>(protocol: P): EntityHandle<P> {
-    return this.#context.entities(protocol);
+  entities<P extends Protocol>(protocol: P): { get(id: string): HandlerRef<P> } {
+    // The gate rejects a handler's tell, through whichever ref it is sent.
+    return this.#context.entities(protocol) as { get(id: string): HandlerRef<P> };
   }
 
   copy<T>(value: T): T {

@@ -2,7 +2,7 @@
 
 import { toCallerError } from '../contract/caller-errors.ts';
 import { ActorError, isActorError } from '../errors.ts';
-import { findInCauses, storeDetails } from '../store-failure.ts';
+import { storeDetails } from '../store-failure.ts';
 import { messageOf } from '../thrown.ts';
 import type { NotStored } from './group-commit.ts';
 
@@ -30,22 +30,21 @@ export function notStoredError(
 
 /**
  * Returns the error for a handler that has thrown. It was rolled back, so a reliable call may repeat it after an outage.
- * @param requestCount - the number of asks, reliable messages and stream requests that the handler has sent
+ * @param keyedCallCount - the number of the handler's keyed calls that may have had an effect
  */
 export function rolledBackError(
   address: string,
   method: string,
   cause: unknown,
-  requestCount: number,
+  keyedCallCount: number,
 ): ActorError {
   const error = toCallerError(address, method, cause);
   const { code, retryable, message, details } = error;
   if (code !== 'ACTOR_REMOTE' || !retryable) return error;
   if (details['isStoreOutage'] === true)
     return new ActorError('ACTOR_STORAGE_UNAVAILABLE', message, { details, cause });
-  // A retry would repeat the requests that the handler has already sent. So the code stays ACTOR_REMOTE, which a
-  // reliable call doesn't retry.
-  if (mayHaveReachedOthers(cause, requestCount)) return error;
+  // The outcome is unknown after a keyed call. So the code stays ACTOR_REMOTE, which a reliable call doesn't retry.
+  if (keyedCallCount > 0) return error;
   // The handler has failed because another actor is full or unreachable. Callers retry the two codes
   // below. If that actor's own error code were passed on, a caller could conclude that this entity has moved.
   return details['receiverOutage'] === 'full'
@@ -55,14 +54,6 @@ export function rolledBackError(
         cause,
       })
     : new ActorError('ACTOR_NO_ROUTE', message, { details, outcome: 'none', cause });
-}
-
-/** Returns false if the handler has sent no request, other than the one whose rejection it has thrown. */
-function mayHaveReachedOthers(thrown: unknown, requestCount: number): boolean {
-  const rejection = findInCauses(thrown, (one) => (isActorError(one) ? one : undefined));
-  // A full backlog is an error of `ctx.outbox`, whose messages are not included in `requestCount`.
-  const rejectedCount = rejection?.details['isBacklogFull'] === true ? 0 : 1;
-  return rejection?.outcome !== 'none' || requestCount > rejectedCount;
 }
 
 export function skippedError(actor: string): ActorError {

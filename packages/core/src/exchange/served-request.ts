@@ -27,6 +27,7 @@ export interface RequestHead {
   readonly id: number;
   readonly method: string;
   readonly cause: Cause | undefined;
+  readonly readOnlyFor?: string | undefined;
   /** The deadline on this side's monotonic clock, or Infinity. */
   readonly deadlineMs: number;
 }
@@ -39,6 +40,7 @@ export abstract class ServedRequest implements Pending {
   readonly id: number;
   readonly method: string;
   readonly cause: Cause | undefined;
+  readOnlyFor: string | undefined;
   readonly deadlineMs: number;
   // `before` and `after` link this request into the list of pending deadlines.
   before: Pending | undefined = undefined;
@@ -52,10 +54,11 @@ export abstract class ServedRequest implements Pending {
   protected isOver = false;
   #stage: Stage = 'delivered';
 
-  constructor(answers: Answers, { id, method, cause, deadlineMs }: RequestHead) {
+  constructor(answers: Answers, { id, method, cause, readOnlyFor, deadlineMs }: RequestHead) {
     this.id = id;
     this.method = method;
     this.cause = cause;
+    this.readOnlyFor = readOnlyFor;
     this.deadlineMs = deadlineMs;
     this.answers = answers;
   }

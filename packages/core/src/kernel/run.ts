@@ -2,10 +2,11 @@
 // to identify the running actor, and is also a link in the chain of asks that deadlock detection follows.
 
 import type { Envelope, Headers } from '../contract/envelope.ts';
+import type { Method } from '../contract/method.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
 import type { StartupAsks } from './startup-asks.ts';
-import { causesMax, type Cause } from '../contract/reply.ts';
+import { causesMax, type Cause, type Request } from '../contract/reply.ts';
 import type { HandlerDeadline } from './handler-deadline.ts';
 import type { Tenure } from './tenure.ts';
 import type { Timer } from '../runtime/runtime.ts';
@@ -42,7 +43,15 @@ export interface OutputGate {
   sendTell(envelope: Envelope, recipient: Recipient): SendResult;
   /** Returns the payload to send with a request. @throws if the calling handler may not send one. */
   admitRequest(payload: unknown): unknown;
+  /**
+   * Returns the target for each attempt of a request that the calling code starts now.
+   * @param hasKey - true if the application has given the request a key, so that a repeat has no further effect
+   * @throws if the calling handler may not send this message.
+   */
+  guardRequest(method: Method, recipient: Recipient, hasKey: boolean): SendTarget;
 }
+
+export type SendTarget = Pick<Recipient, 'address' | 'send'>;
 
 /** An ask or reliable tell that a handler has sent and that has not settled. Only the deadlock detector changes its links. */
 export interface OpenRequest {
@@ -76,14 +85,17 @@ export class Run implements Caller, Cause {
   /** An upper bound for the length of the chain of asks that ends with this invocation. */
   declare private readonly askChainLength: number;
   declare private readonly actor: Pick<Caller, 'stopping' | 'outputGate' | 'runId'>;
+  declare private readonly requestReadOnlyFor: string | undefined;
 
   constructor(
     actor: Omit<Caller, 'cause'>,
     run: number,
-    parent: Cause | undefined,
+    request: Pick<Request, 'cause' | 'readOnlyFor'> | undefined,
     startupAsks?: StartupAsks,
   ) {
+    const parent = request?.cause;
     this.actor = actor;
+    this.requestReadOnlyFor = request?.readOnlyFor;
     this.self = actor.self;
     this.tenure = actor.tenure;
     this.headers = actor.headers;
@@ -109,6 +121,13 @@ export class Run implements Caller, Cause {
   /** True while the actor waits for this invocation. */
   get isRunning(): boolean {
     return this.actor.runId === this.run;
+  }
+
+  /** The `readOnlyFor` of the request that is being handled. The invocation's own requests inherit it until it ends. */
+  get readOnlyFor(): string | undefined {
+    // A stream has no `runId`.
+    const isOver = this.requestReadOnlyFor === undefined || (this.actor.runId ?? this.run) !== this.run;
+    return isOver ? undefined : this.requestReadOnlyFor;
   }
 
   get address(): string {

@@ -21,12 +21,20 @@ import { keepShape } from '../shapes.ts';
  */
 export const askIdOption: unique symbol = Symbol('askId');
 
-export interface AskIdOptions {
+/**
+ * The option which says that the payload of a plain ask holds the application's key, as for a call to a workflow run.
+ * @experimental
+ */
+export const hasKeyOption: unique symbol = Symbol('hasKey');
+
+export interface InternalAskOptions {
+  readonly [hasKeyOption]?: boolean;
   readonly [askIdOption]?: Pick<ReplySink, 'askId' | 'generatedKey'>;
 }
 
 export class PendingAsk implements ReplySink, Pending, OpenRequest {
   declare readonly cause: Run | undefined;
+  declare readOnlyFor: string | undefined;
   declare readonly key: string | undefined;
   declare readonly deadlineMs: number;
   stage: Stage = 'queued';
@@ -64,6 +72,7 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
     key?: string,
   ) {
     this.cause = cause;
+    this.readOnlyFor = cause?.readOnlyFor;
     this.key = key;
     this.deadlineMs = kernel.runtime.monotonicMs() + timeoutMs;
     this.kernel = kernel;

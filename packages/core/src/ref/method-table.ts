@@ -5,7 +5,7 @@
 
 import { bindOnRead } from '../bound-methods.ts';
 import { canSkipCallOptionsValidation } from '../options/fast-checks.ts';
-import { askIdOption, type AskIdOptions, PendingAsk } from './ask.ts';
+import { askIdOption, hasKeyOption, type InternalAskOptions, PendingAsk } from './ask.ts';
 import { askOptions, streamOptions } from '../contract/call-options.ts';
 import { sendReliably } from './reliable-send.ts';
 import { Envelope } from '../contract/envelope.ts';
@@ -62,7 +62,7 @@ export class MethodTable {
       function ask(
         this: MethodTable,
         payload: unknown,
-        options?: AskOptions & AskIdOptions,
+        options?: AskOptions & InternalAskOptions,
       ): Promise<unknown> {
         const kernel = this.#kernel;
         const recipient = this.#recipient;
@@ -75,6 +75,8 @@ export class MethodTable {
         if (signal?.aborted === true) return Promise.reject(signal.reason);
         const caller = kernel.caller();
         const admitted = admit(caller, payload);
+        const target =
+          caller?.outputGate?.guardRequest(method, recipient, options?.[hasKeyOption] === true) ?? recipient;
         return new Promise((resolve, reject) => {
           const cause = caller?.cause();
           const call = new PendingAsk(
@@ -92,7 +94,7 @@ export class MethodTable {
           if (signal !== undefined) call.cancelOn(signal);
           if (caller?.pendingWork !== undefined) call.trackIn(caller.pendingWork);
           const envelope = new Envelope(method, admitted, caller?.self, call, caller?.headers);
-          kernel.send(envelope, recipient, caller?.tenure);
+          kernel.send(envelope, target, caller?.tenure);
         });
       },
 
@@ -109,10 +111,11 @@ export class MethodTable {
         const caller = kernel.caller();
         const { self: sender, tenure, headers } = caller ?? {};
         const admitted = admit(caller, payload);
+        const target = caller?.outputGate?.guardRequest(method, recipient, false) ?? recipient;
         const cause = caller?.cause();
         const openWith = (value: unknown, limitMs: number): AsyncIterableIterator<unknown> => {
           const open = (sink: StreamCall): void =>
-            void kernel.send(new Envelope(method, value, sender, sink, headers), recipient, tenure);
+            void kernel.send(new Envelope(method, value, sender, sink, headers), target, tenure);
           const limits = { aheadMax, timeoutMs: limitMs, signal };
           return new StreamCall({ kernel, recipient, method, cause, open, ...limits }).iterator();
         };
@@ -133,8 +136,11 @@ export class MethodTable {
         const kernel = this.#kernel;
         const caller = kernel.caller();
         const pendingWork = caller?.pendingWork;
-        const message = { kernel, recipient: this.#recipient, method, payload: admit(caller, payload) };
-        const sent = sendReliably(message, options);
+        const recipient = this.#recipient;
+        const admitted = admit(caller, payload);
+        const target =
+          caller?.outputGate?.guardRequest(method, recipient, options?.key !== undefined) ?? recipient;
+        const sent = sendReliably({ kernel, recipient, target, method, payload: admitted }, options);
         if (pendingWork === undefined) return sent;
         pendingWork.begin('other');
         return sent.finally(() => pendingWork.end('other'));

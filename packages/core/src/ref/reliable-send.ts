@@ -9,6 +9,7 @@ import { invalidReplyError, isOverloadedError, unacknowledgedError } from '../co
 import { conform } from '../contract/standard-schema.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
+import type { SendTarget } from '../kernel/run.ts';
 import { Method } from '../contract/method.ts';
 import type { ReliableOptions } from '../contract/ref.ts';
 import { type GeneratedKey, stepKeyTimeoutMs } from '../contract/reply.ts';
@@ -34,6 +35,8 @@ export const leaseOption: unique symbol = Symbol('lease');
 export interface ReliableSend {
   readonly kernel: Kernel;
   readonly recipient: Recipient;
+  /** Takes each attempt. It is the recipient, or the sender's gate in front of it. */
+  readonly target: SendTarget;
   readonly method: Method;
   readonly payload: unknown;
 }
@@ -90,7 +93,7 @@ async function sendFromStep(
  * @param replyMethod - Has the schema for the reply.
  */
 async function sendWithRetries(
-  { kernel, recipient, method, payload: original }: ReliableSend,
+  { kernel, recipient, target, method, payload: original }: ReliableSend,
   options: SendOptions | undefined,
   givenKey: GeneratedKey | undefined,
   replyMethod: Method = method,
@@ -124,7 +127,7 @@ async function sendWithRetries(
       cause?.startupAsks?.add(call);
       if (signal !== undefined)
         call.cancelOn(signal, () => lease?.isHeld === true && call.stage !== 'queued');
-      kernel.send(new Envelope(method, payload, sender, call, headers), recipient, tenure);
+      kernel.send(new Envelope(method, payload, sender, call, headers), target, tenure);
     });
   let outcome: Outcome = 'none';
   let rejections = 0;

@@ -6,8 +6,9 @@ import type { Pending } from '../runtime/deadlines.ts';
 import { ActorError } from '../errors.ts';
 import { invalidReplyError, askTimeoutError } from '../contract/caller-errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
+import type { Run } from '../kernel/run.ts';
 import type { Method } from '../contract/method.ts';
-import type { Answer, Cause, Stage, StreamSink, Withdrawal } from '../contract/reply.ts';
+import type { Answer, Stage, StreamSink, Withdrawal } from '../contract/reply.ts';
 import { copyIfContainsBytes } from '../values/snapshot.ts';
 import { conform } from '../contract/standard-schema.ts';
 
@@ -15,7 +16,7 @@ export interface StreamCallOptions {
   readonly kernel: Pick<Kernel, 'deadlines' | 'runtime'>;
   readonly recipient: { readonly address: string };
   readonly method: Method;
-  readonly cause: Cause | undefined;
+  readonly cause: Run | undefined;
   readonly aheadMax: number;
   /** The time limit for the stream, or Infinity. */
   readonly timeoutMs: number;
@@ -33,7 +34,8 @@ const doneResult: IteratorResult<unknown> = { value: undefined, done: true };
 
 /** Receives the values of a stream and buffers them for the consumer, which reads them through `iterator`. */
 export class StreamCall implements StreamSink, Pending {
-  readonly cause: Cause | undefined;
+  readonly cause: Run | undefined;
+  readOnlyFor: string | undefined;
   readonly timeoutMs: number;
   /** The deadline, which is set when the stream is opened. */
   deadlineMs: number = Infinity;
@@ -62,6 +64,7 @@ export class StreamCall implements StreamSink, Pending {
   constructor(options: StreamCallOptions) {
     this.#options = options;
     this.cause = options.cause;
+    this.readOnlyFor = options.cause?.readOnlyFor;
     this.timeoutMs = options.timeoutMs;
     this.credit = options.aheadMax;
     // Credit is granted in batches of half of `aheadMax`. That keeps the producer busy, while a remote

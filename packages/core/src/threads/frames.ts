@@ -25,6 +25,7 @@ export interface MessageExtras {
   readonly headers?: Headers | undefined;
   /** The chain of asks that led to the message, newest first. */
   readonly causes?: readonly (readonly [address: string, run: number])[] | undefined;
+  readonly readOnlyFor?: string | undefined;
   /** The idempotency key of a reliable message. */
   readonly key?: string | undefined;
   /** The initial credit of a stream. */

@@ -35,6 +35,7 @@ export function messageFrame(
     ...(sender !== undefined && { sender: packer.serializeRef(sender) }),
     ...(headers !== undefined && { headers: packer.packHeaders(headers) }),
     ...(reply?.cause !== undefined && { causes: serializeCauses(reply.cause) }),
+    ...(reply?.readOnlyFor !== undefined && { readOnlyFor: reply.readOnlyFor }),
     ...(reply?.kind === 'ask' && reply.key !== undefined && { key: reply.key }),
     ...(reply?.kind === 'stream' && { credit: reply.credit }),
   };
@@ -46,7 +47,8 @@ export function toRequestHead([, id, method, , leftMs, extras]: MessageFrame, cl
     (parent, [address, run]) => ({ address, run, parent }),
     undefined,
   );
-  return { id, method, cause, deadlineMs: leftMs === 0 ? Infinity : clock.monotonicMs() + leftMs };
+  const deadlineMs = leftMs === 0 ? Infinity : clock.monotonicMs() + leftMs;
+  return { id, method, cause, readOnlyFor: extras?.readOnlyFor, deadlineMs };
 }
 
 /**

@@ -58,7 +58,8 @@ const cart = durable(Cart, {
     expire: (ctx) => ctx.deleteAfter(dayMs),
     send(ctx) {
       ctx.outbox(Absent, 'x').tell.hello(new Date(5));
-      ctx.outbox(Cart, 'grumpy').tell.refuse();
+      // This declaration lacks the refusal, so the message becomes a dead letter.
+      ctx.outbox(protocol(Cart.name, { refuse: tell() }), 'grumpy').tell.refuse();
     },
     refuse() {
       throw refuse(Cart, 'no');

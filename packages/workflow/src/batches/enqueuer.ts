@@ -44,7 +44,10 @@ export async function enqueueRun(
   const id = enqueuedRunId(newToken(runtime, 16));
   const call = new RunCall(runtime, { retryMs: timeoutMs });
   try {
-    await new RemoteRunHandle(id, refOf(id), protocol, runtime, { call }).start(input, options);
+    await new RemoteRunHandle(id, refOf(id), protocol, runtime, { call, isIdGenerated: true }).start(
+      input,
+      options,
+    );
     return id;
   } catch (error) {
     if (error instanceof WorkflowError || error === signal?.reason) throw error;

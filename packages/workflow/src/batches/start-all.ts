@@ -2,7 +2,7 @@
 // same batches, so the call is idempotent.
 
 import { ActorError, type Protocol, type Runtime } from '@actor/core';
-import { subjectOptions } from '@actor/core/internal';
+import { hasKeyOption, subjectOptions } from '@actor/core/internal';
 import { optionRules as rules, optionsError, OptionTable, shown } from '@actor/core/plugin';
 import { batchSizeMax } from '../history/history.ts';
 import { startRetryMaxMs } from '../history/starts.ts';
@@ -68,17 +68,19 @@ export async function startAll(
   const timeoutMs = Math.min(wantedMs, startRetryMaxMs);
   const untilMs = runtime.monotonicMs() + timeoutMs;
   const serializedInputs = serializeInputs(target, inputs);
+  const hasKey = options?.key !== undefined;
   if (subject !== undefined) {
     // Only a run with its own entity has an index row, by which an erasure finds it.
     const runs = serializedInputs.map(({ text }, at) => ({ id: separateRunId(key, at), text }));
     await forEachConcurrently(runs, ({ id, text }) =>
-      new RemoteRunHandle(id, refOf(id), target.protocol, runtime).start(
+      new RemoteRunHandle(id, refOf(id), target.protocol, runtime, { isIdGenerated: !hasKey }).start(
         target.values.read(text || undefined),
         { ...rest, subject },
       ),
     );
     return runs.map(({ id }) => id);
   }
+  const keyed = { [hasKeyOption]: hasKey };
   const batches = splitIntoBatches(serializedInputs).map((serialized, number) => ({
     id: batchId(key, number),
     serialized,
@@ -86,7 +88,7 @@ export async function startAll(
   await forEachConcurrently(batches, ({ id, serialized }) => {
     const request = { inputs: serialized, retryMs: timeoutMs, ...toStartTime(time) };
     return retryStart(runtime, { timeoutMs, untilMs, signal }, (askOptions) =>
-      refOf(id).ask['workflow-batch'](request, askOptions),
+      refOf(id).ask['workflow-batch'](request, { ...askOptions, ...keyed }),
     );
   });
   return batches.flatMap(({ id: batch, serialized }) => serialized.map((_, at) => runIdAt({ batch, at })));

@@ -1,19 +1,21 @@
 // Feeds that are open, closed or trimmed, with values of two versions.
 
 import type { ClusterManager } from '@actor/cluster';
-import { ask, durable, protocol } from '@actor/core';
+import { ask, durable, protocol, tell } from '@actor/core';
 import { feed } from '@actor/patterns';
-import type { Environment } from '../application.ts';
+import { type Environment, fail } from '../application.ts';
 
 type Feeds = ReturnType<typeof hostFeeds>;
 
 /** No node hosts this feed before version 3, so its values wait in the reporter's outbox. */
 const LateNews = feed<string>('late-news');
-const reporter = durable(protocol('reporter', { report: ask<string[]>() }), {
+const reporter = durable(protocol('reporter', { report: ask<string[]>(), lost: tell<unknown>() }), {
   state: () => ({}),
   on: {
+    lost: fail,
     report(ctx, values) {
-      for (const value of values) ctx.outbox(LateNews, ctx.entityId).tell.publish(value);
+      for (const value of values)
+        ctx.outbox(LateNews, ctx.entityId).tell.publish(value, { onFailure: 'lost' });
       ctx.outbox(LateNews, ctx.entityId).tell.end();
     },
   },

@@ -11,7 +11,7 @@ import {
   type StateStoreFactory,
   withHeaders,
 } from '@actor/core';
-import { defineAccount, defineWallet } from './durable-accounts.ts';
+import { defineAccount, defineSeal, defineWallet } from './durable-accounts.ts';
 import { retryDeadLetters, retryFailingMessages } from './operator.ts';
 import { Accounts, type AccountsOptions, Auditor, handlerTimeoutMs, pause, Wallet } from './protocols.ts';
 import type {
@@ -137,12 +137,12 @@ export function hostAccounts(
   const [first, second] = [observed(options.stores[0]), observed(options.stores[1])];
   const { hostsAllTypes, runtime, observe } = options;
   const common = { shards: 4, passivateAfterMs: 500, deduplicateForMs, handlerTimeoutMs };
-  const host = (type: AccountType, store: StateStoreFactory) =>
-    cluster.entities(defineAccount(type, options), { store, ...common });
-  cluster.entities(
+  const auditor = cluster.system.spawn(
     actor(Auditor, { on: { debited: (_, transfer) => observe({ effect: 'plain tell', transfer }) } }),
-    { shards: 1 },
   );
+  const host = (type: AccountType, store: StateStoreFactory) =>
+    cluster.entities(defineAccount(type, { ...options, auditor }), { store, ...common });
+  cluster.entities(defineSeal(options), { store: first, ...common, shards: 1 });
   const accounts = {
     checking: host('checking', first),
     legacy: host('legacy', (context) => withoutQueue(options.stores[1](context))),

@@ -1,15 +1,21 @@
 // The accounts and wallets of the transfer workload. A handler that fails does so last, after
 // it has made all of its changes.
-import { durable, type DurableContext, message, refuse } from '@actor/core';
+import {
+  type ActorRef,
+  durable,
+  type DurableContext,
+  isActorError,
+  message,
+  refuse,
+  reliable,
+} from '@actor/core';
 import {
   Accounts,
   type AccountsOptions,
   type AccountState,
   applyEntry,
-  Auditor,
+  type Auditor,
   creditFailure,
-  creditName,
-  creditOptions,
   emptyAccount,
   Log,
   type messages,
@@ -18,7 +24,9 @@ import {
   plannedError,
   readAll,
   refunded,
+  Seal,
   stageBacklog,
+  stageCredit,
   throwOrHang,
   Wallet,
   walletLifeMs,
@@ -43,12 +51,14 @@ interface Overlap {
 
 type AccountContext = DurableContext<typeof messages, AccountState, void, Overlap, Entry>;
 
+type Options = AccountsOptions & { readonly auditor: ActorRef<typeof Auditor> };
+
 /** The steps that the handlers of one account type are made of. */
 class Bookkeeper {
   readonly #type: AccountType;
-  readonly #options: AccountsOptions;
+  readonly #options: Options;
 
-  constructor(type: AccountType, options: AccountsOptions) {
+  constructor(type: AccountType, options: Options) {
     this.#type = type;
     this.#options = options;
   }
@@ -69,10 +79,9 @@ class Bookkeeper {
 
   /** Makes the changes of a debit, and returns the function that ends its handler. */
   debit(ctx: AccountContext, transfer: Transfer): () => Receipt {
-    const { via, to, mishap, hasEffects } = transfer;
+    const { via, mishap, hasEffects } = transfer;
     const before = ctx.copy(ctx.state.position);
-    if (via === undefined)
-      ctx.outbox(Accounts[to.type], to.id).tell[creditName(transfer)](transfer, creditOptions(transfer));
+    if (via === undefined) stageCredit(ctx, transfer);
     else ctx.outbox(Wallet, via).tell.credit(transfer, refunded);
     stageBacklog(ctx, transfer);
     if (hasEffects === true) this.#addEffects(ctx, transfer);
@@ -106,10 +115,10 @@ class Bookkeeper {
   }
 
   #addEffects(ctx: AccountContext, { id, mishapUntilMs }: Transfer): void {
-    const { observe } = this.#options;
+    const { observe, auditor } = this.#options;
     const { local } = ctx;
     ctx.remind(`transfer-${id}`, { at: mishapUntilMs }, message('remind', id));
-    ctx.entities(Auditor).get('main').tell.debited(id);
+    auditor.tell.debited(id);
     ctx.afterCommit(() => {
       observe({ effect: 'afterCommit call', transfer: id });
       local.unstored -= 1;
@@ -120,10 +129,16 @@ class Bookkeeper {
   }
 }
 
-export function defineAccount(type: AccountType, options: AccountsOptions) {
+export function defineAccount(type: AccountType, options: Options) {
   const keeper = new Bookkeeper(type, options);
   const endLater = async <T>(ctx: AccountContext, transfer: Transfer, end: () => T): Promise<T> => {
-    const { id, slowMs } = transfer;
+    const { id, slowMs, hasEffects } = transfer;
+    const seal = ctx.entities(Seal).get('main');
+    if (hasEffects === true)
+      seal.ask.break(`a plain ask for transfer ${id}`).catch((error: unknown) => {
+        if (isActorError(error, 'ACTOR_CONFIG_INVALID'))
+          options.observe({ situation: 'asks that could only read' });
+      });
     if (slowMs > 0) await pause(options.runtime, slowMs);
     // Half of the handlers ignore that their caller has given up.
     if (slowMs % 2 === 1) ctx.signal.throwIfAborted();
@@ -132,7 +147,10 @@ export function defineAccount(type: AccountType, options: AccountsOptions) {
     } catch (error) {
       await throwOrHang(error, id, options);
       // The model rejects this tell, because no transfer has that id.
-      ctx.entities(Auditor).get('main').tell.debited(-1);
+      options.auditor.tell.debited(-1);
+      void reliable(seal)
+        .ask.break(`a keyed call after the deadline of transfer ${id}`, { key: `${id}` })
+        .catch(() => {});
       keeper.book(ctx, entryOf('credit', transfer), transfer);
       options.broken(`a handler has booked transfer ${id} after its deadline`);
       throw error;
@@ -169,6 +187,9 @@ export function defineAccount(type: AccountType, options: AccountsOptions) {
   });
 }
 
+export const defineSeal = ({ broken }: AccountsOptions) =>
+  durable(Seal, { on: { break: (ctx, by) => ctx.afterCommit(() => broken(`${by} has changed an entity`)) } });
+
 export function defineWallet({ broken, processName }: AccountsOptions) {
   let stampCount = 0;
   type WalletContext = DurableContext<typeof walletMessages, { passed: number[] }, void>;
@@ -188,8 +209,7 @@ export function defineWallet({ broken, processName }: AccountsOptions) {
     state: () => ({ passed: [] as number[] }),
     on: {
       async credit(ctx, transfer) {
-        const { to } = transfer;
-        ctx.outbox(Accounts[to.type], to.id).tell[creditName(transfer)](transfer, creditOptions(transfer));
+        stageCredit(ctx, transfer);
         await finish(ctx, transfer);
         if (transfer.mishap === 'wallet refuses') throw refuse(Wallet, 'declined');
       },

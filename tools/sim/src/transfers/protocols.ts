@@ -86,7 +86,9 @@ export const Accounts = {
 };
 export const walletMessages = { ...receiving, stamp: ask<number, string, { declined: { stamp: string } }>() };
 export const Wallet = protocol('wallet', walletMessages);
-/** An actor in memory, which reports the plain tells that it receives. */
+/** An entity that handlers try to change in ways that must have no effect. */
+export const Seal = protocol('seal', { break: ask<string>() });
+/** A plain actor on each node, which reports the tells that it receives. */
 export const Auditor = protocol('auditor', { debited: tell<number>() });
 export const Log = collection<Entry>('log');
 export const Passed = collection<number>('passed');
@@ -105,10 +107,18 @@ export function applyEntry(type: AccountType, state: AccountState, entry: Entry)
 }
 
 export const refunded = { onFailure: 'refund' } as const;
-export const creditOptions = ({ mishap }: Transfer): Partial<typeof refunded> =>
-  mishap === 'dead letter' ? {} : refunded;
-export const creditName = ({ isSync }: Transfer): 'credit' | 'creditSync' =>
-  isSync === true ? 'creditSync' : 'credit';
+
+/** Stages the credit of a transfer. For a dead letter, the sender uses a declaration that lacks the receiver's refusals. */
+export function stageCredit(
+  ctx: Pick<DurableContext<typeof receiving, unknown, unknown>, 'outbox'>,
+  transfer: Transfer,
+): void {
+  const { to, mishap, isSync } = transfer;
+  const name = isSync === true ? 'creditSync' : 'credit';
+  if (mishap !== 'dead letter') return ctx.outbox(Accounts[to.type], to.id).tell[name](transfer, refunded);
+  const WithoutRefusals = protocol(to.type, { credit: tell<Transfer>(), creditSync: tell<Transfer>() });
+  ctx.outbox(WithoutRefusals, to.id).tell[name](transfer);
+}
 
 /** The size of an inbox's page. Only a full page makes the inbox ask its store to skip a sender. */
 const backlogMessages = 100;

@@ -103,6 +103,7 @@ export interface Delivery {
 /** What the runs count. Each must occur in a long enough series of runs. */
 export const situations = [
   'afterCommit calls',
+  'asks that could only read',
   'calls that failed otherwise with outcome none',
   'calls that failed otherwise with outcome unknown',
   'calls that threw',

@@ -154,7 +154,7 @@ export class BatchDispatcher {
         : readGeneratedKey(reader, this.#options.runtime);
     const askId =
       (this.#headerReader.flags & headerFlag.askId) === 0 ? undefined : reader.text(stringMaxBytes);
-    const cause =
+    const causes =
       (this.#headerReader.flags & headerFlag.causes) === 0
         ? undefined
         : this.#headerReader.readCauses(this.#reader);
@@ -165,7 +165,13 @@ export class BatchDispatcher {
     }
     const { serving } = this.#options.exchange;
     if (serving.has(id)) throw badFrameError('it reuses the id of an open request');
-    const head = { id, method: this.#headerReader.method, cause, deadlineMs };
+    const head = {
+      id,
+      method: this.#headerReader.method,
+      cause: causes?.cause,
+      readOnlyFor: causes?.readOnlyFor,
+      deadlineMs,
+    };
     const request =
       messageKind === 'ask'
         ? new ServedAsk(serving, head, key, generated, askId)

@@ -2,13 +2,14 @@
 // answers them without activating it.
 
 import { ActorError, type Headers, isActorError } from '@actor/core';
-import { Envelope, type ReminderRequest, noIndexError } from '@actor/core/internal';
+import { Envelope, mayOnlyReadError, type ReminderRequest, noIndexError } from '@actor/core/internal';
 import { pause, storageError } from '@actor/core/plugin';
 import type { SetReminderAttempt } from '../reminders/reminder-factory.ts';
 import type { PageRequest, Reminders } from '../reminders/reminders.ts';
 import type { EntityLocation } from '../shards/shard.ts';
 import type { Activation } from './activation.ts';
 import { rejectIfDeleteForbidden } from './deletions.ts';
+import { entityAddress } from '../context/entity-address.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
 /** Returns true if the handler takes responsibility for the message, and false if the message must go on to the entity. */
@@ -40,15 +41,22 @@ export function createSystemRequestHandlers(
   const remind = handler((reminders, entity, request, headers) =>
     reminders.set(entity, request as ReminderRequest & SetReminderAttempt, headers),
   );
+  const change =
+    (next: RequestHandler): RequestHandler =>
+    (entity, envelope) =>
+      rejectIfReadOnly(options, entity.id, envelope) || next(entity, envelope);
   return new Map<string, RequestHandler>([
-    ['$remind', (entity, envelope) => remind(entity, withIdempotencyToken(envelope, options.reminders))],
-    ['$forget', handler((reminders, entity, name) => reminders.forget(entity, name as string))],
-    ['$erase', eraseHandler(options)],
+    [
+      '$remind',
+      change((entity, envelope) => remind(entity, withIdempotencyToken(envelope, options.reminders))),
+    ],
+    ['$forget', change(handler((reminders, entity, name) => reminders.forget(entity, name as string)))],
+    ['$erase', change(eraseHandler(options))],
     ['$reminders', handler((reminders, entity) => reminders.list(entity))],
     ['$expiresAt', handler(async (reminders, entity) => (await reminders.expiresAt(entity)) ?? null)],
     ['$allReminders', handler((reminders, { shard }, page) => reminders.page(shard, page as PageRequest))],
     ['$query', (_, envelope) => handleQuery(options, envelope)],
-    ['$delete', ({ id }, envelope) => handleForbiddenDelete(options, id, envelope)],
+    ['$delete', change(({ id }, envelope) => handleForbiddenDelete(options, id, envelope))],
   ]);
 }
 
@@ -67,6 +75,17 @@ function eraseHandler(options: SystemRequestsOptions): RequestHandler {
     envelope.reply.resolve(activation !== undefined);
     return true;
   };
+}
+
+function rejectIfReadOnly(
+  { type, localSystem }: SystemRequestsOptions,
+  id: string,
+  { method, reply }: Envelope,
+): boolean {
+  if (reply?.readOnlyFor === undefined) return false;
+  localSystem.handled();
+  reply.reject(mayOnlyReadError(entityAddress({ type, id }), method.name, reply.readOnlyFor));
+  return true;
 }
 
 function reminderHandler(options: SystemRequestsOptions, call: ReminderCall): RequestHandler {

@@ -79,12 +79,16 @@ export class EntityTransactions implements TransactionStore {
     this.#target.entity.changes?.discard();
   }
 
+  isChangedBy({ state, deletes, within }: FinishedTransaction): boolean {
+    const added = this.#running ?? this.#target.entity.changes?.staged ?? within;
+    return added !== undefined || deletes === true || !Object.is(state, this.#state);
+  }
+
   commit(transaction: FinishedTransaction, open: PendingWrite | undefined): PendingWrite | undefined {
     const { state, receipt, deletes = false, within } = transaction;
     const changes = this.#target.entity.changes;
     const staged = changes?.staged;
-    const isStateChanged = !Object.is(state, this.#state);
-    const isChanged = isStateChanged || (this.#running ?? staged ?? within) !== undefined || deletes;
+    const isChanged = this.isChangedBy(transaction);
     if (!isChanged && receipt === undefined) return undefined;
     if (!isChanged && receipt !== undefined && isOfPlainAsk(receipt)) {
       // The id of an ask without a key is stored only together with a change. Otherwise every read would cost a write.

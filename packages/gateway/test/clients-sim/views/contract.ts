@@ -26,7 +26,7 @@ const messages = {
   crash: ask(line),
   /** Sends the line to the first document through the outbox. */
   forward: ask(line, z.void(), declined),
-  receive: tell(line, declined),
+  receive: tell(line),
   erase: ask(),
   /** Changes the state, blocks the mailbox, and finally refuses. */
   block: ask(line, z.void(), declined),

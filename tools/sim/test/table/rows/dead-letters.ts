@@ -22,7 +22,8 @@ const courier = durable(protocol('courier', { send: ask<string>() }), {
   on: {
     send(ctx, text) {
       ctx.state.sent += 1;
-      ctx.outbox(Depot, ctx.entityId).tell.store(text);
+      // This declaration lacks the depot's refusal, so a refused message becomes a dead letter.
+      ctx.outbox(protocol('depot', { store: tell<string>() }), ctx.entityId).tell.store(text);
     },
   },
 });
