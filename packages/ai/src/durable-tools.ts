@@ -6,6 +6,7 @@ import { messageOf } from '@actor/core/plugin';
 import { FinalError, type Run, type RunStepContext, type StepOptions } from '@actor/workflow';
 import type { ToolExecutionOptions, ToolSet } from 'ai';
 import { type RedactionOptions, redactingStep } from './redaction.ts';
+import { toolFailureText } from './tool-error-filter.ts';
 import type { LateResult } from './transcript.ts';
 
 /**
@@ -32,15 +33,19 @@ export function durableTools<T extends ToolSet>(
   return observedTools(run, tools, options);
 }
 
-/**
- * @param onLateResult - Is awaited if a tool returns although its step was aborted. With it, the tools are those of a
- * chat, and pass on their preliminary results.
- */
+interface ToolObserver {
+  /** Gets the error with which a call has ended, also in a replay. */
+  onError(toolCallId: string, error: unknown): void;
+  /** Is awaited if a tool returns although its step was aborted. */
+  onLateResult(result: LateResult): Promise<void>;
+}
+
+/** @param observer - With it, the tools are those of a chat, and pass on their preliminary results. */
 export function observedTools<T extends ToolSet>(
   run: Pick<Run, 'step'>,
   tools: T,
   options: ToolStepOptions = {},
-  onLateResult?: (result: LateResult) => Promise<void>,
+  observer?: ToolObserver,
 ): T {
   const retry = { max: 2, exhausted: 'throw', ...options.retry } as const;
   const entries = Object.entries(tools).map(([name, tool]) => {
@@ -50,15 +55,18 @@ export function observedTools<T extends ToolSet>(
         let output = await (tool.execute as Execute)(input, withStep);
         if (Symbol.asyncIterator in Object(output))
           for await (output of output as AsyncIterable<unknown>) onYield?.(output);
-        if (step.signal.aborted) await onLateResult?.({ toolCallId: call.toolCallId, output });
+        if (step.signal.aborted) await observer?.onLateResult({ toolCallId: call.toolCallId, output });
         return output;
       }
       const stepName = `${name} ${call.toolCallId}`.slice(0, 200);
-      return redactingStep(run, stepName, attempt, { ...options, retry }).catch(explain);
+      return redactingStep(run, stepName, attempt, { ...options, retry }).catch((error: Error) => {
+        observer?.onError(call.toolCallId, error);
+        return explain(error);
+      });
     };
     if (tool.execute === undefined) return [name, tool];
     // A replay doesn't call the tool, so only its kind of function can tell the SDK to expect several results.
-    const yields = onLateResult && Reflect.get(tool.execute, Symbol.toStringTag) === 'AsyncGeneratorFunction';
+    const yields = observer && Reflect.get(tool.execute, Symbol.toStringTag) === 'AsyncGeneratorFunction';
     const yielding: Execute = (input, call) => resultsOf((onYield) => execute(input, call, onYield));
     return [name, { ...tool, execute: yields ? yielding : execute }];
   });
@@ -87,7 +95,7 @@ async function* resultsOf(execute: (onYield: OnYield) => Promise<unknown>): Asyn
 /** A model that mistakes a timeout for a rejection would call the tool again, with a new key. */
 function explain(cause: Error & { code?: unknown }): never {
   if (cause instanceof FinalError || cause.code === 'ACTOR_REFUSED') throw cause;
-  throw new Error(`The tool failed, and may have taken effect: ${messageOf(cause)}`, { cause });
+  throw new Error(`${toolFailureText}: ${messageOf(cause)}`, { cause });
 }
 
 /**

@@ -1,9 +1,8 @@
-// Keeps prompts, messages and tool inputs out of logs and statuses. An error can quote them anywhere: the SDK attaches
-// the whole request, and providers and libraries repeat values in their messages. So a redacted error is a new one,
-// with only the parts that identify the failure.
+// Keeps prompts, messages and tool inputs out of logs and statuses. `reduceError` drops the fields of an error, but
+// providers and libraries also quote values in its message. So a redacted error gets another message.
 
 import { isActorError } from '@actor/core';
-import { errorHead, isError, stackOf } from '@actor/core/plugin';
+import { causeChain, hasFieldsForCaller, originalError, reduceError } from '@actor/core/plugin';
 import {
   FinalError,
   type RetryOptions,
@@ -27,68 +26,63 @@ export interface RedactionOptions {
 /** An error that has no content of a conversation. */
 export class SafeError extends Error {}
 
-const causesMax = 4;
-const originals = new WeakMap<object, unknown>();
-
-/** Returns an error with the name, codes, stack frames and causes of a thrown value. */
-export function redacted(thrown: unknown, includeMessage = false, causesLeft: number = causesMax): Error {
-  if (thrown instanceof SafeError || thrown instanceof WorkflowError) return thrown;
-  if (isActorError(thrown) && !quotingCodes.has(thrown.code)) return thrown;
-  const { isRetryable, message, cause, lastError } = fieldsOf(thrown);
-  const ids = identifiersOf(thrown);
-  const name = isError(thrown) ? errorHead(thrown).name : 'Error';
-  const text = typeof message === 'string' ? message : errorHead(thrown).message;
-  const summary = `${name}${ids.map(([key, value]) => `, ${key} ${String(value)}`).join('')}`;
-  const inner = cause ?? lastError;
-  const error = new SafeError(
-    includeMessage ? text : `${summary}. To see the message, set includeErrorMessages.`,
-    isError(inner) && causesLeft > 0 ? { cause: redacted(inner, includeMessage, causesLeft - 1) } : {},
-  );
-  Object.defineProperty(error, 'name', { value: name, configurable: true, writable: true });
-  error.stack = [`${name}: ${error.message}`, ...framesOf(thrown, text)].join('\n');
-  originals.set(error, thrown);
-  return Object.assign(error, Object.fromEntries(ids), typeof isRetryable === 'boolean' && { isRetryable });
-}
-
 /** The errors with these codes repeat what the application's own code has said. */
 const quotingCodes: ReadonlySet<string> = new Set(['ACTOR_REMOTE', 'ACTOR_REFUSED', 'ACTOR_PAYLOAD_INVALID']);
 
+const redactedErrors = new WeakSet<object>();
+
+const isSafe = (error: unknown): boolean =>
+  error instanceof SafeError ||
+  error instanceof WorkflowError ||
+  redactedErrors.has(error as object) ||
+  (isActorError(error) && !quotingCodes.has(error.code));
+
+/** Returns the reduced form of a thrown value, with messages that only identify the failure. */
+export function redacted(thrown: unknown, includeMessage = false): unknown {
+  if (isSafe(thrown)) return thrown;
+  const messageOf = (error: object) => (includeMessage || isSafe(error) ? undefined : identify(error));
+  const error = reduceError(Object(thrown) === thrown ? thrown : new Error(String(thrown)), {
+    messageOf,
+  }) as Error;
+  redactedErrors.add(error);
+  // The workflow function gets a copy, and the SDK's `onError` may choose a text by its status.
+  const { statusCode } = fieldsOf(thrown);
+  return Object.assign(error, typeof statusCode === 'number' && { statusCode, [hasFieldsForCaller]: true });
+}
+
 const fieldsOf = (value: unknown) => Object(value) as Record<string, unknown>;
 
-function identifiersOf(thrown: unknown): [string, unknown][] {
-  const { statusCode, code, type, responseHeaders, data } = fieldsOf(thrown);
+function identify(error: object): string {
+  const { name, statusCode, code, type, responseHeaders, data } = fieldsOf(error);
   // The body of a provider's error response has its code.
   const [headers, body] = [fieldsOf(responseHeaders), fieldsOf(fieldsOf(data)['error'])];
   const requestId = headers['x-request-id'] ?? headers['request-id'];
-  const found = { statusCode, code: code ?? body['code'], type: type ?? body['type'], requestId };
-  return Object.entries(found).filter(
-    ([, value]) => typeof value === 'number' || (typeof value === 'string' && /^[\w.-]{1,100}$/.test(value)),
-  );
+  const ids = Object.entries({
+    statusCode,
+    code: code ?? body['code'],
+    type: type ?? body['type'],
+    requestId,
+  })
+    .filter(
+      ([, value]) =>
+        typeof value === 'number' || (typeof value === 'string' && /^[\w.-]{1,100}$/.test(value)),
+    )
+    .map(([key, value]) => `, ${key} ${String(value)}`);
+  return `${typeof name === 'string' ? name : 'Error'}${ids.join('')}. To see the message, set includeErrorMessages.`;
 }
-
-/** A stack starts with the message, which may have lines that look like frames. */
-const framesOf = (thrown: unknown, message: string): string[] =>
-  stackOf(thrown)
-    .replace(message, '')
-    .split('\n')
-    .filter((line) => line.startsWith('    at '));
 
 /** Redacts an error of the SDK, or one that it has caused. The message of a `FinalError` is meant for the user. */
 export function withoutSdkContent(thrown: unknown, includeMessage?: boolean): unknown {
-  if (thrown instanceof FinalError) return thrown;
-  for (let [error, depth] = [thrown, 0]; isError(error) && depth <= causesMax; error = error.cause, depth++)
-    if (AISDKError.isInstance(error)) return redacted(thrown, includeMessage);
-  return thrown;
+  const isOfSdk = causeChain(thrown).some((error) => AISDKError.isInstance(originalError(error)));
+  return isOfSdk && !(thrown instanceof FinalError) ? redacted(thrown, includeMessage) : thrown;
 }
 
 /** Returns a retry policy whose callbacks get the error that was thrown, instead of its redacted form. */
 function withOriginalErrors({ when, delayMs, ...retry }: RetryOptions = {}): RetryOptions {
-  const originalOf = (error: unknown) =>
-    originals.has(error as object) ? originals.get(error as object) : error;
   return {
     ...retry,
-    when: when && ((error) => when(originalOf(error))),
-    delayMs: delayMs && ((error, attempt) => delayMs(originalOf(error), attempt)),
+    when: when && ((error) => when(originalError(error))),
+    delayMs: delayMs && ((error, attempt) => delayMs(originalError(error), attempt)),
   };
 }
 

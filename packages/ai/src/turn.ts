@@ -16,6 +16,7 @@ import { type AttachmentOptions, withAttachments } from './attachments.ts';
 import { DeferredOutputs } from './deferred-outputs.ts';
 import { type ModelStepOptions, observedModel } from './durable-model.ts';
 import { observedTools, type ToolStepOptions } from './durable-tools.ts';
+import { ToolErrorFilter } from './tool-error-filter.ts';
 import { withoutSdkContent } from './redaction.ts';
 import type { LateResult, StoredMessage, ToolResponse } from './transcript.ts';
 
@@ -107,6 +108,7 @@ export async function runTurn(
     const cause = messageOf(withoutSdkContent(error)).slice(0, 1_000);
     failure ??= { text: error instanceof FinalError ? cause : failureText, cause };
   };
+  const toolErrors = new ToolErrorFilter();
   const flushes: Promise<void>[] = [];
   const flush = () => flushes.push(step('show', () => {}).then(() => writer.endReplayable(), fail));
 
@@ -123,16 +125,19 @@ export async function runTurn(
       tools(tools, options) {
         writer.declareTools(tools);
         outputs.verify(tools, writer);
-        return observedTools({ step: toolStep }, tools, options, async (result) => {
-          // If this write fails, the outcome stays unknown.
-          if (writer.showsAll) await addLateResult(result).catch(() => {});
+        return observedTools({ step: toolStep }, tools, options, {
+          onError: (toolCallId, error) => toolErrors.record(toolCallId, error),
+          async onLateResult(result) {
+            // If this write fails, the outcome stays unknown.
+            if (writer.showsAll) await addLateResult(result).catch(() => {});
+          },
         });
       },
     });
     writer.showsAll = 'stream' in result;
-    for await (const chunk of 'stream' in result ? chunksOf(result.stream, fail) : result) {
+    for await (const chunk of 'stream' in result ? chunksOf(result.stream, fail, toolErrors) : result) {
       if (chunk.type === 'error') fail(new FinalError(chunk.errorText));
-      else if (chunk.type !== 'start') writer.add(chunk);
+      else if (chunk.type !== 'start') writer.add(toolErrors.filter(chunk));
       else if (chunk.messageMetadata)
         writer.add({ type: 'message-metadata', messageMetadata: chunk.messageMetadata });
       // Write a tool's output at once. Otherwise it would wait for the next model call, which starts only
@@ -178,11 +183,14 @@ function withCallsWritten(run: Run<TurnMessages>, writer: AnswerWriter): Run<Tur
 function chunksOf(
   parts: AsyncIterable<unknown>,
   fail: (error: unknown) => void,
+  toolErrors: ToolErrorFilter,
 ): ReadableStream<UIMessageChunk> {
   async function* withoutErrors() {
-    for await (const part of parts as AsyncIterable<TextStreamPart<ToolSet>>)
+    for await (const part of parts as AsyncIterable<TextStreamPart<ToolSet>>) {
+      if (part.type === 'tool-error') toolErrors.record(part.toolCallId, part.error);
       if (part.type === 'error') fail(part.error);
       else yield part;
+    }
   }
   return toUIMessageStream({ stream: ReadableStream.from(withoutErrors()) });
 }

@@ -158,11 +158,11 @@ test.each<[string, () => unknown]>([
   ],
   ['a FinalError', throwing(new FinalError('No SECRET'))],
   ['a string', throwing('No SECRET')],
-])('a tool that throws %s tells the model and the page, and not the log', async (_, execute) => {
+])('a tool that throws %s tells the model, and not the log', async (what, execute) => {
   const { shown, toolError, requests } = await answer({ reply: usingTool({ name: 'SECRET' }), execute });
   expect(shown).toContain('a step failed');
   expect(shown).not.toContain('SECRET');
-  expect(toolError).toContain('No SECRET');
+  expect(toolError?.includes('SECRET')).toBe(what === 'a FinalError');
   expect(requests[1]).toContain('No SECRET');
 });
 

@@ -2,6 +2,7 @@
 // validator that the other packages use would make up a quarter of the browser bundle.
 
 import { ActorError } from '@actor/core';
+import { messageOf } from '@actor/core/plugin';
 import { type ClientRuntime, type ClientSocketClass, browserGlobals, platformRuntime } from './platform.ts';
 
 /** A token, or null or undefined to authenticate with cookies. */
@@ -41,7 +42,7 @@ export interface ClientOptions {
   /**
    * Called with errors that can't be thrown to a caller: a tell was rejected or may be lost, a subscription
    * ended, `token` threw, the gateway is at capacity, or several connection attempts in a row failed.
-   * @defaultValue `console.warn`
+   * @defaultValue prints the error's message with `console.warn`
    */
   readonly onError?: ((error: unknown) => void) | undefined;
   /**
@@ -64,10 +65,13 @@ export interface Settings extends Pick<ClientOptions, 'url' | 'token' | 'subject
 
 export const invalidOption = (message: string): ActorError => new ActorError('ACTOR_CONFIG_INVALID', message);
 
+/** Prints only the message. The error of `token` may hold a whole request, and `reduceError` is too large for a page. */
+// oxlint-disable-next-line no-console -- the console is the only log in a browser
+const printError = (error: unknown): void => console.warn(messageOf(error));
+
 export function resolveSettings(options: ClientOptions): Settings {
   if (!options?.url) throw invalidOption('url is missing: call connect({ url }).');
-  // oxlint-disable-next-line no-console -- the console is the only log in a browser
-  const { askTimeoutMs = 5_000, onError = console.warn, runtime = platformRuntime } = options;
+  const { askTimeoutMs = 5_000, onError = printError, runtime = platformRuntime } = options;
   for (const name in options) {
     if (/^(url|token|subject|askTimeoutMs|onError|WebSocket|runtime)$/.test(name)) continue;
     const error = invalidOption(`${name} is not an option.`);

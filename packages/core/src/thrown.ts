@@ -38,3 +38,9 @@ export function stackOf(thrown: unknown): string {
   }
   return messageOf(thrown);
 }
+
+/**
+ * Marks an error of our packages whose own fields are written for its caller, such as a `FinalError`.
+ * @experimental
+ */
+export const hasFieldsForCaller: unique symbol = Symbol.for('@actor/error-fields');

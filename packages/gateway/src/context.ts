@@ -30,11 +30,16 @@ const clientLogLinesPerSecond = 10;
 
 export function createContext(node: GatewayNode, part: PartContext, settings: Settings): GatewayContext {
   const { logger, runtime } = part;
-  const lines = new TokenBucket(clientLogLinesPerSecond);
-  const limited = (level: 'warn' | 'error'): Logger['warn'] =>
-    ((fields: object, text: string) => {
-      if (lines.take(runtime.monotonicMs()) === 0) logger[level](fields, text);
+  // Each level has its own limit, so that a client which causes many warnings can't hide an error.
+  const limited = (level: 'warn' | 'error'): Logger['warn'] => {
+    const lines = new TokenBucket(clientLogLinesPerSecond);
+    let suppressed = 0;
+    return ((fields: object, text: string) => {
+      if (lines.take(runtime.monotonicMs()) > 0) return void (suppressed += 1);
+      logger[level](suppressed === 0 ? fields : { ...fields, suppressed }, text);
+      suppressed = 0;
     }) as Logger['warn'];
+  };
   const clientLog = { warn: limited('warn'), error: limited('error') };
   const limits = new Limits(part, settings);
   const subjects = new Subjects(settings, limits);

@@ -6,9 +6,10 @@ import { Buffer } from 'node:buffer';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { NodePart, PartContext } from '@actor/cluster';
-import { ActorError, type Authenticate, type Runtime, silentLogger, systemRuntime } from '@actor/core';
+import { ActorError, type Authenticate, type Runtime, systemRuntime } from '@actor/core';
 import { closeWithConnection } from '@actor/core/internal';
 import {
+  consoleLogger,
   messageOf,
   type OptionRule,
   optionRules as rules,
@@ -191,9 +192,9 @@ export class Admin implements NodePart<AdminNode> {
     return `http://${family === 'IPv6' ? `[${address.address}]` : address.address}:${port}`;
   }
 
-  /** Starts listening. Without a `context`, the endpoint logs nothing. */
+  /** Starts listening. Without a `context`, the endpoint prints its warnings and errors to the console. */
   async start(node: AdminNode, context?: PartContext): Promise<void> {
-    const { logger, runtime } = context ?? { logger: silentLogger, runtime: systemRuntime() };
+    const { logger, runtime } = context ?? { logger: consoleLogger(), runtime: systemRuntime() };
     const counts = new WorkflowCounts(node, runtime);
     const snapshots = new SnapshotCache(runtime, async () => {
       const inspection = await node.inspectAll();

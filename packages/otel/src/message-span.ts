@@ -2,7 +2,6 @@
 // RPC conventions: https://opentelemetry.io/docs/specs/semconv/rpc/rpc-spans/
 
 import { type Answer, type Intercepted, isActorError } from '@actor/core';
-import { errorHead, isError, stackOf } from '@actor/core/plugin';
 import {
   type Context,
   type Span,
@@ -11,6 +10,7 @@ import {
   trace,
   type Tracer,
 } from '@opentelemetry/api';
+import { recordError } from './span-error.ts';
 
 export class MessageSpan {
   /** The context in which this span is active, for creating child spans. */
@@ -52,14 +52,8 @@ export class MessageSpan {
   }
 
   #recordError(error: unknown): void {
-    const head = errorHead(error);
-    const type = isActorError(error) ? error.code : isError(error) ? head.name : '_OTHER';
     // A refusal is an expected error that the actor's protocol declares, so the span is not marked as failed.
-    if (type === 'ACTOR_REFUSED') {
-      this.#span.setAttribute('rpc.response.status_code', type);
-      return;
-    }
-    this.markFailed(type, head.message);
-    if (isError(error)) this.#span.recordException({ ...head, stack: stackOf(error) });
+    const type = isActorError(error, 'ACTOR_REFUSED') ? error.code : recordError(this.#span, error);
+    this.#span.setAttribute('rpc.response.status_code', type);
   }
 }

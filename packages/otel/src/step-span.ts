@@ -1,9 +1,9 @@
 // Creates the span for one attempt of a workflow step. The span's parent is the call that started the
 // workflow run.
 
-import { type Answer, type InterceptedStep, isActorError } from '@actor/core';
-import { errorHead, isError, stackOf } from '@actor/core/plugin';
-import { context, type Span, SpanStatusCode, trace, type Tracer } from '@opentelemetry/api';
+import type { Answer, InterceptedStep } from '@actor/core';
+import { context, trace, type Tracer } from '@opentelemetry/api';
+import { recordError } from './span-error.ts';
 import { extractContext } from './trace-context.ts';
 
 export async function traceStep(
@@ -24,11 +24,4 @@ export async function traceStep(
   const outcome = await context.with(trace.setSpan(parent, span), next);
   if ('error' in outcome) recordError(span, outcome.error);
   span.end();
-}
-
-function recordError(span: Span, error: unknown): void {
-  const head = errorHead(error);
-  span.setAttribute('error.type', isActorError(error) ? error.code : isError(error) ? head.name : '_OTHER');
-  span.setStatus({ code: SpanStatusCode.ERROR, message: head.message });
-  if (isError(error)) span.recordException({ ...head, stack: stackOf(error) });
 }

@@ -1,7 +1,8 @@
 // Disaster recovery for a cluster that has permanently lost a majority of its voters. No safe procedure
 // exists for that case, so recovery needs the operator's consent and reports what may be lost.
-import { ActorError, type NodeId, type Runtime, silentLogger, systemRuntime } from '@actor/core';
+import { ActorError, type NodeId, type Runtime, systemRuntime } from '@actor/core';
 import {
+  consoleLogger,
   type FileSystem,
   type LogPosition,
   type LogStorage,
@@ -101,7 +102,7 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
     runtime = systemRuntime(),
     files = systemFiles(),
   } = recoverOptions.read(options);
-  const log = storage({ runtime, files, clusterName, logger: silentLogger });
+  const log = storage({ runtime, files, clusterName, logger: consoleLogger() });
   await log.start();
   try {
     requireUndamagedLog(log);
@@ -112,7 +113,7 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
     const identity = { ...found, former: undefined, watermarks: undefined, sole: undefined };
     const { founding } = found;
     const { charter } = found.founding;
-    const snapshots = createSnapshotStore(log, { runtime, files, logger: silentLogger });
+    const snapshots = createSnapshotStore(log, { runtime, files, logger: consoleLogger() });
     const stored = await readAllGroups({ log, snapshots }, charter.configuration);
     const place = findOwnAddress(found, stored[0]?.configuration ?? charter.configuration);
     if (place === undefined) throw notMemberError();

@@ -174,12 +174,7 @@ describe('a final failure', () => {
   test.each([
     ['a FinalError', declined(), true, { name: 'FinalError', code: 'declined' }],
     ['a refusal', refusal, true, { code: 'ACTOR_REFUSED', refusal: { name: 'broke' } }],
-    [
-      'an error that retry.when rejects',
-      Object.assign(new Error('no'), { status: 402 }),
-      false,
-      { status: 402 },
-    ],
+    ['an error that retry.when rejects', Object.assign(new Error('no'), { code: 402 }), false, { code: 402 }],
   ])('such as %s is not retried, cancels the run and reaches the caller', async (_, error, when, cause) => {
     const run = await startRun({ pay: error }, async (step) => {
       await step('reserve');

@@ -28,7 +28,7 @@ describe('a step', () => {
     expect(shares.filter((share) => share < 0.75 || share > 1.01)).toEqual([]);
   });
 
-  test('a step stops retrying when retry.when returns false, and throws its last error with its type and fields', async () => {
+  test('a step stops retrying when retry.when returns false, and throws its last error with its type and code, but no other field', async () => {
     let tries = 0;
     const declined = () =>
       Promise.reject(Object.assign(new RangeError('declined'), { code: 'card', left: (tries += 1) }));
@@ -39,7 +39,7 @@ describe('a step', () => {
           .catch((error) => [error instanceof RangeError, error.code, error.left]),
       [/pay: declined/],
     );
-    expect(caught).toEqual([true, 'card', 2]);
+    expect(caught).toEqual([true, 'card', undefined]);
   });
 
   test('a step that exceeds timeoutMs fails, and its signal aborts', async () => {

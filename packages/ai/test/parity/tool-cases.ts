@@ -305,13 +305,18 @@ export const toolCases: Case[] = [
     answer: withTools(),
     use: ask('one', 'two'),
     shows: turns('flaky output-error'),
-    differs: ({ messages, requests }) =>
-      JSON.parse(
-        JSON.stringify({ messages, requests }).replaceAll(
-          'No route',
-          'The tool failed, and may have taken effect: No route',
+    // Only the model of this answer gets the message. The page, and so a later answer, has a fixed text.
+    differs({ messages, requests }) {
+      const text = 'The tool failed, and may have taken effect';
+      const replaced = (value: unknown, by: string): unknown =>
+        JSON.parse(JSON.stringify(value).replaceAll('Error: No route', by));
+      return {
+        messages: replaced(messages, `${text}.`),
+        requests: requests.map((one, index) =>
+          replaced(one, index < 2 ? `Error: ${text}: No route` : `${text}.`),
         ),
-      ) as object,
+      } as object;
+    },
   },
   {
     name: 'the model calls an unknown tool, and one with invalid input',

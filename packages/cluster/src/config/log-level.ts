@@ -28,6 +28,13 @@ export function withDynamicLevel(logger: Logger, currentLevel: () => LogLevel | 
       if (typeof fields === 'string') logger[method](fields);
       else logger[method](fields, message);
     };
+  // `steadyLogger` asks before it prepares a line.
+  const { isLevelEnabled } = logger as { isLevelEnabled?: (level: string) => boolean };
+  Reflect.set(
+    wrapper,
+    'isLevelEnabled',
+    (level: LogLevel) => isEnabled(logLevels.indexOf(level)) && isLevelEnabled?.call(logger, level) !== false,
+  );
   // Without a `logLevel`, a silent logger is the application's own choice to log nothing.
   const auditLevel = (): LogLevel =>
     currentLevel() === undefined && Reflect.get(logger, 'level') === 'silent' ? 'silent' : 'info';

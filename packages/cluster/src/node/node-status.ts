@@ -1,7 +1,7 @@
 // The status of a node, with the transitions that are allowed, and the feed of cluster events.
 
 import { ActorError, type Feed, type FeedOptions, FeedSource, isActorError, type Logger } from '@actor/core';
-import { messageOf } from '@actor/core/plugin';
+import { messageOf, reduceError } from '@actor/core/plugin';
 import { type ClusterEvent, type ClusterStatus, logEvent } from '../operations/monitoring/cluster-event.ts';
 
 export class NodeStatus {
@@ -48,7 +48,10 @@ export class NodeStatus {
     if ((previous === 'leaving' || previous === 'failed') && status !== 'stopped') return;
     this.#status = status;
     this.#logger.info({ status, previous }, `the node ${status === 'failed' ? 'has' : 'is'} ${status}`);
-    const error = status === 'failed' && this.#failure !== undefined ? { error: this.#failure } : {};
+    const error =
+      status === 'failed' && this.#failure !== undefined
+        ? { error: reduceError(this.#failure) as ActorError }
+        : {};
     this.#events.publish({ kind: 'status-changed', status, previous, ...error });
     if (status === 'stopped') this.#events.close();
   }

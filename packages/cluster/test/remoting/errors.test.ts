@@ -12,6 +12,7 @@ import {
   stream,
   tell,
 } from '@actor/core';
+import { hasFieldsForCaller } from '@actor/core/plugin';
 import { type Serializer } from '@actor/core/plugin';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -137,7 +138,9 @@ describe('an error thrown by a remote handler', () => {
     return (error as ActorError).cause;
   };
 
-  test('a remote handler’s error becomes the cause, with its name, message, code and plain fields', async () => {
+  const forCaller = { [hasFieldsForCaller]: true };
+
+  test('a remote handler’s error becomes the cause, with its fields only if they are for the caller', async () => {
     class TooLow extends Error {
       override name = 'TooLow';
       code = 'TOO_LOW';
@@ -153,15 +156,17 @@ describe('an error thrown by a remote handler', () => {
     const cause = await causeOf(new TooLow('too low'));
     expect(cause).toBeInstanceOf(Error);
     expect(String(cause)).toBe('TooLow: too low');
+    expect({ ...(cause as object) }).toEqual({ code: 'TOO_LOW' });
+    const whole = await causeOf(Object.assign(new TooLow('too low'), forCaller));
     const more = { lines: ['a', null, { b: 1 }] };
-    expect({ ...(cause as object) }).toEqual({ code: 'TOO_LOW', atLeast: 10, at: new Date(5), more });
+    expect({ ...(whole as object) }).toEqual({ code: 'TOO_LOW', atLeast: 10, at: new Date(5), more });
   });
 
   test('a remote error keeps its nested causes, and its class if that is built in or ActorError', async () => {
     const refused = Object.assign(new Error('connect ECONNREFUSED'), { code: 'ECONNREFUSED', port: 80 });
     const fetched = await causeOf(new TypeError('fetch failed', { cause: refused }));
     expect(fetched).toBeInstanceOf(TypeError);
-    expect((fetched as Error).cause).toMatchObject({ code: 'ECONNREFUSED', port: 80 });
+    expect({ ...((fetched as Error).cause as object) }).toEqual({ code: 'ECONNREFUSED' });
     const full = new ActorError('ACTOR_STORAGE_FULL', 'full', {
       details: { store: 'a' },
       outcome: 'unknown',
@@ -173,9 +178,9 @@ describe('an error thrown by a remote handler', () => {
 
   test('a remote error carries at most 4 KiB of fields, and an oversized message is truncated', async () => {
     const large = { first: 'a'.repeat(3_000), second: 'ä'.repeat(1_000), third: 'c'.repeat(500) };
-    const cause = await causeOf(Object.assign(new Error('x'.repeat(20_000)), large, { code: 7 }));
+    const cause = await causeOf(Object.assign(new Error('x'.repeat(20_000)), large, forCaller, { code: 7 }));
     expect(cause).toMatchObject({ code: 7, first: large.first, message: 'x'.repeat(1_024) });
-    const whole = await causeOf(Object.assign(new Error('short'), large));
+    const whole = await causeOf(Object.assign(new Error('short'), large, forCaller));
     expect({ ...(whole as object) }).toEqual({ first: large.first, third: large.third });
   });
 
@@ -194,7 +199,7 @@ describe('an error thrown by a remote handler', () => {
       encode: (value) => new TextEncoder().encode(JSON.stringify(value)),
       decode: (bytes) => JSON.parse(new TextDecoder().decode(bytes)) as unknown,
     };
-    const thrown = Object.assign(new RangeError('no'), { code: 'E', atLeast: 1, size: 1n });
+    const thrown = Object.assign(new RangeError('no'), forCaller, { code: 'E', atLeast: 1, size: 1n });
     expect(await causeOf(thrown, { serializer })).toMatchObject({ code: 'E', atLeast: 1, message: 'no' });
   });
 });

@@ -1,7 +1,7 @@
 // The part of `@actor/core/plugin` that a page needs. Bundlers for browsers and React Native use
 // this file instead of the full entry point, whose type declarations it shares.
 export { TaggedJson } from '../values/tagged-json.ts';
-export { messageOf } from '../thrown.ts';
+export { hasFieldsForCaller, messageOf } from '../thrown.ts';
 export { conform } from '../contract/standard-schema.ts';
 export { optionsError } from '../options/issue.ts';
 export * as optionRules from '../options/rules.ts';

@@ -17,7 +17,7 @@ import { NodeAddressBook } from './address-book.ts';
 import { Channels } from './channels.ts';
 import type { AddressBook, PluginContext, Timing } from './context.ts';
 import { checkPlugin } from './plugin-check.ts';
-import { silentLogger, type Logger } from '../runtime/logger.ts';
+import { consoleLogger, type Logger, steadyLogger } from '../runtime/logger.ts';
 import { noMetrics, type Metrics } from '../runtime/metrics.ts';
 import type { NodeAddress, NodeId } from '../runtime/node.ts';
 import type { Startable, StartOptions, StopOptions } from '../runtime/startable.ts';
@@ -68,7 +68,7 @@ export interface PluginHostOptions {
   readonly datagrams?: DatagramNetwork | undefined;
   /**
    * The logger of the host and its plugins.
-   * @defaultValue a logger that discards everything
+   * @defaultValue a logger that prints warnings and errors to the console
    */
   readonly logger?: Logger | undefined;
   /**
@@ -139,7 +139,7 @@ const hostOptions = new OptionTable<
     runtime: { rule: rules.runtime },
     files: { rule: rules.files },
     datagrams: { rule: rules.object },
-    logger: { rule: rules.logger, default: silentLogger },
+    logger: { rule: rules.logger, default: consoleLogger() },
     metrics: { rule: rules.metrics, default: noMetrics },
     answerMs: { rule: rules.positive, default: 1_000 },
     nodesMax: { rule: rules.whole(1), default: 16_384 },
@@ -184,7 +184,7 @@ class DefaultPluginHost implements PluginHost {
       runtime,
       files: options.files ?? systemFiles(),
       datagrams: options.datagrams ?? systemDatagrams(),
-      logger: options.logger,
+      logger: steadyLogger(options.logger),
       metrics: options.metrics,
       signal: this.#stopController.signal,
     };

@@ -1,7 +1,8 @@
 // Defines the logger interface. It is structurally compatible with pino, so a pino logger needs no cast and
 // core needs no dependency.
 
-import { messageOf } from '../thrown.ts';
+import { reduceError, reduceErrorsIn } from '../reduce-error.ts';
+import { isError, messageOf } from '../thrown.ts';
 import type { NodeId, PeerIdentity } from './node.ts';
 
 export interface LogMethod {
@@ -49,7 +50,7 @@ export function aboutEntity(address: string | undefined): {
 const noop = (): void => {};
 
 /**
- * A logger that discards everything. It is the default for components that are used outside a cluster.
+ * A logger that discards everything.
  *
  * @example
  * const system = new ActorSystem({ logger: silentLogger });
@@ -63,26 +64,55 @@ export const silentLogger: Logger = {
   child: () => silentLogger,
 };
 
-const levels = ['trace', 'debug', 'info', 'warn', 'error'] as const;
-
 /**
- * Wraps a logger so that it never throws. If logging a value throws, the line is logged again with its
- * objects converted to strings.
+ * Returns the default logger outside a node, which prints warnings and errors to the console.
  * @experimental
  */
-export function steadyLogger(logger: Logger): Logger {
+export function consoleLogger(bindings: object = {}): Logger {
+  const method =
+    (level: 'warn' | 'error'): LogMethod =>
+    (first: object | string, message = '') => {
+      const [text, fields] = typeof first === 'string' ? [first, {}] : [message, first];
+      const all = reduceFields({ ...bindings, ...fields });
+      // oxlint-disable-next-line no-console -- the application has given no logger
+      console[level]('%s', text, ...(Object.keys(all).length > 0 ? [all] : []));
+    };
+  const child = (more: object): Logger => consoleLogger({ ...bindings, ...more });
+  return { ...silentLogger, warn: method('warn'), error: method('error'), child };
+}
+
+const levels = ['trace', 'debug', 'info', 'warn', 'error'] as const;
+
+/** A logger that can say in advance whether it would write a line, as pino can. */
+type FilteringLogger = Logger & { isLevelEnabled?(level: string): boolean };
+
+/**
+ * Wraps the logger of a system, a node or a plugin host, so that every line passes through here. The logger gets each
+ * error in its reduced form. If logging a value throws, the line is logged again with its objects converted to strings.
+ * @experimental
+ */
+export function steadyLogger(logger: FilteringLogger): Logger {
   const safe = Object.create(logger) as { -readonly [Name in keyof Logger]: Logger[Name] };
   for (const level of levels)
     safe[level] = (fields: object | string, message?: string): void => {
       try {
+        // Reading an error's stack is slow, and most debug lines are not written.
+        if (logger[level] === noop || logger.isLevelEnabled?.(level) === false) return;
         if (typeof fields === 'string') logger[level](fields);
-        else logger[level](fields, message);
+        else logger[level](reduceFields(fields), reduceErrorsIn(message) as string | undefined);
       } catch {
         ignoreErrors(() => logger[level](stringifyFields(fields), message));
       }
     };
-  safe.child = (bindings) => steadyLogger(logger.child(bindings));
+  safe.child = (bindings) => steadyLogger(logger.child(reduceFields(bindings)));
   return safe;
+}
+
+/** The field `err` holds a thrown value, which need not be an error. */
+function reduceFields<F extends object>(fields: F): F {
+  const { err } = Object(fields) as { readonly err?: unknown };
+  const isOtherObject = Object(err) === err && !isError(err) && !isError(fields);
+  return reduceErrorsIn(isOtherObject ? { ...fields, err: reduceError(err) } : fields) as F;
 }
 
 function ignoreErrors(body: () => void): void {

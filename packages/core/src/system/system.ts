@@ -25,7 +25,8 @@ import type { Failure } from '../kernel/failures.ts';
 import { Kernel } from '../kernel/kernel.ts';
 import type { Running } from '../kernel/actor-list.ts';
 import type { CapacityUsage } from '../runtime/capacity.ts';
-import { aboutEntity, silentLogger, steadyLogger, type Logger } from '../runtime/logger.ts';
+import { reduceError, reducePrintedErrors } from '../reduce-error.ts';
+import { aboutEntity, consoleLogger, steadyLogger, type Logger } from '../runtime/logger.ts';
 import { MailboxSampler } from './mailboxes.ts';
 import { type Metrics, noMetrics } from '../runtime/metrics.ts';
 import type { StopOptions, Unsubscribe } from '../runtime/startable.ts';
@@ -64,7 +65,7 @@ export interface ActorSystemOptions {
   readonly metrics?: Metrics | undefined;
   /**
    * The logger. Any object with the same interface as pino works.
-   * @defaultValue a logger that discards everything
+   * @defaultValue a logger that prints warnings and errors to the console
    */
   readonly logger?: Logger | undefined;
   /**
@@ -101,7 +102,7 @@ export const systemOptions: OptionTable<ActorSystemOptions, 'runtime'> = new Opt
     metrics: { rule: rules.metrics, default: noMetrics },
     // A logger needs only `warn` and `error` methods, so that `console` is accepted. That is enough as long
     // as no actor uses `ctx.log`.
-    logger: { rule: rules.has('warn', 'error'), default: silentLogger },
+    logger: { rule: rules.has('warn', 'error'), default: consoleLogger() },
     runtime: { rule: rules.runtime },
   },
   { takesNull: true },
@@ -148,6 +149,7 @@ export class ActorSystem implements AsyncDisposable {
    */
   constructor(options: ActorSystemOptions = {}) {
     const resolved = systemOptions.read(options);
+    reducePrintedErrors();
     this.name = resolved.name;
     this.#metrics = resolved.metrics;
     const metrics = resolved.metrics === noMetrics ? undefined : resolved.metrics;
@@ -388,7 +390,8 @@ export class ActorSystem implements AsyncDisposable {
   /** Returns the last 20 errors for each message of each protocol, newest first. */
   failures(): readonly Failure[] {
     const all = [...this.#kernel.counts.protocols()].flatMap(({ failures }) => failures.all());
-    return all.reverse().sort((a, b) => b.atMs - a.atMs);
+    const newestFirst = all.reverse().sort((a, b) => b.atMs - a.atMs);
+    return newestFirst.map((failure) => ({ ...failure, error: reduceError(failure.error) }));
   }
 
   /**

@@ -2,8 +2,9 @@
 // id, so nodes of the original cluster can't mix with it. Its log stays empty until the last write, so a
 // restore that fails can simply be repeated.
 
-import { ActorError, type Runtime, silentLogger, systemRuntime } from '@actor/core';
+import { ActorError, type Runtime, systemRuntime } from '@actor/core';
 import {
+  consoleLogger,
   type FileSystem,
   type LogStorage,
   type LogWrite,
@@ -74,7 +75,12 @@ export async function restoreBackup(options: RestoreOptions): Promise<BackupDesc
       const reader = new BackupReader(file);
       const header = await reader.readHeader();
       const { clusterName, nodeId, createdMs, groups } = header;
-      const context = { runtime, files, clusterName: given.clusterName ?? clusterName, logger: silentLogger };
+      const context = {
+        runtime,
+        files,
+        clusterName: given.clusterName ?? clusterName,
+        logger: consoleLogger(),
+      };
       if (storage !== undefined) await fillLog(storage(context), context, header, reader);
       return { clusterName, nodeId, createdMs, groups };
     } finally {

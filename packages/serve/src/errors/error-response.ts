@@ -2,6 +2,7 @@
 // load `.env`.
 
 import { isActorError } from '@actor/core';
+import { printError } from './print-error.ts';
 
 /**
  * Returns the HTTP response for an error of a call to an actor or a workflow, or for one that carries its own, such as
@@ -15,10 +16,10 @@ export function errorResponse(error: unknown): Response {
   try {
     const response = describe(error);
     if (response !== undefined) return response;
-    console.error(error);
+    printError(error);
   } catch (failure) {
     // The details of a refusal may have no JSON form.
-    console.error(failure);
+    printError(failure);
   }
   return new Response('Internal Server Error', { status: 500 });
 }

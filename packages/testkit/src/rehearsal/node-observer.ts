@@ -3,7 +3,7 @@
 
 import { type Logger, silentLogger } from '@actor/core';
 import type { ObservedFailure, ObservedReminder, ObservedRun, WorkObserver } from '@actor/core/internal';
-import { messageOf } from '@actor/core/plugin';
+import { originalError, messageOf } from '@actor/core/plugin';
 import { describeError, keyOf } from './findings.ts';
 import type { NetworkGuard } from './network-guard.ts';
 import type { Rehearsal } from './context.ts';
@@ -50,7 +50,8 @@ export class NodeObserver implements WorkObserver {
     const [type = '', id] = [bindings['entities'], bindings['entity']] as (string | undefined)[];
     const log = (level: 'warn' | 'error', fields: unknown, text?: string): void => {
       const { err } = Object(fields) as { readonly err?: object };
-      if (!this.#isRecording || (err !== undefined && this.#reported.has(err))) return;
+      if (!this.#isRecording || (err !== undefined && this.#reported.has(originalError(err) as object)))
+        return;
       const said = typeof fields === 'string' ? fields : text;
       const message = [said, err && messageOf(err)].filter(Boolean).join(': ');
       if (level === 'error')

@@ -1,5 +1,7 @@
 // The error with which a step reports a failure that another attempt can't change.
 
+import { hasFieldsForCaller } from '@actor/core/plugin';
+
 export interface FinalErrorOptions {
   /** A code by which the workflow function and the caller can tell failures apart. */
   readonly code?: string | undefined;
@@ -20,6 +22,10 @@ export interface FinalErrorOptions {
  * });
  */
 export class FinalError extends Error {
+  static {
+    Object.defineProperty(this.prototype, hasFieldsForCaller, { value: true });
+  }
+
   override name = 'FinalError';
   readonly code: string | undefined;
 

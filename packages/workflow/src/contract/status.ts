@@ -97,7 +97,10 @@ export interface FailedCall {
 export interface RunView<R = unknown, P = unknown> {
   /** The state, which is `new` if the id has no run. */
   readonly state: RunState;
-  /** The names of the last 100 steps and children that have finished in this round, oldest first. */
+  /**
+   * The names of the last 100 steps, calls and children that have finished in this round, oldest first. A call's
+   * default name lacks the entity's id.
+   */
   readonly steps: readonly string[];
   /** The last stored value of `run.progress`. */
   readonly progress?: P | undefined;

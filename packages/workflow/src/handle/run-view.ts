@@ -1,9 +1,10 @@
 // Defines the view of a run, which is the part of its stored history that a user may see. Error texts, inputs, step
-// results and messages stay out of it, because they are written for the application and its operators.
+// results, messages and the ids of entities stay out of it, because they are written for the application and its operators.
 
 import type { StandardSchema } from '@actor/core';
 import type { History } from '../history/history.ts';
 import { allEntriesInOrder } from '../history/retry.ts';
+import { withoutEntityId } from '../history/step-id.ts';
 import { deletedRunStepMarker } from '../history/starts.ts';
 import type { Serialized, ValueCodec } from '../history/values.ts';
 import type { RunView } from '../contract/status.ts';
@@ -14,7 +15,7 @@ export function buildRunView(history: Readonly<History>, values: ValueCodec): Ru
   const steps = allEntriesInOrder(history)
     .filter(({ kind, is }) => is === 'done' && (kind === 'step' || kind === 'call' || kind === 'result'))
     .slice(-stepsMax)
-    .map(({ name }) => name);
+    .map(({ kind, name }) => (kind === 'call' ? withoutEntityId(name) : name));
   const { state, result } = history.summary;
   return { state, steps, progress: values.read(history.progress), result: values.read(result) };
 }

@@ -20,3 +20,10 @@ export const hasSideEffects = ({ kind }: StepIdentity): boolean =>
 /** Describes a step in an error message. */
 export const describeStep = ({ kind, name, nth }: StepIdentity): string =>
   `${kind} "${name}"${nth === undefined ? '' : ` number ${nth}`}`;
+
+/**
+ * Removes the entity's id from the default name of a call, which is `protocol.message id`. The names of protocols and
+ * messages have no dots or spaces.
+ */
+export const withoutEntityId = (name: string): string =>
+  name.replace(/^([\w-]+\.[\w$-]*|[\w-]{170}) .*$/s, '$1');

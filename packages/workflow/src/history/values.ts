@@ -6,7 +6,7 @@ import { Buffer } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import { ActorError, type ActorSystem, isActorError } from '@actor/core';
 import { type ErrorData, errorData, errorFrom } from '@actor/core/internal';
-import { errorHead, messageOf, TaggedJson, toTaggedJson } from '@actor/core/plugin';
+import { errorHead, messageOf, reduceError, TaggedJson, toTaggedJson } from '@actor/core/plugin';
 import { FinalError } from '../contract/final-error.ts';
 import type { RunError } from '../contract/status.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
@@ -65,7 +65,8 @@ export class ValueCodec {
   /** Serializes any thrown value. Never throws. */
   writeError(error: unknown): Serialized {
     try {
-      const data = { ...truncateMessages(errorData(error)), ...finalErrorFlag(error) };
+      const reduced = errorData(reduceError(error, { isForCaller: true }));
+      const data = { ...truncateMessages(reduced), ...finalErrorFlag(error) };
       return this.#writeRefusal(error, data) ?? this.write(data, 'The error');
     } catch {
       return writeShortError(error);

@@ -2,11 +2,10 @@
 // its stack, because a run that catches many failures would otherwise fill up with stacks. The node instead
 // caches the stacks of recent failures, in case one of them makes its run stuck.
 
-import { errorHead, isError, stackOf } from '@actor/core/plugin';
+import { causeChain, errorHead, framesOf, stackOf } from '@actor/core/plugin';
 import { truncate } from '../history/values.ts';
 
 const cachedFailuresMax = 1_000;
-const causesMax = 4;
 const messageMaxChars = 1_000;
 const stackMaxChars = 4_000;
 
@@ -61,23 +60,13 @@ const toStepCacheKey = ({ token, step }: StepName): string => `${token} ${step ?
 
 const joinCauses = (texts: readonly string[]): string => truncate(texts.join('\nCaused by '), stackMaxChars);
 
-function describeCauseChain(error: unknown, causesLeft: number = causesMax): readonly ErrorDescription[] {
-  const head = errorHead(error);
-  const message = truncate(head.message, messageMaxChars);
-  const frames = stackOf(error)
-    .split('\n')
-    .filter((line) => line.startsWith('    at '));
-  const described = { message, text: [`${head.name}: ${message}`, ...frames].join('\n') };
-  const cause = causesLeft === 0 ? undefined : causeOf(error);
-  return cause === undefined ? [described] : [described, ...describeCauseChain(cause, causesLeft - 1)];
-}
-
-export function causeOf(error: unknown): Error | undefined {
-  try {
-    const cause = isError(error) ? error.cause : undefined;
-    return isError(cause) ? cause : undefined;
-  } catch {
-    // The error's `cause` is a getter that throws.
-    return undefined;
-  }
+function describeCauseChain(error: unknown): readonly ErrorDescription[] {
+  return causeChain(error).map((one) => {
+    const head = errorHead(one);
+    const message = truncate(head.message, messageMaxChars);
+    return {
+      message,
+      text: [`${head.name}: ${message}`, ...framesOf(stackOf(one), head.message)].join('\n'),
+    };
+  });
 }

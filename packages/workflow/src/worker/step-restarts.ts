@@ -9,9 +9,9 @@
 
 import type { ClusterManager } from '@actor/cluster';
 import { isActorError, topic } from '@actor/core';
+import { causeChain } from '@actor/core/plugin';
 import type { Outcome, Task } from '../replay/scheduler-types.ts';
 import { DeployWatch } from './deploy-watch.ts';
-import { causeOf } from './error-stacks.ts';
 
 interface InterruptedStep {
   readonly step: string;
@@ -81,7 +81,7 @@ export class StepRestarts {
   allowRetryIfLeaving(task: Task, outcome: Outcome, attempt: number): Task {
     if (!('error' in outcome) || this.#cluster.status() !== 'leaving') return task;
     const { error } = outcome;
-    if (!isTransient(error) && !isTransient(causeOf(error))) return task;
+    if (!causeChain(error).slice(0, 2).some(isTransient)) return task;
     const retry = { ...task.work.retry, max: attempt, when: () => true };
     return { ...task, work: { ...task.work, retry } };
   }

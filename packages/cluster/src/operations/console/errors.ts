@@ -3,7 +3,7 @@
 // shown if the error comes from such an entity or its child actors, or quotes an error that does.
 
 import { type Failure, isActorError, type NodeId } from '@actor/core';
-import { isError, messageOf } from '@actor/core/plugin';
+import { causeChain, messageOf, stackOf } from '@actor/core/plugin';
 import { readEntityAddress } from '../../entity-engine/context/entity-address.ts';
 import { errorName, mayShowErrorText } from './inspect-filter.ts';
 import type { ConsoleRequest, ShownError } from './questions.ts';
@@ -11,7 +11,6 @@ import type { ConsoleRequest, ShownError } from './questions.ts';
 export const listedErrorsMax = 200;
 const errorTextMaxChars = 500;
 const stackMaxChars = 3_000;
-const causesMax = 4;
 
 /**
  * Returns the recent errors that match the request. The text of an error is included only if `node.showsAll`
@@ -31,35 +30,12 @@ export function listErrors(
   });
   return matching.slice(0, listedErrorsMax).map(({ protocol, message, actor, entity, atMs, error }) => {
     const summary = { nodeId, protocol, message, actor, atMs, name: errorName(error) };
-    try {
-      const chain = causeChain(error);
-      const sources = [entity, ...chain.map((cause) => isActorError(cause) && cause.details['actor'])];
-      if (!sources.flatMap((source) => entityAt(source) ?? []).every((name) => showsAll(name.type)))
-        return summary;
-      const stack = chain
-        .map((cause) => (isError(cause) ? cause.stack : undefined) ?? messageOf(cause))
-        .join('\nCaused by ');
-      if (!mayShowErrorText(`${messageOf(error)}\n${stack}`, showsAll)) return summary;
-      return {
-        ...summary,
-        text: messageOf(error).slice(0, errorTextMaxChars),
-        stack: stack.slice(0, stackMaxChars),
-      };
-    } catch {
-      // Application code can throw any value, including one whose getters throw. Show only the summary in
-      // that case.
+    const chain = causeChain(error);
+    const sources = [entity, ...chain.map((cause) => isActorError(cause) && cause.details['actor'])];
+    if (!sources.flatMap((source) => entityAt(source) ?? []).every((name) => showsAll(name.type)))
       return summary;
-    }
+    const [text, stack] = [messageOf(error), chain.map(stackOf).join('\nCaused by ')];
+    if (!mayShowErrorText(`${text}\n${stack}`, showsAll)) return summary;
+    return { ...summary, text: text.slice(0, errorTextMaxChars), stack: stack.slice(0, stackMaxChars) };
   });
-}
-
-function causeChain(error: unknown): readonly unknown[] {
-  const chain = [error];
-  for (
-    let current = error;
-    isError(current) && current.cause !== undefined && chain.length <= causesMax;
-    current = current.cause
-  )
-    chain.push(current.cause);
-  return chain;
 }
