@@ -309,11 +309,11 @@ export const toolCases: Case[] = [
     differs({ messages, requests }) {
       const text = 'The tool failed, and may have taken effect';
       const replaced = (value: unknown, by: string): unknown =>
-        JSON.parse(JSON.stringify(value).replaceAll('Error: No route', by));
+        JSON.parse(JSON.stringify(value).replaceAll('Error: No route to the shop.', by));
       return {
         messages: replaced(messages, `${text}.`),
         requests: requests.map((one, index) =>
-          replaced(one, index < 2 ? `Error: ${text}: No route` : `${text}.`),
+          replaced(one, index < 2 ? `Error: ${text}: No route to the shop.` : `${text}.`),
         ),
       } as object;
     },
