@@ -2,7 +2,7 @@
 // providers and libraries also quote values in its message. So a redacted error gets another message.
 
 import { isActorError } from '@actor/core';
-import { causeChain, hasFieldsForCaller, originalError, reduceError } from '@actor/core/plugin';
+import { causeChain, hasFieldsForCaller, messageOf, originalError, reduceError } from '@actor/core/plugin';
 import {
   FinalError,
   type RetryOptions,
@@ -40,9 +40,9 @@ const isSafe = (error: unknown): boolean =>
 /** Returns the reduced form of a thrown value, with messages that only identify the failure. */
 export function redacted(thrown: unknown, includeMessage = false): unknown {
   if (isSafe(thrown)) return thrown;
-  const messageOf = (error: object) => (includeMessage || isSafe(error) ? undefined : identify(error));
-  const error = reduceError(Object(thrown) === thrown ? thrown : new Error(String(thrown)), {
-    messageOf,
+  const source = Object(thrown) === thrown ? thrown : { name: 'Error', message: messageOf(thrown) };
+  const error = reduceError(source, {
+    messageOf: (one) => (includeMessage || isSafe(one) ? undefined : identify(one)),
   }) as Error;
   redactedErrors.add(error);
   // The workflow function gets a copy, and the SDK's `onError` may choose a text by its status.

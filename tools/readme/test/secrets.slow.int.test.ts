@@ -26,7 +26,7 @@ const marks = {
 /** The code that fails. The log must report each of these failures. */
 const sites =
   `handler async-handler thrown-object tell reminder outbox-message after-commit own-log-line stream view
-  user-view on-start apply index plain-actor timer on-stop interceptor step unhandled-rejection cause-of-final-error undo
+  user-view on-start apply index plain-actor timer on-stop interceptor step timer-of-a-step unhandled-rejection cause-of-final-error undo
   workflow-function on-stuck tool model authenticate to allow route`.split(/\s+/);
 
 /** Returns, for each place, the columns whose cell has this text. */

@@ -111,6 +111,8 @@ const order = workflow(Order, async (run, input) => {
   const steps = {
     caught: () => fail('step', input, result),
     unhandled: () => void Promise.reject(failure('unhandled-rejection', input)),
+    // This error must not end the process.
+    timer: () => new Promise((resolve) => setTimeout(() => (resolve(), fail('timer-of-a-step', input)))),
     final() {
       throw new FinalError('Declined.', { cause: failure('cause-of-final-error', input) });
     },
