@@ -283,18 +283,15 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
       await save(store, `order/${id}/x`, {
         row: { fields: { status: id > 0 ? 'open' : 'a\0', at }, places: {} },
       });
-    await save(store, 'order/4');
-    expect(
-      await sql(
-        `select fields->>'status' as status, count(*)::int from reports.entity_index where kind = 'order' group by 1 order by 1`,
-      ),
-    ).toEqual([
+    const byStatus = `select fields->>'status' as status, count(*)::int from reports.entity_index where kind = 'order' group by 1 order by 1`;
+    expect(await sql(byStatus)).toEqual([
       { status: 'a\ufffd', count: 1 },
       { status: 'open', count: 3 },
-      { status: null, count: 1 },
     ]);
+    await save(store, 'order/4');
+    await expect(sql(byStatus)).rejects.toThrow('"order/4" has no indexed fields');
     const times = await sql(
-      `select cluster, id, (fields->>'at')::timestamptz as at from reports.entity_index order by id limit 4`,
+      `select cluster, id, (fields->>'at')::timestamptz as at from reports.entity_index where id <> '4' order by id`,
     );
     expect(times).toEqual([...dates, -Infinity].map((at, id) => ({ cluster: 'test', id: `${id}/x`, at })));
   });

@@ -30,4 +30,6 @@ export interface Content {
   readonly members: ReadonlyMap<string, SimulatedMember>;
   readonly leases: ReadonlyMap<number, SimulatedLease>;
   readonly changes: number;
+  /** True from a restore until the cluster is resumed. */
+  readonly isRestored?: boolean;
 }

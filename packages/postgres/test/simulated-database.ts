@@ -121,6 +121,15 @@ export class SimulatedDatabase {
     return () => (this.#content = content);
   }
 
+  /** Takes a dump, and returns a function that restores it into a new database at the same address. */
+  dump(): () => void {
+    const content = this.#content;
+    return () => {
+      this.#content = { ...content, isRestored: true };
+      this.replace();
+    };
+  }
+
   /** Simulates a failover that loses no data but changes the server's identity. */
   replace(): void {
     this.sessions.restart();
@@ -221,6 +230,10 @@ export class SimulatedDatabase {
         .map((key) => [key, ...key.slice(log.length + 1).split(' ')]);
     return {
       close: async () => {},
+      restorePause: {
+        isHeld: () => read(() => this.#content.isRestored === true),
+        end: () => run(() => void (this.#content = { ...this.#content, isRestored: false })),
+      },
       logs: {
         read: async (log, after, maxBytes) => {
           // The real statement fails on a read-only connection, as a write does.

@@ -134,6 +134,8 @@ export function open(
       store: options.hasWrongStore && createEmptyStore(),
     });
     node = await deployment.startAll();
+    // A restored PostgreSQL database starts paused.
+    if (!options.isSameServer) await node.cluster.resume();
   });
   afterAll(() => deployment.stop());
   const callNames = (): string[] => deployment.calls.map(({ name }) => name);

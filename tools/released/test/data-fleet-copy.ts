@@ -23,7 +23,10 @@ export function openFleet(
   beforeAll(async () => {
     const location = await restore(fixture, isSameServer);
     deployment = deployFleet({ backend, location, startMs: writtenMs + afterMs }, { version: 3, calls });
-    ({ fleet } = await deployment.startAll());
+    const node = await deployment.startAll();
+    ({ fleet } = node);
+    // A restored PostgreSQL database starts paused.
+    if (!isSameServer) await node.cluster.resume();
     // A call waits only ten seconds for an owner, and the leases of the crashed nodes must expire first.
     await eventually(() => fleet.rooms.get('unused').ask.read());
   });

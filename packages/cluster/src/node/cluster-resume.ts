@@ -31,7 +31,7 @@ export async function resumeCluster(
   signal?.throwIfAborted();
   const wasPaused = pause.isPaused;
   // The work that starts now must not count as part of the caller's handler or trace.
-  if (wasPaused) await outsideAsyncContext(runtime, async () => pause.advanceTo('resumed'));
+  if (wasPaused) await outsideAsyncContext(runtime, () => pause.resume());
   await pause.stored;
   const lagging = (): readonly NodeId[] =>
     node.requireIncarnation().components.pauseExchange.laggingPeers.toSorted();

@@ -166,6 +166,9 @@ describe.skipIf(!hasPostgres)('entity types on two servers', () => {
     for (const main of [settings.main, mainCopy, await createDatabase(one, 'new_main')]) {
       const node = await start('a', { main, stock: stockCopy });
       expect(node.refusal()).toBeUndefined();
+      await node.expectCounts(count);
+      // The first round ends the pause of the further server's copy, and the second that of the main one.
+      expect(await node.cluster.resume()).toEqual({ wasPaused: count < 3, pending: [] });
       await node.buy();
       await node.expectCounts((count += 1));
       await node.cluster.stop();

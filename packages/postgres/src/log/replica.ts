@@ -22,6 +22,8 @@ export interface ReplicaOptions {
   readonly pauseMs: () => number;
   /** Called with each head row before it is used. */
   readonly onHead: (head: LogHead) => void;
+  /** Awaited before the state is loaded, which happens at the first read and after each possible data loss. */
+  readonly beforeLoad?: (() => Promise<void>) | undefined;
   readonly applied: (batch: Batch, results: readonly Uint8Array[]) => void;
   /** Called after the state was restored from a snapshot that ends at `lastIndex`. */
   readonly restored: (lastIndex: number) => void;
@@ -235,6 +237,7 @@ export class Replica {
   /** Initializes the state on the first read, or reloads it after data loss. */
   async #initialize(head: LogHead): Promise<void> {
     const { clusterId, floor, snapshot } = head;
+    await this.#options.beforeLoad?.();
     const isNew = this.#position === undefined;
     if (isNew && snapshot.lastIndex === 0 && floor === 0)
       this.#position = { clusterId, floor, lastIndex: 0, lastBatch: '' };

@@ -11,7 +11,7 @@ import { indexAfterDataLossSql, indexJumpAfterDataLossMin } from '../log/floor.t
  * The pause is stored in the column `paused_until`. Nodes read it only as a flag, and pause for 1.2
  * times their own lease.
  */
-const skipIndexesAndPauseSql = (clusters: string): string => `
+export const skipIndexesAndPauseSql = (clusters: string): string => `
   update cluster_head head set floor = next.floor, last_index = next.floor, term = term + ${indexJumpAfterDataLossMin}, server = server_history(),
     leader = null, leader_key = null, leader_until = to_timestamp(0), paused_until = clock_timestamp() + interval '12 seconds'
   from (select cluster, ${indexAfterDataLossSql('max(last_index)')} as floor from cluster_head where ${clusters} group by cluster) next
@@ -24,7 +24,7 @@ const skipIndexesAndPauseSql = (clusters: string): string => `
  * Normally the SQL function `restored()` starts that pause when the operator calls it after a restore. But a
  * backup from before this migration contains an old version of the function, which doesn't pause writes.
  */
-const isJustRestoredSql = `exists (select from event_head where history = '')
+export const isJustRestoredSql = `exists (select from event_head where history = '')
   and cluster in (select cluster from cluster_head where log = '' and floor > 0 and last_index = floor)`;
 
 /**

@@ -65,6 +65,6 @@ export function matchesLastStoredWrite(found: readonly Row[], write: Write): boo
 
 function hasSameContent(row: Row, { program, json, content }: Write): boolean {
   const bytes = row['bytes'] as Buffer | null;
-  const isEqual = bytes === null || content === null ? bytes === content : bytes.equals(content);
-  return isEqual && row['json'] === json && Number(row['program']) === program;
+  if (content !== null) return bytes?.equals(content) === true;
+  return bytes === null && row['json'] === json && Number(row['program']) === program;
 }

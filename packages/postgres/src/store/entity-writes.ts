@@ -12,17 +12,18 @@ import {
   type SaveWriteOptions,
   type StateRefusal,
   stateRefused,
+  type StateStoreContext,
   type StateTimes,
   type StateWrite,
 } from '@actor/core/plugin';
 
 import { changesSizeBytes } from './change-calls.ts';
-import { toContentColumns, emptyContent } from './content.ts';
+import { type ContentColumns, toContentColumns, emptyContent } from './content.ts';
 import { type OptionalWriteColumns, keyListingLevels, type Write } from './entity-statements.ts';
 import { toIndexRowColumns, toReminderColumns } from './index-content.ts';
 import { encodeWtf8, type IndexNames, keyColumns, entityTypeOf } from './index-names.ts';
 
-export interface EntityWritesOptions {
+export interface EntityWritesOptions extends Pick<StateStoreContext, 'clusterVersion'> {
   readonly valueMaxBytes: number;
   readonly keepsEvents: boolean;
 }
@@ -63,14 +64,14 @@ export class EntityWrites {
   ): Write {
     const { kind } = change;
     const { events, row, times, validJson, changes } = options;
-    const history = kind === 'save' ? options.history?.map((event) => toContentColumns(event)) : undefined;
+    const history = kind === 'save' ? options.history?.map((event) => this.#toColumns(event)) : undefined;
     const isFirst = version === 1 + (history?.length ?? 0);
     if (!isPositiveInteger(epoch) || !isPositiveInteger(version)) throw this.refusalError('outdated');
     const size = kind === 'delete' ? 0 : (change.size ?? change.bytes.length);
     if (size > this.#options.valueMaxBytes) throw this.refusalError('too-large', size);
     const bytes = bytesAfter(noState, change);
     const { program, json, content } =
-      kind === 'delete' ? emptyContent : toContentColumns(change.bytes, change.bytes === validJson);
+      kind === 'delete' ? emptyContent : this.#toColumns(change.bytes, change.bytes === validJson);
     const isMarked = kind !== 'save' && this.#options.keepsEvents && key.includes('/');
     const hasEvents = events !== 0;
     const listing = kind === 'delete' ? keyListingLevels.nothing : keyListingLevelOf(key, row, isFirst);
@@ -153,6 +154,11 @@ export class EntityWrites {
   recordDeletion(key: string): void {
     if (this.#deletedKeys.size === deletedKeysMax) this.#deletedKeys.clear();
     if (entityTypeOf(key) !== undefined) this.#deletedKeys.add(key);
+  }
+
+  #toColumns(bytes: Uint8Array, isValidJson?: boolean): ContentColumns {
+    // The previous release would load the readable copy instead of the exact bytes.
+    return toContentColumns(bytes, isValidJson, this.#options.clusterVersion?.isActive(9));
   }
 
   #buildWriteWithoutState(kind: 'row' | 'times', key: string, fence: Fence, extras: Write['extras']): Write {

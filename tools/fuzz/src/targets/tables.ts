@@ -41,7 +41,7 @@ export const tables: FuzzTarget = {
     (input) => void format.replay(input, [input], () => 0),
     roundTrip(decodeEntries, encodeEntries),
     (input) => {
-      const { json, content, program } = toContentColumns(input);
+      const { json, content, program } = toContentColumns(input, false, true);
       const back = fromContentColumns({ json, bytes: content, program });
       assertThat(
         back !== undefined && Buffer.from(back).equals(input),

@@ -173,7 +173,7 @@ export class Deployment {
       await this.#database.runClient('pg_restore', 'restored', ['--exit-on-error', 'bank.dump']);
       await this.#database.query('select actor.restored()', 'restored');
     } else await machine.run('restore', 'bank.backup');
-    await this.#start(machine, { ...this.#sharedEnv('restored'), ACTOR_START_PAUSED: '1' });
+    await this.#start(machine, this.#sharedEnv('restored'));
   }
 
   async close(): Promise<void> {

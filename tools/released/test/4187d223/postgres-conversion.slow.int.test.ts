@@ -75,6 +75,21 @@ describe.skipIf(!hasPostgres)('a conversion beside the previous release', () => 
     ]);
   });
 
+  test('a state with half an emoji is exact for both releases, and reports read what either has written', async () => {
+    const database = await OldDatabase.restore(server, fixtures[22]);
+    const current = database.store();
+    await current.start();
+    const stores = [current, await startPrevious(database, 'bank')];
+    const value = new TextEncoder().encode(JSON.stringify([{ name: 'Zoë \ud83d' }]));
+    for (const [at, writer] of stores.entries()) {
+      await writer.load(`cut/${at}`, 1);
+      await writer.save(`cut/${at}`, value, { epoch: 1, version: 1 });
+      for (const reader of stores) expect((await reader.load(`cut/${at}`, 2)).value).toEqual(value);
+    }
+    const read = await database.sql(`select state->>'name' as name from actor.states('cut')`);
+    expect(read).toEqual([{ name: 'Zoë \ufffd' }, { name: 'Zoë \ufffd' }]);
+  });
+
   test("the previous release can use a cluster that today's code has created", async () => {
     const database = await OldDatabase.restore(server, fixtures[22]);
     const store = database.store({ clusterName: 'fresh' });
