@@ -8,7 +8,10 @@ import { current, type Packages, released } from './versions.int.ts';
 
 function createCluster() {
   const [simulation, fabric] = [new Simulation(), memoryFabric()];
-  const shared = Object.assign(released.core.memoryStateStore()(), { scope: 'cluster', stop: async () => {} });
+  const shared = Object.assign(released.core.memoryStateStore()(), {
+    scope: 'cluster',
+    stop: async () => {},
+  });
   const { settle } = simulatedTime(() => simulation, { withinMs: 600_000 });
   const handled: string[] = [];
   let port = 7_000;
@@ -17,7 +20,7 @@ function createCluster() {
     const [runtime, transport] = [simulation.runtime(nodeName), memory({ fabric })];
     const config = { clusterName: 'test', nodeName, port: (port += 1), joinAddresses, logger: silentLogger };
     const cluster = new packages.cluster.ClusterManager({ ...config, runtime, transport });
-    const hosting = { store: () => shared, shards: 8, exclusive: false };
+    const hosting = { store: () => shared, shards: 8, exclusive: false as const };
     const Job = protocol('job', { run: ask<string, void>() });
     const job = packages.workflow.workflow(Job, async (run) => run.sleep('wait', 3_600_000));
     const runs = packages.workflow.workflows(cluster, job, { store: hosting.store, shards: 8 });

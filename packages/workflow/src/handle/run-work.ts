@@ -1,30 +1,31 @@
 // Finds and erases the runs of a subject, for `cluster.findWork` and `cluster.eraseWork`. The open runs without a parent
 // go first, in all workflows, because a cancellation needs the run's children.
 
-import type { EntityFinder, EntityTypeHooks, WorkScan } from '@actor/cluster';
-import type { RunHandle } from '../contract/run-handle.ts';
-import type { RunFields } from '../contract/status.ts';
-import type { RunRef } from './messages.ts';
+import type { ClusterManager, EntityTypeHooks, WorkScan } from '@actor/cluster';
+import type { Protocol } from '@actor/core';
+import { WorkflowDirectory } from './directory.ts';
+import { withoutTombstones } from './finder.ts';
+import { RemoteRunHandle } from './run-handle.ts';
 
 const runsPerPageMax = 100;
 const endedStates: readonly string[] = ['done', 'cancelled'];
 
-export function createRunScans(
-  type: string,
-  getRuns: () => Pick<EntityFinder<RunFields>, 'find'> & { get(id: string): Pick<RunHandle, 'delete'> },
-  refOf: (id: string) => RunRef,
-): NonNullable<EntityTypeHooks['work']> {
+export function createRunScans(cluster: ClusterManager, protocol: Protocol): EntityTypeHooks['work'] {
+  const type = protocol.name;
   const scan =
     (onlyParents: boolean): WorkScan =>
     async ({ subject, after, erases, timeoutMs }) => {
       if (onlyParents && !erases) return { items: [] };
-      const runs = getRuns();
+      const runs = WorkflowDirectory.of(cluster).getWorkflowRuns(type);
       const query = { where: { startedBy: subject }, after, limit: runsPerPageMax };
-      const { items, next } = await runs.find(query, { timeoutMs });
+      const { items, next } = await withoutTombstones(runs).find(query, { timeoutMs });
       const erase = async ({ id, state }: (typeof items)[number]): Promise<void> => {
         if (onlyParents && endedStates.includes(state)) return;
-        if (onlyParents && (await refOf(id).ask['workflow-is-child'](undefined, { timeoutMs }))) return;
-        await runs.get(id).delete({ cancel: true, timeoutMs });
+        if (onlyParents && (await runs.get(id).ask['workflow-is-child'](undefined, { timeoutMs }))) return;
+        await new RemoteRunHandle(id, runs.get(id), protocol, cluster.system.runtime).delete({
+          cancel: true,
+          timeoutMs,
+        });
       };
       if (erases) await Promise.all(items.map(erase));
       return { items: items.map(({ id, state }) => ({ kind: 'run', type, id, state })), next };

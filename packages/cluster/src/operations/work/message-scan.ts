@@ -36,7 +36,11 @@ export async function scanMessages(
     });
     const found = page.flatMap((message) => match(message, subject) ?? []);
     const deletions = erases ? found.flatMap(({ deletion }) => deletion ?? []) : [];
-    if (deletions.length > 0) await queue.update(receiver, deletions).finally(() => onDeleted(receiver));
+    try {
+      if (deletions.length > 0) await queue.update(receiver, deletions);
+    } finally {
+      if (deletions.length > 0) await onDeleted(receiver);
+    }
     items.push(...found.map(({ item }) => item));
     if (isPageFull(page, readOptions.limit) || items.length >= readOptions.limit)
       return { items, next: `${position}.${page.at(-1)?.sequence}` };
