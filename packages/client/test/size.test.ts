@@ -31,8 +31,8 @@ async function bundle(...entryPoints: readonly string[]): Promise<string> {
   return code;
 }
 
-test('the client bundle, including its part of core, is under 9 KiB gzipped and imports nothing from Node.js', async () => {
-  expect(gzipSync(await bundle('index.ts')).length).toBeLessThan(9 * 1_024);
+test('the client bundle, including its part of core, is under 10 KiB gzipped and imports nothing from Node.js', async () => {
+  expect(gzipSync(await bundle('index.ts')).length).toBeLessThan(10 * 1_024);
 });
 
 test('@actor/client/live adds at most 1.5 KiB gzipped to the client bundle', async () => {

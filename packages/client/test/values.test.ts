@@ -41,13 +41,13 @@ test('a class instance is encoded as its fields, or as the result of its toJSON 
 const circle = Object.defineProperty({}, 'self', { enumerable: true, get: (): unknown => circle });
 
 test.each([
-  ['Function', () => {}],
-  ['Promise', Promise.resolve()],
+  ['function', () => {}],
+  ['promise', Promise.resolve()],
   ['Error', new Error('secret')],
   ['RegExp', /x/],
   ['Blob', new Blob([])],
   ['Float32Array', new Float32Array(1)],
-  ['too deeply', { circle }],
+  ['contains itself', { circle }],
 ])('toWire throws for an unsupported value (%s) instead of encoding it as an empty object', (why, value) => {
   expect(() => toWire({ value })).toThrow(why);
 });

@@ -1,5 +1,7 @@
 // The limits of remote messaging, and their defaults.
 
+import { type ValueLimits, valueLimits, valueMaxBytes } from '@actor/core/internal';
+
 /** The limits and timeouts of messaging between nodes. */
 export interface RemotingLimits {
   /**
@@ -82,9 +84,19 @@ export const defaultRemotingLimits: RemotingLimits = {
   retransmitMaxMs: 5_000,
   requestsMax: 65_536,
   watchesMax: 1_000_000,
-  depthMax: 64,
-  elementsMax: 1_000_000,
+  ...valueLimits,
 };
+
+/** Returns the limits at which encoding stops. The exact size is compared with that of a frame afterwards. */
+export const withBytesMax = ({
+  depthMax,
+  elementsMax,
+  frameMaxBytes = 0,
+}: ValueLimits & Partial<RemotingLimits>): Required<ValueLimits> => ({
+  depthMax,
+  elementsMax,
+  bytesMax: Math.max(valueMaxBytes, frameMaxBytes),
+});
 
 /**
  * Returns how many bytes of replies may be queued for a peer before more are dropped. This is more than the send

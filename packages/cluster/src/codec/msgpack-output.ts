@@ -13,8 +13,10 @@ const shortStringMaxCharacters = 64;
 export class MsgpackOutput {
   bytes: Buffer;
   length = 0;
+  readonly #maxBytes: number;
 
-  constructor(bytes: Buffer) {
+  constructor(bytes: Buffer, maxBytes: number) {
+    this.#maxBytes = maxBytes;
     this.bytes = bytes;
   }
 
@@ -152,6 +154,7 @@ export class MsgpackOutput {
   }
 
   #grow(more: number): void {
+    if (this.length > this.#maxBytes) throw new RangeError(`the whole has more than ${this.#maxBytes} bytes`);
     const grown = Buffer.allocUnsafeSlow(Math.max(2 * this.bytes.length, this.length + more + 1_024));
     this.bytes.copy(grown, 0, 0, this.length);
     this.bytes = grown;

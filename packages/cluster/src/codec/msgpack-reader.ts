@@ -5,7 +5,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { ActorRef } from '@actor/core';
-import { errorFromParts } from './error-payload.ts';
+import { decodeError } from './error-payload.ts';
 import {
   arrayBufferCode,
   bigintMaxBytes,
@@ -173,7 +173,7 @@ export class MsgpackReader {
       case extension.regexp:
         return new RegExp(...(this.#readExtensionFields(depth) as [string, string]));
       case extension.error:
-        return errorFromParts(this.#readExtensionFields(depth));
+        return decodeError(this.#readExtensionFields(depth));
       case extension.ref:
         return this.#createRef(this.#readExtensionFields(depth));
       default:

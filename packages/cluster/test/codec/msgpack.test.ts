@@ -209,7 +209,7 @@ describe('payloads', () => {
     );
   });
 
-  test('an instance with private content is rejected, and the error names its path', () => {
+  test('an instance that may have private content is rejected, and the error names its path', () => {
     const { roundTrip } = pair();
     class Money {
       readonly #cents = 5;
@@ -234,23 +234,18 @@ describe('payloads', () => {
     for (const part of values) {
       const { code, details, message } = failure(() => roundTrip({ at: new Date(), request: [{ part }] }));
       expect([code, details['path']]).toEqual(['ACTOR_NOT_SERIALIZABLE', 'payload.request[0].part']);
-      expect(message).toContain('keeps its content private');
+      expect(message).toContain('hidden data would be lost');
     }
-    expect(failure(() => roundTrip(new Error('x', { cause: new Headers() }))).details['path']).toBe(
-      'payload.cause',
-    );
+    expect(roundTrip(new Error('x', { cause: new Headers() }))).not.toHaveProperty('cause');
     expect(roundTrip('next')).toBe('next');
   });
 
-  test('class instances without private content arrive, even if they have no fields', () => {
+  test('class instances with toJSON or without methods arrive, even if they have no fields', () => {
     const { roundTrip } = pair();
     class Ping {}
     class Filter {
       constructor(fields: object) {
         Object.assign(this, fields);
-      }
-      matches(): boolean {
-        return true;
       }
     }
     class Price {

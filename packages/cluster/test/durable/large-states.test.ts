@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { MsgpackOutput } from '../../src/codec/msgpack-output.ts';
 import { PayloadEncoder } from '../../src/codec/msgpack.ts';
-import { ProblemSearch } from '../../src/codec/not-serializable.ts';
+import { ValueWalk } from '@actor/core/internal';
 import { formatOf } from '../persistence/state-helpers.ts';
 import { open, type State } from './harness.ts';
 
@@ -21,12 +21,13 @@ test.each([undefined, 'json'])(
     const store = Object.assign(memoryStateStore()(), { format }) as never;
     const { act, stored } = await open({ definition: large, store });
     for (const n of [1, 2]) await act((ctx) => (ctx.state.n = n));
-    const spies = [
-      vi.spyOn(ProblemSearch.prototype, 'value'),
-      vi.spyOn(MsgpackOutput.prototype, 'writeString'),
-    ];
+    const walks = vi.spyOn(ValueWalk.prototype, 'run');
+    const strings = vi.spyOn(MsgpackOutput.prototype, 'writeString');
     for (const n of [300, 4]) await act((ctx) => (ctx.state.n = n));
-    for (const spy of spies) expect(spy.mock.calls.length).toBeLessThan(50);
+    // JSON is checked in the one pass that encodes it.
+    const fullWalks = walks.mock.contexts.filter((walk) => (walk as ValueWalk).count > 1_000);
+    expect(fullWalks).toHaveLength(format === 'json' ? 2 : 0);
+    expect(strings.mock.calls.length).toBeLessThan(50);
     await act((ctx) => void ((ctx.state.list[7] as { id: number }).id = -1));
     expect(await stored()).toEqual({ n: 4, list: rows().with(7, { id: -1, text: 'a row' }) });
   },
@@ -133,7 +134,7 @@ test.each([undefined, 'json'])(
     await settle(store.save('box/x', (await before.read('box/x')).value!, { epoch: 1, version: 1 }));
     await act((ctx) => (ctx.state.n = 2));
     const adding = act(({ state }) => (state.n += (state.list[0] as Basket).lines.push(new Price())));
-    await expect(adding).rejects.toThrow(/Price keeps its content private/);
+    await expect(adding).rejects.toThrow(/an instance of Price, whose methods/);
     expect((await stored()).n).toBe(2);
   },
 );

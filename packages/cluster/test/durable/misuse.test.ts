@@ -197,6 +197,6 @@ test('a refusal can hold a part of the state inside a class instance', async () 
   expect(errors.map(({ details }) => JSON.stringify(details))).toEqual(
     Array(2).fill('{"seen":{"list":[1]}}'),
   );
-  expect(() => errors[0].details.seen.list.push(2)).toThrow('The handler has ended');
+  expect(errors[0].details.seen.list.push(2)).toBe(2);
   expect((await stored()).list).toEqual([]);
 });

@@ -46,8 +46,8 @@ class Secret {
   }
 }
 
-test('an instance from a caller on the same node arrives as a plain copy', async () => {
-  const sent = new Order();
+test('a DTO from a caller on the same node arrives as a plain copy', async () => {
+  const sent = new Dto();
   const discount: Handler = (ctx, order) => {
     ctx.state.list.push(order);
     order.lines[0].cents -= 10;
@@ -57,7 +57,8 @@ test('an instance from a caller on the same node arrives as a plain copy', async
   expect([reply, list, sent.lines]).toStrictEqual([true, [{ lines: [{ cents: 90 }] }], [{ cents: 100 }]]);
 });
 
-test.each([{ lines: [{ cents: 100 }] }, new Dto()])('a handler gets its own copy of %o', async (sent) => {
+test('a handler gets its own copy of the plain data that a schema returns', async () => {
+  const sent = { lines: [{ cents: 100 }] };
   const { list } = await send(sent, (ctx, order) => {
     ctx.state.list.push(order, order.constructor === sent.constructor);
     order.lines[0].cents -= 10;
@@ -66,7 +67,6 @@ test.each([{ lines: [{ cents: 100 }] }, new Dto()])('a handler gets its own copy
 });
 
 test.each<(state: any, order: Order) => Order['lines']>([
-  (state, order) => (state.list.push(order), state.list[0].lines),
   (state, order) => ((state.list = [{ lines: order.lines }]), state.list[0].lines),
 ])("a write through the state doesn't reach an instance with methods: %s", async (store) => {
   const sent = new Order();
@@ -78,37 +78,33 @@ test.each<(state: any, order: Order) => Order['lines']>([
   expect([list, sent.lines[0]]).toStrictEqual([[{ lines: [{ cents: 90 }, { cents: 5 }] }], { cents: 100 }]);
 });
 
-test('what a copy would break is passed by reference', async () => {
+test('an instance or a function from a schema is passed by reference', async () => {
   class WithStatic {
     static read = (one: WithStatic): number => one.#hidden;
     readonly #hidden = 1;
     id = 1;
   }
-  const hidden = Object.defineProperty({}, 'id', { value: 1 });
-  const shared = new Int32Array(new SharedArrayBuffer(4));
-  const sent = [new Secret(), new WithStatic(), () => {}, { run() {} }, Promise.resolve(), hidden, shared];
+  const sent = [new Secret(), new WithStatic(), () => {}, Promise.resolve()];
   for (const one of sent) expect((await send([one], (_, [got]) => got === one)).reply).toBe(true);
 });
 
-test('a circular payload is copied', async () => {
-  const sent = new Map<unknown, unknown>();
-  sent.set('self', new Set([sent]));
-  expect((await send(sent, (_, got) => got !== sent && got.get('self').has(got))).reply).toBe(true);
+test('a DTO is stored as another node would receive it', async () => {
+  const { list } = await send([new Set([new Dto()])], (ctx, got) => void (ctx.state.list = got));
+  expect(list).toStrictEqual([new Set([{ lines: [{ cents: 100 }] }])]);
 });
 
-test('an instance is stored as another node would receive it', async () => {
-  const sent = [new URL('https://example.com'), class extends Array {}.of(1), new Set([new Order()])];
-  const { list } = await send(sent, (ctx, got) => void (ctx.state.list = got));
-  expect(list).toStrictEqual(['https://example.com/', [1], new Set([{ lines: [{ cents: 100 }] }])]);
+test.each([
+  new Secret(),
+  new Order(),
+  new URL('https://example.com'),
+  new Headers(),
+  Promise.resolve(),
+  /a/,
+  new Error('failed'),
+])('what a schema returns is not stored if it would change its type (%#)', async (sent) => {
+  const { reply, list } = await send([sent], (ctx, got) => void ctx.state.list.push(got[0]));
+  expect([reply.message, list]).toEqual([expect.stringContaining("state.list[0] can't be stored"), []]);
 });
-
-test.each([new Secret(), new Headers(), Promise.resolve(), /a/, new Error('failed')])(
-  'a payload without a plain form is not stored (%#)',
-  async (sent) => {
-    const { reply, list } = await send([sent], (ctx, got) => void ctx.state.list.push(got[0]));
-    expect([reply.message, list]).toEqual([expect.stringContaining("state.list[0] can't be stored"), []]);
-  },
-);
 
 test('a list of an instance with methods keeps its items if it is stored, read and then sorted', async () => {
   const sent = new Order();
@@ -131,18 +127,18 @@ test.each<(state: any, order: any) => unknown>([
   expect([reply.message, list]).toEqual([expect.stringContaining('then changed the original'), []]);
 });
 
-test.each<(state: any, order: Order) => Order>([
+test.each<(state: any, order: Dto) => Dto>([
   (state, order) => ((state.list = []), state.list.push(order), state.list[0]),
   (state, order) => (state.list.push(new Set()), state.list[0].add(order), [...state.list[0]][0]),
 ])("a change through the state doesn't reach the schema's own object: %s", async (store) => {
-  const sent = new Order();
+  const sent = new Dto();
   const { list } = await send(sent, (ctx, order) => void (store(ctx.state, order).lines[0]!.cents -= 10));
   const [stored] = list[0] instanceof Set ? list[0] : list;
-  expect([stored, sent]).toEqual([{ lines: [{ cents: 90 }] }, new Order()]);
+  expect([stored, sent]).toEqual([{ lines: [{ cents: 90 }] }, new Dto()]);
 });
 
-test('a list includes the instance with methods that was pushed to it', async () => {
-  const { reply } = await send(new Order(), ({ state }, order) => {
+test('a list includes the DTO that was pushed to it', async () => {
+  const { reply } = await send(new Dto(), ({ state }, order) => {
     state.list.push(1, order);
     return [state.list.includes(order), state.list.indexOf(order)];
   });

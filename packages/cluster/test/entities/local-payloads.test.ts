@@ -30,9 +30,6 @@ class ObjectId {
 }
 class Money {
   readonly cents = 5;
-  get euros(): number {
-    return this.cents / 100;
-  }
 }
 
 const text = {

@@ -5,16 +5,15 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Draft, toState } from '../../../core/src/draft/draft.ts';
 import { initialState, perform, transactions } from '../../../core/test/draft/random-transactions.ts';
-import { defaultRemotingLimits } from '../../src/codec/limits.ts';
 import { msgpack } from '../../src/codec/msgpack.ts';
-import { findProblem } from '../../src/codec/not-serializable.ts';
+import { findRejection } from '../../src/codec/not-serializable.ts';
 
 const serializers = [msgpack(), new TaggedJson()];
 
 function expectWithinBound(base: unknown, draft: Draft): unknown {
   const { state, growthBytes } = draft.finish();
   expect(growthBytes).toBeLessThan(Infinity);
-  expect(findProblem(state, defaultRemotingLimits, { root: 'state', verb: 'stored' })).toBeUndefined();
+  expect(findRejection(state)).toBeUndefined();
   for (const serializer of serializers)
     expect(serializer.encode(state).length - serializer.encode(base).length).toBeLessThanOrEqual(growthBytes);
   return state;

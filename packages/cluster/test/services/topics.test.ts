@@ -60,19 +60,20 @@ describe('a published value', () => {
     expect(b?.system.stats()).toMatchObject({ processed: 1, deadLettered: 0 });
   });
 
-  test('a local subscriber gets the published object itself, and a remote one gets a copy', async () => {
+  test('a local subscriber gets the same copy as a remote one', async () => {
     const [a, b] = await world.of('ab');
-    const carts = topic<{ readonly items: readonly string[] }>('carts');
+    const carts = topic<unknown>('carts');
     const [here, there] = [a, b].map((cluster) => collect(cluster?.subscribe(carts)));
     await advance(100);
-    const value = { items: ['pen'] };
+    const value = { items: ['pen'], link: new URL('https://shop.test/') };
     a?.publish(carts, value);
+    value.items.push('ink');
     await advance(100);
-    expect(here?.[0]).toBe(value);
-    expect(there).toEqual([value]);
+    expect(here).toStrictEqual([{ items: ['pen'], link: 'https://shop.test/' }]);
+    expect(there).toStrictEqual(here);
   });
 
-  test('an unserializable value reaches local subscribers and is a dead letter for remote ones', async () => {
+  test('an unserializable value reaches no subscriber, and is a dead letter for remote ones', async () => {
     const [a, b] = await world.of('ab');
     const tasks = topic<() => number>('tasks');
     const [here, there] = [a, b].map((cluster) => collect(cluster?.subscribe(tasks)));
@@ -80,7 +81,7 @@ describe('a published value', () => {
     await advance(100);
     expect(a?.publish(tasks, () => 1)).not.toBe('accepted');
     await advance(100);
-    expect([here?.length, there?.length]).toEqual([1, 0]);
+    expect([here?.length, there?.length]).toEqual([0, 0]);
     expect(letters.map(({ reason }) => reason)).toEqual(['not-serializable']);
   });
 

@@ -1,16 +1,14 @@
 // Gives an envelope its own copy of the payload.
 
 import { Envelope } from './envelope.ts';
-import { copyIfContainsBytes, snapshotOf } from '../values/snapshot.ts';
+import { withOwnBytes } from '../values/copies.ts';
 
 /**
- * Returns the envelope with a copy of its payload. Shared memory and bytes marked by `move` are not copied.
- * @param instances - `flatten` turns a class instance into plain data, as a thread gets it. `keep` preserves its class for a serializer.
+ * Returns the envelope with another payload.
  * @experimental
  */
-export function withSnapshot(envelope: Envelope, instances: 'flatten' | 'keep'): Envelope {
+export function withPayload(envelope: Envelope, copy: unknown): Envelope {
   const { method, payload, sender, reply, headers } = envelope;
-  const copy = snapshotOf(payload, instances);
   return Object.is(copy, payload) ? envelope : new Envelope(method, copy, sender, reply, headers);
 }
 
@@ -19,7 +17,5 @@ export function withSnapshot(envelope: Envelope, instances: 'flatten' | 'keep'):
  * @experimental
  */
 export function withCopiedBytes(envelope: Envelope): Envelope {
-  const payload = copyIfContainsBytes(envelope.payload);
-  if (Object.is(payload, envelope.payload)) return envelope;
-  return new Envelope(envelope.method, payload, envelope.sender, envelope.reply, envelope.headers);
+  return withPayload(envelope, withOwnBytes(envelope.payload));
 }

@@ -6,8 +6,10 @@
 import type { Headers } from './envelope.ts';
 import type { OutboxStartOptions } from './outbox.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import { toTaggedJson } from '../values/tagged-json.ts';
+import { type ValueLimits, valueLimits } from '../values/value-rule.ts';
 
-/** The decoded content of a queued message. Encode it with `TaggedJson`. */
+/** The decoded content of a queued message. Encode it with {@link encodeMessageContent}. */
 export interface MessageContent {
   /** The name of the message in the receiver's protocol, with its version. See {@link storedNameOf}. */
   readonly name: string;
@@ -34,6 +36,25 @@ export interface MessageContent {
   readonly isAwaited?: true | undefined;
   /** The options of a workflow's start, other than `onFailure`. `onEnd` is a stored name. */
   readonly startOptions?: Omit<OutboxStartOptions<never, string>, 'onFailure'> | undefined;
+}
+
+/**
+ * The depth is lower than usual, because the stored message wraps the payload, and an `onFailure` message wraps it again.
+ * The size is far more than a write accepts, and only bounds the text that is built before that check.
+ * @experimental
+ */
+export const messageLimits: ValueLimits = { ...valueLimits, depthMax: 60, bytesMax: 33_554_432 };
+
+/**
+ * Returns the stored text of a message.
+ * @throws {@link ValueRejection} with a path that starts at the payload.
+ * @experimental
+ */
+export function encodeMessageContent({ name, payload, ...rest }: MessageContent): string {
+  const payloadField =
+    payload === undefined ? '' : `,"payload":${toTaggedJson(payload, { limits: messageLimits })}`;
+  const others = toTaggedJson(rest, { omitsUndefinedFields: true });
+  return `{"name":${JSON.stringify(name)}${payloadField}${others === '{}' ? '' : ','}${others.slice(1)}`;
 }
 
 /** Returns a random id for a queued message. */

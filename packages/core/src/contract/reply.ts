@@ -78,11 +78,10 @@ export interface Request {
   /** A hook that is called when the handler stashes the message. It must not throw. */
   readonly onAside?: (() => void) | undefined;
   /**
-   * Whether binary data in the reply is copied before a caller in the same process receives it. It is false
-   * by default. An entity sets it to true, so that the caller gets its own copy regardless of which node runs
-   * the entity.
+   * Converts what a caller in the same process receives. An entity sets it, so that the caller gets the same result
+   * regardless of which node runs the entity. A sink that leads to another node or thread lacks this property.
    */
-  copiesBytes?: boolean | undefined;
+  loopback?: ReplyLoopback | undefined;
   /**
    * True if this request stands for a tell that was sent to another thread. The sender gets no reply, and
    * only the actor system uses the result.
@@ -182,3 +181,14 @@ export interface StreamSink extends Request {
 
 /** The maximum length of an ask chain that is sent between nodes. Older links are dropped. */
 export const causesMax = 32;
+
+/**
+ * Treats a reply as the link between two nodes would.
+ * @experimental
+ */
+export interface ReplyLoopback {
+  /** @throws {@link ActorError} if no link can carry the value. */
+  value(value: unknown): unknown;
+  /** Returns the error that the caller gets. It never throws. */
+  error(error: ActorError): ActorError;
+}

@@ -4,14 +4,15 @@
 import { withoutGaps } from '../options/partial-options.ts';
 import { subjectOptions } from './call-options.ts';
 import type { Headers } from './envelope.ts';
-import type { MessageContent } from './message-content.ts';
+import { encodeMessageContent, type MessageContent } from './message-content.ts';
 import type { RunTags } from './outbox.ts';
 import type { Protocol } from './protocol.ts';
 import { taggedStartContent } from './queued-run-request.ts';
 import { canRefuse } from './refusal.ts';
 import { conform } from './standard-schema.ts';
 import { storedNameOf } from './stored-name.ts';
-import { TaggedJson } from '../values/tagged-json.ts';
+import { upgradeHintFor } from '../values/error-parts.ts';
+import type { ValueRejection } from '../values/value-rule.ts';
 import { ActorError, configError } from '../errors.ts';
 import { upgradeHint } from '../options/upgrade-steps.ts';
 import { messageOf } from '../thrown.ts';
@@ -62,9 +63,9 @@ function assertValidPayload(protocol: Protocol, name: string, payload: unknown):
 
 function encodeContent(content: MessageContent): Uint8Array {
   try {
-    return new TaggedJson().encode(content);
+    return new TextEncoder().encode(encodeMessageContent(content));
   } catch (cause) {
-    const message = `The payload of "${content.name}" cannot be stored: ${messageOf(cause)}. Send plain data.`;
+    const message = `The payload of "${content.name}" cannot be stored: ${messageOf(cause)}${upgradeHintFor(cause as ValueRejection)}.`;
     throw new ActorError('ACTOR_NOT_SERIALIZABLE', message, { cause, outcome: 'none' });
   }
 }

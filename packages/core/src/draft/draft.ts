@@ -4,14 +4,12 @@
 // `immer` and `mutative` work the same way, but a change to a date or to bytes reaches their committed state,
 // `console.log` prints their internals, and their maps and sets fail `assert.deepStrictEqual`.
 
-import { hasToJson } from '../values/object-kind.ts';
 import { type ActorError, configError } from '../errors.ts';
 import { CollectionPart } from './collection-part.ts';
 import { OutsideObjects } from './outside-objects.ts';
 import { absent, adoptedNesting, type Nesting, outsideNesting, partOf, type SlotHolder } from './part.ts';
-import { Payload } from './payload.ts';
 import { copyExcept, plainCopy } from './plain-copy.ts';
-import { copyLeaf, dataKind, isObject, isSameLeaf } from './plain-data.ts';
+import { assignedKind, copyLeaf, dataKind, isObject, isSameLeaf } from './plain-data.ts';
 import { RecordPart } from './record-part.ts';
 import { type BuildSource, StateBuilder } from './state-builder.ts';
 
@@ -26,18 +24,16 @@ export function endedError(): ActorError {
 /**
  * Returns a deep copy that can be committed.
  * @param rootName - the name with which the path in an error starts
- * @param payload - the payload whose class instances are converted to plain data
  * @throws ACTOR_NOT_SERIALIZABLE if the value is not plain data.
  */
-export function toState(value: unknown, rootName = 'state', payload?: Payload): unknown {
-  return new StateBuilder(rootName, payload).buildRoot(value, absent);
+export function toState(value: unknown, rootName = 'state'): unknown {
+  return new StateBuilder(rootName).buildRoot(value, absent);
 }
 
 export class Draft implements BuildSource, SlotHolder {
   readonly #base: unknown;
   readonly #readOnlyReason: string | undefined;
   #state: unknown = absent;
-  #payload: Payload | undefined;
   #isWritable: boolean;
   #isSealed = false;
   /** False until the handler writes, or reads a date or bytes, whose changes can't be intercepted. */
@@ -75,15 +71,6 @@ export class Draft implements BuildSource, SlotHolder {
     this.noteAssigned(this, undefined);
   }
 
-  get payload(): Payload | undefined {
-    return this.#payload;
-  }
-
-  /** Returns what the handler gets for the payload of its message. */
-  receive(payload: unknown): unknown {
-    return isObject(payload) ? (this.#payload = new Payload(payload)).value : payload;
-  }
-
   /**
    * Lets the synchronous `body` write to a read-only draft. The objects that it puts into the state are copied
    * when it ends, so that the next body finds them as a replay would. If it throws, its writes remain.
@@ -112,13 +99,14 @@ export class Draft implements BuildSource, SlotHolder {
    * `growthBytes` is an upper bound for the growth of the encoded state, or Infinity if only the encoder can
    * tell whether the state is storable. `size-bounds.ts` states its limits.
    * @param omitsUndefinedFields - true if the store omits such fields, so that the next state must lack them too
+   * @param valuesMax - the limit for the values that the handler has put into the state
    * @throws ACTOR_NOT_SERIALIZABLE if the handler has put anything but plain data into the state.
    */
-  finish(omitsUndefinedFields = false): { state: unknown; growthBytes: number } {
+  finish(omitsUndefinedFields = false, valuesMax?: number): { state: unknown; growthBytes: number } {
     if (!this.#mayHaveChanged) return { state: this.#base, growthBytes: 0 };
     if (!this.#isWritable) this.#checkLeaves();
     this.#outside?.requireUnchanged();
-    const builder = new StateBuilder('state', this.#payload, this, omitsUndefinedFields);
+    const builder = new StateBuilder('state', this, omitsUndefinedFields, valuesMax);
     const state = builder.buildRoot(this.#state, this.#base);
     return { state, growthBytes: Object.is(state, this.#base) ? 0 : builder.growthBytes };
   }
@@ -168,7 +156,7 @@ export class Draft implements BuildSource, SlotHolder {
   }
 
   #wrap(value: object, nesting: Nesting, isCommitted: boolean): unknown {
-    const kind = typeof value === 'function' ? 'opaque' : dataKind(value);
+    const kind = typeof value === 'function' ? 'opaque' : isCommitted ? dataKind(value) : assignedKind(value);
     switch (kind) {
       case 'object':
       case 'array':
@@ -185,26 +173,11 @@ export class Draft implements BuildSource, SlotHolder {
         return copy;
       }
       case 'opaque':
-        if (!isCommitted) return this.#wrapInstance(value, nesting);
-        (this.#committedOpaques ??= new Set()).add(value);
+        if (isCommitted) (this.#committedOpaques ??= new Set()).add(value);
         return value;
       case 'ref':
         return value;
     }
-  }
-
-  #wrapInstance(instance: object, nesting: Nesting): unknown {
-    const plain = this.#payload === undefined ? instance : this.#payload.toPlain(instance);
-    if (plain === instance) return instance;
-    // If the plain form is just the instance's fields, draft the instance itself. The state then reflects the changes
-    // that the handler later makes through the payload.
-    const isItsFields =
-      !hasToJson(instance) &&
-      dataKind(plain as object) === 'object' &&
-      Reflect.ownKeys(instance).length === Object.keys(instance).length;
-    return isItsFields
-      ? new RecordPart(this, 'object', nesting, instance).facade
-      : this.handOut(plain, nesting);
   }
 
   isCommittedOpaque(value: unknown): boolean {

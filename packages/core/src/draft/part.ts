@@ -15,8 +15,7 @@ export const partKey: unique symbol = Symbol('draft');
 export const inspectKey: unique symbol = Symbol.for('nodejs.util.inspect.custom');
 /** Stands for the committed value of a slot that the committed state doesn't have. */
 export const absent: unique symbol = Symbol('absent');
-/** The placeholder in an error's path for a map's key or a set's member, which has no key of its own. */
-export const keySlot: unique symbol = Symbol('key');
+export { keySlot } from '../values/value-rule.ts';
 
 /**
  * The containers from the root to a value, with one letter for each: `om` is inside a map inside an object or array.

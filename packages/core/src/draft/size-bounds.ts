@@ -6,6 +6,7 @@
 //   unchanged objects.
 // - It allows `valuesMax` values. Each takes a byte or more, so a state of up to that many bytes is safe.
 
+import { valueLimits } from '../values/value-rule.ts';
 import { isBytes } from './plain-data.ts';
 
 /** A container without its content: the header of a shape, or brackets and a tag such as `{"$object":}`. */
@@ -20,8 +21,8 @@ const taggedBytes = 40;
 export const safeDepthMax = 24;
 /** Some nodes can't read an object with more keys. */
 const safeKeysMax = 65_535;
-/** The most values that MessagePack allows in one state. */
-export const valuesMax = 1_000_000;
+/** The most values that MessagePack allows in one state, and that one transaction may add to any state. */
+export const valuesMax: number = valueLimits.elementsMax;
 
 /** Matches a character that takes more than one byte in JSON. */
 const wideCharacterPattern = /[^ !#-[\]-~]/;

@@ -1,9 +1,14 @@
 // Builds a committed tree from the values that a handler has left in a draft. One pass validates them, copies them and
 // adds up their size. A committed subtree is reused at most once, and only at its old nesting, so it adds neither size
 // nor depth. Anywhere else it is copied like a new value.
+//
+// A state holds only the values that the rule of value-rule.ts passes with their type, and whose changes a draft can see. One
+// that has a `toJSON` is rejected, because the next handler would find another type in its place.
 
 import { typeTag } from '../values/object-kind.ts';
-import { ActorError, isActorError } from '../errors.ts';
+import { rejectionError } from '../values/error-parts.ts';
+import { describeStep, valueMaxBytes, ValueRejection } from '../values/value-rule.ts';
+import { isActorError } from '../errors.ts';
 import { messageOf } from '../thrown.ts';
 import {
   absent,
@@ -14,12 +19,13 @@ import {
   partOf,
   type PartOwner,
 } from './part.ts';
-import type { Payload } from './payload.ts';
 import {
   type ContainerKind,
+  assignedKind,
   copyLeaf,
   dataKind,
   type Fields,
+  isBytes,
   isObject,
   isSameLeaf,
   setField,
@@ -47,7 +53,9 @@ export class StateBuilder implements PartBuilder {
   growthBytes = 0;
   readonly omitsUndefinedFields: boolean;
   readonly #rootName: string;
-  readonly #payload: Payload | undefined;
+  readonly #valuesMax: number;
+  #valueCount = 0;
+  #copiedBytes = 0;
   readonly #source: BuildSource | undefined;
   /** The containers around the current value, and the key that leads on from each. */
   readonly #ancestors: object[] = [];
@@ -55,12 +63,12 @@ export class StateBuilder implements PartBuilder {
 
   constructor(
     rootName: string,
-    payload: Payload | undefined,
     source?: BuildSource,
     omitsUndefinedFields = false,
+    addedValuesMax: number = valuesMax,
   ) {
     this.omitsUndefinedFields = omitsUndefinedFields;
-    this.#payload = payload;
+    this.#valuesMax = addedValuesMax;
     this.#rootName = rootName;
     this.#source = source;
   }
@@ -97,13 +105,13 @@ export class StateBuilder implements PartBuilder {
     this.growthBytes += bytes;
   }
 
-  reject(why: string, cause?: unknown): never {
-    const steps = this.#keys.map((key, at) => describeStep(this.#ancestors[at] as object, key));
-    const path = this.#rootName + steps.join('');
-    throw new ActorError('ACTOR_NOT_SERIALIZABLE', `${path} can't be stored: ${why}.`, {
-      details: { path },
-      ...(cause !== undefined && { cause }),
-    });
+  reject(why: string, cause?: unknown, isInstance = false): never {
+    const steps = this.#keys.map((key, at) => describeStep(dataKind(this.#ancestors[at] as object), key));
+    throw rejectionError(
+      new ValueRejection(why, steps.join(''), { cause, isInstance }),
+      this.#rootName,
+      'stored',
+    );
   }
 
   #build(given: unknown, before: unknown, nesting: Nesting): unknown {
@@ -116,11 +124,8 @@ export class StateBuilder implements PartBuilder {
       return value;
     }
     const part = partOf(value);
-    const kind = part?.kind ?? dataKind(value);
-    if (kind === 'opaque') {
-      const plain = this.#payload === undefined ? value : this.#payload.toPlain(value);
-      return plain === value ? this.#keepOpaque(value) : this.#build(plain, before, nesting);
-    }
+    const kind = part?.kind ?? assignedKind(value);
+    if (kind === 'opaque') return this.#keepOpaque(value);
     if (kind === 'ref') {
       this.grow(Infinity);
       return value;
@@ -128,6 +133,8 @@ export class StateBuilder implements PartBuilder {
     if (kind === 'leaf') {
       if (isSameLeaf(value, before)) return before;
       this.grow(leafBytes(value));
+      if (isBytes(value) && (this.#copiedBytes += value.byteLength) > valueMaxBytes)
+        this.reject(`the whole has more than ${valueMaxBytes} bytes`);
       return copyLeaf(value);
     }
     if (this.#ancestors.includes(value)) this.reject('it contains itself');
@@ -143,7 +150,8 @@ export class StateBuilder implements PartBuilder {
   }
 
   #keepOpaque(value: object): object {
-    if (this.#source?.isCommittedOpaque(value) !== true) this.reject(describeOpaque(value));
+    if (this.#source?.isCommittedOpaque(value) !== true)
+      this.reject(describeOpaque(value), undefined, typeof value === 'object');
     this.grow(Infinity);
     return value;
   }
@@ -151,6 +159,8 @@ export class StateBuilder implements PartBuilder {
   #copy(container: object, kind: ContainerKind, nesting: Nesting): object {
     const copySlot = (key: unknown, value: unknown): unknown => {
       this.grow(slotBytes);
+      if ((this.#valueCount += 1) > this.#valuesMax)
+        this.reject(`the whole has more than ${this.#valuesMax} values`);
       return this.buildSlot(key, value, absent, nesting);
     };
     this.grow(containerBytes);
@@ -190,14 +200,6 @@ export class StateBuilder implements PartBuilder {
     this.#keys.pop();
     return value;
   }
-}
-
-function describeStep(container: object, key: unknown): string {
-  const kind = dataKind(container);
-  if (kind === 'array') return `[${String(key)}]`;
-  if (kind === 'set') return '.values()';
-  if (kind !== 'map') return `.${String(key)}`;
-  return key === keySlot ? '.keys()' : `.get(${typeof key === 'string' ? JSON.stringify(key) : typeof key})`;
 }
 
 function describeOpaque(value: object): string {

@@ -9,6 +9,7 @@ import type { Messages, Protocol } from '../contract/protocol.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { Topic } from '../contract/topic.ts';
 import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
+import { isDataInstance } from '../values/value-rule.ts';
 import { configError } from '../errors.ts';
 import { upgradeHint } from '../options/upgrade-steps.ts';
 import type { Logger } from '../runtime/logger.ts';
@@ -83,7 +84,7 @@ export abstract class BaseContext implements DurableBaseContext<Messages, unknow
   }
 
   copy<T>(value: T): T {
-    return plainCopy(value);
+    return plainCopy(value, (one) => (isDataInstance(one) ? { ...one } : one));
   }
 
   publish<T>(topic: Topic<unknown, T>, value: T): void {

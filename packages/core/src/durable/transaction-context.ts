@@ -90,10 +90,6 @@ export class TransactionContext
     this.#transaction.draft.state = state;
   }
 
-  override copy<T>(value: T): T {
-    return plainCopy(value, (one) => this.#transaction.draft.payload?.fieldsOf(one) ?? one);
-  }
-
   record(event: unknown): void {
     this.#transaction.record(event);
   }

@@ -9,7 +9,6 @@ import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Method } from '../contract/method.ts';
 import type { Answer, ReplySink, Stage, Withdrawal } from '../contract/reply.ts';
-import { copyIfContainsBytes } from '../values/snapshot.ts';
 import { conform } from '../contract/standard-schema.ts';
 import type { PendingWork } from '../kernel/pending-work.ts';
 import type { OpenRequest, Run } from '../kernel/run.ts';
@@ -40,7 +39,7 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
   stage: Stage = 'queued';
   withdrawn: Withdrawal | undefined = undefined;
   closed = false;
-  copiesBytes = false;
+  loopback: ReplySink['loopback'] = undefined;
   isLongPoll = false;
   ticket: ReplySink['ticket'] = undefined;
   generatedKey: ReplySink['generatedKey'] = undefined;
@@ -90,7 +89,12 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
   }
 
   resolve(result: unknown): void {
-    const value = this.copiesBytes ? copyIfContainsBytes(result) : result;
+    let value = result;
+    try {
+      if (this.loopback !== undefined && !this.closed) value = this.loopback.value(result);
+    } catch (error) {
+      return this.reject(error as ActorError);
+    }
     const { reply } = this.method;
     if (reply === undefined || this.closed) {
       this.fulfilWith(value);
@@ -109,8 +113,9 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
     else this.resolvePromise(value);
   }
 
-  reject(error: ActorError): void {
+  reject(given: ActorError): void {
     if (!this.close()) return;
+    const error = this.loopback?.error(given) ?? given;
     this.kernel.meter?.recordAskFailure(this, error.code);
     this.onAnswer?.({ error });
     // An ask that never left its queue may have been rejected as it was sent. A caller that retries without a pause

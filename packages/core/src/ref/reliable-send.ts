@@ -13,7 +13,7 @@ import type { SendTarget } from '../kernel/run.ts';
 import { Method } from '../contract/method.ts';
 import type { ReliableOptions } from '../contract/ref.ts';
 import { type GeneratedKey, stepKeyTimeoutMs } from '../contract/reply.ts';
-import { copyIfContainsBytes } from '../values/snapshot.ts';
+import { withOwnBytes } from '../values/copies.ts';
 import { mayFareBetter, overloadBackoffMs, pauseUnlessStopped, waitBeforeRetry } from './retry.ts';
 import { startStopwatch } from './stopwatch.ts';
 import type { Runtime } from '../runtime/runtime.ts';
@@ -103,7 +103,7 @@ async function sendWithRetries(
   const isAsk = method.kind === 'ask';
   const key = isAsk ? reliableAskKey(given) : given;
   // A retry must send the same bytes, even if the sender has reused its buffer.
-  const payload = copyIfContainsBytes(original);
+  const payload = withOwnBytes(original);
   const caller = kernel.caller();
   const { self: sender, headers } = caller ?? {};
   const lease = options?.[leaseOption];

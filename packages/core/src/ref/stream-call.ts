@@ -9,7 +9,6 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { Run } from '../kernel/run.ts';
 import type { Method } from '../contract/method.ts';
 import type { Answer, Stage, StreamSink, Withdrawal } from '../contract/reply.ts';
-import { copyIfContainsBytes } from '../values/snapshot.ts';
 import { conform } from '../contract/standard-schema.ts';
 
 export interface StreamCallOptions {
@@ -42,7 +41,7 @@ export class StreamCall implements StreamSink, Pending {
   stage: Stage = 'queued';
   withdrawn: Withdrawal | undefined;
   closed = false;
-  copiesBytes = false;
+  loopback: StreamSink['loopback'] = undefined;
   credit: number;
   onAbort: ((reason: unknown) => void) | undefined;
   onCredit: ((added: number) => void) | undefined;
@@ -78,7 +77,12 @@ export class StreamCall implements StreamSink, Pending {
 
   next(produced: unknown): void {
     if (this.closed) return;
-    const given = this.copiesBytes ? copyIfContainsBytes(produced) : produced;
+    let given = produced;
+    try {
+      if (this.loopback !== undefined) given = this.loopback.value(produced);
+    } catch (error) {
+      return this.#fail(error as ActorError);
+    }
     const { method, recipient } = this.#options;
     const checked = method.reply === undefined ? { value: given } : conform(method.reply, given);
     if (checked.why !== undefined) {
@@ -110,7 +114,7 @@ export class StreamCall implements StreamSink, Pending {
   }
 
   reject(error: ActorError): void {
-    this.#close({ error });
+    this.#close({ error: this.loopback?.error(error) ?? error });
   }
 
   /** Called by the timing wheel when the deadline has passed. */

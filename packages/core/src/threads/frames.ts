@@ -13,6 +13,8 @@ import {
   UnreadablePayload,
 } from './payload.ts';
 import { messageOf } from '../thrown.ts';
+import { rejectionError } from '../values/error-parts.ts';
+import { ValueRejection } from '../values/value-rule.ts';
 
 type Fixups = readonly PlaceholderFixup[] | undefined;
 
@@ -183,6 +185,7 @@ export function* splitIntoFrames<Frame extends readonly unknown[]>(batch: Batch)
 }
 
 export function notSerializableError(cause: unknown): ActorError {
+  if (cause instanceof ValueRejection) return rejectionError(cause, 'payload', 'sent to another thread');
   const text = messageOf(cause);
   // V8's error message for a function that can't be cloned contains the function's whole source, so it is
   // replaced with a short one.

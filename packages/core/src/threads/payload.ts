@@ -2,14 +2,16 @@
 // Buffers keep their type, a small view of a large buffer copies only its own bytes, and memory marked by
 // `move` is transferred.
 
-import { classSurvivesStructuredClone, isSharedArrayBuffer, copyViewBytes } from '../values/cloning.ts';
 import type { Headers } from '../contract/envelope.ts';
-import { type ErrorData, errorFrom, serializeErrorWithAllCauses } from '../values/error-data.ts';
-import { wouldLoseFieldData } from '../values/hidden-content.ts';
-import { objectKind, usesToJson } from '../values/object-kind.ts';
 import type { ActorRef } from '../contract/ref.ts';
-import { consumeMoveMark } from '../values/move.ts';
-import { isError } from '../thrown.ts';
+import { isError, stackOf } from '../thrown.ts';
+import { copySpecial } from '../values/copies.ts';
+import { convertError, errorFromParts, type ErrorParts } from '../values/error-parts.ts';
+import { type ErrorData, errorFrom, serializeErrorWithAllCauses } from '../values/error-data.ts';
+import { copyLeaf } from '../values/leaves.ts';
+import { consumeMoveMark, isMarkedToMove } from '../values/move.ts';
+import { typeTag } from '../values/object-kind.ts';
+import { convertValue, type SpecialKind, type ValueFormat, valueLimits } from '../values/value-rule.ts';
 
 /** The serialized form of a ref. */
 export interface RefData {
@@ -29,7 +31,11 @@ export interface PackedError {
  * cloned. Cloning preserves object identity within a message, so the receiver finds the placeholder by
  * identity.
  */
-export type PlaceholderFixup = readonly [place: object, kind: 'ref' | 'error' | 'buffer', data?: unknown];
+export type PlaceholderFixup = readonly [
+  place: object,
+  kind: 'ref' | 'error' | 'logged-error' | 'buffer',
+  data?: unknown,
+];
 
 export interface PackedPayload {
   readonly value: unknown;
@@ -43,12 +49,36 @@ export interface PackedPayload {
  */
 const alwaysCopiedMaxBytes = 65_536;
 
-const estimateBytes = (primitive: unknown): number => (typeof primitive === 'string' ? primitive.length : 8);
+/** No frame limits a message to a thread, and memory of any size can be moved or shared. */
+const threadLimits = { ...valueLimits, bytesMax: Infinity };
+
+const isSharedMemory = (value: object): boolean => typeTag(value) === 'SharedArrayBuffer';
+
+const snapshotFormat: ValueFormat = {
+  encode(value, kind) {
+    const isShared = kind === 'view' && isSharedMemory((value as ArrayBufferView).buffer);
+    const isKept =
+      isShared || ((kind === 'view' || kind === 'array-buffer') && isMarkedToMove(value as object));
+    return isKept ? value : copySpecial(value, kind);
+  },
+  // An error is converted when it is packed, so that its stack trace arrives too.
+  passes: (value) => isSharedMemory(value) || isError(value),
+};
+
+/** Returns a copy of a payload that waits for a thread. Shared memory and bytes marked by `move` are not copied. */
+export function snapshotForThread(payload: unknown): unknown {
+  if (typeof payload !== 'object') return payload;
+  try {
+    return convertValue(payload, snapshotFormat, threadLimits);
+  } catch {
+    // Packing the payload fails too, and reports this to the sender.
+    return payload;
+  }
+}
 
 /**
- * A stand-in for a payload whose getter threw while the payload was being prepared for another thread. It
- * deliberately contains a function, which can't be cloned, so that the send fails like that of any other
- * uncloneable payload.
+ * A stand-in for a payload that can't be sent to another thread. It deliberately contains a function, which
+ * can't be cloned, so that posting its frame fails.
  */
 export class UnreadablePayload {
   readonly error: unknown;
@@ -59,11 +89,57 @@ export class UnreadablePayload {
   }
 }
 
+/** The format of one payload, which collects what has to travel beside it. */
+class ThreadFormat implements ValueFormat {
+  fixups: PlaceholderFixup[] | undefined;
+  transferList: ArrayBuffer[] | undefined;
+  readonly passes = isSharedMemory;
+  readonly convertError = convertError;
+  readonly #serializeRef: (ref: ActorRef) => RefData;
+
+  constructor(toData: (ref: ActorRef) => RefData) {
+    this.#serializeRef = toData;
+  }
+
+  encode(value: unknown, kind: SpecialKind): unknown {
+    if (kind === 'ref') return this.addFixup({}, 'ref', this.#serializeRef(value as ActorRef));
+    if (kind === 'view') return this.#packView(value as ArrayBufferView);
+    if (kind === 'error') {
+      const { original, ...parts } = value as ErrorParts;
+      return this.addFixup(parts, 'error', stackOf(original));
+    }
+    if (kind !== 'array-buffer') return copySpecial(value, kind);
+    if (consumeMoveMark(value as ArrayBuffer)) this.#transfer(value as ArrayBuffer);
+    return value;
+  }
+
+  addFixup(placeholder: object, kind: PlaceholderFixup[1], data?: unknown): object {
+    (this.fixups ??= []).push([placeholder, kind, data]);
+    return placeholder;
+  }
+
+  #transfer(memory: ArrayBuffer): void {
+    if (memory.byteLength > alwaysCopiedMaxBytes && this.transferList?.includes(memory) !== true)
+      (this.transferList ??= []).push(memory);
+  }
+
+  #packView(view: ArrayBufferView): object {
+    const { buffer, byteLength } = view;
+    const isShared = isSharedMemory(buffer);
+    const coversMostOfBuffer = 2 * byteLength >= buffer.byteLength;
+    if (consumeMoveMark(view) && coversMostOfBuffer && !isShared) this.#transfer(buffer as ArrayBuffer);
+    // Cloning a view copies its whole buffer, so a small view is copied out first.
+    const own = coversMostOfBuffer || isShared ? view : (copyLeaf(view) as ArrayBufferView);
+    if (!Buffer.isBuffer(view)) return own;
+    return this.addFixup(new Uint8Array(own.buffer, own.byteOffset, byteLength), 'buffer');
+  }
+}
+
 /** Packs the payloads of one batch. */
 export class PayloadPacker {
   /** The buffers to transfer with the batch. */
   buffersToTransfer: ArrayBuffer[] = [];
-  /** The approximate size of the last payload, in bytes. */
+  /** The length of the last payload, if that is a string. */
   lastPayloadBytes = 0;
   /**
    * True if the last payload must be posted immediately instead of waiting in a batch. That is the case if
@@ -72,40 +148,41 @@ export class PayloadPacker {
   needsFlush = false;
   /** Serializes a ref for the other thread. */
   readonly serializeRef: (ref: ActorRef) => RefData;
-  #isPackingLogFields = false;
-  // The buffers to transfer with the payload that is being packed. The next three fields also describe that
-  // payload.
-  #transferList: ArrayBuffer[] | undefined;
-  #estimatedBytes = 0;
-  #fixups: PlaceholderFixup[] | undefined;
-  /** The containers that were already visited, so that cyclic payloads terminate. */
-  #visitedContainers: Map<object, unknown> | undefined;
 
   constructor(toData: (ref: ActorRef) => RefData = serializeRef) {
     this.serializeRef = toData;
   }
 
-  /**
-   * Prepares a payload for cloning. It never throws: if reading the payload throws, the result is a value
-   * that can't be cloned.
-   */
+  /** Prepares a payload for cloning. It never throws: for a rejected payload, the result is a value that can't be cloned. */
   pack(value: unknown): PackedPayload {
-    if (typeof value === 'object' && value !== null) return this.#pack(value);
-    this.needsFlush = typeof value === 'function' || typeof value === 'symbol';
-    this.lastPayloadBytes = estimateBytes(value);
-    return { value, changes: undefined };
+    if (
+      value === null ||
+      (typeof value !== 'object' && typeof value !== 'function' && typeof value !== 'symbol')
+    ) {
+      this.needsFlush = false;
+      this.lastPayloadBytes = typeof value === 'string' ? value.length : 0;
+      return { value, changes: undefined };
+    }
+    return this.#packWith((format) => convertValue(value, format, threadLimits));
   }
 
   /**
-   * Like `pack`, but for the fields of a log line. An object whose data is all private becomes an empty
-   * object instead of failing, so that the line keeps its other fields.
+   * Like `pack`, but for the fields of a log line. A field that the rule for values rejects is cloned as far as
+   * possible, so that the line keeps its other fields.
    */
   packForLog(fields: object): PackedPayload {
-    const wasLenient = this.#isPackingLogFields;
-    this.#isPackingLogFields = true;
-    const packed = this.#pack(fields);
-    this.#isPackingLogFields = wasLenient;
-    return packed;
+    const packField = (field: unknown, format: ThreadFormat): unknown => {
+      // The logger needs the stack trace, even if the error has a `toJSON`.
+      if (isError(field)) return format.addFixup({}, 'logged-error', packError(field));
+      try {
+        return convertValue(field, format);
+      } catch {
+        return structuredClone(field);
+      }
+    };
+    return this.#packWith((format) =>
+      Object.fromEntries(Object.entries(fields).map(([key, field]) => [key, packField(field, format)])),
+    );
   }
 
   /**
@@ -123,158 +200,18 @@ export class PayloadPacker {
     }
   }
 
-  #pack(value: object): PackedPayload {
-    // Packing a payload runs its getters, and a getter can send a message, which calls this method again. The
-    // state of the outer call is therefore saved here and restored afterwards.
-    const [moved, bytes, changes, seen] = [
-      this.#transferList,
-      this.#estimatedBytes,
-      this.#fixups,
-      this.#visitedContainers,
-    ];
-    this.#transferList = this.#fixups = this.#visitedContainers = undefined;
-    this.#estimatedBytes = 0;
+  /** Sets this packer's fields last, because a getter can send a message, which packs another payload. */
+  #packWith(convert: (format: ThreadFormat) => unknown): PackedPayload {
+    const format = new ThreadFormat(this.serializeRef);
     try {
-      const packed = this.#packObject(value);
-      this.buffersToTransfer = this.#transferList ?? this.buffersToTransfer;
-      return { value: packed, changes: this.#fixups };
+      const value = convert(format);
+      this.buffersToTransfer = format.transferList ?? this.buffersToTransfer;
+      return { value, changes: format.fixups };
     } catch (error) {
       return { value: new UnreadablePayload(error), changes: undefined };
     } finally {
       this.needsFlush = true;
-      this.lastPayloadBytes = this.#estimatedBytes;
-      this.#transferList = moved;
-      this.#estimatedBytes = bytes;
-      this.#fixups = changes;
-      this.#visitedContainers = seen;
     }
-  }
-
-  #packValue(value: unknown): unknown {
-    if (typeof value === 'object' && value !== null) return this.#packObject(value);
-    this.#addEstimatedSize(value);
-    return value;
-  }
-
-  #addEstimatedSize(value: unknown): void {
-    this.#estimatedBytes += estimateBytes(value);
-  }
-
-  #packObject(value: object): unknown {
-    const kind = objectKind(value);
-    if (kind === 'view') return this.#packView(value as ArrayBufferView);
-    if (kind === 'array-buffer') return this.#packArrayBuffer(value as ArrayBuffer);
-    if (kind === 'ref') return this.#addFixup({}, 'ref', this.serializeRef(value as ActorRef));
-    if (kind === 'other' && classSurvivesStructuredClone(value)) return value;
-    // In a log line, an error's `toJSON` is ignored, because the logger needs the stack trace.
-    if (usesToJson(value, kind) && !(this.#isPackingLogFields && kind === 'error')) {
-      const json = value.toJSON();
-      if (json !== value) return this.#packValue(json);
-    }
-    if (kind === 'error') return this.#addFixup({}, 'error', packError(value));
-    if (this.#visitedContainers?.has(value) === true) return this.#visitedContainers.get(value);
-    if (kind === 'array') return this.#packArray(value as unknown[]);
-    if (kind === 'map' || kind === 'set') return this.#packCollection(value as Set<unknown>);
-    return kind === 'other' && wouldLoseFieldData(value)
-      ? this.#rejectObjectWithPrivateData(value)
-      : this.#packRecord(value);
-  }
-
-  /**
-   * Throws for an object whose data is all private, because it would arrive empty. Messages between nodes
-   * follow the same rule. For a log line, it returns an empty object instead.
-   */
-  #rejectObjectWithPrivateData(value: object): unknown {
-    if (this.#isPackingLogFields) return {};
-    throw new TypeError(
-      `this ${value.constructor.name} keeps its content private; send plain data instead, or give the class a toJSON()`,
-    );
-  }
-
-  #addFixup(placeholder: object, kind: PlaceholderFixup[1], data?: unknown): object {
-    (this.#fixups ??= []).push([placeholder, kind, data]);
-    return placeholder;
-  }
-
-  #markVisited(value: object): void {
-    (this.#visitedContainers ??= new Map()).set(value, value);
-  }
-
-  #finishContainer(value: object, copy: object | undefined): object {
-    if (copy !== undefined) this.#visitedContainers?.set(value, copy);
-    return copy ?? value;
-  }
-
-  #packArray(values: readonly unknown[]): object {
-    let copy: unknown[] | undefined;
-    let isVisited = false;
-    for (let at = 0; at < values.length; at += 1) {
-      const value = values[at];
-      if (typeof value !== 'object' || value === null) {
-        this.#addEstimatedSize(value);
-        continue;
-      }
-      if (!isVisited) this.#markVisited(values);
-      isVisited = true;
-      const packed = this.#packObject(value);
-      if (packed !== value) (copy ??= [...values])[at] = packed;
-    }
-    return this.#finishContainer(values, copy);
-  }
-
-  #packRecord(record: object): object {
-    let copy: Record<string, unknown> | undefined;
-    let isVisited = false;
-    for (const key of Object.keys(record)) {
-      const value = (record as Record<string, unknown>)[key];
-      if (typeof value !== 'object' || value === null) {
-        this.#addEstimatedSize(value);
-        continue;
-      }
-      if (!isVisited) this.#markVisited(record);
-      isVisited = true;
-      const packed = this.#packObject(value);
-      if (packed !== value) (copy ??= { ...record })[key] = packed;
-    }
-    return this.#finishContainer(record, copy);
-  }
-
-  #packCollection(all: ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>): object {
-    this.#markVisited(all);
-    if (objectKind(all) === 'map') {
-      const map = all as ReadonlyMap<unknown, unknown>;
-      const entries = [...map].map(([key, value]) => [this.#packValue(key), this.#packValue(value)] as const);
-      const isSame = entries.every(([key, value]) => map.has(key) && map.get(key) === value);
-      return this.#finishContainer(all, isSame ? undefined : new Map(entries));
-    }
-    const values = [...all.keys()].map((value) => this.#packValue(value));
-    return this.#finishContainer(all, values.every((value) => all.has(value)) ? undefined : new Set(values));
-  }
-
-  #packArrayBuffer(memory: ArrayBuffer): ArrayBuffer {
-    this.#estimatedBytes += memory.byteLength;
-    if (consumeMoveMark(memory) && memory.byteLength > alwaysCopiedMaxBytes) this.#transfer(memory);
-    return memory;
-  }
-
-  #transfer(memory: ArrayBuffer): void {
-    this.#transferList ??= [];
-    if (!this.#transferList.includes(memory)) this.#transferList.push(memory);
-  }
-
-  #packView(view: ArrayBufferView): ArrayBufferView {
-    const { buffer, byteLength } = view;
-    this.#estimatedBytes += byteLength;
-    const coversMostOfBuffer = 2 * byteLength >= buffer.byteLength;
-    const transfers = consumeMoveMark(view) && coversMostOfBuffer && buffer.byteLength > alwaysCopiedMaxBytes;
-    if (transfers && !isSharedArrayBuffer(buffer)) this.#transfer(buffer as ArrayBuffer);
-    // Cloning a view copies its whole buffer, so a small view is copied out first.
-    const isWhole = coversMostOfBuffer || isSharedArrayBuffer(buffer);
-    if (Buffer.isBuffer(view)) {
-      const bytes = isWhole ? new Uint8Array(buffer, view.byteOffset, byteLength) : new Uint8Array(view);
-      return this.#addFixup(bytes, 'buffer') as Uint8Array;
-    }
-    return isWhole ? view : copyViewBytes(view);
   }
 }
 
@@ -292,8 +229,13 @@ export function unpack(
   const replacements = new Map<unknown, unknown>();
   for (const [placeholder, kind, data] of changes) {
     if (kind === 'ref') replacements.set(placeholder, refOf(data as RefData));
-    else if (kind === 'error') replacements.set(placeholder, unpackError(data as PackedError));
-    else replacements.set(placeholder, toBuffer(placeholder as Uint8Array));
+    else if (kind === 'logged-error') replacements.set(placeholder, unpackError(data as PackedError));
+    else if (kind === 'buffer') replacements.set(placeholder, toBuffer(placeholder as Uint8Array));
+    else {
+      // The fixups of an error's parts precede its own.
+      const error = errorFromParts(applyReplacements(placeholder, replacements) as ErrorParts);
+      replacements.set(placeholder, Object.assign(error, { stack: data }));
+    }
   }
   return applyReplacements(value, replacements);
 }

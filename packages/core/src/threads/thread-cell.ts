@@ -19,8 +19,8 @@ import type { CellInit } from '../cell/lifecycle.ts';
 import { Mailbox } from '../cell/mailbox.ts';
 import { RefHandle } from '../ref/ref-handle.ts';
 import { sendThroughInterceptors } from './thread-interceptors.ts';
-import { PayloadPacker, type RefData, serializeRef } from './payload.ts';
-import { withSnapshot } from '../contract/envelope-copy.ts';
+import { PayloadPacker, snapshotForThread, type RefData, serializeRef } from './payload.ts';
+import { withPayload } from '../contract/envelope-copy.ts';
 import { isPermanentStartError, type LinkOptions, type ThreadOwner, ThreadLink } from './thread-link.ts';
 
 /**
@@ -106,7 +106,7 @@ export class ThreadCell extends Cell implements ThreadOwner {
   override send(original: Envelope): SendResult {
     // The payload is copied now, because the sender could change it before it reaches the thread. The message
     // may wait in the mailbox, or be posted again after a thread is lost.
-    const envelope = withSnapshot(original, 'flatten');
+    const envelope = withPayload(original, snapshotForThread(original.payload));
     const cause = envelope.reply?.cause;
     const asking = this.#link?.lastAskingInvocation;
     const path = cause === undefined || asking === undefined ? undefined : findCallCycle(cause, ...asking);

@@ -51,9 +51,13 @@ export function errorData(error: unknown): ErrorData {
   return serializeError(error, new PlainDataCopier(fieldsMaxBytes), causesMax);
 }
 
+/** Like {@link errorData}, but without the cause. */
+export const errorFields = (error: Error): ErrorData =>
+  serializeError(error, new PlainDataCopier(fieldsMaxBytes), 0);
+
 /**
  * Like {@link errorData}, but the result also includes a cause that is not an error, and the members of an
- * AggregateError. It is used for errors inside a value, and for errors that are passed between threads.
+ * AggregateError. It is used for errors that a handler in another thread throws.
  */
 export function serializeErrorWithAllCauses(error: unknown, causesLeft: number = causesMax): ErrorData {
   const data = serializeError(error, new PlainDataCopier(fieldsMaxBytes), 0);

@@ -65,10 +65,7 @@ export function hasToJson(value: object): value is { toJSON(key?: string): unkno
   return typeof (value as { toJSON?: unknown }).toJSON === 'function';
 }
 
-/**
- * Returns true if the result of the object's `toJSON` is sent or stored in its place. Every encoder uses this rule.
- * @experimental
- */
+/** Returns true if the result of the object's `toJSON` is sent or stored in its place. */
 export function usesToJson(value: object, kind: ObjectKind): value is { toJSON(key?: string): unknown } {
   if (kind === 'plain' || kind === 'view' || kind === 'ref' || !hasToJson(value)) return false;
   if (kind === 'other') return true;
@@ -91,4 +88,13 @@ const prototypeOf = (value: object): object | null => Object.getPrototypeOf(valu
 function builtInPrototype(value: object): object {
   const prototype = prototypeOf(value);
   return prototype === null || prototypeOf(prototype) === null ? value : builtInPrototype(prototype);
+}
+
+/** Returns the prototype chain up to, but excluding, `Object.prototype`. It is empty for a plain object of any realm. */
+export function prototypesOf(value: object): object[] {
+  const prototypes: object[] = [];
+  let prototype = prototypeOf(value);
+  for (let above; prototype !== null && (above = prototypeOf(prototype)) !== null; prototype = above)
+    prototypes.push(prototype);
+  return prototypes;
 }

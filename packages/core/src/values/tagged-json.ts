@@ -5,21 +5,17 @@
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
 import { fromBase64, toBase64 } from './base64.ts';
-import { causesMax, errorFrom, serializeErrorWithAllCauses } from './error-data.ts';
-import { hidesContent } from './hidden-content.ts';
-import { hasToJson, objectKind, typeTag, usesToJson } from './object-kind.ts';
+import { causesMax, type ErrorData, errorFrom } from './error-data.ts';
+import { convertError, type ErrorParts } from './error-parts.ts';
+import { isBuffer } from './leaves.ts';
+import { typeTag } from './object-kind.ts';
+import { convertValue, type SpecialKind, type ValueFormat } from './value-rule.ts';
+import { encodeTagged } from './wire-value.ts';
 // oxlint-disable-next-line no-restricted-imports -- the public `RefMaker` names this type
 import type { ActorRef } from '../contract/ref.ts';
-import { isError } from '../thrown.ts';
 
 type TaggedValue = Readonly<Record<`$${string}`, unknown>>;
-/**
- * The errors that enclose the value being written. They are tracked to detect an error that is its own cause.
- */
-type EnclosingErrors = Error[];
 
-/** The maximum nesting depth of a value, which is the same as for messages. */
-const depthMax = 64;
 const typedArrayTypes = [
   ...[Int8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array],
   ...[Float32Array, Float64Array, BigInt64Array, BigUint64Array],
@@ -137,12 +133,29 @@ export class TaggedJson {
   }
 }
 
+const taggedFormat: ValueFormat = {
+  encode: encodeSpecial,
+  convertError,
+  escape: (fields) => ({ $object: fields }),
+  omitsUndefinedFields: false,
+  sharesUnchanged: true,
+};
+const omittingFormat: ValueFormat = { ...taggedFormat, omitsUndefinedFields: true };
+
 /**
  * Returns the JSON string that {@link TaggedJson.encode} would encode, and throws the same errors.
+ * @param options - `omitsUndefinedFields` is for data that SQL reads, and for hashes, which such a field doesn't change
  * @experimental
  */
-export function toTaggedJson(value: unknown): string {
-  const text = JSON.stringify(toJsonValue(value, 0, []));
+export function toTaggedJson(
+  value: unknown,
+  options?: {
+    readonly omitsUndefinedFields?: boolean;
+    readonly limits?: { readonly depthMax: number; readonly elementsMax: number; readonly bytesMax?: number };
+  },
+): string {
+  const format = options?.omitsUndefinedFields === true ? omittingFormat : taggedFormat;
+  const text = JSON.stringify(convertValue(value, format, options?.limits));
   // Most values contain no -0, and `includes` rules that out several times faster than the regular
   // expression.
   if (!text.includes('-0"')) return text;
@@ -168,138 +181,37 @@ function decodeBytes(text: string): ArrayBuffer | ArrayBufferView {
     : bytes;
 }
 
-/** Returns the form of a value that is passed to `JSON.stringify`. Plain data is returned unchanged. */
-function toJsonValue(value: unknown, depth: number, enclosing: EnclosingErrors): unknown {
-  if (typeof value === 'object') return value === null ? null : encodeObject(value, depth, enclosing);
+function encodeSpecial(value: unknown, kind: SpecialKind): unknown {
   if (Object.is(value, -0)) return { $number: '-0' };
-  if (typeof value === 'number') return Number.isFinite(value) ? value : { $number: String(value) };
-  if (typeof value === 'bigint') return { $bigint: String(value) };
-  if (value === undefined) return { $undefined: true };
-  if (typeof value === 'function' || typeof value === 'symbol')
-    throw new TypeError(`it ${depth === 0 ? 'is' : 'contains'} a ${typeof value}`);
-  return value;
-}
-
-function encodeObject(value: object, depth: number, enclosing: EnclosingErrors): unknown {
-  if (depth >= depthMax) throw new TypeError(`it nests deeper than ${depthMax}`);
-  const kind = objectKind(value);
-  if (usesToJson(value, kind)) {
-    const json = value.toJSON('');
-    if (json !== value) return toJsonValue(json, depth + 1, enclosing);
-  }
-  switch (kind) {
-    case 'plain':
-      return encodeFields(value, depth, enclosing);
-    case 'array':
-      return encodeArray(value as unknown[], depth, enclosing);
-    case 'view':
-      return encodeView(value as ArrayBufferView);
-    case 'array-buffer':
-      return { $bytes: toBase64(new Uint8Array(value as ArrayBuffer)) + base64SuffixByType.ArrayBuffer };
-    case 'date': {
-      const time = (value as Date).getTime();
-      return { $date: Number.isNaN(time) ? null : new Date(time).toISOString() };
-    }
-    case 'map':
-      return { $map: encodeArray([...(value as Map<unknown, unknown>)], depth, enclosing) };
-    case 'set':
-      return { $set: encodeArray([...(value as Set<unknown>)], depth, enclosing) };
-    case 'regexp':
-      return { $regexp: [(value as RegExp).source, (value as RegExp).flags] };
-    case 'error':
-      return { $error: encodeError(value as Error, depth, enclosing, causesMax) };
-    case 'ref': {
-      const { address, uid, protocolName } = value as ActorRef;
-      return { $ref: [address, uid ?? null, protocolName ?? null] };
-    }
-    case 'other':
-      return encodeInstance(value, depth, enclosing);
-  }
+  if (kind === 'view') return encodeView(value as ArrayBufferView);
+  if (kind === 'array-buffer')
+    return { $bytes: toBase64(new Uint8Array(value as ArrayBuffer)) + base64SuffixByType.ArrayBuffer };
+  if (kind === 'regexp') return { $regexp: [(value as RegExp).source, (value as RegExp).flags] };
+  if (kind === 'error') return { $error: encodeError(value as ErrorParts) };
+  if (kind !== 'ref') return encodeTagged(value, kind);
+  const { address, uid, protocolName } = value as ActorRef;
+  return { $ref: [address, uid ?? null, protocolName ?? null] };
 }
 
 function encodeView(view: ArrayBufferView): TaggedValue {
   const type = typeTag(view);
   const base64 = toBase64(view);
-  if (getNodeBufferClass()?.isBuffer(view) === true) return { $bytes: base64 + base64SuffixByType.Buffer };
+  if (isBuffer(view)) return { $bytes: base64 + base64SuffixByType.Buffer };
   if (type === 'DataView') return { $bytes: base64 + base64SuffixByType.DataView };
-  if (type === 'Uint8Array') return { $bytes: base64 };
-  if (typedArrayTypes.some(({ name }) => name === type)) return { [`$${type}`]: base64 };
-  throw new TypeError(`a ${type} is not supported`);
+  return type === 'Uint8Array' ? { $bytes: base64 } : { [`$${type}`]: base64 };
 }
 
-/**
- * Encodes an error as `ErrorData`. A cause, or a member of an AggregateError, that can't be encoded is
- * omitted, so that the rest of the value can still be encoded.
- */
-function encodeError(error: Error, depth: number, enclosing: EnclosingErrors, causesLeft: number): object {
-  if (enclosing.includes(error)) throw new TypeError('it contains itself');
-  const data = encodeFields(serializeErrorWithAllCauses(error, 0), depth, enclosing);
-  const { cause, errors } = error as AggregateError;
-  const encodeCause = (): object =>
-    causesLeft > 0 && isError(cause) && !usesToJson(cause, 'error')
-      ? { cause: encodeError(cause, depth + 1, enclosing, causesLeft - 1) }
-      : { causeValue: toJsonValue(cause, depth + 1, enclosing) };
-  const encodeMember = (member: unknown): object =>
-    encodeOrEmptyObject(() => ({ value: toJsonValue(member, depth + 2, enclosing) }));
-  const isAggregate = error instanceof AggregateError || error.name === 'AggregateError';
-  enclosing.push(error);
-  try {
-    return {
-      ...data,
-      ...(cause !== undefined && encodeOrEmptyObject(encodeCause)),
-      ...(isAggregate && Array.isArray(errors) && { errors: errors.map(encodeMember) }),
-    };
-  } finally {
-    enclosing.pop();
-  }
-}
-
-function encodeOrEmptyObject(write: () => object): object {
-  try {
-    return write();
-  } catch {
-    return {};
-  }
-}
-
-/** Encodes a class instance as a plain object with its public fields. */
-function encodeInstance(value: object, depth: number, enclosing: EnclosingErrors): unknown {
-  if (hidesContent(value)) throw new TypeError('its data is private');
-  return encodeFields({ ...value }, depth, enclosing);
-}
-
-function encodeArray(
-  values: readonly unknown[],
-  depth: number,
-  enclosing: EnclosingErrors,
-): readonly unknown[] {
-  // An array with a `toJSON` method is copied, because `JSON.stringify` would call that method.
-  let copy = hasToJson(values) ? [...values] : undefined;
-  for (let at = 0; at < values.length; at += 1) {
-    const part = toJsonValue(values[at], depth + 1, enclosing);
-    if (part !== values[at] || !(at in values)) (copy ??= [...values])[at] = part;
-  }
-  return copy ?? values;
-}
-
-function encodeFields(value: object, depth: number, enclosing: EnclosingErrors): object {
-  let copy: object | undefined;
-  let count = 0;
-  let lastKey = '';
-  for (const key of Object.keys(value)) {
-    const before = (value as Readonly<Record<string, unknown>>)[key];
-    // Fields whose value is undefined are omitted.
-    if (before === undefined) continue;
-    count += 1;
-    lastKey = key;
-    const part = toJsonValue(before, depth + 1, enclosing);
-    if (part !== before) Object.defineProperty((copy ??= { ...value }), key, { value: part });
-  }
-  // If the object has a non-enumerable `toJSON`, it is copied without that method, which `JSON.stringify`
-  // would otherwise call.
-  const plain = copy ?? (hasToJson(value) ? { ...value } : value);
-  const looksLikeTag = count === 1 && lastKey.startsWith('$');
-  return looksLikeTag ? { $object: plain } : plain;
+/** Returns `ErrorData`. A cause that is an error needs no tag, unless the chain is longer than a reader follows. */
+function encodeError({ data, cause, errors }: ErrorParts): ErrorData {
+  const inner = (cause as { readonly $error?: ErrorData } | null | undefined)?.$error;
+  const chainLength = (one: ErrorData | undefined): number => (one ? 1 + chainLength(one.cause) : 0);
+  const isInline =
+    inner !== undefined && Object.keys(cause as object).length === 1 && chainLength(inner) <= causesMax;
+  return {
+    ...data,
+    ...(isInline ? { cause: inner } : { causeValue: cause }),
+    ...(errors && { errors: errors.map((value) => ({ value })) }),
+  };
 }
 
 /**

@@ -6,8 +6,9 @@
 
 /* oxlint-disable no-restricted-globals -- this file uses `Date` for values, not to read the clock */
 
-import { refBrand } from './ref-brand.ts';
 import { fromBase64, toBase64 } from './base64.ts';
+import { typeTag } from './object-kind.ts';
+import { convertValue, type SpecialKind, type ValueFormat, ValueRejection } from './value-rule.ts';
 
 /**
  * Encodes a value that JSON can't represent, given its type tag and its content.
@@ -15,55 +16,42 @@ import { fromBase64, toBase64 } from './base64.ts';
  */
 export type Tag = (name: string, content: unknown) => unknown;
 
-const depthMax = 64;
 const wrapInTag: Tag = (name, content) => ({ [name]: content });
 
 const findTag = (keys: readonly string[]): string | undefined =>
   keys.length === 1 && keys[0]?.[0] === '$' ? keys[0] : undefined;
 
+/** Encodes the types that both clients and stores have. */
+export function encodeTagged(value: unknown, kind: SpecialKind, tag: Tag = wrapInTag): unknown {
+  if (kind === 'undefined') return tag('$undefined', true);
+  if (kind === 'number') return value === 0 ? value : tag('$number', String(value));
+  if (kind === 'bigint') return tag('$bigint', String(value));
+  if (kind === 'date') return tag('$date', Date.prototype.toJSON.call(value));
+  if (kind === 'map' || kind === 'set') return tag(`$${kind}`, value);
+  const type = kind === 'error' ? 'Error' : kind === 'ref' ? kind : typeTag(value as object);
+  if (type === 'Uint8Array') return tag('$bytes', toBase64(value as Uint8Array));
+  throw new ValueRejection(`it has the unsupported type ${type}`);
+}
+
 /**
- * Converts a value into a form that can be passed to `JSON.stringify`.
- * @throws TypeError if the value has an unsupported type or is nested too deeply.
+ * Returns the format of a client's values.
  * @experimental
  */
-export function toWire(value: unknown, tag: Tag = wrapInTag, depth = 0): unknown {
-  if (typeof value === 'string' || Number.isFinite(value)) return value;
-  if (depth > depthMax) throw new TypeError('it is nested too deeply');
-  const encodeChild = (part: unknown): unknown => toWire(part, tag, depth + 1);
-  const encodeItems = (): unknown[] => Array.from(value as Iterable<unknown>, encodeChild);
-  const isRef = typeof value === 'object' && value !== null && refBrand in value;
-  // Compare type names instead of using `instanceof`, so that values from other iframes and realms are
-  // recognized.
-  const type = isRef ? 'ref' : Object.prototype.toString.call(value).slice(8, -1);
-  switch (type) {
-    case 'Null':
-    case 'String':
-    case 'Boolean':
-      return value;
-    case 'Number':
-      return tag('$number', String(value));
-    case 'Undefined':
-      return tag('$undefined', true);
-    case 'BigInt':
-      return tag('$bigint', String(value));
-    case 'Date':
-      return tag('$date', (value as Date).toJSON());
-    case 'Uint8Array':
-      return tag('$bytes', toBase64(value as Uint8Array));
-    case 'Array':
-      return encodeItems();
-    case 'Map':
-      return tag('$map', encodeItems());
-    case 'Set':
-      return tag('$set', encodeItems());
-  }
-  const { toJSON } = value as { readonly toJSON?: unknown };
-  if (typeof toJSON === 'function' && type !== 'ref' && type !== 'Error')
-    return encodeChild(toJSON.call(value));
-  if (type !== 'Object') throw new TypeError(`unsupported type ${type}`);
-  const entries = Object.entries(value as object).filter(([, part]) => part !== undefined);
-  const fields = Object.fromEntries(entries.map(([key, part]) => [key, encodeChild(part)]));
-  return findTag(Object.keys(fields)) ? tag('$object', fields) : fields;
+export const wireFormat = (tag: Tag = wrapInTag, omitsUndefinedFields = false): ValueFormat => ({
+  encode: (value, kind) => encodeTagged(value, kind, tag),
+  escape: (fields) => tag('$object', fields),
+  omitsUndefinedFields,
+});
+
+const taggedWireFormat = wireFormat();
+
+/**
+ * Returns a copy of a value in a form that can be passed to `JSON.stringify`.
+ * @throws {@link ValueRejection}
+ * @experimental
+ */
+export function toWire(value: unknown, format: ValueFormat = taggedWireFormat): unknown {
+  return convertValue(value, format);
 }
 
 /**

@@ -6,6 +6,9 @@ import { plainCopy } from '../../src/draft/plain-copy.ts';
 
 class Money {
   cents = 1;
+  format(): string {
+    return `${this.cents} cents`;
+  }
 }
 
 const create = () => ({

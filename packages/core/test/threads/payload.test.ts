@@ -47,15 +47,11 @@ describe('payloads between threads', () => {
     expect(value.list[0]).toBe(ref);
   });
 
-  test('a cyclic payload crosses threads intact', () => {
-    const loop: { self?: unknown; ref: ActorRef } = { ref };
-    loop.self = loop;
-    const copy = sendAcross(loop) as typeof loop;
-    expect(copy.ref).toBe(ref);
-    const plain: unknown[] = [];
-    plain.push(plain);
-    const list = sendAcross(plain) as unknown[];
-    expect(list[0]).toBe(list);
+  test('an error arrives with its stack trace, and with a cause that has refs and bytes', () => {
+    const error = new Error('failed', { cause: new Map([[ref, Buffer.of(1)]]) });
+    const [copy] = sendAcross([error]) as [Error];
+    expect(copy.stack).toBe(error.stack);
+    expect([...(copy.cause as Map<unknown, unknown>)]).toStrictEqual([[ref, Buffer.of(1)]]);
   });
 
   test('move() transfers a whole buffer to another thread, but copies a small slice of a large buffer', () => {

@@ -1,5 +1,4 @@
 import { type Actor, actor, ask, pool, protocol } from '@actor/core';
-import { createHistogram } from 'node:perf_hooks';
 import { expect, test } from 'vitest';
 import { TestSystem } from '../test-system.ts';
 import { SimulatedThreads } from './simulated-threads.ts';
@@ -39,40 +38,31 @@ test('a class instance with a toJSON method arrives in a thread as the result of
       return [...this].join();
     }
   }
-  class Helper {
-    run(): void {
-      this.#step();
-    }
-    #step(): void {}
-  }
   const { world, ref } = start();
-  const arrived = await world.value(ref.ask.echo([new Money(), new Tags(['a', 'b']), new Helper()]));
-  expect(arrived).toEqual([{ currency: 'EUR', cents: 5 }, 'a,b', {}]);
-});
-
-test('objects that Node.js clones natively, such as a CryptoKey, arrive in a thread intact', async () => {
-  const { world, ref } = start();
-  const key = await crypto.subtle.generateKey({ name: 'HMAC', hash: 'SHA-256' }, true, ['sign']);
-  const histogram = createHistogram();
-  histogram.record(7);
-  const arrived = await world.value(ref.ask.echo({ key, histogram }));
-  expect(arrived).toHaveProperty('key.type', 'secret');
-  expect(arrived).toHaveProperty('histogram.max', 7);
+  const arrived = await world.value(ref.ask.echo([new Money(), new Tags(['a', 'b'])]));
+  expect(arrived).toEqual([{ currency: 'EUR', cents: 5 }, 'a,b']);
 });
 
 test("the error for sending a function to a thread doesn't quote the function's source", async () => {
   const { world, ref } = start();
   const { message } = (await world.error(ref.ask.echo({ run: () => 'secret' }))) as Error;
-  expect(message).toContain('it contains a function or a class');
+  expect(message).toContain("payload.run can't be sent to another thread: it is a function");
   expect(message).not.toContain('secret');
 });
 
-test('a Blob or URL keeps its content when sent to a thread, and a Headers object is rejected', async () => {
+test('a thread rejects what another node would, although Node.js can clone it', async () => {
   const { world, ref } = start();
-  expect(await world.value(ref.ask.echo(new Blob(['abc'])))).toHaveProperty('size', 3);
+  const loop: unknown[] = [];
+  loop.push(loop);
+  const cases = [
+    [new Blob(['abc']), 'payload.part'],
+    [new Headers({ a: 'b' }), 'payload.part'],
+    [loop, 'payload.part[0]'],
+  ] as const;
+  for (const [part, path] of cases)
+    expect(await world.error(ref.ask.echo({ part }))).toMatchObject({
+      code: 'ACTOR_NOT_SERIALIZABLE',
+      details: { path },
+    });
   expect(await world.value(ref.ask.echo([new URL('http://127.0.0.1/a')]))).toEqual(['http://127.0.0.1/a']);
-  expect(await world.error(ref.ask.echo({ headers: new Headers({ a: 'b' }) }))).toMatchObject({
-    code: 'ACTOR_NOT_SERIALIZABLE',
-    message: expect.stringContaining('keeps its content private') as string,
-  });
 });

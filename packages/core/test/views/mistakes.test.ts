@@ -50,15 +50,11 @@ describe('a view function that breaks a rule fails its readers, and leaves the a
     [
       'returns a nested promise',
       () => ({ user: Promise.resolve(1) }),
-      'not plain data: unsupported type Promise',
+      'not plain data: at user, it is a promise',
     ],
-    ['returns a function', () => ({ format: () => '' }), 'not plain data: unsupported type Function'],
-    [
-      'returns an iterator',
-      ({ state }) => state.map.values(),
-      'not plain data: unsupported type Map Iterator',
-    ],
-    ['returns a cycle', () => cyclic, 'nested too deeply'],
+    ['returns a function', () => ({ format: () => '' }), 'not plain data: at format, it is a function'],
+    ['returns an iterator', ({ state }) => state.map.values(), 'not plain data: it is an instance of'],
+    ['returns a cycle', () => cyclic, 'it contains itself'],
   ])('it %s', async (_, value, why) => {
     const { t, box } = spawn(value);
     const watch = record(live(box).value());

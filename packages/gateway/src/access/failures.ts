@@ -3,7 +3,7 @@
 // which are written for clients, and refusals, which are the errors that a protocol declares.
 
 import { type Failure } from '@actor/client/wire';
-import { isOverloadedError, mayFareBetter, type Tag, toWire } from '@actor/core/internal';
+import { isOverloadedError, mayFareBetter, type ValueFormat, toWire } from '@actor/core/internal';
 import {
   ActorError,
   type ActorErrorCode,
@@ -94,7 +94,7 @@ export function markIfStored<E>(error: E): E {
  * sent to the client. A refusal of another protocol, which the handler did not catch, becomes a generic
  * error.
  */
-export function toFailure(error: unknown, contract?: string, tag?: Tag): Failure {
+export function toFailure(error: unknown, contract?: string, format?: ValueFormat): Failure {
   if (!isActorError(error)) return opaqueFailure;
   const { code, outcome, message, refusal } = error;
   if (error instanceof PublicError) {
@@ -113,7 +113,7 @@ export function toFailure(error: unknown, contract?: string, tag?: Tag): Failure
   if (refusal === undefined || refusal.protocol !== contract) return opaqueFailure;
   const failure = { code, outcome, retryable: false, refusal: refusal.name, ...stored };
   try {
-    return { ...failure, details: toWire(error.details, tag) };
+    return { ...failure, details: toWire(error.details, format) };
   } catch {
     return { ...failure, message: `The details of the refusal "${refusal.name}" can't be sent to a client.` };
   }

@@ -1,6 +1,6 @@
 // Derives the key of a reliable ask, and detects an unsuitable receiver, for both WebSocket and HTTP calls.
 
-import { shortHash, toSortedJson, toWire, withPayloadFingerprint } from '@actor/core/internal';
+import { shortHash, toSortedJson, toWire, wireFormat, withPayloadFingerprint } from '@actor/core/internal';
 import { type ActorError, isActorError } from '@actor/core';
 import type { ValidatedPayload } from './payload.ts';
 
@@ -10,12 +10,15 @@ import type { ValidatedPayload } from './payload.ts';
  */
 export const stallMaxMs = 120_000;
 
+/** An undefined field doesn't change a fingerprint, which is a stored format. */
+const fingerprintFormat = wireFormat(undefined, true);
+
 /**
  * Returns the key with which the receiver compares repeats by what the client sent. The payload that it receives is
  * the schema's output, which may have a default that differs each time.
  */
 export function toAskKey(deduplicationKey: string, { input }: ValidatedPayload): string {
-  const fingerprint = shortHash(toSortedJson([toWire(input)]));
+  const fingerprint = shortHash(toSortedJson([toWire(input, fingerprintFormat)]));
   return withPayloadFingerprint(deduplicationKey, fingerprint);
 }
 

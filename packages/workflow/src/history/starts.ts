@@ -2,7 +2,7 @@
 // second run. This is a stored format.
 
 import { shortHash, toSortedJson } from '@actor/core/internal';
-import { serializedByteLength, type Serialized } from './values.ts';
+import { serializedByteLength, withoutUndefinedFields, type Serialized } from './values.ts';
 
 /** The call that started a run or a batch. */
 export interface StartCall {
@@ -137,8 +137,12 @@ export const withoutResult = (tombstone: Tombstone): Tombstone => ({
   isErased: true,
 });
 
-/** Returns a hash of the inputs that does not depend on the order of their fields. */
-export function hashInputs(inputs: readonly Serialized[]): string {
+/** Returns a hash of the inputs that does not depend on the order of their fields, or on undefined ones. */
+export const hashInputs = (inputs: readonly Serialized[]): string =>
+  hashSerialized(inputs.map((input) => input && withoutUndefinedFields(input)));
+
+/** Like {@link hashInputs}, but an undefined field counts. */
+export function hashSerialized(inputs: readonly Serialized[]): string {
   return shortHash(inputs.map((input) => `${input ? toSortedJson(JSON.parse(input)) : ''}\n`).join(''));
 }
 

@@ -5,7 +5,15 @@
 import { Buffer } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import { ActorError, type ActorSystem, isActorError } from '@actor/core';
-import { type ErrorData, errorData, errorFrom } from '@actor/core/internal';
+import {
+  type ErrorData,
+  errorData,
+  errorFrom,
+  refBrand,
+  upgradeHintFor,
+  type ValueRejection,
+  valueLimits,
+} from '@actor/core/internal';
 import { errorHead, messageOf, reduceError, TaggedJson, toTaggedJson } from '@actor/core/plugin';
 import { FinalError } from '../contract/final-error.ts';
 import type { RunError } from '../contract/status.ts';
@@ -15,6 +23,9 @@ import { WorkflowError } from '../contract/workflow-error.ts';
 export type Serialized = string | undefined;
 
 const valueMaxBytes = 100_000;
+/** Bounds the text that is built before its size is known. */
+const textMaxBytes = 33_554_432;
+const boundedText = { limits: { ...valueLimits, bytesMax: textMaxBytes } };
 const messageMaxChars = 1_000;
 
 export class ValueCodec {
@@ -40,10 +51,13 @@ export class ValueCodec {
     if (value === undefined) return undefined;
     let text: string;
     try {
-      text = toTaggedJson(value);
+      text = toTaggedJson(value, maxBytes <= textMaxBytes ? boundedText : undefined);
     } catch (cause) {
-      const why = `${what} can't be stored: ${messageOf(cause)}. Use plain data.`;
-      throw new ActorError('ACTOR_NOT_SERIALIZABLE', why, { cause });
+      const why = `${what} can't be stored: ${messageOf(cause)}${upgradeHintFor(cause as ValueRejection)}.`;
+      throw new ActorError('ACTOR_NOT_SERIALIZABLE', why, {
+        cause,
+        details: { path: `value${(cause as ValueRejection).path}` },
+      });
     }
     const bytes = serializedByteLength(text);
     if (bytes <= maxBytes) return text;
@@ -57,7 +71,7 @@ export class ValueCodec {
     return serialized.includes('"$') ? this.#json.decode(Buffer.from(serialized)) : JSON.parse(serialized);
   }
 
-  /** Returns true if two serialized values are equal, ignoring the order of fields. */
+  /** Returns true if two serialized values are equal, ignoring the order of fields, and undefined ones. */
   areSame(one: Serialized, other: Serialized): boolean {
     return one === other || isDeepStrictEqual(this.read(normalize(one)), this.read(normalize(other)));
   }
@@ -103,6 +117,17 @@ export function restoreError(data: unknown): Error | undefined {
   return Object.setPrototypeOf(error, FinalError.prototype) as FinalError;
 }
 
+/** The refs of a value that is only encoded again. */
+const detachedJson = new TaggedJson(
+  (address, { uid, protocol }) => ({ [refBrand]: true, address, uid, protocolName: protocol }) as never,
+);
+
+/** Returns the form of a value that is hashed and compared. A repeated call may have an undefined field or lack it. */
+export function withoutUndefinedFields(serialized: string): string {
+  if (!serialized.includes(':{"$undefined":true}')) return serialized;
+  return toTaggedJson(detachedJson.decode(Buffer.from(serialized)), { omitsUndefinedFields: true });
+}
+
 /**
  * Normalizes a value for comparison. A stored input may hold a Buffer as a Uint8Array and -0 as 0, and a
  * repeated start must still match it.
@@ -110,7 +135,9 @@ export function restoreError(data: unknown): Error | undefined {
 function normalize(serialized: Serialized): Serialized {
   const plainBytes = (key: string, value: unknown): unknown =>
     key === '$bytes' && typeof value === 'string' ? value.trimEnd() : value;
-  return serialized === undefined ? undefined : JSON.stringify(JSON.parse(serialized, plainBytes));
+  return serialized === undefined
+    ? undefined
+    : JSON.stringify(JSON.parse(withoutUndefinedFields(serialized), plainBytes));
 }
 
 const truncateMessages = ({ cause, ...data }: ErrorData): ErrorData => ({

@@ -6,7 +6,7 @@ import { getStartedBy, type History } from '../history/history.ts';
 import { isMarker, isStrict } from '../history/keys.ts';
 import type { ReplayInput } from './replay.ts';
 import { type LoggedEntry, allEntriesInOrder } from '../history/retry.ts';
-import { callHashesOf, hashValue } from './sent.ts';
+import { callHashesOf, hashReply } from './sent.ts';
 import { hasSideEffects, stepIdOf, parseStepId } from '../history/step-id.ts';
 
 const toPublicEntry = ({
@@ -41,7 +41,7 @@ export function toRunHistory(id: string, history: History, bounds: HistoryBounds
   const keys = new Set(entries.map(({ message }) => message?.key));
   const replies = history.receipts.flatMap(({ name, key, answer, isReplayed }) =>
     isReplayed === true && answer !== undefined && keys.has(key)
-      ? { name, key, hash: hashValue(answer.value) }
+      ? { name, key, hash: hashReply(answer.value) }
       : [],
   );
   const result: RunHistory = {

@@ -6,13 +6,16 @@ import type { Call } from '../history/calls.ts';
 import type { Receipt } from '../history/receipts.ts';
 import type { CallRecord } from '../history/records.ts';
 import type { Replay, StepRequest } from './replay.ts';
-import { hashInputs } from '../history/starts.ts';
+import { hashInputs, hashSerialized } from '../history/starts.ts';
 import { stepIdOf } from '../history/step-id.ts';
 import type { Serialized } from '../history/values.ts';
 
 type CallHashes = Pick<CallRecord, 'payloadHash' | 'receiverHash'>;
 
 export const hashValue = (value: Serialized): string => hashInputs([value]).slice(0, 11);
+
+/** Hashes a reply exactly, as a node of the previous release hashes what it finds in a history. */
+export const hashReply = (value: Serialized): string => hashSerialized([value]).slice(0, 11);
 
 export const hashCall = ({ to, method, payload }: Call): CallHashes => ({
   payloadHash: hashValue(payload),
@@ -66,7 +69,7 @@ export function findChangedMessage(
   for (const { name, key, hash } of replies) {
     // A key can be used again once its receipt is evicted, so a replay may give several replies under one key.
     const given = replayed.filter((one) => one.name === name && one.key === key);
-    if (given.length > 0 && !given.some(({ answer }) => hashValue(answer?.value) === hash))
+    if (given.length > 0 && !given.some(({ answer }) => hashReply(answer?.value) === hash))
       return describe(name, `answered "${name}" with another reply`);
   }
   return undefined;

@@ -1,13 +1,66 @@
-// Generates the values that every transport and store must preserve. Each value is source code, so a test can build it in any realm, and can
+// Generates the values for every route and store, and models what should arrive. Each value is source code, so a test can build it in any realm, and can
 // build it twice: once to send and overwrite, once to compare.
 
+import assert from 'node:assert/strict';
 import { createContext, runInContext, runInThisContext } from 'node:vm';
 import fc from 'fast-check';
 
 const otherRealm = createContext({ Buffer });
 
-export const inThisRealm = (source: string): unknown => runInThisContext(`(${source})`);
-export const inOtherRealm = (source: string): unknown => runInContext(`(${source})`, otherRealm);
+/** The model of the rule: what arrives in place of each instance that the generator creates. */
+const arrivals = new WeakMap<object, { readonly value: unknown; readonly hasToJson: boolean }>();
+const unsendable = new WeakSet<object>();
+class Dto {}
+class Wrapper {
+  readonly #content: unknown;
+  constructor(content: unknown) {
+    this.#content = content;
+  }
+  toJSON(): unknown {
+    return this.#content;
+  }
+}
+class Money {
+  readonly currency = 'eur';
+  readonly #cents = 500;
+  get cents(): number {
+    return this.#cents;
+  }
+}
+const nest = (levels: number, wrap: (inner: unknown) => object): object =>
+  wrap(levels === 0 ? 0 : nest(levels - 1, wrap));
+const badValues: Record<string, () => object> = {
+  function: () => () => {},
+  symbol: () => [Symbol('s')],
+  promise: () => Promise.resolve(),
+  privateField: () => new Money(),
+  headers: () => new Headers({ a: 'b' }),
+  mapWithField: () => Object.assign(new (class extends Map {})(), { owner: 'ada' }),
+  cycle: () => ((list: unknown[]) => (list.push({ list }), list))([]),
+  sparse: () => Object.assign([], { 10_000_000: 'ada' }),
+  deep: () => nest(70, (inner) => ({ inner })),
+};
+/** These take a route some milliseconds to reject, so they are not part of generated values. */
+export const hugeValues: Record<string, () => object> = {
+  'shared arrays': () => nest(40, (inner) => [inner, inner]),
+};
+const arrivingAs = (instance: object, value: unknown): object => (
+  arrivals.set(instance, { value, hasToJson: 'toJSON' in instance }),
+  instance
+);
+const helpers = {
+  dto: (id: unknown) => arrivingAs(Object.assign(new Dto(), { id }), { id }),
+  json: (content: unknown) => arrivingAs(new Wrapper(content), content),
+  url: () => arrivingAs(new URL('https://shop.example/a'), 'https://shop.example/a'),
+  bad: (name: string) => ((value) => (unsendable.add(value), value))((badValues[name] as () => object)()),
+};
+type Build = (given: typeof helpers) => unknown;
+const asFunction = (source: string): string => `(({ dto, json, url, bad }) => (${source}))`;
+
+export const inThisRealm = (source: string): unknown =>
+  (runInThisContext(asFunction(source)) as Build)(helpers);
+export const inOtherRealm = (source: string): unknown =>
+  (runInContext(asFunction(source), otherRealm) as Build)(helpers);
 
 const characters = [
   'a',
@@ -34,7 +87,7 @@ const key = fc.oneof(
 
 const bytes = fc
   .tuple(
-    fc.constantFrom(0, 8, 64, 9_000),
+    fc.constantFrom(0, 8, 64, 4_200),
     fc.nat(255),
     fc.constantFrom<(array: string) => string>(
       (array) => array,
@@ -56,16 +109,26 @@ const plainLeaf = fc.oneof(
     .map((value) => (Object.is(value, -0) ? '-0' : `${value}`)),
   fc.bigInt().map((value) => `${value}n`),
   fc.date({ noInvalidDate: true }).map((date) => `new Date(${date.getTime()})`),
-  fc.constantFrom('null', 'true', '-0', '2n ** 63n', 'new Date(1.7e12)', 'new Date(1.7e12 + 1)'),
+  fc.constantFrom(
+    'null',
+    'undefined',
+    '[1, , 3]',
+    'true',
+    '-0',
+    '2n ** 63n',
+    'new Date(1.7e12)',
+    'new Date(1.7e12 + 1)',
+  ),
 );
 const instance = fc.constantFrom(
   '/a+/gi',
+  'url()',
   `Object.assign(new TypeError('half \\ud83d', { cause: new Error('why') }), { code: 'E_CUT', limit: 5 })`,
   `new Error('failed', { cause: { status: 503 } })`,
   `new AggregateError([new RangeError('one'), 'two'], 'all failed')`,
 );
 
-/** Returns the source code of a value. No field of an object is `undefined`, because a JSON store omits such a field. */
+/** Returns the source code of a value. */
 const sourceOf = (leaf: fc.Arbitrary<string>): fc.Arbitrary<string> =>
   fc.letrec<{ value: string }>((tie) => {
     const item = fc.oneof(
@@ -80,30 +143,82 @@ const sourceOf = (leaf: fc.Arbitrary<string>): fc.Arbitrary<string> =>
         { maxDepth: 3 },
         leaf,
         list(item).map((items) => `[${items.join()}]`),
-        list(fc.tuple(key, tie('value'))).map((all) => `Object.fromEntries(${pairs(all)})`),
+        list(fc.tuple(key, item)).map((all) => `Object.fromEntries(${pairs(all)})`),
         list(fc.tuple(key, item)).map((all) => `new Map(${pairs(all)})`),
         list(leaf).map((items) => `new Set([${items.join()}])`),
+        fc.oneof(
+          tie('value').map((one) => `dto(${one})`),
+          tie('value').map((one) => `json([${one}])`),
+        ),
       ),
     };
   }).value;
 
+const badLeaf = fc.constantFrom(...Object.keys(badValues).map((name) => `bad('${name}')`));
 export const valueSource = sourceOf(
-  fc.oneof({ weight: 5, arbitrary: plainLeaf }, { weight: 1, arbitrary: instance }),
+  fc.oneof(
+    { weight: 12, arbitrary: plainLeaf },
+    { weight: 2, arbitrary: instance },
+    { weight: 1, arbitrary: badLeaf },
+  ),
 );
-/** The state of an entity can't hold a regular expression or an error. */
-export const stateSource = sourceOf(plainLeaf);
+/** Sources that every run includes. */
+export const fixedSources = [
+  ...Object.keys(badValues).map((name) => `{ part: bad('${name}') }`),
+  '{ email: undefined }',
+  '{ $set: undefined, $inc: 1 }',
+  '{ $set: undefined }',
+  '{ link: url() }',
+  '[dto(new Date(5))]',
+];
 
-/** Returns a form of the value that `deepStrictEqual` compares by type and content, and not by realm. */
-export function toComparable(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  const type = Buffer.isBuffer(value) ? 'Buffer' : Object.prototype.toString.call(value).slice(8, -1);
+/** What a destination can't hold, as docs/reference/payloads.md states it. */
+export interface Destination {
+  readonly holds?: 'state' | 'client';
+  readonly omitsUndefinedFields?: boolean;
+}
+
+/** Returns what should arrive of a value in the form of {@link toComparable}, or `rejected`. */
+export function expectedAt(destination: Destination, value: unknown): unknown {
+  try {
+    return toComparable(value, destination);
+  } catch {
+    return 'rejected';
+  }
+}
+
+/**
+ * Returns a form of the value that `deepStrictEqual` compares by type and content, and not by realm.
+ * @param to - applies the model of the rule for this destination, and throws for a value that it rejects
+ */
+export function toComparable(value: unknown, to?: Destination): unknown {
+  const compare = (part: unknown): unknown => toComparable(part, to);
+  const rejectIf = (isRejected: boolean): void => assert(!isRejected);
+  if (to !== undefined) rejectIf(unsendable.has(value as object));
+  if (typeof value !== 'object' || value === null) return to?.holds === 'client' && value === 0 ? 0 : value;
+  const arrival = arrivals.get(value);
+  if (arrival !== undefined) {
+    rejectIf(to === undefined || (to.holds === 'state' && arrival.hasToJson));
+    return compare(arrival.value);
+  }
+  const isBuffer = Buffer.isBuffer(value) && to?.holds !== 'client';
+  const type = isBuffer ? 'Buffer' : Object.prototype.toString.call(value).slice(8, -1);
   const memory = bytesOf(value);
+  rejectIf(to?.holds === 'client' && memory !== undefined && type !== 'Uint8Array');
+  rejectIf(to?.holds !== undefined && (type === 'RegExp' || type === 'Error'));
   if (memory !== undefined) return [type, Buffer.from(memory).toString('hex')];
   if (type === 'Date') return [type, (value as Date).getTime()];
   if (type === 'RegExp') return [type, (value as RegExp).toString()];
-  if (type !== 'Error') return [type, childrenOf(value).map(toComparable)];
+  if (type === 'Object' && to?.omitsUndefinedFields === true)
+    return [
+      type,
+      Object.entries(value)
+        .filter(([, field]) => field !== undefined)
+        .map(compare),
+    ];
+  if (type !== 'Error') return [type, childrenOf(value).map(compare)];
   const { name, message, cause, errors } = value as AggregateError;
-  return [type, [name, message, cause, errors, Object.entries(value)].map(toComparable)];
+  return [type, [name, message, cause, errors, Object.entries(value)].map(compare)];
 }
 
 /** Overwrites all bytes in the value, like a sender that reuses its buffers. */
@@ -111,6 +226,7 @@ export function overwriteBytes(value: unknown, seen: Set<object> = new Set()): v
   if (typeof value !== 'object' || value === null || seen.has(value)) return;
   seen.add(value);
   const memory = bytesOf(value);
+  if (unsendable.has(value)) return;
   if (memory === undefined) for (const part of childrenOf(value)) overwriteBytes(part, seen);
   else memory.fill(0xee);
 }

@@ -7,7 +7,8 @@ import {
   type Envelope,
   type Recipient,
   type Watcher,
-  withSnapshot,
+  snapshotOf,
+  withPayload,
 } from '@actor/core/internal';
 import { splitAddress } from './remote-recipient.ts';
 
@@ -72,7 +73,7 @@ export class LookupQueue {
       uid,
       isStale: true,
       send: (envelope) =>
-        this.#add({ address, uid, envelope: withSnapshot(envelope, 'keep') })
+        this.#add({ address, uid, envelope: withPayload(envelope, snapshotOf(envelope.payload)) })
           ? 'accepted'
           : this.#reject(address, envelope),
       watch: (watcher) => {

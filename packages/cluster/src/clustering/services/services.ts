@@ -8,13 +8,14 @@ import { DirectorySync, type DirectorySyncOptions } from './directory-sync.ts';
 import { Receptionist } from './receptionist.ts';
 import { Registrations } from './registrations.ts';
 import { type RouterOptions, createRouter } from './router.ts';
-import { Topics } from './topics.ts';
+import { Topics, type TopicsOptions } from './topics.ts';
 
 export interface ServicesOptions {
   readonly system: ActorSystem;
   readonly nodeId: NodeId;
   readonly runtime: Runtime;
   readonly logger: Logger;
+  readonly loopback: TopicsOptions['loopback'];
 }
 
 export class Services {
@@ -28,14 +29,22 @@ export class Services {
   readonly #registrations: Registrations;
   #sync: DirectorySync | undefined;
 
-  constructor({ system, nodeId, runtime, logger }: ServicesOptions) {
+  constructor({ system, nodeId, runtime, logger, loopback }: ServicesOptions) {
     this.#system = system;
     this.#nodeId = nodeId;
     this.#directory = new Directory(system);
     this.#registrations = new Registrations({ system, nodeId, directory: this.#directory });
     const [directory, registrations] = [this.#directory, this.#registrations];
     this.receptionist = new Receptionist(directory, registrations, runtime);
-    this.topics = new Topics({ system, runtime, logger, directory, registrations, sync: () => this.#sync });
+    this.topics = new Topics({
+      system,
+      runtime,
+      logger,
+      loopback,
+      directory,
+      registrations,
+      sync: () => this.#sync,
+    });
   }
 
   router<P extends Protocol>(protocol: P, options: RouterOptions): ActorRef<P> {

@@ -5,6 +5,7 @@
 
 import {
   actor,
+  type ActorError,
   type ActorRef,
   type ActorSystem,
   bounded,
@@ -26,6 +27,7 @@ import {
 } from '@actor/core';
 import { validate } from '@actor/core/internal';
 import { allTopics } from './announcement.ts';
+import type { Loopback } from '../remoting/payload-loopback.ts';
 import type { Directory } from './directory.ts';
 import type { DirectorySync, TopicObserver } from './directory-sync.ts';
 import { toServiceKey } from './offer.ts';
@@ -50,6 +52,7 @@ export interface TopicsOptions {
   readonly system: Pick<ActorSystem, 'spawn' | 'deadLetters'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
+  readonly loopback: Pick<Loopback, 'payload'>;
   readonly directory: Directory;
   readonly registrations: Registrations;
   /**
@@ -101,8 +104,25 @@ export class Topics implements TopicObserver {
     this.hasPublished = true;
     this.#options.sync()?.recordPublish();
     const dispatchers = this.#options.directory.find(name, this.#protocol);
-    const results = dispatchers.map((dispatcher) => dispatcher.tell.publish({ topic: name, value }));
+    const results = dispatchers.map((dispatcher) => {
+      const isLocal = dispatcher.address === this.#dispatcher?.address;
+      const publication = isLocal ? this.#convert({ topic: name, value }) : { topic: name, value };
+      return publication === undefined ? 'dropped' : dispatcher.tell.publish(publication);
+    });
     return results.find((result) => result !== 'accepted') ?? results[0] ?? 'no-route';
+  }
+
+  /** Returns what another node would receive. If no link can carry it, this node's subscribers miss it too. */
+  #convert(publication: Publication): Publication | undefined {
+    try {
+      return this.#options.loopback.payload(publication, 'publish') as Publication;
+    } catch (error) {
+      const { code, message } = error as ActorError;
+      this.#options.logger.warn({ code, topic: publication.topic }, message);
+      for (const subscription of this.#findTopic(publication.topic)?.subscriptions ?? [])
+        subscription.recordMissedValue();
+      return undefined;
+    }
   }
 
   /** Subscribes to a topic. See {@link ClusterManager.subscribe}. */

@@ -62,11 +62,17 @@ function requireReplyFits(bytes: number, limitBytes: number, advice = ''): void 
   throw new ActorError('ACTOR_STORAGE_FULL', why, { details: { bytes, limitBytes, isValueTooLarge: true } });
 }
 
-/** Returns a hash that doesn't depend on the order of the payload's fields. This is a stored format. */
+/** The payload has passed the limits of its route, which may be higher than the defaults. */
+const hashOptions = {
+  omitsUndefinedFields: true,
+  limits: { depthMax: 1_000, elementsMax: Infinity, bytesMax: Infinity },
+};
+
+/** Returns a hash that doesn't depend on the order of the payload's fields, or on undefined ones. This is a stored format. */
 function hashRequest(payload: unknown): string {
   // A string, such as the fingerprint from a gateway, has neither tags nor fields.
   if (typeof payload === 'string') return shortHash(JSON.stringify([payload]));
-  return shortHash(toSortedJson(JSON.parse(toTaggedJson([payload]))));
+  return shortHash(toSortedJson(JSON.parse(toTaggedJson([payload], hashOptions))));
 }
 
 export class StoredReplies {

@@ -25,7 +25,8 @@ import { QueryService } from '../queries/query-service.ts';
 import { decodeJson, encodeJson, type Request } from '../queries/request.ts';
 import type { EntityRouter } from './entity-router.ts';
 import { EntityTypeStore } from './entity-type-store.ts';
-import { createLocalPayloads, type LinkSettings } from './local-payloads.ts';
+import type { Loopback } from '../../clustering/remoting/payload-loopback.ts';
+import { LocalPayloads } from './local-payloads.ts';
 import type { MemoryLimit } from './memory-limit.ts';
 import type { StoreProofOptions } from './store-proof.ts';
 import { createSystemRequestHandlers } from './system-requests.ts';
@@ -36,7 +37,7 @@ import type { EntityTypeConfig } from '../context/entity-options.ts';
 
 export interface EntityHostFactoryOptions
   extends EngineContext, TypeRecordContext, Pick<StoreProofOptions, 'identities' | 'reports'> {
-  readonly link: LinkSettings;
+  readonly loopback: Loopback;
   readonly load?: NodeLoad | undefined;
   readonly router: EntityRouter;
   readonly outbox: OutboxService;
@@ -110,7 +111,7 @@ export class EntityHostFactory {
     typeStore: EntityTypeStore | undefined,
     queries: QueryService,
   ): EntityHost {
-    const { link, load, router, outbox, memoryLimit } = this.#options;
+    const { loopback, load, router, outbox, memoryLimit } = this.#options;
     const { type, config, isInMaintenance } = context;
     const deletions = typeStore && new Deletions({ ...context, typeStore });
     const reminders =
@@ -122,7 +123,7 @@ export class EntityHostFactory {
       reminders,
       deletions,
       memoryLimit,
-      localPayloads: createLocalPayloads({ ...context, link }),
+      localPayloads: new LocalPayloads({ ...context, loopback }),
       meter: config.balanceBy === 'count' ? undefined : load && ((shard) => load.meter(type, shard)),
       shedder: new LoadShedder(context, this.#runOverloads),
       outbox: typeStore && outbox.registerEntityType(context, typeStore.store, typeStore.payloadFormat),

@@ -4,10 +4,12 @@
 import { ActorError, type DeliveryFailure, isActorErrorCode, type Runtime } from '@actor/core';
 import {
   type BridgePort,
+  encodeMessageContent,
   newMessageId,
   parseStoredName,
   type QueuedAsk,
   queuedAskName,
+  messageLimits,
 } from '@actor/core/internal';
 import {
   type MessageContent,
@@ -18,7 +20,7 @@ import {
   taggedJsonSize,
   toTaggedJson,
 } from '@actor/core/plugin';
-import { findProblem, notSerializable, toNotSerializableError } from '../../codec/not-serializable.ts';
+import { notSerializable } from '../../codec/not-serializable.ts';
 import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
 
 /**
@@ -36,11 +38,6 @@ export interface DeadLetterContent extends MessageContent {
 
 export type AnyDeliveryFailure = DeliveryFailure<Readonly<Record<string, unknown>>>;
 
-/**
- * The limits for the payload of an outbox message. The maximum depth is lower than usual, because the payload
- * is nested inside the stored message, and nested again if an `onFailure` message returns it to the sender.
- */
-const payloadLimits = { depthMax: 60, elementsMax: Infinity };
 const encodingPurpose = { root: 'payload', verb: 'stored' } as const;
 const failureMessageMaxLength = 1_000;
 const replyPurpose = { root: 'reply', verb: 'stored' } as const;
@@ -56,18 +53,25 @@ export class MessageCodec {
     this.#json = new TaggedJson(ref);
   }
 
-  /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE if the payload would not arrive unchanged. */
+  /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE */
   encode(content: MessageContent): Uint8Array {
     const { name, payload, headers, onFailure, isNormalized, startOptions, subject, isAwaited } = content;
-    const problem = findProblem(payload, payloadLimits, encodingPurpose);
-    if (problem !== undefined) throw toNotSerializableError(problem, encodingPurpose);
     try {
-      // Undefined fields are omitted. For short strings, `Buffer.from` is four times as fast as a `TextEncoder`.
+      // For short strings, `Buffer.from` is four times as fast as a `TextEncoder`.
       return Buffer.from(
-        toTaggedJson({ name, payload, headers, onFailure, isNormalized, startOptions, subject, isAwaited }),
+        encodeMessageContent({
+          name,
+          payload,
+          headers,
+          onFailure,
+          isNormalized,
+          startOptions,
+          subject,
+          isAwaited,
+        }),
       );
     } catch (error) {
-      throw notSerializable(payload, error, payloadLimits, encodingPurpose);
+      throw notSerializable(payload, error, messageLimits, encodingPurpose);
     }
   }
 
@@ -89,9 +93,13 @@ export class MessageCodec {
    * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE, or ACTOR_STORAGE_FULL if the reply is too large.
    */
   encodeReply(value: unknown): string {
-    const problem = findProblem(value, payloadLimits, replyPurpose);
-    if (problem !== undefined) throw toNotSerializableError(problem, replyPurpose);
-    const encoded = this.#json.encode({ reason: 'replied', value });
+    let encoded: Uint8Array;
+    try {
+      const field = value === undefined ? '' : `,"value":${toTaggedJson(value, { limits: messageLimits })}`;
+      encoded = Buffer.from(`{"reason":"replied"${field}}`);
+    } catch (error) {
+      throw notSerializable(value, error, messageLimits, replyPurpose);
+    }
     const bytes = taggedJsonSize(encoded);
     if (bytes <= queuedReplyMaxBytes) return textDecoder.decode(encoded);
     const why = `The reply exceeds ${queuedReplyMaxBytes} bytes as JSON: it has ${bytes}, so it can't be stored. Return less data.`;

@@ -134,7 +134,7 @@ export class EntityEncoder {
     if (reminders.size === 0 && before?.wake === undefined) return undefined;
     const revision = (before?.revision ?? 0) + 1;
     if (reminders.size === 0) return { revision };
-    const notes = typeStore.payloadFormat.encodeEvent({ event: [...reminders] });
+    const notes = typeStore.payloadFormat.encodePayload([...reminders]);
     return {
       revision,
       wake: summarizeReminders(reminders, { shard: shardOf(this.#id, shards), notes }, runtime.wallMs()),

@@ -1,0 +1,73 @@
+// The part of the rule for values that concerns errors: what arrives of one, and the error that reports a rejection.
+
+import { ActorError } from '../errors.ts';
+import { upgradeHint } from '../options/upgrade-steps.ts';
+import { type ErrorData, errorFields, errorFrom } from './error-data.ts';
+import { ValueRejection, type ValueWalk } from './value-rule.ts';
+
+/** What arrives of an error. `data`, `cause` and `errors` are already in the form that the format gives them. */
+export interface ErrorParts {
+  readonly data: ErrorData;
+  readonly cause: unknown;
+  readonly errors: readonly unknown[] | undefined;
+  readonly original: Error;
+}
+
+/** The errors that are being converted. */
+const enclosingErrors = new Set<Error>();
+
+/**
+ * Returns what arrives of an error. A cause or a member that can't cross is left out, because an error often points to a
+ * socket or a response.
+ * @experimental
+ */
+export function convertError(error: Error, walk: ValueWalk, depth: number): ErrorParts {
+  if (enclosingErrors.has(error)) throw new ValueRejection('it contains itself');
+  const convert = (part: unknown): unknown => walk.convertOrOmit(part, depth);
+  const { cause, errors, name } = error as AggregateError;
+  const hasMembers = (error instanceof AggregateError || name === 'AggregateError') && Array.isArray(errors);
+  const data = convert(errorFields(error)) as ErrorData | undefined;
+  if (data === undefined) throw new ValueRejection('it nests too deeply');
+  enclosingErrors.add(error);
+  try {
+    const members = hasMembers ? Array.from(errors, convert) : undefined;
+    return { data, cause: cause === undefined ? cause : convert(cause), errors: members, original: error };
+  } finally {
+    enclosingErrors.delete(error);
+  }
+}
+
+/**
+ * Rebuilds an error that was part of a value.
+ * @experimental
+ */
+export function errorFromParts({ data, cause, errors }: Omit<ErrorParts, 'original'>): Error {
+  const error = errorFrom(data) ?? new Error(data.message);
+  // Like the constructor, define properties that are not enumerable.
+  const define = (key: string, value: unknown): unknown =>
+    Object.defineProperty(error, key, { value, writable: true, configurable: true, enumerable: false });
+  if (cause !== undefined) define('cause', cause);
+  if (error instanceof AggregateError && Array.isArray(errors)) define('errors', errors);
+  return error;
+}
+
+/**
+ * Returns the error with which a route reports a rejection.
+ * @param root - the name of the whole value, with which the path starts
+ * @experimental
+ */
+export function rejectionError(rejection: ValueRejection, root: string, verb: string): ActorError {
+  const { path, why, cause } = rejection;
+  const message = `${root}${path} can't be ${verb}: ${why}${upgradeHintFor(rejection)}.`;
+  return new ActorError('ACTOR_NOT_SERIALIZABLE', message, {
+    details: { path: root + path },
+    ...(cause !== undefined && { cause }),
+  });
+}
+
+/**
+ * Returns the end of a message about a value that the previous release has accepted, and otherwise an empty string.
+ * @experimental
+ */
+export const upgradeHintFor = ({ isInstance }: ValueRejection): string =>
+  isInstance ? ` (${upgradeHint('payloads')})` : '';
