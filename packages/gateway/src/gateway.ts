@@ -4,7 +4,14 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { NodePart, PartContext } from '@actor/cluster';
-import { ActorError, type CapacityUsage, type Protocol, type Topic, type User } from '@actor/core';
+import {
+  ActorError,
+  type CapacityUsage,
+  type LacksSchema,
+  type Protocol,
+  type Topic,
+  type User,
+} from '@actor/core';
 import { requireText } from '@actor/core/plugin';
 import { type ActorExposure, Exposures, type TopicExposure } from './access/exposures.ts';
 import { toFailure, shuttingDownError, unavailable } from './access/failures.ts';
@@ -58,14 +65,17 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
    * Lets clients send the listed messages of a protocol, or subscribe to a topic and to `<topic>/<key>`.
    * Clients refer to the protocol or topic by its name. If the actor has another schema for a message, that schema
    * receives the output of the exposed one.
-   * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the protocol has no such message, or ACTOR_NAME_TAKEN
-   * if the name is already exposed.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the protocol has no such message, or if a view, a stream or
+   * the topic has no schema. ACTOR_NAME_TAKEN if the name is already exposed.
    * @example
    * web.expose(Cart, { messages: ['add'], to: ({ user }) => carts.get(user.subject) });
    * web.expose(orders, { allow: ({ user, key }) => key === user.subject });
    */
+  expose<T extends Topic<unknown, unknown>>(
+    topic: T & (LacksSchema<T> extends true ? 'A topic needs a schema to be exposed.' : unknown),
+    how: TopicExposure<U>,
+  ): this;
   expose<P extends Protocol>(protocol: P, how: ActorExposure<P, U>): this;
-  expose<T>(topic: Topic<T, unknown>, how: TopicExposure<U>): this;
   expose(what: Protocol | Topic<unknown>, how: unknown): this {
     this.#exposures.add(what, how);
     return this;

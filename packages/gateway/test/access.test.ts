@@ -152,14 +152,6 @@ describe('data sent to clients', () => {
     ]);
   });
 
-  test('a reply without a schema is sent unchanged, and a warning is logged once', async () => {
-    const world = await World.of();
-    const { lobby } = world.client();
-    world.controls.raw = { all: 1 };
-    for (const _ of [1, 2]) expect(await world.settle(lobby.ask.raw())).toEqual({ all: 1 });
-    expect(world.log).toEqual([expect.stringContaining('"raw" has no schema')]);
-  });
-
   test('refs, errors and oversized values are not sent to clients', async () => {
     const world = await World.of();
     const { lobby } = world.client();

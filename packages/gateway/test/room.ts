@@ -6,13 +6,13 @@ const line = z.object({ id: z.number(), by: z.string(), text: z.string() });
 export type Line = z.infer<typeof line>;
 
 export const Room = protocol('room', {
-  say: ask(z.string().min(1), z.number(), refusals<{ tooLoud: { atMost: number } }>()),
+  say: ask(z.string().min(1), z.number(), refusals({ tooLoud: z.object({ atMost: z.number() }) })),
   post: tell(z.string()),
   lines: stream(z.object({ after: z.number() }), line),
   history: ask(undefined, z.array(line)),
   echo: ask(z.unknown(), z.unknown()),
   me: ask(undefined, z.object({ name: z.string() })),
-  raw: ask<void, unknown>(),
+  raw: ask(undefined, z.unknown()),
   wait: ask(z.number(), z.number()),
   fail: ask(),
   secret: ask<void, string>(),

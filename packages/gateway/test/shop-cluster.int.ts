@@ -7,11 +7,12 @@ import { ask, durable, protocol, silentLogger } from '@actor/core';
 import { memoryStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, onTestFinished, vi } from 'vitest';
+import { z } from 'zod';
 import { admin } from '../../ops/src/index.ts';
 import { gateway } from '../src/index.ts';
 import { waitOptions } from './http.int.ts';
 
-const Counter = protocol('counter', { add: ask<void, { count: number; ranOn: string }>() });
+const Counter = protocol('counter', { add: ask(undefined, z.object({ count: z.int(), ranOn: z.string() })) });
 const where = { hosts: 'counters' };
 const names = ['shop-0', 'shop-1', 'shop-2'];
 

@@ -40,7 +40,7 @@ test('a plain HTTP client starts a run, sends it messages and follows it as an e
 
 const Wallet = protocol('wallet', { pay: ask<number, void, { tooLow: { balance: number } }>() });
 const Purchase = protocol('purchase', {
-  run: ask(z.string(), z.object({ sold: z.string() }), refusals<{ soldOut: { left: number } }>()),
+  run: ask(z.string(), z.object({ sold: z.string() }), refusals({ soldOut: z.object({ left: z.int() }) })),
 });
 const failures: Record<string, Error | undefined> = {
   final: Object.assign(new FinalError('hunter2', { code: 'declined' }), { card: 'hunter2' }),

@@ -11,6 +11,7 @@ import {
   type Messages,
   type RefusableOptions,
   type Protocol,
+  protocol,
   reliable,
   type ReliableOptions,
   type TellsAccepting,
@@ -20,6 +21,7 @@ import {
 } from '@actor/core';
 import { optionRules as rules, type OptionRows, optionsError, shown, toTaggedJson } from '@actor/core/plugin';
 import type { InputOf, WaitOptions, WorkflowMessages } from '@actor/workflow';
+import { fieldsSchema } from './fields-schema.ts';
 import { HolderChecks } from './holder-checks.ts';
 import { type HostOptions, randomIdOn, workflowRule } from './hosting.ts';
 import { correctStamp, createStamp } from './input-order.ts';
@@ -201,8 +203,10 @@ export function createRunQueue(name: string, options: Settings): RunQueue<unknow
   const entity = queueEntity(name, options);
   const Queue = entity.protocol;
   const connect = (cluster: ClusterManager) => createHandle(cluster, Queue, options);
+  // The reasons in a status can quote an input or an error, so a gateway's clients don't get them.
+  const status = { ...Queue.messages.status, reply: fieldsSchema<RunQueueStatus>('waiting', 'runId') };
   return {
-    ...Queue,
+    ...protocol(name, { ...Queue.messages, status }),
     connect,
     add: (ctx, input, send) =>
       ctx.outbox(Queue, keyOf(name, input, options)).tell.submit(input, send as never),

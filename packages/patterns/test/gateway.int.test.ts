@@ -67,3 +67,21 @@ test('a client sees the length of a queue', async () => {
   const [runId] = [await queue.add('a'), await queue.add('a')];
   expect(await live(client.ref<typeof Queue>('queue', 'a')).status().get()).toEqual({ waiting: 1, runId });
 });
+
+test('a feed without a schema is not exposed', () => {
+  const web = gateway({ authenticate: () => undefined });
+  expect(() => web.expose(feed<string>('lines'), { messages: ['read'], to: () => undefined })).toThrow(
+    '"lines.read"',
+  );
+});
+
+test('the exposed schemas remove the reasons in the status of a queue, and the fields that a feed has dropped', () => {
+  const parse = ({ reply }: { reply: StandardSchema | undefined }, value: object) =>
+    reply?.['~standard'].validate(value);
+  const status = { waiting: 1, runId: 'a', startError: 'SECRET', unreachable: 'SECRET' };
+  expect(parse(Queue.messages.status, status)).toEqual({ value: { waiting: 1, runId: 'a' } });
+  const { read } = feed('names', { schema: z.object({ name: z.string() }) }).messages;
+  expect(parse(read, { position: 'p', value: { name: 'Ada', hash: 'SECRET' } })).toEqual({
+    value: { position: 'p', value: { name: 'Ada' } },
+  });
+});

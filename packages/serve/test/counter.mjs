@@ -12,7 +12,7 @@ const greeting = process.env.GREETING;
 let notReadyReason;
 
 const anyValue = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
-const Counter = protocol('counter', { add: ask(anyValue, anyValue), total: view() });
+const Counter = protocol('counter', { add: ask(anyValue, anyValue), total: view(undefined, anyValue) });
 const counter = durable(Counter, {
   state: () => ({ total: 0 }),
   views: { total: ({ state }) => state.total },

@@ -13,6 +13,7 @@ declare const handlerPayloadType: unique symbol;
 declare const handlerReplyType: unique symbol;
 declare const refusalsType: unique symbol;
 declare const refusalInputsType: unique symbol;
+declare const hasSchemaType: unique symbol;
 
 /**
  * The refusals (expected errors) that a message declares, as a map from each name to the type of its details
@@ -33,12 +34,40 @@ export interface Refusing<F> {
   readonly refusals?: RefusalSchemas | undefined;
 }
 
-/** Carries the input types of the refusals' schemas, which `refuse` takes. */
+/** Marks refusals that have schemas, and carries the schemas' input types, which `refuse` takes. */
 export interface RefusalInputs<I> {
   readonly [refusalInputsType]: I;
 }
 
-type WithInputs<F, I> = [F, I] extends [I, F] ? F : F & RefusalInputs<I>;
+/**
+ * Records whether the reply or the values of a message or a topic have a schema. `S` is `boolean` if that is unknown, as
+ * in a type that is written by hand. It is the parameter of a method, so that it doesn't affect assignability.
+ */
+export interface SchemaMark<S extends boolean> {
+  [hasSchemaType]?(hasSchema: S): void;
+}
+
+type SendsValues<M> = M extends { readonly kind: 'ask' } ? (void extends ReplyOf<M> ? false : true) : true;
+
+type HasDetailsWithoutSchema<M> =
+  M extends Refusing<infer F>
+    ? F extends RefusalInputs<unknown>
+      ? false
+      : { [K in keyof F]: keyof F[K] extends never ? false : true }[keyof F]
+    : false;
+
+/**
+ * Is true if the type of a message or a topic says that its reply, its values or the details of a refusal have no
+ * schema. A gateway's `expose` doesn't accept it.
+ */
+export type LacksSchema<M> =
+  M extends SchemaMark<infer S>
+    ? boolean extends S
+      ? false
+      : true extends HasDetailsWithoutSchema<M> | (S extends false ? SendsValues<M> : false)
+        ? true
+        : false
+    : false;
 
 /** A message or a protocol with documentation, which a gateway puts into its OpenAPI document. */
 export interface Described {
@@ -61,7 +90,8 @@ export interface TellOptions<P> {
 }
 
 /** The declaration of a message without a reply. The sender passes a `P`, and the handler gets an `HP`. */
-export interface TellSpec<P, F = NoRefusals, HP = P> extends Refusing<F>, Described, TellOptions<unknown> {
+export interface TellSpec<P, F = NoRefusals, HP = P, S extends boolean = boolean>
+  extends Refusing<F>, SchemaMark<S>, Described, TellOptions<unknown> {
   readonly kind: 'tell';
   readonly payload: StandardSchema | undefined;
   readonly [payloadType]?: P;
@@ -72,7 +102,8 @@ export interface TellSpec<P, F = NoRefusals, HP = P> extends Refusing<F>, Descri
  * The declaration of a message with one reply. The caller passes a `P` and gets an `R`. The handler gets an `HP` and
  * returns an `HR`, which differ from those only if a schema has a default or a transform.
  */
-export interface AskSpec<P, R, F = NoRefusals, HP = P, HR = R> extends Refusing<F>, Described {
+export interface AskSpec<P, R, F = NoRefusals, HP = P, HR = R, S extends boolean = boolean>
+  extends Refusing<F>, SchemaMark<S>, Described {
   readonly kind: 'ask';
   readonly payload: StandardSchema | undefined;
   readonly reply: StandardSchema | undefined;
@@ -83,7 +114,8 @@ export interface AskSpec<P, R, F = NoRefusals, HP = P, HR = R> extends Refusing<
 }
 
 /** The declaration of a message whose reply is a stream of values. Its types are as in {@link AskSpec}. */
-export interface StreamSpec<P, T, F = NoRefusals, HP = P, HT = T> extends Refusing<F>, Described {
+export interface StreamSpec<P, T, F = NoRefusals, HP = P, HT = T, S extends boolean = boolean>
+  extends Refusing<F>, SchemaMark<S>, Described {
   readonly kind: 'stream';
   readonly payload: StandardSchema | undefined;
   readonly reply: StandardSchema | undefined;
@@ -104,7 +136,8 @@ export interface ViewSpec<
   U extends boolean = boolean,
   HP = P,
   HT = T,
-> extends StreamSpec<P, T, F, HP, HT> {
+  S extends boolean = boolean,
+> extends StreamSpec<P, T, F, HP, HT, S> {
   readonly view: { readonly perUser: U };
 }
 
@@ -142,7 +175,7 @@ export interface Protocol<M extends Messages = Messages> extends Described {
 
 /**
  * Declares the refusals (expected errors) of a message by their types. Use it when the message's other types
- * are inferred from schemas.
+ * are inferred from schemas. A gateway sends no details without a schema.
  *
  * @example
  * ask(amountSchema, amountSchema, refusals<{ tooLow: { atLeast: number } }>())
@@ -150,16 +183,16 @@ export interface Protocol<M extends Messages = Messages> extends Described {
 export function refusals<F extends Refusals<F>>(): Refusing<F>;
 /**
  * Declares refusals with a schema for their details. `refuse` applies the schema, and a gateway puts it into its OpenAPI document.
+ * A gateway sends the details only if the schema also accepts its own output.
  * @example
  * ask(amountSchema, amountSchema, refusals({ tooLow: z.object({ atLeast: z.number() }), closed: undefined }))
  */
 export function refusals<S extends Readonly<Record<keyof S, StandardSchema<object> | undefined>>>(
   schemas: S,
 ): Refusing<
-  WithInputs<
-    { [K in keyof S]: S[K] extends StandardSchema<infer D extends object, unknown> ? D : void },
-    { [K in keyof S]: S[K] extends StandardSchema<unknown, infer D> ? D : void }
-  >
+  {
+    [K in keyof S]: S[K] extends StandardSchema<infer D extends object, unknown> ? D : void;
+  } & RefusalInputs<{ [K in keyof S]: S[K] extends StandardSchema<unknown, infer D> ? D : void }>
 >;
 export function refusals(schemas?: RefusalSchemas): Refusing<unknown> {
   return { refusals: schemas ?? {} };
@@ -191,19 +224,19 @@ export function withDescription<T extends MessageSpec | Protocol>(description: s
 export function tell(): TellSpec<void>;
 export function tell<P, F extends Refusals<F> = NoRefusals>(
   options: TellOptions<P> & { readonly '~standard'?: undefined },
-): TellSpec<P, F>;
+): TellSpec<P, F, P, true>;
 export function tell<P, F extends Refusals<F>, PI = P>(
   payload: StandardSchema<P, PI> | undefined,
   refused: Refusing<F>,
   options?: TellOptions<NoInfer<PI>>,
-): TellSpec<PI, F, P>;
+): TellSpec<PI, F, P, true>;
 export function tell<P, F extends Refusals<F> = NoRefusals, PI = P>(
   payload: StandardSchema<P, PI>,
   options: TellOptions<NoInfer<PI>>,
-): TellSpec<PI, F, P>;
+): TellSpec<PI, F, P, true>;
 export function tell<P, F extends Refusals<F> = NoRefusals, PI = P>(
   payload?: StandardSchema<P, PI>,
-): TellSpec<PI, F, P>;
+): TellSpec<PI, F, P, true>;
 export function tell(...args: (object | undefined)[]): TellSpec<unknown, unknown> {
   const last = Object(args.at(-1)) as object;
   const hasOptions = !('~standard' in last) && ('version' in last || 'migrate' in last);
@@ -223,9 +256,14 @@ export function tell(...args: (object | undefined)[]): TellSpec<unknown, unknown
 export function ask(): AskSpec<void, void>;
 export function ask<P, R = void, F extends Refusals<F> = NoRefusals, PI = P, RI = R>(
   payload?: StandardSchema<P, PI>,
+  reply?: undefined,
+  refused?: Refusing<F>,
+): AskSpec<PI, R, F, P, RI, false>;
+export function ask<P, R = void, F extends Refusals<F> = NoRefusals, PI = P, RI = R>(
+  payload?: StandardSchema<P, PI>,
   reply?: StandardSchema<R, RI>,
   refused?: Refusing<F>,
-): AskSpec<PI, R, F, P, RI>;
+): AskSpec<PI, R, F, P, RI, true>;
 export function ask(
   payload?: StandardSchema,
   reply?: StandardSchema,
@@ -243,9 +281,14 @@ export function ask(
 export function stream(): StreamSpec<void, void>;
 export function stream<P, T = void, F extends Refusals<F> = NoRefusals, PI = P, TI = T>(
   payload?: StandardSchema<P, PI>,
+  value?: undefined,
+  refused?: Refusing<F>,
+): StreamSpec<PI, T, F, P, TI, false>;
+export function stream<P, T = void, F extends Refusals<F> = NoRefusals, PI = P, TI = T>(
+  payload?: StandardSchema<P, PI>,
   value?: StandardSchema<T, TI>,
   refused?: Refusing<F>,
-): StreamSpec<PI, T, F, P, TI>;
+): StreamSpec<PI, T, F, P, TI, true>;
 export function stream(
   payload?: StandardSchema,
   value?: StandardSchema,
@@ -265,9 +308,14 @@ export function stream(
  */
 export function view<P = void, T = void, F extends Refusals<F> = NoRefusals, PI = P, TI = T>(
   params?: StandardSchema<P, PI>,
+  value?: undefined,
+  refused?: Refusing<F>,
+): NoInfer<ViewSpec<PI, T, F, false, P, TI, false>>;
+export function view<P = void, T = void, F extends Refusals<F> = NoRefusals, PI = P, TI = T>(
+  params?: StandardSchema<P, PI>,
   value?: StandardSchema<T, TI>,
   refused?: Refusing<F>,
-): NoInfer<ViewSpec<PI, T, F, false, P, TI>>;
+): NoInfer<ViewSpec<PI, T, F, false, P, TI, true>>;
 export function view(
   params?: StandardSchema,
   value?: StandardSchema,
@@ -284,9 +332,14 @@ export function view(
  */
 export function userView<P = void, T = void, F extends Refusals<F> = NoRefusals, PI = P, TI = T>(
   params?: StandardSchema<P, PI>,
+  value?: undefined,
+  refused?: Refusing<F>,
+): NoInfer<ViewSpec<PI, T, F, true, P, TI, false>>;
+export function userView<P = void, T = void, F extends Refusals<F> = NoRefusals, PI = P, TI = T>(
+  params?: StandardSchema<P, PI>,
   value?: StandardSchema<T, TI>,
   refused?: Refusing<F>,
-): NoInfer<ViewSpec<PI, T, F, true, P, TI>>;
+): NoInfer<ViewSpec<PI, T, F, true, P, TI, true>>;
 export function userView(
   params?: StandardSchema,
   value?: StandardSchema,

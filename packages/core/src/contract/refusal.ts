@@ -4,7 +4,8 @@
 import { requireText } from '../argument-checks.ts';
 import { ActorError, configError, isActorError } from '../errors.ts';
 import type { Messages, Protocol, RefusalInputs, Refusing } from './protocol.ts';
-import { conform } from './standard-schema.ts';
+import { conform, type StandardSchema } from './standard-schema.ts';
+import { stripFields } from './strip-fields.ts';
 
 /** The union of the refusals (expected errors) that the messages of a protocol declare. */
 type RefusalsOf<M extends Messages> = {
@@ -76,15 +77,29 @@ export function refuse<M extends Messages, const N extends RefusalNames<M>>(
  * Parses the details of a refusal with their schema, if there is one. A schema that strips undeclared fields
  * thereby keeps them from reaching a client.
  */
-function parseRefusalDetails({ messages }: Protocol, name: string, details: unknown): unknown {
-  const declaring = Object.values(messages).find(({ refusals = {} }) => Object.hasOwn(refusals, name));
-  const schema = declaring?.refusals?.[name];
+function parseRefusalDetails(protocol: Protocol, name: string, details: unknown): unknown {
+  const schema = refusalSchemaOf(protocol, name);
   if (schema === undefined) return details;
   const parsed = conform(schema, details);
   if (parsed.why === undefined) return parsed.value;
   throw configError(`The details passed to refuse() for "${name}" are invalid: ${parsed.why}`, {
     path: 'details',
   });
+}
+
+function refusalSchemaOf({ messages }: Protocol, name: string): StandardSchema | undefined {
+  return Object.values(messages).find(({ refusals = {} }) => Object.hasOwn(refusals, name))?.refusals?.[name];
+}
+
+/**
+ * Returns the details of a refusal that a client may see, or undefined if the protocol has no schema that accepts them.
+ * `refuse` has already applied a schema, but possibly that of another version of the protocol.
+ * @experimental
+ */
+export function detailsForClient(protocol: Protocol, name: string, details: unknown): object | undefined {
+  const schema = refusalSchemaOf(protocol, name);
+  if (schema === undefined || conform(schema, details).why !== undefined) return undefined;
+  return stripFields(schema, details) as object;
 }
 
 /**

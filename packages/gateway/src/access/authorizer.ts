@@ -1,9 +1,16 @@
-// Authorizes calls by running the application's `to` and `allow` functions, and validates outgoing values. If
+// Authorizes calls by running the application's `to` and `allow` functions. If
 // one of these functions throws or hangs, the client still gets a timely error, and the cause is logged.
 
-import { ActorError, type ActorRef, type Counter, isActorError, isActorRef, type User } from '@actor/core';
+import {
+  type ActorError,
+  type ActorRef,
+  type Counter,
+  isActorError,
+  isActorRef,
+  type User,
+} from '@actor/core';
 import { type ClientTarget, isThenable, type Method, shortHash } from '@actor/core/internal';
-import { conform, withTimeout } from '@actor/core/plugin';
+import { withTimeout } from '@actor/core/plugin';
 import type { GatewayContext } from '../context.ts';
 import { markCausedByLimit } from '../limits.ts';
 import { authenticateFailedError } from './authenticator.ts';
@@ -41,8 +48,6 @@ export class Authorizer {
   readonly pendingDecisions: PendingDecisions;
   readonly #context: GatewayContext;
   readonly #decisionCounter: Counter;
-  /** The messages and topics for which the missing-schema warning has been logged. */
-  readonly #sourcesWarnedAboutSchema = new Set<object>();
 
   constructor(context: GatewayContext) {
     this.#context = context;
@@ -114,34 +119,6 @@ export class Authorizer {
   async reauthorizeSubscription(exposed: ExposedTopic, login: Login, key: string): Promise<void> {
     if (login.isSuspended) throw authenticateFailedError();
     await this.authorizeSubscription(exposed, login.user, key);
-  }
-
-  /**
-   * Applies the reply schema to a reply or stream item, which strips the fields that the schema doesn't
-   * declare.
-   * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID, whose message is logged but not sent to the client.
-   */
-  validateOutgoing(source: Method, value: unknown): unknown {
-    const schema = source.reply;
-    if (schema === undefined) return this.passWithoutSchema(source, value);
-    const checked = conform(schema, value);
-    if (checked.why === undefined) return checked.value;
-    throw new ActorError(
-      'ACTOR_PAYLOAD_INVALID',
-      `A value returned by "${source.name}" does not match its schema: ${checked.why}`,
-    );
-  }
-
-  /**
-   * Returns the value unchanged, for a message or topic that declares no schema. Logs a warning the first
-   * time for each message or topic.
-   */
-  passWithoutSchema(source: { readonly name: string }, value: unknown): unknown {
-    if (value === undefined || this.#sourcesWarnedAboutSchema.has(source)) return value;
-    this.#sourcesWarnedAboutSchema.add(source);
-    const warning = `"${source.name}" has no schema for its values, so clients receive all of their fields`;
-    this.#context.logger.warn({ name: source.name }, warning);
-    return value;
   }
 
   /** Calls the application's `decide`, and returns what `interpret` makes of its result. */

@@ -2,8 +2,15 @@
 // registry uses maps instead of plain objects, because a client could send a name such as `__proto__`.
 
 import { reliablePrefix, viewPrefix } from '@actor/client/wire';
-import { ActorError, type ActorRef, type Protocol, type Topic, type User } from '@actor/core';
-import { type ClientTarget, isPresenceJoin, type Method } from '@actor/core/internal';
+import {
+  ActorError,
+  type ActorRef,
+  type LacksSchema,
+  type Protocol,
+  type Topic,
+  type User,
+} from '@actor/core';
+import { type ClientTarget, isPresenceJoin, type Method, upgradeHint } from '@actor/core/internal';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { publicError } from './failures.ts';
 
@@ -20,8 +27,16 @@ export interface Access<U extends User = User> {
 
 /** Defines which messages of a protocol clients may send, and which actor receives them. */
 export interface ActorExposure<P extends Protocol = Protocol, U extends User = User> {
-  /** The messages that clients may send. A message without a schema takes no payload. */
-  readonly messages: readonly (keyof P['messages'] & string)[];
+  /**
+   * The messages that clients may send. Each reply, view and stream needs a schema, whose output the client receives.
+   * A message without a schema for its payload takes none.
+   */
+  readonly messages: readonly {
+    // The compiler's error shows the hint.
+    [K in keyof P['messages'] & string]: LacksSchema<P['messages'][K]> extends true
+      ? `${K} needs a schema`
+      : K;
+  }[keyof P['messages'] & string][];
   /**
    * The streams among `messages` that may also be opened with GET, as `EventSource` does. Views always may.
    * List only streams whose handlers have no side effects: browsers and proxies repeat GET requests.
@@ -113,11 +128,21 @@ export class Exposures {
     if (('methods' in target ? this.#messagesByProtocol : this.#topics).has(name))
       throw new ActorError('ACTOR_NAME_TAKEN', `"${name}" is already exposed.`, { details: { name } });
     if (!('methods' in target)) {
-      this.#topics.set(name, { topic: target, ...topicExposureOptions.read(exposure as TopicExposure) });
+      const { allow } = topicExposureOptions.read(exposure as TopicExposure);
+      if (target.schema === undefined) throw missingSchemaError(name, 'Pass one to topic()', 'topic');
+      this.#topics.set(name, { topic: target, allow });
       return;
     }
     const { messages, allowGet, to } = actorExposureOptions(target).read(exposure as ActorExposure);
     const methods = [...target.methods.values()].filter((method) => messages.includes(method.name));
+    // An ask without a schema may have no reply, which only its type says. `requireNoReply` checks that at each call.
+    const lacking = methods.filter(({ kind, reply }) => kind === 'stream' && reply === undefined);
+    if (lacking.length > 0)
+      throw missingSchemaError(
+        lacking.map((method) => `${name}.${method.name}`).join('", "'),
+        "Pass one to view(), stream() or feed(), or for a run's status, to the workflow's progress",
+        'messages',
+      );
     const expose = (method: Method): ExposedMessage => {
       const allowsGet = method.view !== undefined || allowGet.includes(method.name);
       return { protocol: target, method, to, allowsGet };
@@ -140,6 +165,12 @@ export class Exposures {
     throw notExposedError(
       `The message "${message}" of "${name}" is declared as ${view === undefined ? kind : 'view'}, but was called as ${kinds.join(' or ')}.`,
     );
+  }
+
+  /** Returns the exposed protocol with this name, if there is one. */
+  findProtocol(name: string): Protocol | undefined {
+    const [first] = this.#messagesByProtocol.get(name)?.values() ?? [];
+    return first?.protocol;
   }
 
   /** Returns the exposed view that a client's call names, with or without `viewPrefix`, if there is one. */
@@ -177,5 +208,10 @@ export const readReliableName = (message: unknown): string | undefined =>
   typeof message === 'string' && message.startsWith(reliablePrefix)
     ? message.slice(reliablePrefix.length)
     : undefined;
+
+function missingSchemaError(name: string, advice: string, path: string): ActorError {
+  const why = `A gateway sends no value without a schema, and there is none for "${name}". ${advice}: ${upgradeHint('schemas')}.`;
+  return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path } });
+}
 
 const notExposedError = (reason: string): ActorError => publicError('ACTOR_UNKNOWN_MESSAGE', reason);

@@ -1,14 +1,21 @@
 // Converts errors into the form that clients receive. Actor errors can contain addresses, causes and values,
-// so only their code and outcome are sent. Two kinds of error are sent in full: the gateway's own errors,
-// which are written for clients, and refusals, which are the errors that a protocol declares.
+// so only their code and outcome are sent. The gateway's own errors are written for clients, and are sent in full.
+// Of a refusal, which is an error that a protocol declares, clients get the name and what its schema allows.
 
 import { type Failure } from '@actor/client/wire';
-import { isOverloadedError, mayFareBetter, type ValueFormat, toWire } from '@actor/core/internal';
+import {
+  detailsForClient,
+  isOverloadedError,
+  mayFareBetter,
+  type ValueFormat,
+  toWire,
+} from '@actor/core/internal';
 import {
   ActorError,
   type ActorErrorCode,
   type ActorErrorOptions,
   isActorError,
+  type Protocol,
   type SendResult,
   storeFailureOf,
 } from '@actor/core';
@@ -90,11 +97,11 @@ export function markIfStored<E>(error: E): E {
 
 /**
  * Returns the parts of an error that may be sent to a client.
- * @param contract - The name of the exposed protocol. Only refusals (declared errors) of this protocol are
+ * @param contract - The exposed protocol. Only refusals (declared errors) of this protocol are
  * sent to the client. A refusal of another protocol, which the handler did not catch, becomes a generic
  * error.
  */
-export function toFailure(error: unknown, contract?: string, format?: ValueFormat): Failure {
+export function toFailure(error: unknown, contract?: Protocol, format?: ValueFormat): Failure {
   if (!isActorError(error)) return opaqueFailure;
   const { code, outcome, message, refusal } = error;
   if (error instanceof PublicError) {
@@ -110,10 +117,15 @@ export function toFailure(error: unknown, contract?: string, format?: ValueForma
     const store = code === 'ACTOR_REMOTE' ? storeFailureOf(error) : undefined;
     return { code: store === undefined ? code : storageErrorCodes[store], outcome, retryable, ...stored };
   }
-  if (refusal === undefined || refusal.protocol !== contract) return opaqueFailure;
+  if (refusal === undefined || refusal.protocol !== contract?.name) return opaqueFailure;
   const failure = { code, outcome, retryable: false, refusal: refusal.name, ...stored };
+  const details = detailsForClient(contract, refusal.name, error.details);
+  if (details === undefined && Object.keys(error.details).length > 0) {
+    const why = `The details of the refusal "${refusal.name}" were not sent, because it has no schema that accepts them.`;
+    return { ...failure, details: {}, message: why };
+  }
   try {
-    return { ...failure, details: toWire(error.details, format) };
+    return { ...failure, details: toWire(details ?? {}, format) };
   } catch {
     return { ...failure, message: `The details of the refusal "${refusal.name}" can't be sent to a client.` };
   }

@@ -104,7 +104,7 @@ export class Broadcasts {
   }
 
   async #forwardValues(broadcast: Broadcast, exposed: Topic<unknown>): Promise<void> {
-    const { authorizer, settings, clientLog } = this.#context;
+    const { settings, clientLog } = this.#context;
     const { name, feed, readers } = broadcast;
     let received = 0;
     for await (const value of feed) {
@@ -113,8 +113,7 @@ export class Broadcasts {
       try {
         // Don't validate the value again. The node's subscription has already applied the topic's schema, and
         // a schema's transform must not run twice.
-        const checked = exposed.schema === undefined ? authorizer.passWithoutSchema(exposed, value) : value;
-        const text = JSON.stringify({ news: name, n, p: toWire(checked) });
+        const text = JSON.stringify({ news: name, n, p: toWire(value) });
         if (text.length > settings.sessionMaxBytes) {
           this.#context.limits.recordHit('sessionMaxBytes', { topic: exposed.name, bytes: text.length });
           throw new RangeError(describeExcess('The topic value', text, settings.sessionMaxBytes));

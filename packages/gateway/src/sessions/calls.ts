@@ -15,7 +15,7 @@ import {
   type ServingLine,
   toWire,
 } from '@actor/core/internal';
-import { ActorError, type ActorRef, type User } from '@actor/core';
+import { ActorError, type ActorRef, type Protocol, type User } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { AccessContext } from '../access/access.ts';
 import { prepareDelivery } from '../access/delivery.ts';
@@ -31,6 +31,7 @@ import {
 } from '../access/failures.ts';
 import { toDeduplicationKey, requireShortString } from '../access/authorizer.ts';
 import type { Login } from '../access/login.ts';
+import { validateOutgoing } from '../access/outgoing.ts';
 import { parsePayload } from '../access/payload.ts';
 import { isNotDurableError, toAskKey } from '../access/reliable-asks.ts';
 import { describeExcess, markCausedByLimit, type Limit } from '../limits.ts';
@@ -59,7 +60,7 @@ export interface CallerSession {
   /** Sends the final frame of an ask or reliable tell, after the changes that it made to the client's views. */
   sendReply(reply: Reply): void;
   /** Fails a call, and records the limit that caused the error, if any. Only refusals of `protocol` reach the client. */
-  sendError(id: number | null, error: unknown, protocol?: string): void;
+  sendError(id: number | null, error: unknown, protocol?: Protocol): void;
   /** Called when a call has ended or subscriptions no longer delay calls, so that queued calls can start. */
   startQueuedCalls(): void;
 }
@@ -211,13 +212,12 @@ export class SessionCalls implements ServingLine {
   }
 
   answer({ id }: AnsweredRequest, value: unknown, isLast: boolean): void {
-    const { authorizer, settings } = this.#context;
+    const { settings } = this.#context;
     const call = this.#openCalls.get(id) as OpenCall;
     const { method } = call.exposed;
     let checked = method.kind === 'tell' ? undefined : value;
     // `readView` has already applied the schema of a view.
-    if (method.kind !== 'tell' && method.view === undefined)
-      checked = authorizer.validateOutgoing(method, value);
+    if (method.kind !== 'tell' && method.view === undefined) checked = validateOutgoing(method, value);
     let text: string;
     try {
       const p = checked === undefined ? undefined : toWire(checked);
@@ -331,8 +331,8 @@ export class SessionCalls implements ServingLine {
   }
 
   #readView(call: QueuedCall, request: ViewRequest): void {
-    const { authorizer, runtime } = this.#context;
-    const source = toViewSource(request, authorizer);
+    const { runtime } = this.#context;
+    const source = toViewSource(request);
     const { exposed, key, ref } = request;
     const sink = this.#registerCall(call.id as number, call, { exposed, key, ref }, undefined) as ServedAsk;
     const controller = new AbortController();
@@ -352,7 +352,7 @@ export class SessionCalls implements ServingLine {
 
   #sendError(id: number | null, error: unknown, exposed: ExposedMessage | undefined, call?: OpenCall): void {
     this.#context.limits.recordHitFromError(error, { subject: this.#caller.user.subject });
-    this.#write(JSON.stringify({ error: id, ...toFailure(error, exposed?.protocol.name) }), call);
+    this.#write(JSON.stringify({ error: id, ...toFailure(error, exposed?.protocol) }), call);
   }
 
   /** An error counts as a reply too, because the handler may have saved before it failed. */

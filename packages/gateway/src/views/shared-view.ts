@@ -47,8 +47,8 @@ export class SharedView {
   readonly #name: string;
   readonly #onFailure: (error: unknown) => void;
   readonly #openTimer: Timer | undefined;
-  /** Updates `value` if it is not simply the reader's value, and returns the change. */
-  readonly #applySchema: (() => Patch) | undefined;
+  /** Updates `value` from the reader's value, and returns the change. */
+  readonly #applySchema: () => Patch;
   readonly #barriers = new Barriers();
   readonly #watchers = new Set<Watcher>();
   /** The watchers that wait for a barrier, each with its latest one. */
@@ -79,9 +79,9 @@ export class SharedView {
     this.#address = address;
     this.#context = context;
     const { source } = (this.#reader = createReader());
-    const exposedSource = applySchema === undefined ? source : new PatchSource();
+    const exposedSource = new PatchSource();
     this.value = new EncodedValue(exposedSource);
-    this.#applySchema = applySchema && (() => exposedSource.replace(applySchema(source.value)));
+    this.#applySchema = () => exposedSource.replace(applySchema(source.value));
   }
 
   get isClosed(): boolean {
@@ -121,17 +121,17 @@ export class SharedView {
     this.#reader
       .watch(signal, {
         onOpening: () => this.#barriers.streamOpening(),
-        onValue: (position, patch) => this.#onValue(position, patch),
+        onValue: (position) => this.#onValue(position),
         onStale: (error) =>
           isActorError(error, 'ACTOR_STREAMS_FULL') ? this.#fail(error) : this.#onStreamBroken(),
       })
       .catch((error: unknown) => this.#fail(error));
   }
 
-  #onValue(position: ViewPosition, patch: Patch): void {
+  #onValue(position: ViewPosition): void {
     // The limit applies to the whole value, so that an open page holds only what a reloaded page can load.
     const maxLength = this.#context.settings.sessionMaxBytes - frameOverheadBytes;
-    if (!this.value.fitsAfter(this.#applySchema?.() ?? patch, maxLength))
+    if (!this.value.fitsAfter(this.#applySchema(), maxLength))
       throw viewTooLargeError(this.#name, this.value.text, maxLength);
     this.isStale = false;
     const wasRoundOpen = this.#barriers.isRoundOpen;

@@ -45,7 +45,7 @@ export class SharedViews {
    */
   join(request: ViewRequest, watcher: Watcher): SharedView {
     const { subject } = request;
-    const source = toViewSource(request, this.#context.authorizer);
+    const source = toViewSource(request);
     this.#requireCapacity(subject, source.id);
     const existing = this.#viewsById.get(source.id);
     const view = existing?.hasFailed === false ? existing : this.#create(source);

@@ -3,6 +3,7 @@
 import {
   ask,
   type AskSpec,
+  type LacksSchema,
   type Messages,
   type MessageSpec,
   protocol,
@@ -12,6 +13,7 @@ import {
   type ViewSpec,
   withDescription,
 } from '@actor/core';
+import { detailsForClient } from '@actor/core/internal';
 import { createRunViewSchema, createSchema } from './run-view-schema.ts';
 import type { InputOf, MessageName, ProgressOf, ResultOf, WorkflowMessages } from '../contract/run.ts';
 import type { RunView } from '../contract/status.ts';
@@ -25,7 +27,7 @@ export type RunRefusals = {
     readonly code?: string | undefined;
     /** The name of the refusal. */
     readonly refusal?: string | undefined;
-    /** The details of the refusal, if it belongs to the exposed protocol. */
+    /** The details of the refusal, if the workflow's protocol declares it with a schema. */
     readonly details?: object | undefined;
   };
   readonly WORKFLOW_DELETED: void;
@@ -39,7 +41,15 @@ export type RunRefusals = {
 /** The messages that {@link runProtocol} adds to a workflow's own. */
 export type RunControls<M extends WorkflowMessages> = {
   readonly start: AskSpec<InputOf<M>, { readonly started: boolean }, RunRefusals>;
-  readonly status: ViewSpec<void, RunView<ResultOf<M>, ProgressOf<M>>, RunRefusals, false>;
+  readonly status: ViewSpec<
+    void,
+    RunView<ResultOf<M>, ProgressOf<M>>,
+    RunRefusals,
+    false,
+    void,
+    RunView<ResultOf<M>, ProgressOf<M>>,
+    true extends LacksSchema<M['run' | ('progress' & keyof M)]> ? false : boolean
+  >;
   readonly cancel: AskSpec<void, void>;
   readonly retry: AskSpec<void, void>;
 };
@@ -56,19 +66,26 @@ const startReplySchema = createSchema(
   { type: 'object', required: ['started'], properties: { started: { type: 'boolean' } } },
 );
 
-const detailsSchemas: Partial<Record<keyof RunRefusals, StandardSchema>> = {
-  WORKFLOW_CANCELLED: createSchema((value) => ({ value }), {
+/** Returns the schema of WORKFLOW_CANCELLED, which applies the workflow's schema to the details of the final refusal. */
+function createCancellationSchema(workflowProtocol: Protocol): StandardSchema {
+  const validate = (value: unknown) => {
+    const { code, refusal, details } = value as RunRefusals['WORKFLOW_CANCELLED'];
+    const shown = details && refusal !== undefined && detailsForClient(workflowProtocol, refusal, details);
+    return {
+      value: { ...(code && { code }), ...(refusal && { refusal }), ...(shown && { details: shown }) },
+    };
+  };
+  return createSchema(validate, {
     type: 'object',
     description: 'The run was cancelled. The details identify its final failure, if any.',
     properties: { code: { type: 'string' }, refusal: { type: 'string' }, details: { type: 'object' } },
-  }),
-};
+  });
+}
 
 const refusing = (...names: readonly (keyof RunRefusals)[]): Pick<MessageSpec, 'refusals'> => ({
-  refusals: Object.fromEntries(names.map((name) => [name, detailsSchemas[name]])),
+  refusals: Object.fromEntries(names.map((name) => [name, undefined])),
 });
 const startRefusals = ['WORKFLOW_ID_TAKEN', 'WORKFLOW_TOO_LARGE', 'WORKFLOW_DELETED'] as const;
-const runRefusals = refusing(...startRefusals, 'WORKFLOW_CANCELLED', 'WORKFLOW_STUCK');
 const sendRefusals = refusing(
   'WORKFLOW_NOT_STARTED',
   'WORKFLOW_ENDED',
@@ -84,8 +101,8 @@ const protocolsByWorkflow = new WeakMap<Protocol, Protocol>();
  * `start`, `cancel` and `retry`, and the view `status`. If the workflow declares a message with one of these names,
  * that message takes its place.
  *
- * Clients see `progress` only if the workflow's protocol declares it, and they see every field of the result unless
- * `run` has a reply schema. A `WorkflowError` reaches them as a refusal that is named after its code. Asks and reliable
+ * Clients see `progress` only if the workflow's protocol declares it. To expose `status` or `run`, give the progress
+ * and the result a schema. A `WorkflowError` reaches them as a refusal that is named after its code. Asks and reliable
  * tells take effect once, but a client doesn't learn whether the run accepted a plain tell. Don't give the input's
  * schema a default that differs each time, or a repeated start may be refused with WORKFLOW_ID_TAKEN.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if a workflow can't have this protocol.
@@ -109,6 +126,15 @@ export function runProtocol(workflowProtocol: Protocol): Protocol {
 function deriveProtocol(workflowProtocol: Protocol): Protocol {
   requireProtocol(workflowProtocol);
   const { name, messages, description } = workflowProtocol;
+  const runRefusals = {
+    refusals: {
+      ...refusing(...startRefusals, 'WORKFLOW_CANCELLED', 'WORKFLOW_STUCK').refusals,
+      WORKFLOW_CANCELLED: createCancellationSchema(workflowProtocol),
+    },
+  };
+  // Without a schema, a gateway refuses to expose the status.
+  const progress = workflowProtocol.methods.get('progress');
+  const lacksSchema = progress?.view !== undefined && progress.reply === undefined;
   const own = Object.entries(messages)
     .filter(([, { kind }]) => kind !== 'stream')
     .map(([key, spec]) => [key, { ...spec, ...(key === 'run' ? runRefusals : sendRefusals) }] as const);
@@ -117,7 +143,7 @@ function deriveProtocol(workflowProtocol: Protocol): Protocol {
     start: withDescription('Starts the run, unless this user has started it with the same input.', start),
     status: withDescription(
       'Shows the state of the run.',
-      view(undefined, createRunViewSchema(workflowProtocol, 'client')),
+      view(undefined, lacksSchema ? undefined : createRunViewSchema(workflowProtocol, 'client')),
     ),
     cancel: withDescription('Cancels the run and undoes its steps.', ask()),
     retry: withDescription('Resumes the run if it is stuck.', ask()),

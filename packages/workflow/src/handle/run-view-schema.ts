@@ -1,7 +1,7 @@
 // Builds the schema of a run's view. `runProtocol` needs it, so this code also runs in a browser.
 
 import type { Protocol, StandardSchema } from '@actor/core';
-import { conform } from '@actor/core/plugin';
+import { conform, upgradeHint } from '@actor/core/plugin';
 import type { RunView } from '../contract/status.ts';
 
 const jsonSchema = {
@@ -19,7 +19,7 @@ const jsonSchema = {
 
 /**
  * Returns the schema of a run's view, which applies the workflow's schemas to the progress and the result.
- * @param reader - A client sees the progress only if the protocol declares it.
+ * @param reader - A client sees the progress only if the protocol declares it, and no value without a schema.
  */
 export function createRunViewSchema(
   { methods }: Protocol,
@@ -37,6 +37,8 @@ export function createRunViewSchema(
     for (const name of ['progress', 'result'] as const) {
       if (view[name] === undefined || (name === 'progress' && hidesProgress)) continue;
       const schema = schemas[name];
+      if (schema === undefined && reader === 'client')
+        return { issues: [{ message: `it needs a schema: ${upgradeHint('schemas')}`, path: [name] }] };
       const checked = schema === undefined ? { value: view[name] } : conform(schema, view[name]);
       if (!('value' in checked)) return { issues: [{ message: checked.why, path: [name] }] };
       value[name] = checked.value;

@@ -49,7 +49,7 @@ async function read(input: Uint8Array): Promise<void> {
   const room = system.spawn(actor(Room, { on }));
   const exposures = new Exposures();
   exposures.add(Room, { messages: ['echo', 'post', 'lines'], to: () => room });
-  exposures.add(topic('prices'), { allow: () => true });
+  exposures.add(topic('prices', anything), { allow: () => true });
   const feed = () => new FeedSource().open();
   const node = {
     system,

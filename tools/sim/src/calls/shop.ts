@@ -1,6 +1,6 @@
 // The application behind the gateways: ledgers that list the calls they have handled, and orders whose ids are reused.
 import { replicatedState } from '@actor/cluster';
-import { ask, durable, protocol, refusals, refuse, tell, view } from '@actor/core';
+import { ask, durable, protocol, refusals, refuse, type StandardSchema, tell, view } from '@actor/core';
 import { type Gateway, gateway } from '@actor/gateway';
 import type { SimulatedProcess } from '@actor/testkit';
 import { runProtocol, workflow, workflows } from '@actor/workflow';
@@ -15,12 +15,20 @@ const number = {
   },
 } as const;
 
+const numbers: StandardSchema<number[]> = {
+  '~standard': {
+    version: 1,
+    vendor: 'sim',
+    validate: (value) => ({ value: (value as number[]).map(Number) }),
+  },
+};
+
 /** Each payload is the number of its call. */
 export const Ledger = protocol('ledger', {
   /** Replies with the position of the new entry. */
   add: ask(number, number, refusals({ unlucky: undefined })),
   note: tell(number),
-  entries: view<void, number[]>(),
+  entries: view(undefined, numbers),
 });
 const Order = protocol('order', { run: ask(number, number), tip: ask(number, number), note: tell(number) });
 export const OrderRun = runProtocol(Order);

@@ -22,12 +22,12 @@ export const Order = protocol('order', {
 
 // #end
 export const Cart = protocol('cart', {
-  add: ask(Item, z.array(Item), refusals<{ full: { atMost: number } }>()),
+  add: ask(Item, z.array(Item), refusals({ full: z.object({ atMost: z.int() }) })),
   // #if workflow
-  checkOut: ask(Card, Receipt, refusals<{ empty: { lastReceipt: Receipt | null } }>()),
+  checkOut: ask(Card, Receipt, refusals({ empty: z.object({ lastReceipt: Receipt.nullable() }) })),
   closeOrder: ask(ClosedOrder, z.void()),
   // #else
-  checkOut: ask(z.void(), Receipt, refusals<{ empty: { lastReceipt: Receipt | null } }>()),
+  checkOut: ask(z.void(), Receipt, refusals({ empty: z.object({ lastReceipt: Receipt.nullable() }) })),
   // #end
   clear: tell(),
   items: view(undefined, z.array(Item)), // callers can read a view once, or watch it
