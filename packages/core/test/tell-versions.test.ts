@@ -1,5 +1,13 @@
 import { expect, expectTypeOf, test } from 'vitest';
-import { protocol, refusals, type StandardSchema, tell, type TellSpec } from '../src/index.ts';
+import {
+  type NoRefusals,
+  protocol,
+  type RefusalInputs,
+  refusals,
+  type StandardSchema,
+  tell,
+  type TellSpec,
+} from '../src/index.ts';
 import { formatStoredName, parseStoredName } from '../src/internal/index.ts';
 import { storedNameOf } from '../src/plugin/index.ts';
 
@@ -21,9 +29,11 @@ test('a tell takes version and migrate as its last argument, with or without a s
     both: tell(Amount, closed, options),
   });
   expectTypeOf(messages.inferred).toExtend<TellSpec<Amount>>();
-  expectTypeOf(messages.typed).toEqualTypeOf<TellSpec<Amount, { closed: void }>>();
+  expectTypeOf(messages.typed).toEqualTypeOf<TellSpec<Amount, { closed: void }, Amount, never>>();
   expectTypeOf(messages.checked).toExtend<TellSpec<Amount>>();
-  expectTypeOf(messages.both).toEqualTypeOf<TellSpec<Amount, { closed: void }>>();
+  expectTypeOf(messages.both).toEqualTypeOf<
+    TellSpec<Amount, { closed: void } & RefusalInputs<{ closed: void }>, Amount, never>
+  >();
   expect(messages).toEqual({
     inferred: { kind: 'tell', ...options },
     typed: { kind: 'tell', ...options },
@@ -45,7 +55,7 @@ test('migrate must return the payload type', () => {
 
 test('a schema with a version property of its own is not taken for the options', () => {
   const schema = { ...Amount, version: 3 };
-  expectTypeOf(tell(schema)).toEqualTypeOf<TellSpec<Amount>>();
+  expectTypeOf(tell(schema)).toEqualTypeOf<TellSpec<Amount, NoRefusals, Amount, never>>();
   expect(tell(schema)).toEqual({ kind: 'tell', payload: schema });
 });
 

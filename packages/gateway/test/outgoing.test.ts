@@ -109,8 +109,8 @@ test.each([
 test("a run's result and the details of its final refusal don't leave without a schema", async () => {
   const Job = protocol('job', { run: ask<void, Named, { taken: Named }>() });
   for (const isRefused of [false, true]) {
-    const job = workflow(Job, () =>
-      isRefused ? Promise.reject(refuse(Job, 'taken', ada)) : Promise.resolve(ada),
+    const job = workflow(Job, (run) =>
+      run.step('find', () => (isRefused ? Promise.reject(refuse(Job, 'taken', ada)) : ada)),
     );
     const { world, ref } = await exposeUnchecked(runProtocol(Job), (at) =>
       workflows(at.node('a'), job, { store: memoryStateStore(), stateLoss: 'accepted' }).get('1'),

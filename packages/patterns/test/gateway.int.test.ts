@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { connect } from '@actor/client';
 import { live } from '@actor/client/live';
 import { ClusterManager } from '@actor/cluster';
-import { ask, memoryStateStore, protocol, silentLogger } from '@actor/core';
+import { ask, memoryStateStore, protocol, silentLogger, type StandardSchema } from '@actor/core';
 import { gateway } from '@actor/gateway';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { workflow, workflows } from '@actor/workflow';

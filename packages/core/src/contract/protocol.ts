@@ -13,7 +13,7 @@ declare const handlerPayloadType: unique symbol;
 declare const handlerReplyType: unique symbol;
 declare const refusalsType: unique symbol;
 declare const refusalInputsType: unique symbol;
-declare const hasSchemaType: unique symbol;
+declare const schemaType: unique symbol;
 
 /**
  * The refusals (expected errors) that a message declares, as a map from each name to the type of its details
@@ -40,14 +40,20 @@ export interface RefusalInputs<I> {
 }
 
 /**
- * Records whether the reply or the values of a message or a topic have a schema. `S` is `boolean` if that is unknown, as
- * in a type that is written by hand. It is the parameter of a method, so that it doesn't affect assignability.
+ * Records the type of the schema of a message's reply or values, or of a topic. It is `never` if there is no schema, and
+ * `unknown` in a type that is written by hand. As the parameter of a method, it doesn't affect assignability.
  */
-export interface SchemaMark<S extends boolean> {
-  [hasSchemaType]?(hasSchema: S): void;
+export interface SchemaMark<S> {
+  [schemaType]?(schema: S): void;
 }
 
-type SendsValues<M> = M extends { readonly kind: 'ask' } ? (void extends ReplyOf<M> ? false : true) : true;
+type SendsValues<M> = M extends { readonly kind: 'tell' | 'ask' }
+  ? [Exclude<ReplyOf<M>, void>] extends [never]
+    ? false
+    : unknown extends ReplyOf<M>
+      ? false
+      : true
+  : true;
 
 type HasDetailsWithoutSchema<M> =
   M extends Refusing<infer F>
@@ -62,9 +68,9 @@ type HasDetailsWithoutSchema<M> =
  */
 export type LacksSchema<M> =
   M extends SchemaMark<infer S>
-    ? boolean extends S
+    ? unknown extends S
       ? false
-      : true extends HasDetailsWithoutSchema<M> | (S extends false ? SendsValues<M> : false)
+      : true extends HasDetailsWithoutSchema<M> | ([S] extends [never] ? SendsValues<M> : false)
         ? true
         : false
     : false;
@@ -90,7 +96,7 @@ export interface TellOptions<P> {
 }
 
 /** The declaration of a message without a reply. The sender passes a `P`, and the handler gets an `HP`. */
-export interface TellSpec<P, F = NoRefusals, HP = P, S extends boolean = boolean>
+export interface TellSpec<P, F = NoRefusals, HP = P, S = unknown>
   extends Refusing<F>, SchemaMark<S>, Described, TellOptions<unknown> {
   readonly kind: 'tell';
   readonly payload: StandardSchema | undefined;
@@ -102,7 +108,7 @@ export interface TellSpec<P, F = NoRefusals, HP = P, S extends boolean = boolean
  * The declaration of a message with one reply. The caller passes a `P` and gets an `R`. The handler gets an `HP` and
  * returns an `HR`, which differ from those only if a schema has a default or a transform.
  */
-export interface AskSpec<P, R, F = NoRefusals, HP = P, HR = R, S extends boolean = boolean>
+export interface AskSpec<P, R, F = NoRefusals, HP = P, HR = R, S = unknown>
   extends Refusing<F>, SchemaMark<S>, Described {
   readonly kind: 'ask';
   readonly payload: StandardSchema | undefined;
@@ -114,7 +120,7 @@ export interface AskSpec<P, R, F = NoRefusals, HP = P, HR = R, S extends boolean
 }
 
 /** The declaration of a message whose reply is a stream of values. Its types are as in {@link AskSpec}. */
-export interface StreamSpec<P, T, F = NoRefusals, HP = P, HT = T, S extends boolean = boolean>
+export interface StreamSpec<P, T, F = NoRefusals, HP = P, HT = T, S = unknown>
   extends Refusing<F>, SchemaMark<S>, Described {
   readonly kind: 'stream';
   readonly payload: StandardSchema | undefined;
@@ -136,7 +142,7 @@ export interface ViewSpec<
   U extends boolean = boolean,
   HP = P,
   HT = T,
-  S extends boolean = boolean,
+  S = unknown,
 > extends StreamSpec<P, T, F, HP, HT, S> {
   readonly view: { readonly perUser: U };
 }
@@ -224,19 +230,19 @@ export function withDescription<T extends MessageSpec | Protocol>(description: s
 export function tell(): TellSpec<void>;
 export function tell<P, F extends Refusals<F> = NoRefusals>(
   options: TellOptions<P> & { readonly '~standard'?: undefined },
-): TellSpec<P, F, P, true>;
+): TellSpec<P, F, P, never>;
 export function tell<P, F extends Refusals<F>, PI = P>(
   payload: StandardSchema<P, PI> | undefined,
   refused: Refusing<F>,
   options?: TellOptions<NoInfer<PI>>,
-): TellSpec<PI, F, P, true>;
+): TellSpec<PI, F, P, never>;
 export function tell<P, F extends Refusals<F> = NoRefusals, PI = P>(
   payload: StandardSchema<P, PI>,
   options: TellOptions<NoInfer<PI>>,
-): TellSpec<PI, F, P, true>;
+): TellSpec<PI, F, P, never>;
 export function tell<P, F extends Refusals<F> = NoRefusals, PI = P>(
   payload?: StandardSchema<P, PI>,
-): TellSpec<PI, F, P, true>;
+): TellSpec<PI, F, P, never>;
 export function tell(...args: (object | undefined)[]): TellSpec<unknown, unknown> {
   const last = Object(args.at(-1)) as object;
   const hasOptions = !('~standard' in last) && ('version' in last || 'migrate' in last);
@@ -258,12 +264,12 @@ export function ask<P, R = void, F extends Refusals<F> = NoRefusals, PI = P, RI 
   payload?: StandardSchema<P, PI>,
   reply?: undefined,
   refused?: Refusing<F>,
-): AskSpec<PI, R, F, P, RI, false>;
+): AskSpec<PI, R, F, P, RI, never>;
 export function ask<P, R = void, F extends Refusals<F> = NoRefusals, PI = P, RI = R>(
   payload?: StandardSchema<P, PI>,
   reply?: StandardSchema<R, RI>,
   refused?: Refusing<F>,
-): AskSpec<PI, R, F, P, RI, true>;
+): AskSpec<PI, R, F, P, RI, StandardSchema>;
 export function ask(
   payload?: StandardSchema,
   reply?: StandardSchema,
@@ -283,12 +289,12 @@ export function stream<P, T = void, F extends Refusals<F> = NoRefusals, PI = P, 
   payload?: StandardSchema<P, PI>,
   value?: undefined,
   refused?: Refusing<F>,
-): StreamSpec<PI, T, F, P, TI, false>;
+): StreamSpec<PI, T, F, P, TI, never>;
 export function stream<P, T = void, F extends Refusals<F> = NoRefusals, PI = P, TI = T>(
   payload?: StandardSchema<P, PI>,
   value?: StandardSchema<T, TI>,
   refused?: Refusing<F>,
-): StreamSpec<PI, T, F, P, TI, true>;
+): StreamSpec<PI, T, F, P, TI, StandardSchema>;
 export function stream(
   payload?: StandardSchema,
   value?: StandardSchema,
@@ -310,12 +316,12 @@ export function view<P = void, T = void, F extends Refusals<F> = NoRefusals, PI 
   params?: StandardSchema<P, PI>,
   value?: undefined,
   refused?: Refusing<F>,
-): NoInfer<ViewSpec<PI, T, F, false, P, TI, false>>;
+): NoInfer<ViewSpec<PI, T, F, false, P, TI, never>>;
 export function view<P = void, T = void, F extends Refusals<F> = NoRefusals, PI = P, TI = T>(
   params?: StandardSchema<P, PI>,
   value?: StandardSchema<T, TI>,
   refused?: Refusing<F>,
-): NoInfer<ViewSpec<PI, T, F, false, P, TI, true>>;
+): NoInfer<ViewSpec<PI, T, F, false, P, TI, StandardSchema>>;
 export function view(
   params?: StandardSchema,
   value?: StandardSchema,
@@ -334,12 +340,12 @@ export function userView<P = void, T = void, F extends Refusals<F> = NoRefusals,
   params?: StandardSchema<P, PI>,
   value?: undefined,
   refused?: Refusing<F>,
-): NoInfer<ViewSpec<PI, T, F, true, P, TI, false>>;
+): NoInfer<ViewSpec<PI, T, F, true, P, TI, never>>;
 export function userView<P = void, T = void, F extends Refusals<F> = NoRefusals, PI = P, TI = T>(
   params?: StandardSchema<P, PI>,
   value?: StandardSchema<T, TI>,
   refused?: Refusing<F>,
-): NoInfer<ViewSpec<PI, T, F, true, P, TI, true>>;
+): NoInfer<ViewSpec<PI, T, F, true, P, TI, StandardSchema>>;
 export function userView(
   params?: StandardSchema,
   value?: StandardSchema,

@@ -8,7 +8,7 @@ import type { StandardSchema } from './standard-schema.ts';
 declare const valueType: unique symbol;
 
 /** A pub/sub topic for `cluster.publish` and `cluster.subscribe`. Publishers pass an `Input`, and subscribers get a `T`. */
-export interface Topic<T, Input = T, S extends boolean = boolean> extends SchemaMark<S> {
+export interface Topic<T, Input = T, S = unknown> extends SchemaMark<S> {
   readonly name: string;
   readonly schema: StandardSchema<T, Input> | undefined;
   readonly [valueType]?: T;
@@ -27,7 +27,7 @@ export interface Topic<T, Input = T, S extends boolean = boolean> extends Schema
  * export const prices = topic<{ sku: string; cents: number }>('prices');
  * ```
  */
-export function topic<T, Input = T>(name: string): Topic<T, Input, false>;
+export function topic<T, Input = T>(name: string): Topic<T, Input, never>;
 export function topic<T, Input = T>(name: string, schema?: StandardSchema<T, Input>): Topic<T, Input>;
 export function topic(name: string, schema?: StandardSchema): Topic<unknown> {
   requireText('name', name);

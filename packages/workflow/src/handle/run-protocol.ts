@@ -48,7 +48,7 @@ export type RunControls<M extends WorkflowMessages> = {
     false,
     void,
     RunView<ResultOf<M>, ProgressOf<M>>,
-    true extends LacksSchema<M['run' | ('progress' & keyof M)]> ? false : boolean
+    true extends LacksSchema<M['run' | ('progress' & keyof M)]> ? never : unknown
   >;
   readonly cancel: AskSpec<void, void>;
   readonly retry: AskSpec<void, void>;
