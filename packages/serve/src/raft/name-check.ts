@@ -1,7 +1,7 @@
 // Keeps a process from replacing a running node of the same name. Under a supervisor, the two would otherwise end
 // each other for ever. A node that doesn't answer can't be told from a crashed predecessor, so it is replaced.
 
-import { formatAddress, type NodeInfo } from '@actor/core';
+import { formatAddress, type NodeInfo, silentLogger } from '@actor/core';
 import { type PluginContext, pluginHost, withTimeout } from '@actor/core/plugin';
 import { TcpTransport } from '@actor/transport-tcp';
 import type { NodeConfig } from '../backend.ts';
@@ -16,7 +16,14 @@ export async function requireUnusedName(
   const { clusterName, nodeName, nodeId = nodeName, discovery } = config;
   // The host is never started, so it listens on no port. A handshake only needs a valid address.
   const listen = { host: '127.0.0.1', port: 1 };
-  const { transport, context } = pluginHost({ clusterName, nodeId, listen, transport: config.transport });
+  // The node's own start reports what the plugins would log here.
+  const { transport, context } = pluginHost({
+    clusterName,
+    nodeId,
+    listen,
+    transport: config.transport,
+    logger: silentLogger,
+  });
   if (!(transport instanceof TcpTransport) || discovery === undefined) return;
   const checks = (await discoverOnce(discovery, context)).map(async ({ address }) => {
     const taken = await transport.findNodeWithOwnId(address, answerTimeoutMs);

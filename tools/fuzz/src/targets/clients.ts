@@ -36,7 +36,7 @@ const hello = '{"hello":1,"token":"ada"}';
 async function read(input: Uint8Array): Promise<void> {
   const simulation = new Simulation();
   const runtime = simulation.runtime('node');
-  const system = new ActorSystem({ runtime });
+  const system = new ActorSystem({ runtime, logger: silentLogger });
   let isReached = false;
   const on = {
     echo: (_: unknown, value: unknown) => value,

@@ -39,7 +39,7 @@ const handshake = writeHandshake({
 const greeting = Buffer.concat([Buffer.alloc(frameHeaderBytes), handshake]);
 writeHeader(greeting, 0, { ...head, sequence: 0 });
 
-const system = new ActorSystem({ name: 'a', runtime });
+const system = new ActorSystem({ name: 'a', runtime, logger: silentLogger });
 const nowhere = new RemoteRecipient({} as RecipientSession, `${origin}/box`, undefined);
 const attached = system.attach({ origin, recipient: () => nowhere });
 

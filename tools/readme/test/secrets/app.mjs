@@ -56,7 +56,7 @@ const account = durable(Account, {
   on: {
     open: ({ state }) => void (state.secret = 'MARK_STATE'),
     sync: failing('handler'),
-    async: async (ctx, payload) => failing('async-handler')(ctx, await payload),
+    async: async (ctx, payload) => failing('async-handler')(ctx, await Promise.resolve(payload)),
     object(ctx, payload) {
       throw { message: 'MARK_MESSAGE', code: 'failed-in-thrown-object', state: ctx.state.secret, payload };
     },
@@ -87,7 +87,7 @@ const Ledger = protocol('ledger', { add: ask(text, z.void()) });
 const ledger = durable(Ledger, {
   state: () => ({}),
   apply: (_, event) => fail('apply', event),
-  on: { add: (ctx, payload) => void ctx.record({ payload }) },
+  on: { add: (ctx, payload) => ctx.record({ payload }) },
 });
 const Listed = protocol('listed', { set: ask(text, z.void()) });
 const listed = durable(Listed, {

@@ -1,6 +1,6 @@
 // A simulated machine that runs one gossip process at a time, with the complete plugin. Like a real host, it
 // joins by address and restarts with a new incarnation after being declared dead.
-import { isActorError, type MembershipEvent, type NodeId } from '@actor/core';
+import { isActorError, type MembershipEvent, type NodeId, silentLogger } from '@actor/core';
 import { type PluginHost, pluginHost, type TransportFactory } from '@actor/core/plugin';
 import {
   type FaultyNode,
@@ -143,6 +143,7 @@ export class SimulatedMachine implements FaultyNode {
   async #open({ runtime, gossip }: Process, incarnation: number): Promise<Incarnation> {
     const { nodeId, transport, datagrams, hostile, simulation } = this.#options;
     const host = pluginHost({
+      logger: silentLogger,
       nodeId,
       incarnation,
       runtime,

@@ -6,7 +6,7 @@ import { strict as assert } from 'node:assert';
 import { type Overrides, withoutGaps } from '../../options/partial-options.ts';
 import type { Timing } from '../../plugin/context.ts';
 import { defaultTiming, pluginHost, type PluginHost } from '../../plugin/host.ts';
-import type { Logger } from '../../runtime/logger.ts';
+import { type Logger, silentLogger } from '../../runtime/logger.ts';
 import type { Member, Membership, MembershipEvent, MembershipFactory } from '../../plugin/membership.ts';
 import type { Metadata, NodeAddress, NodeId } from '../../runtime/node.ts';
 import type { TransportFactory } from '../../plugin/transport.ts';
@@ -266,7 +266,7 @@ export function simulatedMembers(options: SimulatedMembersOptions): MembershipFi
         runtime,
         datagrams: datagrams.of(runtime),
         timing,
-        ...(options.logger === undefined ? {} : { logger: options.logger }),
+        logger: options.logger ?? silentLogger,
       });
     const kill = (address: NodeAddress): void => {
       runtime.kill();
