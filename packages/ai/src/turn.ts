@@ -127,10 +127,8 @@ export async function runTurn(
         outputs.verify(tools, writer);
         return observedTools({ step: toolStep }, tools, options, {
           onError: (toolCallId, error) => toolErrors.record(toolCallId, error),
-          async onLateResult(result) {
-            // If this write fails, the outcome stays unknown.
-            if (writer.showsAll) await addLateResult(result).catch(() => {});
-          },
+          // If this write fails, the outcome stays unknown.
+          onLateResult: async (late) => (writer.showsAll ? addLateResult(late).catch(() => {}) : undefined),
         });
       },
     });

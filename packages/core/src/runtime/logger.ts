@@ -74,7 +74,6 @@ export function consoleLogger(bindings: object = {}): Logger {
     (first: object | string, message = '') => {
       const [text, fields] = typeof first === 'string' ? [first, {}] : [message, first];
       const all = reduceFields({ ...bindings, ...fields });
-      // oxlint-disable-next-line no-console -- the application has given no logger
       console[level]('%s', text, ...(Object.keys(all).length > 0 ? [all] : []));
     };
   const child = (more: object): Logger => consoleLogger({ ...bindings, ...more });

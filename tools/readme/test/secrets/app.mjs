@@ -58,6 +58,7 @@ const account = durable(Account, {
     sync: failing('handler'),
     async: async (ctx, payload) => failing('async-handler')(ctx, await Promise.resolve(payload)),
     object(ctx, payload) {
+      // oxlint-disable-next-line typescript/only-throw-error -- some clients throw plain objects
       throw { message: 'MARK_MESSAGE', code: 'failed-in-thrown-object', state: ctx.state.secret, payload };
     },
     refuses() {
