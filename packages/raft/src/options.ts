@@ -31,6 +31,11 @@ export interface RaftOptions {
    */
   readonly bootstrapExpect?: number | undefined;
   /**
+   * Whether a new cluster waits for every known address, even if `bootstrapExpect` nodes are a majority of the list.
+   * @defaultValue false
+   */
+  readonly bootstrapWithAll?: boolean | undefined;
+  /**
    * Whether to bootstrap a cluster if none has answered within a second. Set it for a first start only, and on only one
    * node, or on `bootstrapExpect` nodes if that is set. If a silent node has a cluster, a second one forms.
    * @defaultValue false
@@ -144,6 +149,11 @@ export const raftOptions: OptionTable<
     },
     bootstrapExpect: {
       rule: rules.whole(1),
+      change: { restart: 'it is used only to bootstrap the cluster' },
+    },
+    bootstrapWithAll: {
+      rule: rules.flag,
+      default: false,
       change: { restart: 'it is used only to bootstrap the cluster' },
     },
     forceBootstrap: {

@@ -243,6 +243,11 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
     return this.#node.disk?.identity.founding?.charter?.isProvisional === true;
   }
 
+  /** Whether this node took part in the bootstrap with its current log. See {@link Consensus}. */
+  get isFounder(): boolean {
+    return this.#node.disk?.identity.isFounder === true;
+  }
+
   /** Whether this node's log survives a restart. It is undefined until the log is open. */
   get isDurable(): boolean | undefined {
     return this.#node.disk?.log.durable;
@@ -393,7 +398,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    * Streams a backup of all groups as of one instant, for `restoreBackup`. It includes every proposal that was
    * acknowledged before the first chunk is requested. In a cluster, `cluster.backup()` writes it to a file.
    * @example
-   * await pipeline(consensus.backup(), createWriteStream('shop.backup'));
+   * await pipeline(consensus.backup(), createWriteStream('shop.backup', { mode: 0o600 }));
    * @throws {@link ActorError} ACTOR_NO_QUORUM; ACTOR_CONFIG_INVALID if a group is not open on this node;
    * ACTOR_PROPOSAL_DROPPED during another backup of this node; ACTOR_ASK_TIMEOUT.
    */

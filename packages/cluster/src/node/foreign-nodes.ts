@@ -1,8 +1,12 @@
 // Tracks the nodes that have this cluster's name but another cluster id. They can have no link with this node, so all
 // that the two sides learn is in the refusal of a dial. Each side therefore dials the other for as long as it responds.
 //
-// A refusal carries a claim if the dialing node is or was a member of the refusing cluster. The claim is that
-// cluster's founding time, from which a node that has restarted without its data learns that it missed its cluster.
+// A refusal carries a claim if the dialing node is or was a member of the refusing cluster. Two clusters can claim each
+// other's nodes, and clocks can't tell which is the older. A claim on a founder can: that node has been in its cluster
+// from the start, so it was a member of the other one before. Its cluster is the stray one, and it tells the other members.
+//
+// A claim is the founding time of the refusing cluster, which 4187d223 compares with its own. A node that has left a stray
+// cluster claims that cluster's members with their own founding time instead, which only names the cluster.
 
 import {
   type ActorError,
@@ -15,11 +19,14 @@ import {
 import type { PeerIdentity } from '@actor/core/plugin';
 import type { CompleteConfig } from '../config/config.ts';
 import { setNewest } from '../primitives/bounded-map.ts';
+import type { StrayNotice } from './stray-notices.ts';
 
 export interface ForeignNodesOptions {
   readonly config: () => CompleteConfig;
   /** Returns when this node's cluster was bootstrapped, in milliseconds since 1970. */
   readonly foundedMs: () => number | undefined;
+  /** Returns whether this node took part in that bootstrap, and has had its data ever since. */
+  readonly isFounder: () => boolean;
   /** Returns the foreign nodes that still have a link, because it opened before either side had a cluster. */
   readonly linkedNodeIds: () => readonly NodeId[];
   readonly connect: (address: NodeAddress) => Promise<unknown>;
@@ -27,8 +34,8 @@ export interface ForeignNodesOptions {
   readonly nodeAt: (address: NodeAddress) => NodeId | undefined;
   /** Called each time that a member of this cluster responds at the address as a node of another. */
   readonly onStrayMember: (address: NodeAddress) => void;
-  /** Called each time that the node at the address claims this node for an older cluster. */
-  readonly onClaimed: (address: NodeAddress) => void;
+  /** Called each time that the node at the address claims this node for a cluster that is proven to be older. */
+  readonly onClaimed: (notice: StrayNotice) => void;
 }
 
 interface Sighting {
@@ -37,6 +44,8 @@ interface Sighting {
   /** When the node last responded, on the monotonic clock. */
   readonly seenMs: number;
 }
+
+type Members = ReadonlyMap<NodeId, NodeAddress>;
 
 const sightingsMax = 64;
 const membersMax = 256;
@@ -49,6 +58,8 @@ export class ForeignNodes {
   readonly #sightings = new Map<string, Sighting>();
   /** The members of the consensus, including former ones, because a node whose log is in memory leaves when it stops. */
   readonly #members = new Map<NodeId, NodeAddress>();
+  /** The last cluster that this node has given up. */
+  #strayCluster: { readonly foundedMs: number; readonly members: Members } | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
 
@@ -78,10 +89,16 @@ export class ForeignNodes {
   /** Records a foreign node that has dialed this one, and returns the claim for the refusal. */
   onDialedBy({ nodeId, address }: PeerIdentity): number | undefined {
     this.#record(nodeId, address);
-    const isMember = [...this.#sightings.values()].some(
-      (one) => one.nodeId === nodeId && this.#isMember(one),
-    );
-    return isMember ? this.#options.foundedMs() : undefined;
+    const sightings = [...this.#sightings.values()].filter((one) => one.nodeId === nodeId);
+    const isIn = (members: Members): boolean => sightings.some((one) => this.#isMember(one, members));
+    if (this.#strayCluster !== undefined && isIn(this.#strayCluster.members))
+      return this.#strayCluster.foundedMs;
+    return isIn(this.#members) ? this.#options.foundedMs() : undefined;
+  }
+
+  /** Records that this node gives up its cluster. */
+  recordStray(foundedMs: number): void {
+    this.#strayCluster = { foundedMs, members: new Map(this.#members) };
   }
 
   onDialFailed(address: NodeAddress, { details }: ActorError): void {
@@ -89,9 +106,11 @@ export class ForeignNodes {
     if (reason !== 'foreign-cluster-id') return;
     const name = typeof nodeId === 'string' ? nodeId : formatAddress(address);
     this.#record(name, address);
-    if (this.#isMember({ nodeId: name, address })) this.#options.onStrayMember(address);
-    if (typeof claimMs === 'number' && claimMs < (this.#options.foundedMs() ?? 0))
-      this.#options.onClaimed(address);
+    if (this.#isMember({ nodeId: name, address }, this.#members)) this.#options.onStrayMember(address);
+    const foundedMs = this.#options.foundedMs();
+    if (typeof claimMs !== 'number' || foundedMs === undefined) return;
+    if (this.#options.isFounder() || foundedMs === claimMs || foundedMs === this.#strayCluster?.foundedMs)
+      this.#options.onClaimed({ foundedMs, address });
   }
 
   /** Forgets a node that has joined this cluster. */
@@ -109,8 +128,8 @@ export class ForeignNodes {
    * Returns whether a node has both the name and the address of a member, because another deployment can have the same
    * names. A host name at which the member has answered counts as its address.
    */
-  #isMember({ nodeId, address }: Pick<Sighting, 'nodeId' | 'address'>): boolean {
-    const known = this.#members.get(nodeId);
+  #isMember({ nodeId, address }: Pick<Sighting, 'nodeId' | 'address'>, members: Members): boolean {
+    const known = members.get(nodeId);
     if (known === undefined) return false;
     return formatAddress(known) === formatAddress(address) || this.#options.nodeAt(address) === nodeId;
   }

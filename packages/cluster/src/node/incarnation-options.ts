@@ -9,6 +9,7 @@ import type { NodeContext } from './cross-incarnation-context.ts';
 import type { ConsoleChannelOptions } from './console-channel.ts';
 import type { Coordination } from './coordination.ts';
 import type { ForeignNodes } from './foreign-nodes.ts';
+import type { StrayNotice } from './stray-notices.ts';
 import type { Inspection } from '../operations/monitoring/inspection.ts';
 import type { Pause } from './pause.ts';
 import type { EntityTypeConfig } from '../entity-engine/context/entity-options.ts';
@@ -35,6 +36,7 @@ export interface IncarnationOptions {
   readonly services: Services;
   readonly pause: Pause;
   readonly foreignNodes: ForeignNodes;
+  readonly onStrayNotice: (notice: StrayNotice) => void;
   /** Returns this node's `inspect()` snapshot, for other nodes that request it. */
   readonly inspect: () => Inspection;
   /** Serves a console request that another node has forwarded. */

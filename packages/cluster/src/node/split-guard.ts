@@ -8,6 +8,7 @@ import { ForeignNodes } from './foreign-nodes.ts';
 import type { Incarnation } from './incarnation.ts';
 import { SeedWatch, type SeedWatchOptions } from './seed-watch.ts';
 import type { Seeds } from './seeds.ts';
+import type { StrayNotice } from './stray-notices.ts';
 
 export interface SplitGuardOptions extends Pick<SeedWatchOptions, 'join'> {
   readonly config: () => CompleteConfig;
@@ -35,11 +36,12 @@ export class SplitGuard {
     this.foreignNodes = new ForeignNodes({
       config,
       foundedMs: () => coordination()?.traits.foundedMs,
+      isFounder: () => coordination()?.traits.isFounder === true,
       linkedNodeIds: () => coordination()?.traits.foreignNodeIds ?? [],
       connect: async (address) => addresses()?.connect(address),
       nodeAt: (address) => addresses()?.nodeAt(address),
       onStrayMember: (address) => this.#watchForReturn(address),
-      onClaimed: (address) => this.#onClaimed(address),
+      onClaimed: (notice) => this.#giveWay(notice, () => incarnation()?.components.strayNotices.send(notice)),
     });
   }
 
@@ -48,18 +50,25 @@ export class SplitGuard {
     if (event.kind === 'member-up') this.foreignNodes.forget(event.member.nodeId);
   }
 
+  onStrayNotice(notice: StrayNotice): void {
+    if (notice.foundedMs === this.#options.coordination()?.traits.foundedMs) this.#giveWay(notice);
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#seedWatch.stop();
     this.foreignNodes.stop();
   }
 
-  /** Handles the claim of an older cluster that this node is its member. */
-  #onClaimed(address: NodeAddress): void {
-    const { config, seeds, coordination } = this.#options;
-    const incarnation = this.#options.incarnation();
+  /** Gives up this node's cluster for the older one, if it is provisional. */
+  #giveWay({ foundedMs, address }: StrayNotice, tellMembers?: () => void): void {
+    const { config, seeds } = this.#options;
+    const [incarnation, coordination] = [this.#options.incarnation(), this.#options.coordination()];
     if (incarnation?.hasEnded !== false || this.#isStopped) return;
-    if (coordination()?.giveWayTo(formatAddress(address)) !== true) return;
+    if (coordination?.traits.isProvisional !== true) return;
+    this.foreignNodes.recordStray(foundedMs);
+    tellMembers?.();
+    if (!coordination.giveWayTo(formatAddress(address))) return;
     // With this address, the node waits for the older cluster instead of bootstrapping again.
     seeds.addJoined([address]);
     incarnation.declareDead({ by: config().nodeId, incarnation: incarnation.number });

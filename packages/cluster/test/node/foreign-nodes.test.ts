@@ -10,6 +10,7 @@ test('a silent foreign node is reported for a minute, however many others are si
   const nodes = new ForeignNodes({
     config: () => config as unknown as CompleteConfig,
     foundedMs: () => undefined,
+    isFounder: () => false,
     linkedNodeIds: () => [],
     connect: () => Promise.reject(new Error('no answer')),
     nodeAt: () => undefined,

@@ -72,6 +72,20 @@ describe('nodes without data', () => {
     await untilOneCluster('ab');
   });
 
+  test('wait for the third of three that each list only the others, with bootstrapWithAll', async () => {
+    const config = () => ({
+      bootstrapExpect: 2,
+      consensus: raft({ storage: memoryStorage(), bootstrapWithAll: true }),
+    });
+    await start('a', 'bc', config());
+    await start('b', 'ac', config());
+    await advance(30_000);
+    expect([...'ab'].map(clusterIdOf)).toEqual([undefined, undefined]);
+    expect(warningsOf('a')).toContain('waits for an answer from c.test:1,');
+    await start('c', 'ab', config());
+    await untilOneCluster('abc');
+  });
+
   test('wait for an address that was passed to join()', async () => {
     await start('b', '');
     await expect(settle(world.node('b').join(at('a')))).rejects.toMatchObject({ code: 'ACTOR_NO_ROUTE' });
@@ -205,6 +219,64 @@ describe('a first node without addresses that restarts without its data', () => 
     await expect(settle(counterOn('a').total())).rejects.toMatchObject({ outcome: 'none' });
     expect(await settle(counterOn('b').total())).toBe(100);
     expect(warningsOf('b')).toContain('A second cluster with this name is running on a,');
+  });
+
+  describe.for([-3_600_000, 3_600_000])('and with a clock that is off by %i ms', (skewMs) => {
+    /** Starts a stray cluster of `a` and the new nodes `d` and `e`, which the older cluster doesn't know. */
+    async function strayWithOthers() {
+      await loseFirstNode();
+      const heal = world.network.partition([...'ade'], [...'bc']);
+      const starting = start('a', '');
+      const { runtime } = world.seats.get('a') ?? expect.unreachable();
+      runtime.jump(skewMs);
+      await starting;
+      await untilOneCluster('a');
+      runtime.jump(-skewMs);
+      for (const name of 'de') await start(name, 'a');
+      await untilOneCluster('ade');
+      return heal;
+    }
+
+    test('rejoins, with the nodes that have joined it', async () => {
+      (await strayWithOthers())();
+      await untilOneCluster('abcde');
+      for (const name of 'abcde') expect(await settle(counterOn(name).total())).toBe(100);
+    });
+
+    test('rejoins, and brings back a node that has missed its notice', async () => {
+      const heal = await strayWithOthers();
+      const healOthers = world.network.partition([...'abc'], [...'de']);
+      heal();
+      await advance(10_000);
+      expect(await settle(counterOn('a').total())).toBe(100);
+      healOthers();
+      await untilOneCluster('abcde');
+      for (const name of 'abcde') expect(await settle(counterOn(name).total())).toBe(100);
+    });
+
+    test('stops serving after a write, with the nodes that have joined it', async () => {
+      const heal = await strayWithOthers();
+      await settle(counterOn('d').add(1));
+      heal();
+      await advance(10_000);
+      const isReady = (name: string) => world.node(name).health().ready;
+      expect([...'abcde'].filter(isReady)).toEqual([...'bc']);
+    });
+
+    test('ignores the claim of its stray cluster once it has been emptied and has rejoined', async () => {
+      const heal = await strayWithOthers();
+      await settle(counterOn('d').add(1));
+      world.crash('a');
+      world.disks.delete('a');
+      const healOthers = world.network.partition([...'abc'], [...'de']);
+      heal();
+      await start('a', 'bc');
+      await untilOneCluster('abc');
+      healOthers();
+      await advance(20_000);
+      expect(warningsOf('a')).toContain('A second cluster');
+      for (const name of 'abc') expect(await settle(counterOn(name).total())).toBe(100);
+    });
   });
 
   test('is dialed in time when it is emptied after a halt', async () => {

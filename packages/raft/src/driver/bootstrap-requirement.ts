@@ -29,6 +29,7 @@ export function deriveRequirement(
 
   if (forceBootstrap) return requiring('all', all.filter(isSelf));
   if (context.areCandidatesKnown?.() === false) return requiring('discovery', all);
+  if (options.bootstrapWithAll) return requiring('all', all);
   if (bootstrapExpect === undefined || 2 * bootstrapExpect > countNodes(all))
     return requiring('majority', all);
   // A minority of this list is enough for a cluster, so even a majority can't rule one out. A fixed list of all nodes

@@ -123,6 +123,12 @@ export class Identity {
   get runs(): readonly SoleVoterRun[] {
     return this.#record.runs ?? [];
   }
+  /** Whether this disk has accepted the initial state of its cluster in the bootstrap. */
+  get isFounder(): boolean {
+    const { accepted, charter } = this.#record.founding ?? {};
+    return charter !== undefined && accepted?.charter.clusterId === charter.clusterId;
+  }
+
   get founding(): BootstrapState | undefined {
     return this.#record.founding;
   }

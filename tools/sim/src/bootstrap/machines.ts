@@ -2,7 +2,13 @@
 import { ClusterManager, replicatedState } from '@actor/cluster';
 import { ask, durable, type Logger, type NodeAddress, protocol, silentLogger } from '@actor/core';
 import { type DiscoveryFactory } from '@actor/core/plugin';
-import { FaultNetwork, SimulatedFiles, type Simulation } from '@actor/core/testkit';
+import {
+  FaultNetwork,
+  type RandomStream,
+  SimulatedFiles,
+  type SimulatedRuntime,
+  type Simulation,
+} from '@actor/core/testkit';
 import { fileStorage, memoryStorage, raft, type RaftConsensus } from '@actor/raft';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
@@ -29,6 +35,7 @@ export class Machines {
   readonly #simulation: Simulation;
   readonly #plan: Plan;
   readonly #log: (line: string) => void;
+  readonly #clockRandom: RandomStream;
   readonly #fabric = memoryFabric();
   readonly #disks = new Map<string, SimulatedFiles>();
   readonly #plugins = new Map<string, RaftConsensus>();
@@ -40,6 +47,7 @@ export class Machines {
     this.#simulation = simulation;
     this.#plan = plan;
     this.#log = log;
+    this.#clockRandom = simulation.random('clocks');
     this.network = new FaultNetwork({
       seed: simulation.seed,
       conditions: { delayMinMs: 0.1, delayMeanMs: 1 },
@@ -55,12 +63,26 @@ export class Machines {
     return this.#plugins.get(name)?.clusterId;
   }
 
+  /** Returns whether the node has founded a cluster without asking others, and another cluster has it as a member. */
+  isStray(name: string): boolean {
+    const own = this.#plugins.get(name);
+    const claimsIt = (other: RaftConsensus | undefined): boolean =>
+      other !== undefined &&
+      other.status() !== 'stopped' &&
+      other.clusterId !== own?.clusterId &&
+      other.nodes().some(({ nodeId }) => nodeId === name);
+    const others = Array.from(this.running.keys(), (other) => this.#plugins.get(other));
+    return own?.isProvisional === true && own.isFounder && others.some(claimsIt);
+  }
+
   start(name: string, list: readonly string[], bootstrapExpect: number | undefined): void {
     const { source, storage } = this.#plan;
     const runtime = this.#simulation.runtime(name);
+    this.#skewClock(runtime);
     const addresses = list.map((other) => this.#addressOf(other));
     const createRaft = raft({
       storage: storage === 'memory' ? memoryStorage() : fileStorage({ dir: 'raft', segmentBytes: 262_144 }),
+      bootstrapWithAll: this.#plan.configuration.bootstrapWithAll,
     });
     const cluster = new ClusterManager({
       clusterName: 'shop',
@@ -104,6 +126,13 @@ export class Machines {
   wipe(name: string): void {
     this.#disks.delete(name);
     this.#plugins.delete(name);
+  }
+
+  /** A machine may boot with a wrong time, which NTP corrects some seconds later. */
+  #skewClock(runtime: SimulatedRuntime): void {
+    const skewMs = this.#clockRandom.pick([0, 0, -3_600_000, 3_600_000]);
+    runtime.jump(skewMs);
+    runtime.after(this.#clockRandom.between(1_000, 10_000), () => runtime.jump(-skewMs));
   }
 
   #addressOf(name: string): NodeAddress {

@@ -14,6 +14,7 @@ interface Configuration {
   /** The ways in which a node can be given its list. */
   readonly sources: readonly Source[];
   readonly bootstrapExpect?: (census: Omit<Census, 'withoutData'>) => number;
+  readonly bootstrapWithAll?: true;
   /** Absent if even the first start is unsafe. */
   readonly staysSafe?: (census: Census) => boolean;
 }
@@ -26,6 +27,8 @@ const fixedLists = ['joinAddresses', 'static'] as const;
 const everyNode: Configuration['listOf'] = (_, names) => names;
 const minorityIsEmpty = ({ withoutData, initialCount }: Census): boolean =>
   2 * withoutData.length <= initialCount;
+const anyInitialNodeHasData = ({ names, withoutData, initialCount }: Census): boolean =>
+  names.slice(0, initialCount).some((name) => !withoutData.includes(name));
 const seeded = {
   sources: [...fixedLists, 'join()'],
   staysSafe: ({ withoutData }: Census): boolean => !withoutData.includes(firstNode),
@@ -36,8 +39,7 @@ const configurations: Readonly<Record<string, Configuration>> = {
     listOf: everyNode,
     sources: fixedLists,
     bootstrapExpect: ({ names }) => names.length,
-    staysSafe: ({ names, withoutData, initialCount }) =>
-      names.slice(0, initialCount).some((name) => !withoutData.includes(name)),
+    staysSafe: anyInitialNodeHasData,
   },
   'complete lists': { listOf: everyNode, sources: fixedLists, staysSafe: minorityIsEmpty },
   'complete lists, two expected': {
@@ -50,6 +52,13 @@ const configurations: Readonly<Record<string, Configuration>> = {
     listOf: (name, names) => names.filter((other) => other !== name),
     sources: fixedLists,
     staysSafe: minorityIsEmpty,
+  },
+  'lists of the others, as with serve': {
+    listOf: (name, names) => names.filter((other) => other !== name),
+    sources: ['static'],
+    bootstrapExpect: ({ initialCount }) => initialCount - 1,
+    bootstrapWithAll: true,
+    staysSafe: anyInitialNodeHasData,
   },
   registry: {
     listOf: () => [],

@@ -1,5 +1,5 @@
 // One seed of `pnpm sim bootstrap`: nodes with a drawn configuration start in a drawn order, and an operator then
-// restarts, wipes, adds and partitions them while clients write through every node.
+// restarts, wipes, adds and partitions them while clients write through every node. Machines boot with wrong clocks.
 import { messageOf } from '@actor/core/plugin';
 import { type RandomStream, Simulation } from '@actor/core/testkit';
 import { type Job, type Outcome, replayCommand } from '../job.ts';
@@ -78,6 +78,7 @@ class BootstrapRun {
     await this.#sleep(reportWithinMs);
     await this.#writeEverywhere();
     this.#checkSplitsAreReported();
+    this.#checkStraysGiveWay();
     this.#note(this.#isSafe ? 'safe runs' : 'unsafe runs');
     if (!this.#isSafe) return;
     if (this.#acknowledged.size > 1)
@@ -160,6 +161,17 @@ class BootstrapRun {
       const { warnings = [] } = node.cluster.health();
       if (warnings.some((warning) => warning.includes('second cluster'))) this.#note('reported splits');
       else this.problems.push(`${node.name} doesn't report that ${other.name} is in another cluster.`);
+    }
+  }
+
+  /** No node may serve in the cluster of a stray founder, whatever the clocks have shown. */
+  #checkStraysGiveWay(): void {
+    const machines = this.#machines;
+    for (const stray of this.#nodes.filter(({ name }) => machines.isStray(name))) {
+      this.#note('stray founders');
+      for (const { name, cluster } of this.#nodes)
+        if (machines.clusterIdOf(name) === machines.clusterIdOf(stray.name) && cluster.health().ready)
+          this.problems.push(`${name} serves in the stray cluster of ${stray.name}.`);
     }
   }
 
