@@ -48,12 +48,18 @@ export interface DirectoryLock {
  * `EEXIST`, `ENOSPC` or `EIO`.
  */
 export interface FileSystem {
-  /** @param permissions - The POSIX permissions of a file that the call creates, such as `0o600`. */
-  open(path: string, mode: OpenMode, permissions?: number): Promise<FileHandle>;
+  /** A file that the call creates can be read only by this user (mode 600). */
+  open(path: string, mode: OpenMode): Promise<FileHandle>;
+  /**
+   * Takes all access to an existing file from other users. It leaves a directory as it is, and also a file that this
+   * user can't change, or whose file system has no modes.
+   * @defaultValue files have no modes
+   */
+  makePrivate?(path: string): Promise<void>;
   /** Replaces `to` atomically. The rename is durable only after `syncDirectory` of the parent. */
   rename(from: string, to: string): Promise<void>;
   unlink(path: string): Promise<void>;
-  /** Creates the directory and any missing parents. */
+  /** Creates the directory and any missing parents, for this user only (mode 700). An existing one keeps its mode. */
   makeDirectory(path: string): Promise<void>;
   /** Returns the sorted names in a directory. */
   list(path: string): Promise<readonly string[]>;

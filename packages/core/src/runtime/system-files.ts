@@ -23,14 +23,15 @@ const flagsByOpenMode: Readonly<Record<OpenMode, number>> = {
 /** Returns the real file system of this machine. */
 export function systemFiles(): FileSystem {
   return {
-    open: async (path, mode, permissions) =>
+    open: async (path, mode) =>
       new SystemFile(
-        await fs.open(path, flagsByOpenMode[mode], permissions),
+        await fs.open(path, flagsByOpenMode[mode], 0o600),
         mode === 'durable' && !hasDurableWrites,
       ),
+    makePrivate,
     rename: (from, to) => fs.rename(from, to),
     unlink: (path) => fs.unlink(path),
-    makeDirectory: async (path) => void (await fs.mkdir(path, { recursive: true })),
+    makeDirectory: async (path) => void (await fs.mkdir(path, { recursive: true, mode: 0o700 })),
     list: async (path) => (await fs.readdir(path)).toSorted(),
     syncDirectory,
     lock: (path) => lockDirectory(path),
@@ -39,6 +40,25 @@ export function systemFiles(): FileSystem {
       return { usedBytes: (blocks - bfree) * bsize, freeBytes: bavail * bsize };
     },
   };
+}
+
+/** The file is gone, belongs to another user, or is on a file system without modes. */
+const unchangeableModeCodes: readonly unknown[] = [
+  'ENOENT',
+  'EPERM',
+  'EACCES',
+  'ENOTSUP',
+  'ENOSYS',
+  'EINVAL',
+];
+
+async function makePrivate(path: string): Promise<void> {
+  try {
+    const stats = await fs.stat(path);
+    if (stats.isFile() && (stats.mode & 0o077) !== 0) await fs.chmod(path, stats.mode & 0o700);
+  } catch (error) {
+    if (!unchangeableModeCodes.includes((error as NodeJS.ErrnoException).code)) throw error;
+  }
 }
 
 async function syncDirectory(path: string): Promise<void> {

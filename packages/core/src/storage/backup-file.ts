@@ -19,7 +19,6 @@ export interface BackupFile {
 const checksumBytes = 32;
 const readBytes = 262_144;
 const pathMaxChars = 4_096;
-const ownerOnly = 0o600;
 
 /** Passes the bytes of a backup through, and appends their checksum. */
 export async function* withBackupChecksum(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -46,7 +45,7 @@ export async function saveBackupFile(
   const partial = `${path}.${Buffer.from(runtime.randomBytes(4)).toString('hex')}.partial`;
   const onDisk = <T>(operation: Promise<T>): Promise<T> =>
     operation.catch((error: unknown) => Promise.reject(storageError(error, `writing the backup ${path}`)));
-  const file = await onDisk(files.open(partial, 'create', ownerOnly));
+  const file = await onDisk(files.open(partial, 'create'));
   try {
     let backup: BackupFile;
     try {

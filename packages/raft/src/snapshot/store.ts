@@ -64,6 +64,8 @@ export class SnapshotStore {
     try {
       await files.makeDirectory(dir);
       await syncAncestors(files, dir);
+      // Earlier releases let every user read snapshots.
+      for (const name of await files.list(dir)) await files.makePrivate?.(`${dir}/${name}`);
     } catch (error) {
       throw storageError(error, `opening ${dir}`);
     }

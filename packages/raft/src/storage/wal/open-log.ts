@@ -61,6 +61,9 @@ export async function openLog(location: OpenLogOptions): Promise<OpenLog> {
     // directory.
     await files.makeDirectory(`${dir}/${snapshotsDirectory}`);
     await files.syncDirectory(dir);
+    // Earlier releases let every user read these files.
+    for (const name of await files.list(dir))
+      if (isSegment(name) || name === identityFile) await files.makePrivate?.(`${dir}/${name}`);
     const directory = { files, dir, storeId };
     const salt = Number.parseInt(storeId.slice(0, 8), 16) | 0;
     const recovery = new WalScanner(storeId, salt);
