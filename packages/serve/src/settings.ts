@@ -69,13 +69,15 @@ export const isDevelopment = (): boolean => valueOf('NODE_ENV') === 'development
 
 /**
  * Reads `DATA_DIR` strictly, because the node would create a mistyped path, and store its data outside the
- * persistent disk.
+ * persistent disk. Production has no default, because the next release may start in another folder or container.
  */
-export function readDataDir(): string {
+export function readDataDir(hasDefault: boolean = isDevelopment()): string {
   // The value is not trimmed, because a node may already have data under the untrimmed name.
   const isPlain = () => !/^[\s~$"']|\n|\s$/.test(process.env['DATA_DIR'] ?? '');
-  const expected = 'a path without ~, variables, quotes, line breaks or surrounding spaces';
-  return readSetting('DATA_DIR', isPlain, expected, 'data');
+  const expected = isSet('DATA_DIR')
+    ? 'a path without ~, variables, quotes, line breaks or surrounding spaces'
+    : 'a directory on a persistent disk. If this node has run without it, its data is in ./data: see "Say where the data is stored" in UPGRADING.md';
+  return readSetting('DATA_DIR', isPlain, expected, hasDefault ? 'data' : undefined);
 }
 
 /** The variable is not named HOST, because some shells and conda export HOST for their own use. */

@@ -32,6 +32,7 @@ export async function createProject() {
       PATH: process.env['PATH'],
       NODE_HOST: '127.0.0.1',
       DRAIN_MS: '0',
+      DATA_DIR: 'data',
       ...ports(),
       ...variables,
     };

@@ -33,7 +33,7 @@ async function withSettings(
   using printError = vi.spyOn(console, 'error').mockImplementation(() => {});
   using exit = vi.spyOn(process, 'exit').mockThrow(exited);
   process.chdir(cwd);
-  process.env = { ...variables };
+  process.env = file === undefined ? { DATA_DIR: 'data', ...variables } : { ...variables };
   try {
     loadEnvFile();
     return await read();
@@ -104,6 +104,9 @@ test.each<[NodeJS.ProcessEnv, unknown]>([
   [{ ...node, ADMIN_TOKEN: `“${secret}”` }, invalid('ADMIN_TOKEN')],
   [{ ...node, ADMIN_TOKEN: '$(head -c 32 /dev/urandom | base64)' }, unexpanded('ADMIN_TOKEN')],
   [{ ...node, ADMIN_TOKEN: `$a$(\${${secret}` }, { nodeName: 'one' }],
+  [{ ...node, DATA_DIR: '' }, expect.stringMatching(/^DATA_DIR is not set.*Say where the data is stored/)],
+  [{ STANDALONE: 'true', DATA_DIR: '' }, missing('DATA_DIR')],
+  [{ NODE_ENV: 'development', DATA_DIR: '' }, { dataDir: 'data' }],
   [{ ...node, DATA_DIR: '/data/${NODE_NAME}' }, unexpanded('DATA_DIR')],
   ...['~/data', '$HOME/data', '"data"', 'data\r', 'C:\new'].map((DATA_DIR): [NodeJS.ProcessEnv, unknown] => [
     { ...node, DATA_DIR },

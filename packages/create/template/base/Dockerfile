@@ -20,7 +20,12 @@ COPY --from=build /app/package.json ./
 COPY --from=build /app/node_modules node_modules
 COPY --from=build /app/dist dist
 COPY --from=build /app/public public # #if web
-RUN install -d -o node -g node data
+# #if !postgres
+RUN install -d -m 700 -o node -g node /app/data
+ENV DATA_DIR=/app/data
+# Mount a persistent disk here, a separate one for each node.
+VOLUME /app/data
+# #end
 USER node
 ENV NODE_ENV=production HTTP_HOST=0.0.0.0
 EXPOSE 3000

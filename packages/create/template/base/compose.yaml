@@ -21,6 +21,7 @@ x-environment: &environment
   ACTOR_MAINTENANCE: ${ACTOR_MAINTENANCE:-}
   ACTOR_START_PAUSED: ${ACTOR_START_PAUSED:-}
   STATES_ON_DISK: ${STATES_ON_DISK:-}
+  DATA_DIR: /app/data
   NODES: one:8081,two:8081,three:8081
 
 services:

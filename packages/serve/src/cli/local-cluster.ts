@@ -55,7 +55,7 @@ export async function runLocalCluster(args: string[], nodeProgram: URL): Promise
       ADMIN_PORT: `${adminPort + index}`,
       NODE_PORT: `${nodePort + index}`,
       NODE_NAME: name,
-      DATA_DIR: `${readDataDir()}/${name}`,
+      DATA_DIR: `${readDataDir(true)}/${name}`,
     }),
   );
   const stopNodes = async (): Promise<void> => {

@@ -10,8 +10,8 @@ import { readOperand } from './operand.ts';
 export async function restore(args: string[]): Promise<void> {
   const [file, isOnlyVerified] = readOperand(args, 'restore FILE', 'verify');
   const { fileStorage, restoreBackup } = await importRaft();
-  const dir = `${readDataDir()}/raft`;
-  const storage = isOnlyVerified ? undefined : fileStorage({ dir });
+  const dir = isOnlyVerified ? undefined : `${readDataDir()}/raft`;
+  const storage = dir === undefined ? undefined : fileStorage({ dir });
   const { nodeId, createdMs } = await restoreBackup({ file, storage }).catch(fail);
   console.log(`The backup is intact. Node ${nodeId} made it at ${new Date(createdMs).toISOString()}.`);
   if (!isOnlyVerified) console.log(`It is restored in ${dir}. The node will start paused.`);

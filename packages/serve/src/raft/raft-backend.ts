@@ -19,7 +19,7 @@ export interface RaftBackendOptions {
    */
   readonly discovery?: NodeConfig['discovery'] | undefined;
   /**
-   * The number of nodes that a new cluster waits for.
+   * The least number of nodes in a new cluster. Without `discovery`, it also waits for every address in `NODES`.
    * @defaultValue the number of addresses in `NODES`
    */
   readonly bootstrapExpect?: number | undefined;
@@ -72,15 +72,15 @@ const raftBackendOptions: OptionTable<RaftBackendOptions, keyof RaftBackendOptio
  */
 export async function raftBackend(options: RaftBackendOptions = {}): Promise<Backend> {
   const { discovery, bootstrapExpect, valueMaxBytes, totalMaxBytes } = raftBackendOptions.read(options);
-  const dataDir = readDataDir();
   // Two standalone processes would each have their own states, so production never defaults to standalone.
-  if (readFlag('STANDALONE', isDevelopment())) return standalone(dataDir, valueMaxBytes);
+  if (readFlag('STANDALONE', isDevelopment())) return standalone(readDataDir(), valueMaxBytes);
 
   const nodeName = readSetting(
     'NODE_NAME',
     Boolean,
     'a unique name, or set STANDALONE=true to run only one process',
   );
+  const dataDir = readDataDir();
   const forceBootstrap = readFlag('FORCE_BOOTSTRAP', false);
   const nodes = discovery === undefined ? readNodes() : [];
   const storage = readFlag('STATES_ON_DISK', true) ? lmdbReplica({ dir: `${dataDir}/states` }) : undefined;
@@ -93,10 +93,11 @@ export async function raftBackend(options: RaftBackendOptions = {}): Promise<Bac
     transport,
     // This import is dynamic, so that an application with another discovery needn't install the package.
     discovery: discovery ?? (await import('@actor/discovery-static')).staticDiscovery(nodes),
-    // A new cluster needs all nodes, because an absent one may already have the data.
     bootstrapExpect: forceBootstrap ? 1 : (bootstrapExpect ?? nodes.length),
     consensus: raft({
       storage: fileStorage({ dir: `${dataDir}/raft` }),
+      // An absent node may already have the data. A count can't ensure that, because NODES may leave out this node.
+      bootstrapWithAll: discovery === undefined,
       forceBootstrap,
       proposalMaxBytes,
     }),
