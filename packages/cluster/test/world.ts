@@ -66,7 +66,7 @@ export class World {
   /** Creates a node without starting it. Kills any earlier process with this name. */
   make(name: string, changes: Partial<ClusterConfig> = {}): ClusterManager {
     const config = this.config(name, changes);
-    const cluster = new ClusterManager(config);
+    const cluster = new ClusterManager({ enableConsensus: config.consensus !== undefined, ...config });
     const events: ClusterEvent[] = [];
     this.seats.set(name, { cluster, runtime: config.runtime as SimulatedRuntime, events });
     void (async () => {

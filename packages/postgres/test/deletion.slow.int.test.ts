@@ -54,6 +54,7 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
       warn: (...said: unknown[]) => void warnings.push(String(said.at(-1))),
     };
     const node = new ClusterManager({
+      enableConsensus: false,
       clusterName: 'shop',
       nodeName: 'a',
       transport: memory({ fabric: memoryFabric() }),

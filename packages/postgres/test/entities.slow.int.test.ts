@@ -58,7 +58,12 @@ describe.skipIf(!hasPostgres)('entities with their state in PostgreSQL', () => {
   const fabric = memoryFabric();
   const startNode = async (nodeName: string) => {
     const config = { clusterName: 'shop', nodeName, transport: memory({ fabric }), logger: silentLogger };
-    const node = new ClusterManager({ ...config, joinAddresses: [], port: 7_000 + nodes.length });
+    const node = new ClusterManager({
+      enableConsensus: false,
+      ...config,
+      joinAddresses: [],
+      port: 7_000 + nodes.length,
+    });
     nodes.push(node);
     await node.start();
     return node;

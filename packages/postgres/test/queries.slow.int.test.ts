@@ -36,7 +36,13 @@ describe.skipIf(!hasPostgres)('entity queries in PostgreSQL', () => {
         },
       });
     const transport = memory({ fabric: memoryFabric() });
-    const node = new ClusterManager({ clusterName, nodeName: 'one', transport, logger: silentLogger });
+    const node = new ClusterManager({
+      enableConsensus: false,
+      clusterName,
+      nodeName: 'one',
+      transport,
+      logger: silentLogger,
+    });
     onTestFinished(() => node.stop());
     await node.start();
     return { node, define, cell: define(), options: { store: db.state, shards: 4 } };

@@ -36,6 +36,7 @@ describe.skipIf(!hasPostgres)('sizes in PostgreSQL', () => {
     const start = async () => {
       const transport = memory({ fabric: memoryFabric() });
       const node = new ClusterManager({
+        enableConsensus: false,
         clusterName: 'files',
         nodeName: 'a',
         transport,

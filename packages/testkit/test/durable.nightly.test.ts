@@ -153,6 +153,7 @@ describe('fakePostgres', () => {
   async function start(db: FakePostgres, store = db.state) {
     const simulation = new Simulation({ seed: 1 });
     const cluster = new ClusterManager({
+      enableConsensus: false,
       clusterName: 'test',
       nodeName: 'one',
       logger: silentLogger,

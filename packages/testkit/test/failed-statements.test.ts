@@ -35,6 +35,7 @@ type Context = DurableContext<typeof messages, { seen: string[] }, void>;
 async function open(scripts: Record<string, (ctx: Context) => unknown>, db = fakePostgres()) {
   const simulation = new Simulation({ seed: 1 });
   const cluster = new ClusterManager({
+    enableConsensus: false,
     clusterName: 'test',
     nodeName: 'one',
     logger: silentLogger,

@@ -35,6 +35,7 @@ test('db.outbox delivers the messages of committed transactions in order, includ
 
   const simulation = new Simulation();
   const cluster = new ClusterManager({
+    enableConsensus: false,
     clusterName: 'test',
     nodeName: 'one',
     logger: silentLogger,

@@ -22,6 +22,7 @@ const order = durable(Order, {
 async function start(db: FakePostgres, body: Body, store = db.state) {
   const simulation = new Simulation({ seed: 1 });
   const cluster = new ClusterManager({
+    enableConsensus: false,
     clusterName: 'test',
     nodeName: 'one',
     logger: silentLogger,

@@ -124,7 +124,7 @@ export class World {
       interceptors: this.interceptors,
       startPaused: this.startPaused,
       entitiesMaxBytes: this.entitiesMaxBytes,
-      ...(this.#hasRaft && { consensus: raft({ storage: memoryStorage() }) }),
+      ...(this.#hasRaft ? { consensus: raft({ storage: memoryStorage() }) } : { enableConsensus: false }),
     });
     this.#nodes.set(name, { cluster, runtime, port });
     const registered = register(cluster);

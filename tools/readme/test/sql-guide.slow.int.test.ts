@@ -49,7 +49,13 @@ async function start() {
   const recipes = { drizzle: await load<Recipe>('drizzle'), kysely: await load<Recipe>('kysely') };
   await pool.query(schemaSql);
   const transport = memory({ fabric: memoryFabric() });
-  const cluster = new ClusterManager({ clusterName: 'shop', nodeName: 'a', transport, logger: silentLogger });
+  const cluster = new ClusterManager({
+    enableConsensus: false,
+    clusterName: 'shop',
+    nodeName: 'a',
+    transport,
+    logger: silentLogger,
+  });
   const starts: unknown[] = [];
   const wallet = durable(Wallet, {
     state: () => ({ count: 0 }),

@@ -73,6 +73,7 @@ export class App {
   async deploy(packages: Packages, options: engine.WorkflowOptions = {}): Promise<void> {
     this.simulation.kill('a');
     const cluster = new packages.cluster.ClusterManager({
+      enableConsensus: false,
       clusterName: 'test',
       nodeName: 'a',
       logger: packages.core.silentLogger,

@@ -38,6 +38,7 @@ class Deployment {
     const runtime = this.simulation.runtime(name);
     runtime.jump(this.#skippedMs);
     const cluster = new packages.cluster.ClusterManager({
+      enableConsensus: false,
       clusterName: 'test',
       nodeName: name,
       host: name,

@@ -19,7 +19,12 @@ function createCluster() {
     const Job = protocol('job', { run: ask<string, unknown>(), go: tell() });
     const [runtime, transport] = [simulation.runtime(nodeName), memory({ fabric })];
     const config = { clusterName: 'test', nodeName, port: (port += 1), joinAddresses, logger: silentLogger };
-    const cluster = new packages.cluster.ClusterManager({ ...config, runtime, transport });
+    const cluster = new packages.cluster.ClusterManager({
+      enableConsensus: false,
+      ...config,
+      runtime,
+      transport,
+    });
     const code = packages.workflow.workflow(Job, async (run, input) => {
       if (input === 'first') await run.step('report', () => void times.set(run.id, run.scheduledMs));
       await run.until('go');

@@ -78,6 +78,7 @@ test.skipIf(!hasPostgres)('a purchase and a keyed ask take the SQL statements of
   onTestFinished(() => pool.end());
   const runtime = simulation.runtime('node');
   const cluster = new ClusterManager({
+    enableConsensus: false,
     clusterName: 'budgets',
     nodeName: 'node',
     transport: memory(),

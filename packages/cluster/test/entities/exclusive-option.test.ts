@@ -1,4 +1,4 @@
-import { actor, protocol } from '@actor/core';
+import { actor, durable, memoryStateStore, protocol } from '@actor/core';
 import { memoryStorage, raft } from '@actor/raft';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ClusterManager } from '../../src/index.ts';
@@ -23,4 +23,16 @@ test('exclusive: true without a consensus is both a type error and a runtime err
   expect(() => off.entities(counter, { exclusive: true })).toThrow('exclusive: requires a consensus');
   const strict = new ClusterManager({ ...world.config('c'), consensus: raft({ storage: memoryStorage() }) });
   expect(strict.entities(counter, { exclusive: true }).get('user-1').address).toBe('entity://counter/user-1');
+});
+
+test('a shared store is refused without a consensus, unless the code accepts two owners', () => {
+  const cart = durable(protocol('cart', {}), { state: () => ({}), on: {} });
+  const store = () => Object.assign(memoryStateStore()(), { scope: 'cluster' });
+  const node = new ClusterManager(world.config('a'));
+  const refusal = /"cart" has a store that all nodes share.*db\.consensus.*Say where the data is stored/;
+  expect(() => node.entities(cart, { store })).toThrow(refusal);
+  expect(() => node.singleton(cart, { store })).toThrow('has a store that all nodes share');
+  expect(node.entities(cart, { store, exclusive: false }).get('ada').address).toBe('entity://cart/ada');
+  const off = new ClusterManager({ ...world.config('b'), enableConsensus: false });
+  expect(off.entities(cart, { store }).get('ada').address).toBe('entity://cart/ada');
 });

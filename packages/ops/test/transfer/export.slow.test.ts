@@ -82,7 +82,9 @@ async function start(
     transport: memory({ fabric }),
     runtime,
     logger: silentLogger,
-    ...(hasRaft && { consensus: raft({ storage: memoryStorage() }), bootstrapExpect: 1 }),
+    ...(hasRaft
+      ? { consensus: raft({ storage: memoryStorage() }), bootstrapExpect: 1 }
+      : { enableConsensus: false }),
   });
   const counters = cluster.entities(counter, { store, shards: 2 });
   if (hostsInvoices) cluster.entities(invoice, { store, shards: 3 });

@@ -41,7 +41,12 @@ const backends: Record<string, () => readonly [StateStoreFactory, Partial<Cluste
   memory: () => [memoryStateStore()],
   LMDB: () => [lmdbStateStore({ dir: join(createFolder(), 'state') })],
   Raft: () => [replicatedState(), { preset: 'fast', consensus: raft({ storage: memoryStorage() }) }],
-  ...(server && { PostgreSQL: () => [postgres({ connectionString: server.connectionString }).state] }),
+  ...(server && {
+    PostgreSQL: () => [
+      postgres({ connectionString: server.connectionString }).state,
+      { enableConsensus: false },
+    ],
+  }),
 };
 
 let clusters = 0;

@@ -90,6 +90,7 @@ export async function startShop(
     transport,
     logger: silentLogger,
     askTimeoutMs: 30_000,
+    enableConsensus: config.consensus !== undefined,
     ...config,
   });
   onTestFinished(() => cluster.stop());

@@ -37,9 +37,9 @@ const diskStore: StateStoreFactory = (context) => {
 };
 
 const modes: Readonly<Record<string, Partial<SimulatedConfig>>> = {
-  alone: {},
+  alone: { enableConsensus: false },
   raft: { consensus },
-  gossip: { gossip: gossip() },
+  gossip: { gossip: gossip(), enableConsensus: false },
   both: { consensus, gossip: gossip() },
 };
 const names = Object.keys(modes);

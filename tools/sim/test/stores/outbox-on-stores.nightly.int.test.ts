@@ -19,6 +19,7 @@ async function checkStore(createStore: () => StateStoreFactory): Promise<void> {
   const start = async (isBroken: boolean): Promise<ClusterManager> => {
     const transport = memory({ fabric: memoryFabric() });
     const cluster = new ClusterManager({
+      enableConsensus: false,
       clusterName: 'crowd',
       nodeName: 'one',
       transport,
