@@ -10,6 +10,7 @@ RUN npm run build && npm prune --omit=dev --ignore-scripts
 RUN install -d -m 700 -o node /data
 VOLUME /data
 USER node
-ENV HTTP_HOST=:: DATA_DIR=/data
+ENV HTTP_HOST=::
+ENV DATA_DIR=/data
 # Run Node.js directly as PID 1, because npm and shells forward signals late or not at all.
 CMD ["node", "dist/main.js"]

@@ -86,6 +86,7 @@ async function runInContainer(backgroundCommand = ''): Promise<readonly [code: u
   const env = {
     PATH,
     ...imageEnvironment(),
+    DATA_DIR: 'data',
     NODE_NAME: 'one',
     NODE_HOST: '127.0.0.1',
     NODES: '127.0.0.1:8081',

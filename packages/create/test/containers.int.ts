@@ -22,6 +22,8 @@ export interface Service {
 }
 
 const read = (folder: string, name: string): string => readFileSync(join(folder, name), 'utf8');
+/** The image's directory stands for `/app`, and is the working directory of its processes. */
+const inImage = (text: string): string => text.replaceAll('/app/', './');
 export const readManifest = (folder: string): Manifest =>
   JSON.parse(read(folder, 'package.json')) as Manifest;
 export const parseVariables = (text: string): Variables =>
@@ -58,7 +60,7 @@ export function buildImage(folder: string, installed: string): Image {
     else cpSync(join(folder, name), join(cwd, name), { recursive: true });
   }
   const [, file = ''] = JSON.parse(/^CMD (.*)$/m.exec(stage)?.[1] ?? '') as readonly string[];
-  return { cwd, file, env: parseVariables(/^ENV (.*)$/m.exec(stage)?.[1] ?? '') };
+  return { cwd, file, env: parseVariables(inImage(stage.match(/^ENV .*$/gm)?.join(' ') ?? '')) };
 }
 
 /** Returns the Compose services that run the application, with the values from `.env` substituted. */
@@ -69,7 +71,7 @@ export function readServices(folder: string): readonly Service[] {
     typeof value === 'string'
       ? value.replaceAll(/\$\{(\w+).*?\}/g, (_, name: string) => secrets[name] ?? '')
       : value;
-  const { services } = parse(read(folder, 'compose.yaml'), substitute, { merge: true }) as {
+  const { services } = parse(inImage(read(folder, 'compose.yaml')), substitute, { merge: true }) as {
     services: Record<string, Service>;
   };
   return Object.values(services).filter(({ build }) => build !== undefined);

@@ -145,6 +145,15 @@ test.each([
   ).toThrow(message);
 });
 
+test('the image of a Raft project stores its data in a volume, which each Compose service mounts', () => {
+  runCreate(['a']);
+  runCreate(['b', '--postgres']);
+  const steps = /^RUN install -d .*-o node .*\/app\/data\nENV DATA_DIR=\/app\/data\n.*\nVOLUME \/app\/data$/m;
+  expect(read('a/Dockerfile')).toMatch(steps);
+  expect(read('a/compose.yaml').match(/volumes: \['\w+:\/app\/data'\]/g)).toHaveLength(3);
+  expect(read('b/Dockerfile')).not.toMatch(/VOLUME|DATA_DIR/);
+});
+
 test('each project gets its own secrets, which are excluded from Git and the Docker image', () => {
   runCreate(['a']);
   runCreate(['b']);
