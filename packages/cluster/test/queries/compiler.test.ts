@@ -34,6 +34,8 @@ test(
     await orders.find({ where: { status: 'opne' } });
     // @ts-expect-error A range has the type of its field.
     await orders.count({ where: { placedAt: { from: 5 } } });
+    // @ts-expect-error A range needs a bound.
+    await orders.count({ where: { total: { from: undefined } } });
     // @ts-expect-error The total is never null.
     await orders.count({ where: { total: null } });
     // @ts-expect-error No such field.

@@ -118,7 +118,7 @@ test('a query names the entity that can’t be indexed, until that entity is del
     message: expect.stringMatching(/order\/odd can't be indexed: index.fields.total must be/),
   });
   await settle(orders.delete('odd'));
-  expect(await settle(orders.count({ where: { total: {} } }))).toBe(3);
+  expect(await settle(orders.count({ where: { total: { from: 0 } } }))).toBe(3);
 });
 
 test('an index build that makes no progress stops, and queries report the cause', async () => {

@@ -4,7 +4,7 @@ import { memoryStateStore } from '@actor/core';
 import { RandomStream } from '@actor/core/testkit';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
-import type { FindableEntities, FindQuery } from '../../src/index.ts';
+import type { FindableEntities, FieldRange, FindQuery } from '../../src/index.ts';
 import { World } from '../world.ts';
 import { activations, blank, type Change, database, findAll, idsOf, index, Order, order } from './shop.ts';
 import type { OrderFields, OrderState } from './shop.ts';
@@ -45,7 +45,8 @@ function changeBy(random: RandomStream): Change {
 function queryBy(random: RandomStream): FindQuery<OrderFields> {
   const pick = pickerOf(random);
   const [customer, status] = [pick(...customers), pick('open' as const, 'paid' as const)];
-  const range = <T>(end: () => T) => ({ from: pick(end(), undefined), before: pick(end(), undefined) });
+  const range = <T>(end: () => T) =>
+    pick<FieldRange<T>>({ from: end(), before: pick(end(), undefined) }, { from: undefined, before: end() });
   const placedAt = range(() => new Date(random.below(9) - 3));
   const query = pick<FindQuery<OrderFields>>(
     { orderBy: 'id' },
@@ -68,7 +69,6 @@ function scan(states: ReadonlyMap<string, OrderState>, query: FindQuery<OrderFie
   const matches = (value: unknown, wanted: unknown): boolean => {
     if (typeof wanted !== 'object') return value === (wanted ?? null);
     const { from, before } = wanted as { from?: number; before?: number };
-    if (from === undefined && before === undefined) return true;
     return value !== null && Number(value) >= (from ?? -Infinity) && Number(value) < (before ?? Infinity);
   };
   const rank = (item: (typeof items)[number]): number =>

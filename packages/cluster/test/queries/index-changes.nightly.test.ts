@@ -140,7 +140,7 @@ describe('when `fields` throws for some states', () => {
       ],
       incomplete: ['8'],
     });
-    expect(await settle(orders.count({ where: { total: {} } }))).toBe(10);
+    expect(await settle(orders.count({ where: { total: { from: 0 } } }))).toBe(10);
     await expect(settle(orders.find({ where: { status: 'open' } }))).rejects.toThrow(
       /can't be indexed.*no status/,
     );
@@ -152,7 +152,7 @@ describe('when `fields` throws for some states', () => {
     await advance(1_000);
     expect((await store.read?.('order/99'))?.row?.fields).toMatchObject({ status: 'open' });
     expect(world.node('a').inspect().entities).toMatchObject([{ unindexed: many - 1 }]);
-    expect(await settle(orders.count({ where: { total: {} } }))).toBe(many);
+    expect(await settle(orders.count({ where: { total: { from: 0 } } }))).toBe(many);
   });
 
   test('health() warns until the entities that can’t be indexed are repaired or deleted', async () => {
@@ -364,7 +364,7 @@ describe('a migrate step', () => {
     const state = (old: OrderState): OrderState => (old.total === 1 ? expect.unreachable() : old);
     const orders = await deploy(byTotal, defineOrder({ 1: { state } }));
     await advance(1_000);
-    const where = { total: {} };
+    const where = { total: { from: 0 } };
     await expect(settle(orders.count({ where }))).rejects.toMatchObject({ details: { id: '1' } });
     expect(await settle(orders.count({ where, allowIncomplete: true }))).toBe(2);
     expect(idsOf((await settle(orders.find({ where, allowIncomplete: true }))).items)).toEqual(['0', '2']);

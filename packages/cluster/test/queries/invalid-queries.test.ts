@@ -43,6 +43,8 @@ test('an invalid query is rejected with an error that names the mistake', async 
     [{ where: { placedAt: { from: new Date('x') } } }, 'where.placedAt.from must be'],
     [{ where: { total: { from: null } } }, 'omit it for an open bound'],
     [{ where: { total: { from: 1, before: '2' } } }, 'where.total.before must be a number, like from'],
+    [{ where: { customer: {} } }, 'where.customer is a range without a bound'],
+    [{ where: { total: { from: undefined, before: undefined } } }, 'Give each range a bound'],
     [{ where: { total: {}, placedAt: {} } }, 'a range for only one field, not for total and placedAt'],
     [{ where: { total: { from: 1 } }, orderBy: 'status' }, 'orderBy must be "total"'],
     [{ where: { id: '7' } }, 'use get(id) or exists(id)'],

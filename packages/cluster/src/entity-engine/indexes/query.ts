@@ -60,13 +60,10 @@ export type FieldName<F> = [keyof F] extends [never] ? string : keyof F & string
 /** The type of a field in a query result, where `undefined` has become `null`. */
 export type FieldValue<V> = V extends undefined ? null : V;
 
-/** A range of values of one type. An omitted bound is open. */
-export interface FieldRange<V> {
-  /** The inclusive lower bound. */
-  readonly from?: V | undefined;
-  /** The exclusive upper bound. */
-  readonly before?: V | undefined;
-}
+/** A range of values of one type. `from` is inclusive, and `before` is exclusive. It needs at least one of them. */
+export type FieldRange<V> =
+  | { readonly from: V; readonly before?: V | undefined }
+  | { readonly from?: V | undefined; readonly before: V };
 
 /**
  * A filter with exact values for fields, and a range for at most one field. `undefined` matches `null`; omit

@@ -4,6 +4,7 @@
 
 import { hash } from 'node:crypto';
 import type { ActorError } from '@actor/core';
+import { upgradeHint } from '@actor/core/internal';
 import {
   type IndexValue,
   optionRules as rules,
@@ -56,7 +57,7 @@ const cursorChecksumBytes = 9;
 
 /**
  * Returns true if a value in `where` is a range, which means any plain object. A class instance, such as an
- * id with private fields, must not be mistaken for an unbounded range.
+ * id with private fields, must not be mistaken for a range.
  */
 const isRange = (value: unknown): value is Readonly<Record<string, unknown>> =>
   isRecord(value) && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
@@ -94,7 +95,10 @@ const where: OptionRule = (given, show) => {
       return toIndexValue(value) === undefined
         ? [{ path: `.${name}`, message: invalidValueMessage(value) }]
         : [];
-    return rangeOptions.issues(value).map((issue) => ({ ...issue, path: `.${name}.${issue.path}` }));
+    const issues = rangeOptions.issues(value).map((issue) => ({ ...issue, path: `.${name}.${issue.path}` }));
+    if (issues.length > 0 || (value['from'] ?? value['before']) !== undefined) return issues;
+    const hint = `give it "from" or "before", or omit the field to match any value; ${upgradeHint('ranges')}`;
+    return [{ path: `.${name}`, message: 'is a range without a bound', hint }];
   });
 };
 
