@@ -1,6 +1,6 @@
 // Runs a standalone application as a real process.
 
-import { writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { cliFile, counterFile, createProject, secrets } from './processes.int.ts';
@@ -90,3 +90,34 @@ test('a command in backticks is not taken for a secret', async () => {
     output: expect.stringMatching(/^ADMIN_TOKEN contains backticks/),
   });
 });
+
+test.skipIf(process.platform === 'win32').for(['true', 'false'])(
+  'with STANDALONE=%s, no other user can read the data, even if an earlier release has created it',
+  async (STANDALONE) => {
+    const { cwd, ports, start, get, waitUntilReady } = await createProject();
+    const env = { ...secrets, STANDALONE, NODE_NAME: 'one', NODES: `127.0.0.1:${ports().NODE_PORT}` };
+    const dataDir = join(cwd, 'data');
+    const runOnce = async (reply: string) => {
+      const node = await start(env);
+      await waitUntilReady();
+      expect(await get('/add')).toBe(reply);
+      await node.end();
+    };
+    // The files of a directory's lock hold no data.
+    const entries = () =>
+      readdirSync(dataDir, { recursive: true, encoding: 'utf8' })
+        .filter((name) => !name.includes('lock-'))
+        .map((name) => ({ path: join(dataDir, name), stats: statSync(join(dataDir, name)) }));
+    const shared = () => entries().filter(({ stats }) => (stats.mode & 0o077) !== 0);
+    mkdirSync(dataDir);
+    chmodSync(dataDir, 0o755);
+    await runOnce('200 1');
+    expect(shared()).toEqual([]);
+
+    for (const { path, stats } of entries()) if (stats.isFile()) chmodSync(path, 0o664);
+    expect(shared()).not.toEqual([]);
+    await runOnce('200 2');
+    expect(shared()).toEqual([]);
+    expect(statSync(dataDir).mode & 0o777).toBe(0o755);
+  },
+);
