@@ -18,7 +18,7 @@ const host = pluginHost({
   nodeId: name,
   clusterName: 'presence',
   listen: { host: '127.0.0.1', port: Number(port) },
-  transport: tcp({ secret: 'the secret of this example' }),
+  transport: tcp({ secret: 'a secret of sixteen bytes or more' }),
 });
 await host.start();
 const node = gossip()(host.context);

@@ -24,6 +24,7 @@ import {
   type StopOptions,
 } from '@actor/core';
 import {
+  assertPrivateSecrets,
   escapeSurrogates,
   type Membership,
   type MembershipContext,
@@ -74,6 +75,7 @@ export function gossip(
   const make = (context: GossipContext): GossipConsensus => {
     const { nodeId, runtime } = context;
     const all = resolveOptions(validated, context.timing);
+    assertPrivateSecrets(context.listen.host, all.keyring?.secrets ?? [], 'gossip.udp');
     const shared = inheritedStates.get(nodeId) ?? new SharedStates({ ...all, nodeId, runtime, nameMaxBytes });
     inheritedStates.delete(nodeId);
     const membershipContext = { address: context.addresses.own(), metadata: {}, ...context };
@@ -202,6 +204,7 @@ export class GossipConsensus implements Membership, Consensus<GossipGuarantees> 
 
   prepareChange(change: PluginChange): () => void {
     const next = applyOptionChange(this.#options, change);
+    assertPrivateSecrets(this.#context.listen.host, next.keyring?.secrets ?? [], 'gossip.udp');
     return () => {
       this.#options = next;
       this.#driver.applyOptions(next);

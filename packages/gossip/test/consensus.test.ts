@@ -1,9 +1,9 @@
 import { silentLogger, type Receipt } from '@actor/core';
-import { pluginHost } from '@actor/core/plugin';
+import { defaultTiming, pluginHost } from '@actor/core/plugin';
 import { consensusSuite, Simulation, virtualTime } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { describe, expect, test } from 'vitest';
-import { gossip, type GossipConsensus } from '../src/index.ts';
+import { gossip, type GossipConsensus, Keyring } from '../src/index.ts';
 
 class World {
   readonly simulation = new Simulation();
@@ -45,4 +45,28 @@ test('all nodes keep the later of two proposals for a key, and a proposal withou
   for (const node of [a, b]) expect(await node.read({ query: bytes(key) })).toEqual(bytes('blue'));
   await expect(a.propose(bytes('red'))).rejects.toThrow(/needs a key/);
   for (const node of [a, b]) await simulation.settle(node.stop());
+});
+
+test("the manual's example secret encrypts datagrams only on loopback", async () => {
+  const example = 'a secret of sixteen bytes or more';
+  const create = async (host: string, secret: string) => {
+    const identity = {
+      nodeId: 'a',
+      clusterName: 'registers',
+      logger: silentLogger,
+      listen: { host, port: 1 },
+    };
+    const runtime = new Simulation().runtime('a');
+    const node = pluginHost({ ...identity, runtime, transport: memory({ fabric: memoryFabric() }) });
+    await node.start();
+    return gossip({ udp: [secret] })(node.context);
+  };
+  const refusal = 'gossip.udp is the example';
+  await expect(create('127.0.0.1', example)).resolves.toBeDefined();
+  await expect(create('a.test', example)).rejects.toThrow(refusal);
+  const running = await create('a.test', 'a secret of all these nodes');
+  expect(() =>
+    running.prepareChange({ options: { udp: [example] }, timing: defaultTiming, agreed: {} }),
+  ).toThrow(refusal);
+  expect(() => new Keyring('a secret of all these nodes').add(example)).toThrow(refusal);
 });

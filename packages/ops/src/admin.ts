@@ -10,6 +10,7 @@ import { ActorError, type Authenticate, type Runtime, systemRuntime } from '@act
 import { closeWithConnection } from '@actor/core/internal';
 import {
   consoleLogger,
+  assertPrivateSecrets,
   messageOf,
   type OptionRule,
   optionRules as rules,
@@ -176,6 +177,8 @@ export class Admin implements NodePart<AdminNode> {
    */
   constructor(options: AdminOptions, development?: Development) {
     const { host, port } = adminOptions.read(options);
+    for (const name of ['token', 'backupToken', 'metricsToken'] as const)
+      assertPrivateSecrets(host, [options[name]], name);
     this.#options = options;
     this.#host = host;
     this.#port = port;

@@ -243,6 +243,10 @@ describe('the admin endpoint', () => {
   test.each([
     ['a public address without a token', { host: '0.0.0.0' }],
     ['a public host name without a token', { host: 'localhost.example.org' }],
+    ...['token', 'backupToken', 'metricsToken'].map((name): [string, object] => [
+      `the manual's secret as the ${name} of a public address`,
+      { host: '0.0.0.0', token: 't'.repeat(32), [name]: 'a secret of sixteen bytes or more' },
+    ]),
     ['a short token', { token: 'short' }],
     ['a port out of range', { port: 70_000 }],
   ])('admin() throws ACTOR_CONFIG_INVALID for %s', (_, options) => {

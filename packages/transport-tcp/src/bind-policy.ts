@@ -3,7 +3,7 @@
 
 import { isIP } from 'node:net';
 import type { NodeAddress } from '@actor/core';
-import { assertMayListen } from '@actor/core/plugin';
+import { assertMayListen, assertPrivateSecrets } from '@actor/core/plugin';
 import { isDialable } from './hello.ts';
 import { invalidOption } from './options.ts';
 
@@ -13,6 +13,7 @@ function isUnspecified(ip: string): boolean {
 
 export interface BindPolicy {
   readonly authenticated: boolean;
+  readonly secrets: readonly (string | Uint8Array)[];
   readonly insecure: boolean;
   readonly advertise: { readonly host?: string | undefined };
 }
@@ -44,4 +45,5 @@ export function assertBoundIpAllowed(ip: string, policy: BindPolicy): void {
     );
   }
   assertMayListen(ip, policy, { path: 'transport.secret', advice: 'Pass secret or tls to tcp()' });
+  assertPrivateSecrets(ip, policy.secrets, 'transport.secret');
 }

@@ -82,6 +82,15 @@ describe('tcp()', () => {
 });
 
 describe('the listen address', () => {
+  const example = 'a secret of sixteen bytes or more';
+  test.each([example, `${example}\n`, Buffer.from(example), [secret, example]].map((one) => [one]))(
+    "the manual's example secret works only on loopback (%#)",
+    (given) => {
+      expect(make({ secret: given }).supports.authenticated).toBe(true);
+      expect(() => make({ secret: given }, '192.0.2.1')).toThrow('transport.secret is the example');
+    },
+  );
+
   test.each(['192.0.2.1', '2001:db8::1', '0.0.0.0'])(
     'listening on %s without authentication is rejected',
     (host) => {

@@ -31,7 +31,7 @@ test('a shared store is refused without a consensus, unless the code accepts two
   const node = new ClusterManager(world.config('a'));
   const refusal = /"cart" has a store that all nodes share.*db\.consensus.*Say where the data is stored/;
   expect(() => node.entities(cart, { store })).toThrow(refusal);
-  expect(() => node.singleton(cart, { store })).toThrow('has a store that all nodes share');
+  expect(() => node.singleton(cart, { store, name: 'only' })).toThrow('has a store that all nodes share');
   expect(node.entities(cart, { store, exclusive: false }).get('ada').address).toBe('entity://cart/ada');
   const off = new ClusterManager({ ...world.config('b'), enableConsensus: false });
   expect(off.entities(cart, { store }).get('ada').address).toBe('entity://cart/ada');

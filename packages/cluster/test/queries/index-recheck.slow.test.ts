@@ -23,7 +23,7 @@ afterEach(async () => {
 const { settle, advance } = simulatedTime(() => world.simulation);
 
 const many = 600;
-const isLarge = { where: { isLarge: true } };
+const isLarge = { where: { isLarge: true } } as const;
 
 /** The source text of `fields` is the same for every limit. */
 async function deploy(name: string, limit: number, sparse: string[] = []) {

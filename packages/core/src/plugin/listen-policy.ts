@@ -1,5 +1,5 @@
 // The rule that all network transports share: a node that doesn't authenticate its peers listens only on
-// loopback, unless the user passes `insecure: true`.
+// loopback, unless the user passes `insecure: true`. The secret of the manual's examples authenticates no peer.
 
 import { optionsError } from '../options/issue.ts';
 
@@ -27,4 +27,26 @@ export function assertMayListen(
     `is missing. Refused to listen on ${host} without authentication, because anyone who can reach the ` +
     `port could join as a node. ${remedy.advice}, listen on 127.0.0.1, or set insecure: true`;
   throw optionsError([{ path: remedy.path, message }]);
+}
+
+const exampleSecret = 'a secret of sixteen bytes or more';
+
+/**
+ * Checks that a listener on a host doesn't accept the secret of the manual's examples, unless the host is loopback.
+ * @param path - the path of the option that has the secrets
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID
+ * @experimental
+ */
+export function assertPrivateSecrets(
+  host: string,
+  secrets: readonly (string | Uint8Array | undefined)[],
+  path: string,
+): void {
+  if (isLoopback(host) || host.toLowerCase() === 'localhost') return;
+  const texts = secrets.map((secret) =>
+    typeof secret === 'object' ? new TextDecoder().decode(secret) : secret,
+  );
+  if (!texts.some((text) => text?.trim() === exampleSecret)) return;
+  const message = 'is the example from the manual, which anyone can read, so it works only on loopback';
+  throw optionsError([{ path, message, hint: 'generate your own with: openssl rand -base64 32' }]);
 }

@@ -2,6 +2,7 @@
 // on every node, then remove the old one.
 import { hkdfSync } from 'node:crypto';
 import { ActorError } from '@actor/core';
+import { assertPrivateSecrets } from '@actor/core/plugin';
 
 export const secretMinBytes = 16;
 const keyBytes = 32;
@@ -37,7 +38,10 @@ export class Keyring {
 
   /** Adds a secret, so that datagrams encrypted with it are accepted. */
   add(secret: string): void {
-    if (!this.#secrets.includes(validateSecret(secret))) this.#secrets = [...this.#secrets, secret];
+    if (this.#secrets.includes(validateSecret(secret))) return;
+    // A keyring doesn't know where its node listens.
+    assertPrivateSecrets('::', [secret], 'gossip.udp');
+    this.#secrets = [...this.#secrets, secret];
   }
 
   /**
