@@ -5,8 +5,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ActorError, User } from '@actor/core';
-import type { AccessContext } from './access.ts';
-import { type RequestHeaders, userChangedError } from './authenticator.ts';
+import type { GatewayContext } from '../context.ts';
+import { type Authenticator, type RequestHeaders, userChangedError } from './authenticator.ts';
 
 const renewBeforeExpiryMs = 30_000;
 const renewIntervalMinMs = 250;
@@ -15,6 +15,8 @@ const renewIntervalMinMs = 250;
  * revoked credentials looks like an outage that never ends.
  */
 const outageMaxMs = 900_000;
+
+type LoginContext = GatewayContext & { readonly authenticator: Authenticator };
 
 /** What a session or an event stream passes to `Login.recheck`. */
 interface Recheck {
@@ -40,7 +42,7 @@ export class Login {
   isRejected = false;
   /** True from when `authenticate` has been failing for `outageMaxMs` until it answers. The login then permits nothing. */
   isSuspended = false;
-  readonly #context: AccessContext;
+  readonly #context: LoginContext;
   readonly #headers: RequestHeaders;
   readonly #token: string | undefined;
   #renewAtMs = Infinity;
@@ -51,7 +53,7 @@ export class Login {
   #adoptedCheck = 0;
 
   /** @param token - The token of a hello or token frame, which takes the place of the `Authorization` header. */
-  constructor(context: AccessContext, user: User, headers: RequestHeaders, token?: string) {
+  constructor(context: LoginContext, user: User, headers: RequestHeaders, token?: string) {
     this.user = user;
     this.#context = context;
     this.#headers = headers;
