@@ -1,7 +1,7 @@
 // A node is refused if its code doesn't match the stored data: if a state has changed without a step, or a type is dropped.
 
 import { ask, durable, type Migrations, protocol, type StateStoreFactory } from '@actor/core';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, type ClusterManager, replicatedState } from '../../src/index.ts';
 import { database } from '../queries/shop.ts';
@@ -142,6 +142,17 @@ describe.each(['a database', 'a database and a consensus', 'a replicated store']
     await withWallet(app('balance'));
     await deploy({ a: app('cents') });
     expect(reasonsOf('a')).toContain('"balance" is gone');
+  });
+
+  test('`args` gets no made-up id if the initial state ignores it', async () => {
+    const args = vi.fn<(id: string) => string>((id) => id);
+    await withWallet((cluster) =>
+      cluster.entities(
+        define('wallet', (_) => ({ balance: 0 })),
+        { store, args },
+      ),
+    );
+    expect(new Set(args.mock.calls.flat())).toEqual(new Set(['ada']));
   });
 
   test('a singleton is checked', async () => {

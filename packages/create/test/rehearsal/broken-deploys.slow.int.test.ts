@@ -112,7 +112,6 @@ test.each([
   ['a migration throws for one state', { kind: 'unreadable', code: 'TypeError', ids: ['cher'] }],
   ['a migration drops a field', { kind: 'missing-field', at: 'owner', ids: both }],
   ['a migration yields undefined', { kind: 'lost-value', at: 'cents', ids: both }],
-  ['a nested field is new', { kind: 'missing-field', at: 'address.zip', ids: both }],
   ['a view throws', { kind: 'view', at: 'label', code: 'TypeError', ids: both }],
   ['a waiting message is renamed', { kind: 'dead-letter', at: 'credit', ids: ['ada'] }],
   ['a reminder of 15 minutes is renamed', { kind: 'reminder', at: 'clear', ids: both }],
@@ -125,11 +124,12 @@ test.each([
   expect((await failureOf(rehearseWith(bug))).causes[0]).toMatchObject(cause);
 });
 
-test('the rehearsal fails with the step to write if the deploy would be refused', async () => {
+test('the rehearsal fails with the step to write if a nested field is new', async () => {
   const { causes } = await failureOf(rehearseWith('a nested field is new'));
-  expect(causes).toContainEqual(
-    expect.objectContaining({ kind: 'changed-state', message: expect.stringContaining('...old.address') }),
-  );
+  expect(causes).toMatchObject([
+    { kind: 'changed-state', message: expect.stringContaining('...old.address'), ids: both },
+    { kind: 'missing-field', at: 'address.zip', ids: both },
+  ]);
 });
 
 test('if the code after a wait needs a new result, the report names that wait', async () => {

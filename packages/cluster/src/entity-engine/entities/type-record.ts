@@ -278,14 +278,16 @@ const unavailable = (cause: unknown): ActorError =>
 function createOutline({ actor, args, hooks, singletonId }: EntityTypeConfig): Outline | undefined {
   const { state = () => undefined } = actor.definition;
   if (hooks?.library !== undefined || !('isDurable' in actor)) return undefined;
-  const withArgs = (): unknown => state(args(singletonId ?? sampleId));
-  const withoutArgs = (): unknown => state(undefined);
-  for (const create of state.length > 0 ? [withArgs, withoutArgs] : [withoutArgs, withArgs])
+  // Any use of a revoked proxy throws, so `args` gets a made-up id only if `state` needs its result.
+  const { proxy: unusable, revoke } = Proxy.revocable({}, {});
+  revoke();
+  for (const getArgs of [() => unusable, () => args(singletonId ?? sampleId), () => undefined])
     try {
+      const given = getArgs();
       // What differs between two calls, such as a random key, is no part of the outline.
-      return outlineOf([create(), create()]);
+      return outlineOf([state(given), state(given)]);
     } catch {
-      // `args` may reject a made-up id, and `state` may need its arguments.
+      // `state` needs other arguments, or `args` rejects the id.
     }
   return undefined;
 }
