@@ -1,6 +1,6 @@
 // One node whose ledgers have a store that serves 10 calls a second. The other entity types have stores of their own.
 
-import { ask, durable, protocol } from '@actor/core';
+import { ask, durable, protocol, reliable } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import { slowStore } from '../../cluster/test/shedding/slow-store.ts';
@@ -27,7 +27,8 @@ export async function startLedgers(profileStoreMs = 1) {
           add: ({ state }) => void (state.total += 1),
           get() {},
           wait: async (_, ms) => pause(runtime, ms),
-          book: async (ctx, id) => ctx.entities(Ledger).get(id).ask.add(undefined, { timeoutMs: 60_000 }),
+          book: async (ctx, id) =>
+            reliable(ctx.entities(Ledger).get(id)).ask.add(undefined, { key: ctx.entityId + ctx.now() }),
         },
       });
     const job = jobOf((run, input) => {

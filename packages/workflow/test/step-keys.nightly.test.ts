@@ -31,6 +31,7 @@ const toUrl = {
 } as const;
 const Wallet = protocol('wallet', {
   credit: ask<number, number, { tooLow: void }>(),
+  cover: ask<number, void, { tooLow: void }>(),
   add: tell<number>(),
   creditSlowly: ask<number, number>(),
   collect: ask<number, number>(),
@@ -44,8 +45,11 @@ const wallet = durable(Wallet, {
       if (state.cents + cents < 0) throw refuse(Wallet, 'tooLow');
       return (state.cents += cents);
     },
+    cover({ state }, cents) {
+      if (state.cents < cents) throw refuse(Wallet, 'tooLow');
+    },
     async collect(ctx, cents) {
-      await ctx.entities(Wallet).get('bob').ask.credit(-cents);
+      await ctx.entities(Wallet).get('bob').ask.cover(cents);
       return (ctx.state.cents += cents);
     },
     async creditSlowly(ctx, delayMs) {

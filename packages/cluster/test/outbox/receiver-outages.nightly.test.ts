@@ -36,7 +36,9 @@ test('a caller may retry a call that has met a full backlog, and learns whether 
   ).toMatchObject(rejected);
   expect(await errorOf(fleet, b.entities(Starter).get('1').ask.send())).toMatchObject(rejected);
 
-  const afterAsk = fleet.reportAfter('new', () => meters.get('1').ask.read());
+  const afterAsk = fleet.reportAfter('new', () =>
+    reliable(meters.get('1')).ask.read(undefined, { key: 'a' }),
+  );
   expect(await errorOf(fleet, afterAsk)).toMatchObject(uncertain);
   const nested = fleet.reportAfter('new', () => fleet.devices().get('other').ask.report(1));
   expect(await errorOf(fleet, nested)).toMatchObject(rejected);
@@ -57,13 +59,15 @@ test('a caller may retry a call whose handler has asked an unavailable entity, b
   expect(await after(read)).toMatchObject(unavailable);
   const wrapped = () => read().catch((cause: unknown) => Promise.reject(new Error('no meter', { cause })));
   expect(await after(wrapped)).toMatchObject(unavailable);
-  const second = () => cluster.entities(Tenant).get('acme').ask.touch().then(read);
-  expect(await after(second)).toMatchObject(uncertain);
+  const acme = cluster.entities(Tenant).get('acme');
+  expect(await after(() => acme.ask.touch().then(read))).toMatchObject(unavailable);
+  const keyed = () => reliable(acme).ask.touch(undefined, { key: 'a' }).then(read);
+  expect(await after(keyed)).toMatchObject(uncertain);
   const bug = () => Promise.reject(new TypeError('a bug'));
   expect(await after(bug)).toMatchObject({ code: 'ACTOR_REMOTE', retryable: false });
 });
 
-test('a reliable call does not repeat a handler whose earlier ask has had an effect', async () => {
+test('a reliable call does not repeat a handler whose earlier keyed call has had an effect', async () => {
   const fleet = new Fleet();
   const cluster = await fleet.alone({});
   let payments = 0;
@@ -72,7 +76,7 @@ test('a reliable call does not repeat a handler whose earlier ask has had an eff
     on: {
       pay: () => void (payments += 1),
       async place(ctx) {
-        await ctx.entities(Order).get('bank').ask.pay();
+        await reliable(ctx.entities(Order).get('bank')).ask.pay(undefined, { key: `${ctx.now()}` });
         await ctx.entities(Meter).get('1').ask.read(undefined, { timeoutMs: 100 });
       },
     },
