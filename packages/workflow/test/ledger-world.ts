@@ -1,6 +1,6 @@
 // One node whose ledgers have a store that serves 10 calls a second. The other entity types have stores of their own.
 
-import { ask, durable, protocol, reliable } from '@actor/core';
+import { ask, collection, durable, protocol } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import { slowStore } from '../../cluster/test/shedding/slow-store.ts';
@@ -8,7 +8,15 @@ import { type Load, resultOf, runPhases, tally } from '../../testkit/test/overlo
 import { jobOf } from './wallet-world.ts';
 import { ids, World } from './world.ts';
 
-const messages = { add: ask(), get: ask(), wait: ask<number>(), book: ask<string>() };
+const Lines = collection<number>('lines');
+const messages = {
+  add: ask(),
+  get: ask(),
+  open: ask(),
+  find: ask(),
+  wait: ask<number>(),
+  book: ask<string>(),
+};
 const [Ledger, Profile] = [protocol('ledger', messages), protocol('profile', messages)];
 export const timeoutMs = 5_000;
 
@@ -27,8 +35,9 @@ export async function startLedgers(profileStoreMs = 1) {
           add: ({ state }) => void (state.total += 1),
           get() {},
           wait: async (_, ms) => pause(runtime, ms),
-          book: async (ctx, id) =>
-            reliable(ctx.entities(Ledger).get(id)).ask.add(undefined, { key: ctx.entityId + ctx.now() }),
+          open: (ctx) => ctx.collection(Lines).put('first', 1),
+          find: async (ctx) => void (await ctx.collection(Lines).get('first')),
+          book: async (ctx, id) => ctx.entities(Ledger).get(id).ask.find(undefined, { timeoutMs: 60_000 }),
         },
       });
     const job = jobOf((run, input) => {
@@ -54,7 +63,7 @@ export async function startLedgers(profileStoreMs = 1) {
       ),
     };
   });
-  await world.settle(Promise.all(ids(300).map((id) => app.ledgers.get(id).ask.add())));
+  await world.settle(Promise.all(ids(300).map((id) => app.ledgers.get(id).ask.open())));
   ledgerStoreMs = 200;
   const run = (id: string, input: string): Promise<unknown> => app.jobs.get(id).run(input, { timeoutMs });
   const book: Load['call'] = (id, at) => run(id, `${at % 300}`);
