@@ -2,10 +2,11 @@
 // finds them without the chat's state, also when it is repeated after a failure.
 
 import { createHash } from 'node:crypto';
-import type { EntityFinder, FindableEntities } from '@actor/cluster';
-import { type AskOptions, live, type Protocol, reliable } from '@actor/core';
+import type { EntityDeletion, EntityFinder, FindableEntities } from '@actor/cluster';
+import { type AskOptions, live, message, type Protocol, reliable } from '@actor/core';
 import type { Feeds } from '@actor/patterns';
 import type { Workflows } from '@actor/workflow';
+import type { State } from './chat-state.ts';
 import type { ChatMessages, LateResult } from './transcript.ts';
 import type { TurnMessages } from './turn.ts';
 
@@ -46,32 +47,64 @@ export async function addLateResult(
   if (!(await isAwaited())) await reliable(feeds.get(answerId)).tell.end({ keepMs: feedKeepMs });
 }
 
-export async function deleteChat(
-  { chats, runs, storedRuns, feeds }: Parts,
-  id: string,
+/** Makes the write that deletes a chat, for any reason, request the deletion of its answers. */
+export function requestAnswerDeletion(Chat: Protocol, deletion: EntityDeletion, nowMs: number): void {
+  // A revision is a time.
+  let revision = Math.floor(nowMs);
+  try {
+    revision = (deletion.readState() as State).answer ?? 0;
+  } catch (error) {
+    deletion.log.debug({ err: error }, 'failed to read a chat that is being deleted');
+  }
+  if (revision > 0) deletion.send(Chat, deletion.id, message('deleteAnswers', revision));
+}
+
+/** Deletes a chat, and resolves only when its answers are gone too. */
+export async function deleteChat(parts: Parts, id: string, options?: AskOptions): Promise<void> {
+  const { isAnswering, revision } = await live(parts.chats.get(id)).transcript().get(waitingOf(options));
+  const revisions = await findAnswers(parts, id, options);
+  await parts.chats.delete(id, options);
+  await deleteEach(parts, id, isAnswering ? revisions.add(revision) : revisions, options);
+}
+
+/** Deletes the answers up to a revision. Later ones belong to a chat that was created again. */
+export async function deleteAnswers(parts: Parts, id: string, last: number, options: AskOptions): Promise<void> {
+  const earlier = [...(await findAnswers(parts, id, options))].filter((revision) => revision < last);
+  // The start of the last answer may still be in the outbox, where no query finds it.
+  await deleteEach(parts, id, [...earlier, last], options);
+}
+
+const waitingOf = (options?: AskOptions) => ({ signal: options?.signal, timeoutMs: options?.timeoutMs });
+
+async function deleteEach(
+  { runs, feeds }: Parts,
+  chatId: string,
+  revisions: Iterable<number>,
   options?: AskOptions,
 ): Promise<void> {
-  const waiting = { signal: options?.signal, timeoutMs: options?.timeoutMs };
-  // The start of the current answer may still be in the outbox, where no query finds it.
-  const { isAnswering, revision } = await live(chats.get(id)).transcript().get(waiting);
-  const answerIds = new Set(isAnswering ? [`${id}/${revision}`] : []);
-  for (const finder of [storedRuns, feeds])
-    for await (const answerId of findAnswerIds(finder, id, options)) answerIds.add(answerId);
-
-  await chats.delete(id, options);
-  for (const answerId of answerIds) {
-    await runs.get(answerId).delete({ ...waiting, cancel: true });
-    await feeds.delete(answerId, options);
+  for (const revision of revisions) {
+    await runs.get(`${chatId}/${revision}`).delete({ ...waitingOf(options), cancel: true });
+    await feeds.delete(`${chatId}/${revision}`, options);
   }
 }
 
-async function* findAnswerIds(finder: Finder, chatId: string, options?: AskOptions): AsyncIterable<string> {
+/** Resolves with the revisions of the answers that have a run or a feed. */
+async function findAnswers(
+  { storedRuns, feeds }: Parts,
+  chatId: string,
+  options?: AskOptions,
+): Promise<Set<number>> {
   const idPrefix = `${chatId}/`;
-  let after: string | undefined;
-  do {
-    const page = await finder.find({ idPrefix, after }, options);
-    // Any other id belongs to a chat whose own id has this prefix.
-    for (const { id } of page.items) if (/^\d+$/.test(id.slice(idPrefix.length))) yield id;
-    after = page.next;
-  } while (after !== undefined);
+  const revisions = new Set<number>();
+  for (const finder of [storedRuns, feeds] as Finder[]) {
+    let after: string | undefined;
+    do {
+      const page = await finder.find({ idPrefix, after }, options);
+      // Any other id belongs to a chat whose own id has this prefix.
+      for (const { id } of page.items)
+        if (/^\d+$/.test(id.slice(idPrefix.length))) revisions.add(Number(id.slice(idPrefix.length)));
+      after = page.next;
+    } while (after !== undefined);
+  }
+  return revisions;
 }

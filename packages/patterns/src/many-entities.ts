@@ -7,13 +7,13 @@ import type {
   IndexFields,
   NoFields,
 } from '@actor/cluster';
-import { ActorError, type AskSpec, type Entity, type Messages, type Protocol, reliable } from '@actor/core';
+import { type AskSpec, type Entity, isActorError, type Messages, type Protocol, reliable } from '@actor/core';
 import { optionsError } from '@actor/core/plugin';
 import { type Fields, withMatchCheck } from './match-check.ts';
-import { expiryOf } from './member-expiry.ts';
+import { reportDeletion } from './member-deletion.ts';
 import { restoreLedger } from './member-restore.ts';
 import { groupEntity } from './total-group.ts';
-import { type MemberMessages, requireValidTotals, withReports, withTotalMessages } from './total-member.ts';
+import { expiryOf, type MemberMessages, requireValidTotals, withReports, withTotalMessages } from './total-member.ts';
 import type { AnyTotal, Total } from './total.ts';
 
 /** The entities that {@link manyEntities} hosts. */
@@ -67,9 +67,11 @@ export function manyEntities(cluster: ClusterManager, entity: Entity, given: obj
           await options.hooks?.beforeRestore?.(restore);
           for (const one of all) await restoreLedger(one, restore);
         },
+        async beforeDelete(deletion) {
+          await options.hooks?.beforeDelete?.(deletion);
+          for (const one of all) await reportDeletion(one, deletion, cluster);
+        },
       },
-      refuseDelete: () =>
-        'its totals would keep counting it. Send it the ask "totals-delete", or call delete() on the result of manyEntities().',
     }),
   });
   const { store, stateLoss, where } = options;
@@ -87,11 +89,12 @@ export function manyEntities(cluster: ClusterManager, entity: Entity, given: obj
   if (all.length === 0) return handle;
   return {
     ...handle,
-    async delete(id, call) {
-      const why = options.refuseDelete?.(id);
-      if (why !== undefined) throw new ActorError('ACTOR_CONFIG_INVALID', `"${id}" was not deleted: ${why}`);
-      await reliable(members.get(id)).ask['totals-delete'](undefined, call);
-    },
+    delete: (id, call) =>
+      entities.delete(id, call).catch(async (error: unknown) => {
+        // A node of the previous release rejects `delete(id)` for every member.
+        if (!isActorError(error, 'ACTOR_CONFIG_INVALID') || options.refuseDelete?.(id) !== undefined) throw error;
+        await reliable(members.get(id)).ask['totals-delete'](undefined, call);
+      }),
     expiresAt: async (id, call) =>
       expiryOf(await entities.reminders(id, call)) ?? entities.expiresAt(id, call),
   } satisfies FindableEntities<Protocol>;

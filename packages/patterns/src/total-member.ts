@@ -1,10 +1,9 @@
 // Makes an entity a member of its totals, by letting their reporters observe each of its transactions.
 
 import type { ClusterManager } from '@actor/cluster';
-import { type ActorRef, ask, type AskSpec, type Entity, tell } from '@actor/core';
+import { type ActorRef, ask, type AskSpec, type Entity, type Reminder, tell } from '@actor/core';
 import { assert, messageOf, optionsError } from '@actor/core/plugin';
 import { type AnyContext, extendEntity, type Handler, type Handlers, handlersOf } from './extend-entity.ts';
-import { expiryName, interceptDeletion, resumeExpiry, retryingExpiry } from './member-expiry.ts';
 import { measure } from './measurement.ts';
 import type { Ledger } from './member-ledger.ts';
 import { Ledgers, reportName, TotalReporter } from './total-reporter.ts';
@@ -29,7 +28,19 @@ function reportAll(ctx: AnyContext, isRecount: boolean): void {
   for (const reporter of reportersOf(ctx)) reporter.report(ctx, isRecount);
 }
 
+// The previous release deletes a member with the ask `totals-delete`, and stores its expiry as this reminder.
+const expiryName = 'totals-expire';
 const deleteMember: Handler = (ctx) => ctx.delete();
+
+export const expiryOf = (reminders: readonly Reminder[]): number | undefined =>
+  reminders.find(({ name }) => name === expiryName)?.dueMs;
+
+async function convertExpiry(ctx: AnyContext): Promise<void> {
+  const reminder = (await ctx.reminders()).find(({ name }) => name === expiryName);
+  if (reminder === undefined) return;
+  ctx.forget(expiryName);
+  ctx.deleteAt(reminder.dueMs ?? ctx.now());
+}
 
 /** Adds the messages even if there is no total, because the previous or the next deploy may have one. */
 export function withTotalMessages(entity: Entity, exists: (id: string) => Promise<boolean>): Entity {
@@ -63,16 +74,13 @@ export function withReports(entity: Entity, totals: readonly AnyTotal[], cluster
     ([name]) => entity.protocol.messages[name]?.kind !== 'stream',
   );
   const handlers: Handlers = {
-    on: {
-      ...Object.fromEntries(transactions.map(([name, handler]) => [name, observe(handler)])),
-      [expiryName]: retryingExpiry(observe(deleteMember), totals),
-    },
+    on: Object.fromEntries(transactions.map(([name, handler]) => [name, observe(handler)])),
     onTerminated: onTerminated && observe(onTerminated),
     async onStart(ctx, payload) {
       for (const total of totals) requireNoGroup(total, entity.definition.state?.(ctx.args));
       const reporters = await Promise.all(totals.map((total) => TotalReporter.load(ctx, total, cluster)));
       reportersByActivation.set(ctx.self, reporters);
-      await resumeExpiry(ctx, totals.length > 0);
+      await convertExpiry(ctx);
       if (onStart !== undefined) await observe(onStart)(ctx, payload);
     },
   };
@@ -109,12 +117,19 @@ function requireNoGroup(total: AnyTotal, initialState: unknown): void {
   throw optionsError([{ path: `${total.name}.by`, message: 'must return undefined for the initial state' }]);
 }
 
+/** A handler that cancels all of its reminders must not cancel the next report. */
+function hideReportReminder(ctx: AnyContext): void {
+  const all = ctx.reminders.bind(ctx);
+  const value = () => all().then((reminders) => reminders.filter(({ name }) => name !== reportName));
+  Object.defineProperty(ctx, 'reminders', { value, configurable: true });
+}
+
 function observeHandler(handler: Handler): Handler {
   const observed: Handler = (ctx, payload) => {
     const observers = reportersOf(ctx).map((reporter) => reporter.observe(ctx));
-    const deletion = interceptDeletion(ctx);
+    hideReportReminder(ctx);
     const finish = (reply: unknown): unknown => {
-      for (const onHandled of observers) onHandled(deletion.isRequested);
+      for (const onHandled of observers) onHandled();
       return reply;
     };
     const reply = handler(ctx, payload);

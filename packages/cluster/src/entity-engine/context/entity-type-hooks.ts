@@ -1,6 +1,6 @@
 // Lets a package that builds on entities, such as `@actor/workflow`, tell the node how to treat its entity types.
 
-import type { ActorError, Collection } from '@actor/core';
+import type { ActorError, Collection, Logger, Message, Protocol } from '@actor/core';
 import type { ObservedRun, QueueEstimate } from '@actor/core/internal';
 import type { HookStage, WorkScan } from './pending-work.ts';
 
@@ -61,6 +61,11 @@ export interface EntityTypeHooks {
   readonly observeRun?: ((state: unknown, id: string) => ObservedRun) | undefined;
   /** Runs before an import replaces an entity with an exported state. It can add items to that write, and warn. */
   readonly beforeRestore?: ((restore: EntityRestore) => Promise<void>) | undefined;
+  /**
+   * Runs before each deletion of a stored entity: by `delete(id)`, by a handler, or by expiry. The entity may never have
+   * started. If the hook rejects, the entity stays. It may run again for the same deletion.
+   */
+  readonly beforeDelete?: ((deletion: EntityDeletion) => Promise<void> | void) | undefined;
   /** Replays the run that has this stored state without executing a step. Resolves with the mismatch, if there is one. */
   readonly replayRun?:
     | ((state: unknown, id: string) => Promise<{ readonly step: string; readonly why: string } | undefined>)
@@ -80,6 +85,18 @@ export interface EntityRestore {
   readonly putItem: <T>(collection: Collection<T>, key: string, value: T) => void;
   /** Adds a warning to the import's result. Equal texts are shown once. */
   readonly warn: (text: string) => void;
+}
+
+/** The argument of {@link EntityTypeHooks.beforeDelete}. @experimental */
+export interface EntityDeletion {
+  readonly id: string;
+  readonly log: Logger;
+  /** Returns the entity's last state. It throws if that is unreadable, which must not prevent the deletion. */
+  readonly readState: () => unknown;
+  /** Resolves with an item of the entity. */
+  readonly getItem: <T>(collection: Collection<T>, key: string) => Promise<T | undefined>;
+  /** Adds an outbox message to the write that deletes the entity, whatever the receiver's backlog. */
+  readonly send: (receiver: Protocol, id: string, message: Message) => void;
 }
 
 /** What a workflow run is doing. If the workflow has an `inspect` option, the console gets only `state`. @experimental */

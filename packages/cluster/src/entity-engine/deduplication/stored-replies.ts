@@ -1,7 +1,7 @@
 // Stores the replies of one entity to reliable asks, as items in the same write as the handler's changes. Like archived
 // deduplication keys, replies that expire at the same time form a window, and are removed together.
 //
-// Nothing in the state refers to these items, because a reply must outlast a deletion, and a refusal must create no
+// Nothing in the state refers to these items, because their keys must outlast a deletion, and a refusal must create no
 // entity. Their names therefore use a fixed generation instead of the entity's, and each activation searches the store
 // for their windows. It can't calculate them, because `deduplicateForMs` may have changed since they were written.
 
@@ -45,13 +45,16 @@ export interface EncodedReply {
 export interface ReplyItem {
   /** The entity type, which an export needs. The item's name has only a hash of the entity's key. */
   readonly type: string;
-  /** The hash of the request's payload. */
+  /** The hash of the request's payload, or {@link erasedRequest}. */
   readonly request: string;
   /** The hash of the request's `subject` header, or empty if it had none. If it is missing, the user is unknown. */
   readonly user?: string;
   readonly value?: unknown;
   readonly refusal?: ActorErrorOptions & { readonly message: string };
 }
+
+/** The `request` of a reply that a deletion has erased. It equals no hash, so every release rejects a repeat. */
+export const erasedRequest = '';
 
 const replyMaxBytes = 100_000;
 const repliesPerLookupMax = 100;
@@ -123,6 +126,7 @@ export class StoredReplies {
     const user = subject === undefined ? '' : shortHash(JSON.stringify([subject]));
     if (found === false) return void (this.#newAsk = { receipt, hash, request, user });
     const record = this.#context.payloads.decodeEvent(found) as ReplyItem;
+    if (record.request === erasedRequest) return 'erased';
     // The key is not scoped to the user. Two clerks who repeat one refund would otherwise pay it twice.
     if (user !== (record.user ?? user)) return 'other-user';
     if (record.request !== request) return 'other-payload';

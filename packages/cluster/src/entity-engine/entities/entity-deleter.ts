@@ -4,6 +4,11 @@
 import { isActorError } from '@actor/core';
 import { isDeletion, isOfReminder } from '@actor/core/internal';
 import type { Activation } from './activation.ts';
+import type { EntityDeletion } from '../context/entity-type-hooks.ts';
+import { isErasureNote, ReplyErasure } from '../deduplication/reply-erasure.ts';
+import type { AddedChanges } from '../persistence/commit.ts';
+import type { EntityTypeStore } from './entity-type-store.ts';
+import { retryStoreCall } from '../../primitives/store-calls.ts';
 import type { Deletions } from './deletions.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { DeletionWrites } from '../persistence/state-holder.ts';
@@ -22,6 +27,7 @@ export interface EntityDeleterOptions extends TypeContext {
   /** Reactivates entities after a crash or a move. Undefined unless the entity type has `remember: true`. */
   readonly remembered: RememberedEntities | undefined;
   readonly unreadable: UnreadableStates;
+  readonly typeStore: EntityTypeStore;
 }
 
 export class EntityDeleter {
@@ -74,7 +80,9 @@ export class EntityDeleter {
     condition: () => boolean,
   ): Promise<boolean> {
     try {
-      await state.delete(receipts, (all, deletion) => this.delete(activation, all, deletion, condition));
+      await state.delete(receipts, {
+        deleteEntity: (all, deletion) => this.delete(activation, all, deletion, condition),
+      });
       return true;
     } catch (error) {
       if (error instanceof DeletionDeclinedError) return false;
@@ -96,7 +104,8 @@ export class EntityDeleter {
   ): Promise<Tombstone | undefined> {
     const isBlank = tombstone.receipts.length + tombstone.reminders.length === 0;
     if (isBlank && (await activation.mail?.dequeueHandledMessages()) === false) return undefined;
-    await this.#cleanUpDeletion(activation, tombstone, state.createDeletionWrites());
+    const deletion = state.createDeletionWrites();
+    await this.#cleanUpDeletion(activation, tombstone, deletion);
     return tombstone;
   }
 
@@ -109,11 +118,15 @@ export class EntityDeleter {
   ): Promise<void> {
     const { entityId: entity, shard } = activation;
     const { remembered, reminders: all, logger } = this.#options;
-    const [reminders = [], isRemembered = false] = await Promise.all([
+    const erasure = this.#eraseReplies(deletion);
+    const hasRoom = erasure?.fitsBeside(deletion.changes) === true;
+    const [reminders = [], isRemembered = false, erased, reports] = await Promise.all([
       all?.renewalsOf({ id: entity, shard }),
       // If the list of remembered entities can't be read, assume that it contains this entity. A tombstone is
       // then written, so the next load checks the list again.
       remembered?.has(entity, shard.number).catch(() => true),
+      erasure?.nextPage(),
+      this.#runHook(activation, deletion),
     ]);
     this.#options.unreadable.remove(entity);
     const dropping =
@@ -122,19 +135,27 @@ export class EntityDeleter {
     // The tombstone stores the deduplication keys of the messages that the entity has handled. Leave out the
     // keys of reminders if the same write deletes the reminders, because they can't be delivered again.
     const receipts = dropping === undefined ? handled : handled.filter((receipt) => !isOfReminder(receipt));
-    const needsTombstone =
-      deletion.needsTombstone || activation.mail?.changes.outboxMarkerAfterDeletion !== undefined;
-    if (reminders.length + receipts.length === 0 && !isRemembered && !needsTombstone)
+    const isErased = erasure === undefined || (!erasure.hasMore && (hasRoom || erased === undefined));
+    const notes = isErased ? [] : [ReplyErasure.noteFor(deletion.changes?.items ?? [])];
+    const hasChanges =
+      deletion.hasHandlerChanges || !isErased || (deletion.changes ?? reports ?? erased) !== undefined;
+    const hasHandled = activation.mail?.changes.outboxMarkerAfterDeletion !== undefined;
+    if (reminders.length + receipts.length === 0 && !isRemembered && !hasChanges && !hasHandled)
       return deletion.drop(dropping);
-    const tombstone = { receipts, reminders };
+    if (reports !== undefined) deletion.add(reports);
+    if (erased !== undefined && hasRoom) deletion.add(erased);
+    const tombstone = { receipts: [...receipts, ...notes], reminders };
     try {
       await deletion.writeTombstone(tombstone, dropping);
     } catch (error) {
-      if (!isActorError(error, 'ACTOR_STORAGE_FULL') || deletion.hasMessages) throw error;
-      // The store is full. Drop the state first to free space, because deleting entities is the only way to
-      // recover.
-      await deletion.drop(dropping);
-      await deletion.writeTombstone(tombstone).catch(() => {});
+      if (!isActorError(error, 'ACTOR_STORAGE_FULL') || deletion.hasHandlerChanges) throw error;
+      // Deleting entities is the only way to recover from a full store. So free the state's space first, but
+      // never without the changes that depend on it. The cleanup stores the keys.
+      if (hasChanges) await deletion.writeTombstone({ receipts: notes, reminders }, dropping);
+      else {
+        await deletion.drop(dropping);
+        await deletion.writeTombstone(tombstone).catch(() => {});
+      }
     }
     try {
       await this.#cleanUpDeletion(activation, tombstone, deletion);
@@ -147,13 +168,50 @@ export class EntityDeleter {
     }
   }
 
+  /** Resolves with the messages that the hook `beforeDelete` sends, if there are any. */
+  async #runHook(activation: Activation, { readState }: DeletionWrites): Promise<AddedChanges | undefined> {
+    const { config, runtime, logger, typeStore } = this.#options;
+    const hook = config.hooks?.beforeDelete;
+    if (hook === undefined || readState === undefined) return undefined;
+    const { entityId: id } = activation;
+    const stager = activation.stager();
+    const messages: Parameters<EntityDeletion['send']>[] = [];
+    await hook({
+      id,
+      log: logger,
+      readState: () => readState(() => typeStore.initialState(id)),
+      getItem: (collection, key) => retryStoreCall(runtime, () => stager.getItem(collection, key)) as Promise<never>,
+      send: (...message) => void messages.push(message),
+    });
+    return messages.length === 0 ? undefined : stager.createMessages(messages);
+  }
+
+  /** Returns undefined if the entity can have no stored replies. */
+  #eraseReplies({ storage: { store, format, key: entityKey } }: DeletionWrites): ReplyErasure | undefined {
+    const { config, runtime } = this.#options;
+    const items = store.itemsError === undefined ? store.queueStore?.items : undefined;
+    if (items === undefined || config.hooks?.isWorkflow === true) return undefined;
+    return new ReplyErasure({ store, format, entityKey, items, runtime });
+  }
+
   /** Cleans up after a deletion. The tombstone is removed last, because it is the only record of the cleanup still to do. */
   async #cleanUpDeletion(
     { entityId: id, shard, mail }: Activation,
-    { receipts, reminders }: Tombstone,
-    { drop }: DeletionWrites,
+    tombstone: Tombstone,
+    deletion: DeletionWrites,
   ): Promise<void> {
     const { deletions, remembered, reminders: all } = this.#options;
+    const { drop } = deletion;
+    const { reminders } = tombstone;
+    const receipts = tombstone.receipts.filter((receipt) => !isErasureNote(receipt));
+    const note = tombstone.receipts.find(isErasureNote);
+    const erasure = note === undefined ? undefined : this.#eraseReplies(deletion);
+    while (erasure?.hasMore === true) {
+      const erased = await erasure.nextPage(note);
+      if (erased === undefined) continue;
+      deletion.add(erased);
+      await deletion.writeTombstone(tombstone);
+    }
     await Promise.all([
       all?.drop({ id, shard }, reminders),
       remembered?.forget(id, shard.number),
