@@ -68,7 +68,12 @@ export async function deleteChat(parts: Parts, id: string, options?: AskOptions)
 }
 
 /** Deletes the answers up to a revision. Later ones belong to a chat that was created again. */
-export async function deleteAnswers(parts: Parts, id: string, last: number, options: AskOptions): Promise<void> {
+export async function deleteAnswers(
+  parts: Parts,
+  id: string,
+  last: number,
+  options: AskOptions,
+): Promise<void> {
   const earlier = [...(await findAnswers(parts, id, options))].filter((revision) => revision < last);
   // The start of the last answer may still be in the outbox, where no query finds it.
   await deleteEach(parts, id, [...earlier, last], options);

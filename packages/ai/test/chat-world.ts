@@ -104,10 +104,12 @@ export function supportApp(hosting?: AppWorkflowsOptions) {
     },
     { keepMs: 86_400_000 },
   );
-  const app = defineApp((cluster) =>
-    Support.host(cluster, (ms, signal) => sleepOn(cluster, ms, signal), hosting),
-  );
-  return { script, code, payments, Support, app };
+  const nodes: ClusterManager[] = [];
+  const app = defineApp((cluster) => {
+    nodes.push(cluster);
+    return Support.host(cluster, (ms, signal) => sleepOn(cluster, ms, signal), hosting);
+  });
+  return { script, code, payments, Support, app, nodes };
 }
 
 export async function inWorld(

@@ -234,3 +234,16 @@ test.each([1_000, 10_000])(
       expect(cluster.storedBytes()).toBeLessThan(10_000);
     }),
 );
+
+test.each([1_000, 10_000])(
+  "a chat's runs and feeds follow it if only the entity is deleted, %i ms after a question",
+  (waitMs) =>
+    inWorld(alone, async ({ open, cluster, Support, nodes }) => {
+      void open().sendMessage({ text: '9' });
+      await cluster.sleep(waitMs);
+      expect(await cluster.app.runs.count()).toBe(1);
+      await nodes[0]!.entities(Support).delete('ada/one');
+      await cluster.sleep(10_000);
+      expect([await cluster.app.runs.count(), await cluster.app.count()]).toEqual([0, 0]);
+    }),
+);

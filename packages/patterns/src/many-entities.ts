@@ -13,7 +13,13 @@ import { type Fields, withMatchCheck } from './match-check.ts';
 import { reportDeletion } from './member-deletion.ts';
 import { restoreLedger } from './member-restore.ts';
 import { groupEntity } from './total-group.ts';
-import { expiryOf, type MemberMessages, requireValidTotals, withReports, withTotalMessages } from './total-member.ts';
+import {
+  expiryOf,
+  type MemberMessages,
+  requireValidTotals,
+  withReports,
+  withTotalMessages,
+} from './total-member.ts';
 import type { AnyTotal, Total } from './total.ts';
 
 /** The entities that {@link manyEntities} hosts. */
@@ -92,7 +98,8 @@ export function manyEntities(cluster: ClusterManager, entity: Entity, given: obj
     delete: (id, call) =>
       entities.delete(id, call).catch(async (error: unknown) => {
         // A node of the previous release rejects `delete(id)` for every member.
-        if (!isActorError(error, 'ACTOR_CONFIG_INVALID') || options.refuseDelete?.(id) !== undefined) throw error;
+        if (!isActorError(error, 'ACTOR_CONFIG_INVALID') || options.refuseDelete?.(id) !== undefined)
+          throw error;
         await reliable(members.get(id)).ask['totals-delete'](undefined, call);
       }),
     expiresAt: async (id, call) =>

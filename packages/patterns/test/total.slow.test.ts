@@ -47,18 +47,21 @@ test('a moved meter takes its current values along, and leaves its readings with
     expect(await app.totals('new')).toEqual({ count: 1, amps: 6, wh: 3 });
   }));
 
-test.each(['its handler', 'its handle', 'its expiry'])('a meter that %s deletes loses no reading', (cause) =>
-  simulate(async ({ app, sleep }) => {
-    for (const wh of [5, 10]) {
-      await app.meter.change({ tenant: 'acme', wh: 5, amps: 6 });
-      if (cause === 'its handler') await app.meter.erase();
-      else if (cause === 'its handle') await app.meters.delete('m');
-      else await app.meter.endsIn(100);
-      await sleep(5_000);
-      expect(await app.meters.exists('m')).toBe(false);
-      expect(await app.totals('acme')).toEqual({ count: 0, amps: 0, wh });
-    }
-  }),
+test.each(['its handler', 'its handle', 'any caller', 'its expiry'])(
+  'a meter that %s deletes loses no reading',
+  (cause) =>
+    simulate(async ({ app, sleep }) => {
+      for (const wh of [5, 10]) {
+        await app.meter.change({ tenant: 'acme', wh: 5, amps: 6 });
+        if (cause === 'its handler') await app.meter.erase();
+        else if (cause === 'its handle') await app.meters.delete('m');
+        else if (cause === 'any caller') await app.plain.delete('m');
+        else await app.meter.endsIn(100);
+        await sleep(5_000);
+        expect(await app.meters.exists('m')).toBe(false);
+        expect(await app.totals('acme')).toEqual({ count: 0, amps: 0, wh });
+      }
+    }),
 );
 
 test('an expiry can be read and removed', () =>
@@ -71,9 +74,8 @@ test('an expiry can be read and removed', () =>
     expect(await app.meters.exists('m')).toBe(true);
   }));
 
-test('a deletion that bypasses the totals, and a fraction, are rejected', () =>
+test('a fraction is rejected', () =>
   simulate(async ({ app }) => {
-    await expect(app.plain.delete('m')).rejects.toThrow(/totals would keep counting it/);
     await expect(app.meter.record({ tenant: 'acme', wh: 0.1 })).rejects.toThrow(
       /usage.wh must be an integer/,
     );
@@ -117,6 +119,28 @@ test('a recount adds the entities that are older than the total, also those with
       expect(await app.totals('acme')).toEqual({ count: 1, amps: 0, wh: 10 });
     },
   ));
+
+test.each([
+  ['start', { onStart: () => JSON.parse('{') }, Usage.options.by, 12],
+  ['be measured', {}, (state: { wh: number }) => (state.wh > 0 ? JSON.parse('{') : undefined), 10],
+])("a meter that can't %s is deleted, or expires, and leaves its total", (_, broken, by, wh) =>
+  simulate(async (sim) => {
+    const meters = ['deleted', 'expired'].map((id) => sim.app.meters.get(id).ask);
+    for (const meter of meters) await meter.record({ tenant: 'acme', wh: 5 });
+    await sim.app.meters.get('expired').ask.endsIn(600_000);
+    await sim.sleep(61_000);
+    await sim.app.meters.get('deleted').ask.record({ tenant: 'acme', wh: 2 });
+    const member = { ...device, definition: { ...device.definition, ...broken } };
+    const usage = total('usage', device, { ...Usage.options, by }) as typeof Usage;
+    const { app } = await sim.deploy(
+      defineApp((cluster) => manyEntities(cluster, member, { index, totals: { usage } })),
+    );
+    await app.delete('deleted');
+    await sim.sleep(600_000);
+    expect([await app.exists('deleted'), await app.exists('expired')]).toEqual([false, false]);
+    expect(await live(app.totals.usage.get('acme')).totals().get()).toEqual({ count: 0, amps: 0, wh });
+  }, /JSON/),
+);
 
 const withoutTotals = defineApp((cluster) => manyEntities(cluster, device, { index }));
 

@@ -136,7 +136,7 @@ test('the reply of a handler that deletes its entity outlasts the deletion', asy
   expect([await settle(call('a')), await act((ctx) => ctx.state.n)]).toEqual([1, 5]);
 });
 
-test('a reply outlasts the search for the items of a damaged state', async () => {
+test('the key of a reply outlasts the search for the items of a damaged state', async () => {
   const { keyed, settle, simulation, store, boxes, stored } = await openBox();
   const call = keyed(add);
   await settle(call('a'));
@@ -146,7 +146,8 @@ test('a reply outlasts the search for the items of a damaged state', async () =>
   await settle(boxes.delete('x'));
   store.load = load;
   await simulation.advance(10_000);
-  expect([await settle(call('a')), (await stored()).n]).toEqual([1, 0]);
+  await expect(settle(call('a'))).rejects.toMatchObject({ code: 'ACTOR_REPLY_EXPIRED' });
+  expect((await stored()).n).toBe(0);
 });
 
 test('an event is recorded once', async () => {

@@ -59,17 +59,20 @@ export class ReplyErasure {
   }
 
   /** Returns the changes that erase the next page of replies, or undefined if it has only markers. */
-  async nextPage(note = notePrefix): Promise<AddedChanges | undefined> {
+  async nextPage(note: string = notePrefix): Promise<AddedChanges | undefined> {
     const { store, format, entityKey, items: stored, runtime } = this.#options;
     const marker: ReplyItem = { type: parseEntityKey(entityKey).type, request: erasedRequest };
     const value = format.encodePayload(marker);
     const bytesPerReply = format.sizeOf(value) + changeOverheadBytes + replyOverheadBytes;
     const fitting = Math.floor(store.valueMaxBytes / 2 / bytesPerReply);
     const limit = Math.max(1, Math.min(repliesPerWriteMax, fitting));
-    const page = await retryStoreCall(runtime, () => stored.range(this.#range, { limit, maxBytes: changesMaxBytes }));
+    const page = await retryStoreCall(runtime, () =>
+      stored.range(this.#range, { limit, maxBytes: changesMaxBytes }),
+    );
     this.hasMore = page.hasMore;
     const last = page.items.at(-1);
-    if (last !== undefined) this.#range = { ...this.#range, from: Buffer.concat([last.name, Uint8Array.of(0)]) };
+    if (last !== undefined)
+      this.#range = { ...this.#range, from: Buffer.concat([last.name, Uint8Array.of(0)]) };
     const spared = Buffer.from(note.slice(notePrefix.length), 'hex');
     const items = page.items
       .filter((item) => !spared.equals(item.name) && Buffer.compare(item.value, value) !== 0)

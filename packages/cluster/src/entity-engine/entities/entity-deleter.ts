@@ -180,7 +180,8 @@ export class EntityDeleter {
       id,
       log: logger,
       readState: () => readState(() => typeStore.initialState(id)),
-      getItem: (collection, key) => retryStoreCall(runtime, () => stager.getItem(collection, key)) as Promise<never>,
+      getItem: (collection, key) =>
+        retryStoreCall(runtime, () => stager.getItem(collection, key)) as Promise<never>,
       send: (...message) => void messages.push(message),
     });
     return messages.length === 0 ? undefined : stager.createMessages(messages);

@@ -1,0 +1,142 @@
+// Tests that a deletion removes everything or fails, whichever way it is requested.
+
+import { ActorError, memoryStateStore, message, reliable, type StateStore } from '@actor/core';
+import { describe, expect, test } from 'vitest';
+import type { EntityDeletion } from '../../src/index.ts';
+import { Box, type Context, Log, open } from './harness.ts';
+
+type Opened = Awaited<ReturnType<typeof open>>;
+
+const allItems = { from: Uint8Array.of(0), to: new Uint8Array(20).fill(0xff) };
+async function countSecrets({ store, settle }: Opened): Promise<number> {
+  const { items } = await settle(store.items!.range(allItems, { limit: 2_000, maxBytes: 1_000_000 }));
+  return items.filter(({ value }) => Buffer.from(value).includes('secret')).length;
+}
+
+const askWithKey = (box: Opened, body: number, key: string) =>
+  reliable(box.boxes.get('x')).ask.act(body, { key });
+const tellSecret = (ctx: Context) => ((ctx.state.n += 1), 'secret');
+
+const ways: [string, (box: Opened) => Promise<unknown>][] = [
+  ['delete(id)', (box) => box.settle(box.boxes.delete('x'))],
+  ['a handler', (box) => box.act((ctx) => ctx.delete())],
+  ['expiry', (box) => box.act((ctx) => ctx.deleteAfter(60_000)).then(() => box.simulation.advance(90_000))],
+];
+
+describe.each(ways)('a deletion by %s', (_way, remove) => {
+  test.each([1, 900])('erases %i stored replies, and still rejects their repeats', async (count) => {
+    const box = await open();
+    const body = box.register(tellSecret);
+    await box.all(...Array.from({ length: count }, (_, at) => askWithKey(box, body, `key-${at}`)));
+    expect(await countSecrets(box)).toBe(count);
+    await remove(box);
+    expect(await countSecrets(box)).toBe(0);
+    await box.simulation.advance(1_200_000);
+    expect(await box.all(askWithKey(box, body, 'key-0'))).toMatchObject([{ code: 'ACTOR_REPLY_EXPIRED' }]);
+    expect(await box.settle(box.boxes.exists('x'))).toBe(false);
+  });
+
+  test("sends the hook's messages, with the entity's last state and items", async () => {
+    async function beforeDelete({ id, readState, getItem, send }: EntityDeletion): Promise<void> {
+      const { n } = readState() as { n: number };
+      if (id === 'x') send(Box, 'heir', message('add', n + Number(await getItem(Log, 'bonus'))));
+    }
+    const box = await open({ options: { hooks: { beforeDelete } } });
+    await box.act((ctx) => ((ctx.state.n = 5), ctx.collection(Log).put('bonus', 10)));
+    await remove(box);
+    await box.settle(box.boxes.delete('x'));
+    expect((await box.stored('heir')).n).toBe(15);
+  });
+});
+
+test('the hook sees what the deleting handler has changed', async () => {
+  const seen: unknown[] = [];
+  const beforeDelete = async ({ readState, getItem }: EntityDeletion) =>
+    void seen.push(readState(), await getItem(Log, 'last'));
+  const { act } = await open({ options: { hooks: { beforeDelete } } });
+  await act((ctx) => ((ctx.state.n = 7), ctx.collection(Log).put('last', 'word'), ctx.delete()));
+  expect(seen).toEqual([{ n: 7, list: [] }, 'word']);
+});
+
+test('an entity stays if its hook rejects', async () => {
+  const box = await open({
+    options: { hooks: { beforeDelete: () => Promise.reject(new Error('not now')) } },
+  });
+  await box.act((ctx) => (ctx.state.n = 1));
+  await expect(box.settle(box.boxes.delete('x'))).rejects.toThrow('not now');
+  expect((await box.stored()).n).toBe(1);
+});
+
+test.each([1, 900])('the deleting call keeps its own reply beside %i erased ones', async (count) => {
+  const box = await open();
+  const body = box.register(tellSecret);
+  await box.all(...Array.from({ length: count }, (_, at) => askWithKey(box, body, `key-${at}`)));
+  const close = box.register((ctx) => (ctx.delete(), 'receipt'));
+  for (const _attempt of [1, 2]) expect(await box.settle(askWithKey(box, close, 'close'))).toBe('receipt');
+  expect(await countSecrets(box)).toBe(0);
+});
+
+/** Returns a store that rejects the saves for which `fails` returns an error code. */
+function failingStore(fails: (options: { changes?: object } | undefined) => string | undefined): StateStore {
+  const store = memoryStateStore()();
+  const save = store.save.bind(store) as (...all: unknown[]) => Promise<void>;
+  store.save = async (...all: unknown[]) => {
+    const code = fails(
+      all.find((one) => typeof one === 'object' && one !== null && 'changes' in one) as never,
+    );
+    if (code !== undefined) throw new ActorError(code as never, 'rejected', { outcome: 'none' });
+    return save(...all);
+  };
+  return store;
+}
+
+test('the next load erases the replies that an interrupted deletion has left', async () => {
+  let writesLeft = Infinity;
+  const box = await open({ store: failingStore(() => (writesLeft-- > 0 ? undefined : 'ACTOR_STORAGE_IO')) });
+  const body = box.register(tellSecret);
+  await box.all(...Array.from({ length: 900 }, (_, at) => askWithKey(box, body, `key-${at}`)));
+  writesLeft = 1;
+  await box.all(box.boxes.delete('x'));
+  expect(await countSecrets(box)).toBe(500);
+  writesLeft = Infinity;
+  await box.simulation.advance(30_000);
+  expect(await countSecrets(box)).toBe(0);
+});
+
+test('a deletion fails if a full store rejects the request to remove the items', async () => {
+  let isFull = false;
+  const store = failingStore((options) => (isFull && options?.changes ? 'ACTOR_STORAGE_FULL' : undefined));
+  const box = await open({ store });
+  await box.act((ctx) => ctx.collection(Log).append('secret'));
+  isFull = true;
+  expect(await box.all(box.boxes.delete('x'))).toMatchObject([{ code: 'ACTOR_STORAGE_FULL' }]);
+  expect(await box.items()).toEqual(['secret']);
+  isFull = false;
+  await box.settle(box.boxes.delete('x'));
+  await box.simulation.advance(30_000);
+  expect(await countSecrets(box)).toBe(0);
+});
+
+test('no function of the application can prevent a deletion or an expiry', async () => {
+  let isBroken = false;
+  function unlessBroken<T>(value: T): T {
+    if (isBroken) throw new Error('broken');
+    return value;
+  }
+  const box = await open({
+    definition: {
+      state: () => unlessBroken({ n: 0, list: [] }),
+      local: () => unlessBroken({}),
+      apply: (state, n) => void (state.n += unlessBroken(n)),
+      onStart: () => unlessBroken(undefined),
+    },
+    options: { index: { fields: ({ n }) => unlessBroken({ n }) } },
+  });
+  await box.act((ctx) => ctx.record(1), 'deleted');
+  await box.act((ctx) => (ctx.record(1), ctx.deleteAfter(60_000)), 'expired');
+  await box.simulation.advance(20_000);
+  isBroken = true;
+  await box.settle(box.boxes.delete('deleted'));
+  await box.simulation.advance(90_000);
+  expect(await box.all(box.boxes.exists('deleted'), box.boxes.exists('expired'))).toEqual([false, false]);
+});
