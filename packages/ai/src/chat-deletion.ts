@@ -3,7 +3,7 @@
 
 import { createHash } from 'node:crypto';
 import type { EntityDeletion, EntityFinder, FindableEntities } from '@actor/cluster';
-import { type AskOptions, live, message, type Protocol, reliable } from '@actor/core';
+import { type AskOptions, live, type Protocol, reliable } from '@actor/core';
 import type { Feeds } from '@actor/patterns';
 import type { Workflows } from '@actor/workflow';
 import type { State } from './chat-state.ts';
@@ -47,36 +47,28 @@ export async function addLateResult(
   if (!(await isAwaited())) await reliable(feeds.get(answerId)).tell.end({ keepMs: feedKeepMs });
 }
 
-/** Makes the write that deletes a chat, for any reason, request the deletion of its answers. */
-export function requestAnswerDeletion(Chat: Protocol, deletion: EntityDeletion, nowMs: number): void {
-  // A revision is a time.
-  let revision = Math.floor(nowMs);
+/** Deletes the answers of a chat that is about to be deleted, for any reason. */
+export async function deleteAnswers(parts: Parts, { id, readState, log }: EntityDeletion): Promise<void> {
+  let current: number[] = [];
   try {
-    revision = (deletion.readState() as State).answer ?? 0;
+    const { answer, revision } = readState() as State;
+    // A handler deletes a chat only if the end of a run has created it again.
+    if (revision === 0) return;
+    // The start of the current answer may still be in the outbox, where no query finds it.
+    if (answer === revision) current = [revision];
   } catch (error) {
-    deletion.log.debug({ err: error }, 'failed to read a chat that is being deleted');
+    log.debug({ err: error }, 'failed to read a chat that is being deleted');
   }
-  if (revision > 0) deletion.send(Chat, deletion.id, message('deleteAnswers', revision));
+  await deleteEach(parts, id, new Set([...current, ...(await findAnswers(parts, id))]));
 }
 
-/** Deletes a chat, and resolves only when its answers are gone too. */
+/** Deletes a chat and its answers, also if it no longer exists, or is on a node of the previous release. */
 export async function deleteChat(parts: Parts, id: string, options?: AskOptions): Promise<void> {
   const { isAnswering, revision } = await live(parts.chats.get(id)).transcript().get(waitingOf(options));
   const revisions = await findAnswers(parts, id, options);
+  if (isAnswering) revisions.add(revision);
   await parts.chats.delete(id, options);
-  await deleteEach(parts, id, isAnswering ? revisions.add(revision) : revisions, options);
-}
-
-/** Deletes the answers up to a revision. Later ones belong to a chat that was created again. */
-export async function deleteAnswers(
-  parts: Parts,
-  id: string,
-  last: number,
-  options: AskOptions,
-): Promise<void> {
-  const earlier = [...(await findAnswers(parts, id, options))].filter((revision) => revision < last);
-  // The start of the last answer may still be in the outbox, where no query finds it.
-  await deleteEach(parts, id, [...earlier, last], options);
+  await deleteEach(parts, id, revisions, options);
 }
 
 const waitingOf = (options?: AskOptions) => ({ signal: options?.signal, timeoutMs: options?.timeoutMs });
