@@ -67,7 +67,7 @@ describe.each(['a database', 'a database and a consensus', 'a replicated store']
       /^ACTOR_CONFIG_INVALID: .*"balance" is gone, "cents" is new.*start afresh/,
     );
     expect(reasonsOf('a')).toContain('1: { state: (old) => ({ ...old, cents: <number> }) }');
-    await expect(settle(entity('a').get())).rejects.toThrow();
+    await expect(settle(entity('a').get())).rejects.toThrow('without a migrate step');
     await deploy({ a: appOf(migrated) });
     expect(await settle(entity('a').get())).toEqual({ cents: 500 });
   });

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { silentLogger } from '@actor/core';
+import { ask, durable, protocol, silentLogger } from '@actor/core';
 import { lmdbStateStore } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, onTestFinished, test } from 'vitest';
@@ -44,4 +44,29 @@ test('entities in LMDB can be queried after a restart that adds an index, and af
   const orders = node.entities(order, { ...options(), index });
   expect(idsOf(await findAll(orders, query))).toEqual(['4', '2', '0']);
   expect([await orders.exists('1'), await orders.exists('3')]).toEqual([true, false]);
+});
+
+test('a renamed protocol is refused, although LMDB has only a hash of the earlier name', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'actor-renamed-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  async function addAs(name: string, omitted: string[] = []): Promise<number> {
+    const transport = memory({ fabric: memoryFabric() });
+    await using node = new ClusterManager({
+      clusterName: 'shop',
+      nodeName: 'one',
+      transport,
+      logger: silentLogger,
+    });
+    const counter = durable(protocol(name, { add: ask<void, number>() }), {
+      state: () => ({ count: 0 }),
+      on: { add: ({ state }) => (state.count += 1) },
+    });
+    const counters = node.entities(counter, { store: lmdbStateStore({ dir }), stateLoss: 'accepted' });
+    node.omitTypes(omitted);
+    await node.start();
+    return await counters.get('ada').ask.add();
+  }
+  expect(await addAs('wallet')).toBe(1);
+  await expect(addAs('account')).rejects.toThrow('omitTypes');
+  expect([await addAs('account', ['wallet']), await addAs('wallet')]).toEqual([1, 2]);
 });

@@ -254,10 +254,13 @@ export class TypeRecord {
     const omitted = await findOmittedTypes({ type, store, ownership, named: namedTypes(), hasRecord });
     if (omitted === undefined) return;
     const list = omitted.map((name) => `'${name}'`).join(', ');
-    const what = list === '' ? 'a type' : list;
+    const unnamed =
+      list === ''
+        ? ". This store has only a hash of that name. If you don't know it, start the node once with ACTOR_MAINTENANCE=1"
+        : '';
     this.#refuse(
       'omitTypes',
-      `This node adds the entity type "${type}", but the store has states of ${what}, which the node doesn't host. If you have renamed a protocol, restore its name, because states are stored under it. If the states are obsolete, or other nodes host them, add this to the application: cluster.omitTypes([${list || '<its name>'}])`,
+      `This node adds the entity type "${type}", but doesn't host ${list || 'another type'}, whose states are in the same store. If you have renamed a protocol, restore its name, because states are stored under it. If the states are obsolete, or other nodes host them, add this to the application: cluster.omitTypes([${list || '<its name>'}])${unnamed}`,
     );
   }
 
