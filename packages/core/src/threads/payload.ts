@@ -11,7 +11,13 @@ import { type ErrorData, errorFrom, serializeErrorWithAllCauses } from '../value
 import { copyLeaf } from '../values/leaves.ts';
 import { consumeMoveMark, isMarkedToMove } from '../values/move.ts';
 import { typeTag } from '../values/object-kind.ts';
-import { convertValue, type SpecialKind, type ValueFormat, valueLimits } from '../values/value-rule.ts';
+import {
+  convertValue,
+  type SpecialKind,
+  type ValueFormat,
+  valueLimits,
+  ValueWalk,
+} from '../values/value-rule.ts';
 
 /** The serialized form of a ref. */
 export interface RefData {
@@ -51,6 +57,9 @@ const alwaysCopiedMaxBytes = 65_536;
 
 /** No frame limits a message to a thread, and memory of any size can be moved or shared. */
 const threadLimits = { ...valueLimits, bytesMax: Infinity };
+
+/** The estimated size of a value, apart from its text or bytes. */
+const partBytes = 8;
 
 const isSharedMemory = (value: object): boolean => typeTag(value) === 'SharedArrayBuffer';
 
@@ -139,7 +148,7 @@ class ThreadFormat implements ValueFormat {
 export class PayloadPacker {
   /** The buffers to transfer with the batch. */
   buffersToTransfer: ArrayBuffer[] = [];
-  /** The length of the last payload, if that is a string. */
+  /** The approximate size of the last payload, in bytes. */
   lastPayloadBytes = 0;
   /**
    * True if the last payload must be posted immediately instead of waiting in a batch. That is the case if
@@ -160,10 +169,15 @@ export class PayloadPacker {
       (typeof value !== 'object' && typeof value !== 'function' && typeof value !== 'symbol')
     ) {
       this.needsFlush = false;
-      this.lastPayloadBytes = typeof value === 'string' ? value.length : 0;
+      this.lastPayloadBytes = typeof value === 'string' ? value.length : partBytes;
       return { value, changes: undefined };
     }
-    return this.#packWith((format) => convertValue(value, format, threadLimits));
+    return this.#packWith((format) => {
+      const walk = new ValueWalk(format, threadLimits);
+      const packed = walk.run(value);
+      this.lastPayloadBytes = walk.size + partBytes * walk.count;
+      return packed;
+    });
   }
 
   /**

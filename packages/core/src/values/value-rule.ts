@@ -82,6 +82,9 @@ export class ValueRejection extends TypeError {
 const viewTagPattern =
   /^(?:DataView|(?:(?:Int|Uint)(?:8|16|32)|Uint8Clamped|Float(?:32|64)|Big(?:Int|Uint)64)Array)$/;
 
+const isPlainArray = (value: object, kind: ObjectKind): value is unknown[] =>
+  kind === 'array' && Object.getPrototypeOf(value) === Array.prototype;
+
 /**
  * Returns what arrives in place of an object: the object itself, the result of its `toJSON`, or a plain object with its
  * fields. The parts of the result still have to be converted.
@@ -89,7 +92,7 @@ const viewTagPattern =
  * @experimental
  */
 export function convertObject(value: object, kind: ObjectKind): unknown {
-  if (kind === 'plain' || kind === 'ref') return value;
+  if (kind === 'plain' || kind === 'ref' || isPlainArray(value, kind)) return value;
   if (kind === 'view') {
     if (value instanceof Uint8Array || viewTagPattern.test(typeTag(value))) return value;
     throw new ValueRejection(`it is a ${typeTag(value)}, which is not supported`);
@@ -229,6 +232,7 @@ export class ValueWalk {
   #convertObject(value: object, depth: number, original = value): unknown {
     const kind = objectKind(value);
     if (kind === 'plain') return this.#convertFields(value as Fields, depth, original);
+    if (isPlainArray(value, kind)) return this.#convertItems(value, depth, original);
     if (this.#format.passes?.(value) === true) return value;
     const converted = convertObject(value, kind);
     if (converted !== value)

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { fetchClient } from '@actor/client/fetch';
 import { ClusterManager, replicatedState } from '@actor/cluster';
 import {
+  type Actor,
   actor,
   type ActorError,
   ask,
@@ -38,6 +39,8 @@ import { memory, memoryFabric } from '@actor/transport-memory';
 import { workflow, workflows } from '@actor/workflow';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { TestSystem } from '../../../../packages/core/test/test-system.ts';
+import { SimulatedThreads } from '../../../../packages/core/test/threads/simulated-threads.ts';
 import { hasPostgres, PostgresServer } from '../../../../packages/postgres/test/server.int.ts';
 import {
   type Destination,
@@ -108,8 +111,7 @@ const anything: StandardSchema<Parcel> = {
   '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value: value as Parcel }) },
 };
 const Echo = protocol('echo', { echo: ask<Parcel, Parcel>() });
-const echoUrl = new URL('echo-actor.mjs', import.meta.url).href;
-const echo = actor(Echo, { module: echoUrl, on: { echo: (_ctx, value) => value } });
+const echo = actor(Echo, { module: 'file:///echo.js', on: { echo: (_ctx, value) => value } });
 const Desk = protocol('desk', {
   take: ask(anything),
   give: ask(undefined, anything),
@@ -184,7 +186,7 @@ function addStore(
     routes.set(`${route} in ${store}`, send);
   const one = boxes.get('one');
   for (const route of ['state', 'item'] as const)
-    add(route, () => reusing(one.ask.write(route).then(() => reusing(one.ask.read(route)))));
+    add(route, () => one.ask.write(route).then(() => reusing(one.ask.read(route))));
   for (const route of ['outbox', 'reminder'] as const)
     add(route, () => delivered(() => one.ask.write(route)));
   add('event', async () => {
@@ -239,6 +241,21 @@ async function addMessageRoutes(
   );
 }
 
+/** A real thread can't load the sources of the packages. A simulated one clones the same frames. */
+function addThread(): void {
+  const world = new TestSystem();
+  const threads = new SimulatedThreads(world.simulation.runtime('thread'), echo as unknown as Actor);
+  Object.assign(world.runtime, { threads });
+  const { ask: asks } = world.system.spawn(pool(echo, { threads: 1, policy: 'round-robin' }));
+  // The value has to wait behind another message.
+  routes.set('a thread', async () => {
+    const replies = reusing(Promise.allSettled([asks.echo({ value: 0 }), asks.echo(parcel)]));
+    const [, reply] = await world.value(replies);
+    if (reply.status === 'rejected') throw reply.reason;
+    return reply.value;
+  });
+}
+
 beforeAll(async () => {
   const transport = memory({ fabric: memoryFabric() });
   const start = async (clusterName: string, nodeName: string, more = {}): Promise<ClusterManager> => {
@@ -261,12 +278,7 @@ beforeAll(async () => {
   const desks = one.entities(desk, { store: memoryStateStore(), ...local, shards: 1 });
   await addMessageRoutes('local', one, one);
   await addMessageRoutes('remote', two, one);
-  const thread = one.system.spawn(pool(echo, { threads: 1, policy: 'round-robin' }));
-  // The value has to wait behind another message.
-  routes.set(
-    'a thread',
-    async () => (await reusing(Promise.all([thread.ask.echo({ value: 0 }), thread.ask.echo(parcel)])))[1],
-  );
+  addThread();
 
   const web = gateway({ authenticate: () => ({ subject: 'ada' }) });
   web.expose(Desk, { messages: ['give'], to: () => desks.get('one') });
