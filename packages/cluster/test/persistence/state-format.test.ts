@@ -53,6 +53,12 @@ describe('the stored format of states and events', () => {
     expect(refusal(() => second.requireReadable([first.encode(kept(5)), event]))).toEqual(moving);
   });
 
+  test("a state that can't be decoded is reported as damaged storage", () => {
+    expect(() => first.decodeEntry(first.encode(kept(5)).subarray(0, 3))).toThrow(
+      "The storage is damaged: a stored value of an entity can't be decoded",
+    );
+  });
+
   test('a release without state versions fails to decode versioned data instead of misreading it', () => {
     expect(() => msgpack().decode(second.encode(kept(5)))).toThrow(
       expect.objectContaining({ code: 'ACTOR_BAD_FRAME' }),
