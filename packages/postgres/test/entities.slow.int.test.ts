@@ -223,7 +223,7 @@ describe.skipIf(!hasPostgres)('entities with their state in PostgreSQL', () => {
     test("db.once says what to return instead of a query's result object", async () => {
       const { db } = await opened();
       await expect(db.once('a', (tx) => tx.query('select 1'))).rejects.toThrow(
-        /contains a function.*rows instead of its result object/,
+        /an instance of Result.*rows instead of its result object/,
       );
     });
 

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { silentLogger } from '@actor/core';
 import { type KeptState } from '@actor/core/internal';
 import type { StateFormat } from '../../src/entity-engine/persistence/state-format.ts';
 import { formatOf } from '../persistence/state-helpers.ts';
@@ -26,11 +25,11 @@ class Point {
   }
 }
 
-test('encoding a state that would lose its methods throws, and the error names them', () => {
+test('encoding a state that would lose its methods throws, and the error names its class', () => {
   const format = formatOf({});
   for (let times = 0; times < 2; times += 1)
     expect(() => format.encode(withoutReceipts(new Basket()))).toThrow(
-      /is an instance of Basket.* without add/,
+      /is an instance of Basket, whose methods/,
     );
 });
 
@@ -46,24 +45,15 @@ test.each([
   expect(roundTrip(formatOf({}), state)).toEqual(expected);
 });
 
-test('a nested instance is stored without its methods, and a warning names it once', () => {
-  const warnings: unknown[] = [];
-  const format = formatOf({}, { ...silentLogger, warn: (loss: unknown) => void warnings.push(loss) });
-  class OpenBasket {
-    items: string[] = [];
-    add(item: string): number {
-      return this.items.push(item);
-    }
-  }
-  const state = { lines: [{ basket: new OpenBasket() }] };
-  for (let times = 0; times < 2; times += 1)
-    expect(roundTrip(format, state)).toEqual({ lines: [{ basket: { items: [] } }] });
-  expect(warnings).toEqual([{ path: 'state.lines[0].basket', className: 'OpenBasket', methods: ['add'] }]);
+test('a nested instance with methods is rejected, and the error names its path', () => {
+  expect(() => roundTrip(formatOf({}), { lines: [{ basket: new Basket() }] })).toThrow(
+    "state.lines[0].basket can't be stored",
+  );
 });
 
-test('an event is applied as it would be decoded on replay, without its class methods', () => {
+test('an event is applied as it would be decoded on replay, without its class', () => {
   const format = formatOf({});
-  const [event, plain] = [{ event: new Basket() }, { event: { what: 'a' } }];
-  expect(format.eventAsRestored(event, format.encodeEvent(event))).not.toHaveProperty('add');
+  const [event, plain] = [{ event: new Point(1) }, { event: { what: 'a' } }];
+  expect(format.eventAsRestored(event, format.encodeEvent(event))).toStrictEqual({ x: 1 });
   expect(format.eventAsRestored(plain, format.encodeEvent(plain))).toBe(plain.event);
 });
