@@ -19,7 +19,12 @@ function createCluster() {
     const { ask, durable, message, protocol, silentLogger, tell } = packages.core;
     const [runtime, transport] = [simulation.runtime(nodeName), memory({ fabric })];
     const config = { clusterName: 'test', nodeName, port: (port += 1), joinAddresses, logger: silentLogger };
-    const cluster = new packages.cluster.ClusterManager({ ...config, runtime, transport });
+    const cluster = new packages.cluster.ClusterManager({
+      ...config,
+      runtime,
+      transport,
+      enableConsensus: false,
+    });
     const hosting = { store: () => shared, shards: 8, exclusive: false as const };
     const Job = protocol('job', { run: ask<string, void>() });
     const job = packages.workflow.workflow(Job, async (run) => run.sleep('wait', 3_600_000));
