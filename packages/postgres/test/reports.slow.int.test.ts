@@ -50,7 +50,10 @@ describe.skipIf(!hasPostgres)('reports', () => {
     });
     onTestFinished(() => cluster.stop());
     await cluster.start();
-    return { cluster, options: { store: db.state, shards: 1, exclusive: hasConsensus } };
+    return {
+      cluster,
+      options: { store: db.state, shards: 1, ...(!hasConsensus && ({ exclusive: false } as const)) },
+    };
   };
   /** Stores the values as they are. */
   const store = async (schema: string, values: Readonly<Record<string, Uint8Array>>) => {

@@ -17,7 +17,8 @@ const restored = 'select actor.restored()';
 async function sql(connectionString: string, text: string): Promise<void> {
   const client = new Client({ connectionString });
   await client.connect();
-  await client.query(text).finally(() => client.end());
+  await client.query(text);
+  await client.end();
 }
 
 const urlOf = (server: PostgresServer, database: string): string =>
@@ -57,7 +58,11 @@ async function start(connectionString: string, options: NodeOptions = {}) {
       look() {},
     },
   });
-  const shops = cluster.entities(shop, { store: db.state, shards: 2, exclusive: hasConsensus });
+  const shops = cluster.entities(shop, {
+    store: db.state,
+    shards: 2,
+    ...(!hasConsensus && ({ exclusive: false } as const)),
+  });
   await cluster.start();
   for (const id of ['7', 'bank']) await shops.get(id).ask.look(undefined, { timeoutMs: 30_000 });
   return { cluster, shops, payments };

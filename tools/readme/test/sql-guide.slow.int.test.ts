@@ -110,6 +110,12 @@ describe.skipIf(!hasPostgres)('the SQL guide', () => {
     });
   });
 
+  test('the queries for reports run', async () => {
+    const queries = read(path).match(/^select .* from actor\..*$/gm) ?? [];
+    expect(queries).toHaveLength(2);
+    for (const query of queries) await shop.pool.query(query);
+  });
+
   test.each(orms)('db.outbox with %s queues a message only if the transaction commits', async (orm) => {
     // The messages stay in the queue while no node runs.
     await shop.cluster.stop();
