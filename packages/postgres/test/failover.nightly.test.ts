@@ -142,7 +142,7 @@ describe('while every turn of the event loop takes a second', () => {
 });
 
 test('an evicted node holds no lease until it has registered again', async () => {
-  const { simulation, database, follower, other, measure } = await startCluster();
+  const { simulation, database, follower, other, leader, measure } = await startCluster();
   database.disconnected.add(follower.name);
   await measure(() => !other.hosts()?.includes(follower.name));
   // The leader deletes the closed row in the meantime.
@@ -158,7 +158,9 @@ test('an evicted node holds no lease until it has registered again', async () =>
       await simulation.advance(5);
     }
   expect(await measure(follower.holdsLease)).toBeLessThan(4_000);
-  expect(other.hosts()).toContain(follower.name);
+  expect(leader.hosts()).toContain(follower.name);
+  // A node that is not involved reads the log at most every 20 ms.
+  expect(await measure(() => other.hosts()?.includes(follower.name) === true)).toBeLessThan(100);
 });
 
 test('an eviction that a failover of the database loses does not return the lease', async () => {
