@@ -1,6 +1,7 @@
 // The part of the rule for values that concerns errors: what arrives of one, and the error that reports a rejection.
 
 import { ActorError } from '../errors.ts';
+// oxlint-disable-next-line no-restricted-imports -- that file is a table of strings
 import { upgradeHint } from '../options/upgrade-steps.ts';
 import { type ErrorData, errorFields, errorFrom } from './error-data.ts';
 import { ValueRejection, type ValueWalk } from './value-rule.ts';

@@ -177,8 +177,8 @@ function addStore(
   const Run = protocol(`${name}-run`, { run: ask<Parcel | 'step' | 'result', Parcel | undefined>() });
   const flow = workflow(Run, async (run, input) => {
     if (input === 'result') return parcel;
-    if (input !== 'step') return void deliver(input);
-    return void deliver(await run.step('make', () => parcel, { retry: { max: 0 } }));
+    deliver(input === 'step' ? await run.step('make', () => parcel, { retry: { max: 0 } }) : input);
+    return undefined;
   });
   const [boxes, logs] = [node.entities(box, hosting), node.entities(log, hosting)];
   const runs = workflows(node, flow, hosting);

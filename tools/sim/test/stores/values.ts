@@ -52,7 +52,7 @@ const helpers = {
   dto: (id: unknown) => arrivingAs(Object.assign(new Dto(), { id }), { id }),
   json: (content: unknown) => arrivingAs(new Wrapper(content), content),
   url: () => arrivingAs(new URL('https://shop.example/a'), 'https://shop.example/a'),
-  bad: (name: string) => ((value) => (unsendable.add(value), value))((badValues[name] as () => object)()),
+  bad: (name: string) => ((value) => (unsendable.add(value), value))(badValues[name]()),
 };
 type Build = (given: typeof helpers) => unknown;
 const asFunction = (source: string): string => `(({ dto, json, url, bad }) => (${source}))`;

@@ -25,8 +25,7 @@ import { QueryService } from '../queries/query-service.ts';
 import { decodeJson, encodeJson, type Request } from '../queries/request.ts';
 import type { EntityRouter } from './entity-router.ts';
 import { EntityTypeStore } from './entity-type-store.ts';
-import type { Loopback } from '../../clustering/remoting/payload-loopback.ts';
-import { LocalPayloads } from './local-payloads.ts';
+import { LocalPayloads, type PayloadLoopback } from './local-payloads.ts';
 import type { MemoryLimit } from './memory-limit.ts';
 import type { StoreProofOptions } from './store-proof.ts';
 import { createSystemRequestHandlers } from './system-requests.ts';
@@ -37,7 +36,7 @@ import type { EntityTypeConfig } from '../context/entity-options.ts';
 
 export interface EntityHostFactoryOptions
   extends EngineContext, TypeRecordContext, Pick<StoreProofOptions, 'identities' | 'reports'> {
-  readonly loopback: Loopback;
+  readonly loopback: PayloadLoopback;
   readonly load?: NodeLoad | undefined;
   readonly router: EntityRouter;
   readonly outbox: OutboxService;
