@@ -113,6 +113,8 @@ describe.skipIf(!hasPostgres)('the SQL guide', () => {
   test('the queries for reports run', async () => {
     const queries = read(path).match(/^select .* from actor\..*$/gm) ?? [];
     expect(queries).toHaveLength(2);
+    // The first call waits until the store has created the schema.
+    await shop.wallets.get('report').ask.open('kysely report');
     for (const query of queries) await shop.pool.query(query);
   });
 
