@@ -21,7 +21,12 @@ const ownership: Ownership = {
   stop: () => {},
 };
 
-const host = { protocol: protocol('cart', {}), find: () => undefined, hasActivations: () => true };
+const host = {
+  protocol: protocol('cart', {}),
+  find: () => undefined,
+  localPayloads: { receive: (_entity: unknown, envelope: Envelope) => envelope },
+  hasActivations: () => true,
+};
 
 /** Creates a router whose entities have no owner until `assignOwner` is called. */
 function routerWithoutOwner() {

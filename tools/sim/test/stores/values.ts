@@ -29,7 +29,7 @@ class Money {
 }
 const nest = (levels: number, wrap: (inner: unknown) => object): object =>
   wrap(levels === 0 ? 0 : nest(levels - 1, wrap));
-const badValues: Record<string, () => object> = {
+const badValues = {
   function: () => () => {},
   symbol: () => [Symbol('s')],
   promise: () => Promise.resolve(),
@@ -52,7 +52,7 @@ const helpers = {
   dto: (id: unknown) => arrivingAs(Object.assign(new Dto(), { id }), { id }),
   json: (content: unknown) => arrivingAs(new Wrapper(content), content),
   url: () => arrivingAs(new URL('https://shop.example/a'), 'https://shop.example/a'),
-  bad: (name: string) => ((value) => (unsendable.add(value), value))(badValues[name]()),
+  bad: (name: keyof typeof badValues) => ((value) => (unsendable.add(value), value))(badValues[name]()),
 };
 type Build = (given: typeof helpers) => unknown;
 const asFunction = (source: string): string => `(({ dto, json, url, bad }) => (${source}))`;

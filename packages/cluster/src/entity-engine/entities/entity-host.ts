@@ -52,7 +52,7 @@ import type { TypeContext } from '../context/type-context.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
 
 export interface EntityHostOptions extends TypeContext<Activation>, Pick<ShardDrainsOptions, 'isCongested'> {
-  readonly localPayloads: LocalPayloads;
+  readonly localPayloads: Pick<LocalPayloads, 'receive'>;
   readonly shedder: LoadShedder;
   /** Undefined if the memory of the entities is not limited. */
   readonly memoryLimit?: MemoryLimit | undefined;
@@ -149,7 +149,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
     return this.#options.config.actor.protocol;
   }
 
-  get localPayloads(): LocalPayloads {
+  get localPayloads(): EntityHostOptions['localPayloads'] {
     return this.#options.localPayloads;
   }
 
