@@ -105,7 +105,9 @@ describe.skipIf(!hasPostgres)('entities with their state in PostgreSQL', () => {
   test("db.onCommit commits the entity's state and the application's rows atomically", async () => {
     await rows('create table invoice (order_id text, cents int check (cents < 1000))');
     const db = postgres({ connectionString: server.connectionString });
-    const order = (await startNode('one')).entities(orderOf(db), { store: db.state }).get('7');
+    const node = await startNode('one');
+    node.omitTypes(['cart']);
+    const order = node.entities(orderOf(db), { store: db.state }).get('7');
     expect(await order.ask.pay({ cents: 5 })).toBe(5);
     const tooMuch = { details: { remote: { code: '23514' } } };
     await expect(order.ask.pay({ cents: 5_000 })).rejects.toMatchObject(tooMuch);
