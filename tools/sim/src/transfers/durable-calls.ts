@@ -127,6 +127,8 @@ export class DurableCalls {
       const reply = await node.callAccounts({ f: 'stamp', id: this.#stamped[serial] ?? '', serial, subject });
       this.#checkReply(node, `stamp ${serial}`, { subject, reply }, 'repeated replies of wallets');
     } catch (error) {
+      // A wallet may be deleted at any time, which erases its replies. The ask must still not run again.
+      if (isActorError(error, 'ACTOR_REPLY_EXPIRED')) return;
       if (!isContested(serial) || !isActorError(error, 'ACTOR_KEY_REUSED')) throw error;
     }
   }
