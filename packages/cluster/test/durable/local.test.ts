@@ -58,6 +58,19 @@ test.each<[string, (ctx: Context) => unknown]>([
   expect((await stored()).list).toEqual(['a', 'b']);
 });
 
+test('a handler that has missed its deadline cannot change the local values that a later one has read', async () => {
+  const { all, act, callAsync, pause } = await open({ options: { handlerTimeoutMs: 100 } });
+  await all(
+    callAsync(async (ctx) => {
+      await pause(5_000);
+      add('lost')(ctx);
+    }),
+  );
+  expect(await act(add('a'))).toBe(1);
+  await all(pause(5_000));
+  expect(await act(add('b'))).toBe(2);
+});
+
 test('a handler that has missed its deadline cannot reach the local values of later handlers', async () => {
   const { all, act, callAsync, pause } = await open({ options: { handlerTimeoutMs: 100 } });
   await all(

@@ -75,9 +75,8 @@ export class TransactionContext
   }
 
   override get local(): unknown {
-    const { outcome, hasRefused } = this.#transaction;
     // A handler that has missed its deadline may still be running beside later ones.
-    if (outcome === 'rolled-back' && !hasRefused && !this.#host.hasUsedLocal) throw endedError();
+    if (this.#transaction.isAbandoned) throw endedError();
     this.#host.hasUsedLocal = true;
     return super.local;
   }
