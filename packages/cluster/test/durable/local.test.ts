@@ -17,6 +17,7 @@ test.each([
     'not plain data',
     new (class Image {
       width = 1;
+      resize(): void {}
     })(),
   ],
 ])('an instance whose state is %s is discarded, and the calls around it succeed', async (_, item) => {
