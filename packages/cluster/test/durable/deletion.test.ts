@@ -103,6 +103,28 @@ test('the next load erases the replies that an interrupted deletion has left', a
   expect(await countSecrets(box)).toBe(0);
 });
 
+test('after a crash, an expiry erases the remaining replies without a call to the entity', async () => {
+  let writesLeft = Infinity;
+  const store = failingStore(() => (writesLeft-- > 0 ? undefined : 'ACTOR_STORAGE_IO'));
+  // `open` ties these methods to the clock of its node.
+  const unwrapped = Object.fromEntries(
+    (['save', 'append', 'delete'] as const).map((name) => [name, store[name].bind(store)]),
+  );
+  const box = await open({ store });
+  const body = box.register(tellSecret);
+  await box.all(...Array.from({ length: 500 }, (_, at) => askWithKey(box, body, `key-${at}`)));
+  await box.act((ctx) => ctx.deleteAfter(1_000));
+  writesLeft = 1;
+  await box.simulation.advance(3_000);
+  expect(await countSecrets(box)).toBe(100);
+  box.simulation.kill('a');
+  writesLeft = Infinity;
+  const restarted = await open({ store: Object.assign(store, unwrapped) });
+  await restarted.simulation.advance(60_000);
+  expect(await countSecrets(restarted)).toBe(0);
+  expect(await restarted.settle(restarted.boxes.expiresAt('x'))).toBeUndefined();
+});
+
 test('a deletion fails if a full store rejects the request to remove the items', async () => {
   let isFull = false;
   const store = failingStore((options) => (isFull && options?.changes ? 'ACTOR_STORAGE_FULL' : undefined));

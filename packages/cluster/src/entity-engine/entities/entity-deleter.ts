@@ -129,13 +129,18 @@ export class EntityDeleter {
       this.#runHook(activation, deletion),
     ]);
     this.#options.unreadable.remove(entity);
+    const isErased = erasure === undefined || (!erasure.hasMore && (hasRoom || erased === undefined));
+    // No caller repeats an expiry after a crash. So its deadline stays, and loads the entity to erase the other replies.
+    const keepsDeadline = !isErased && condition !== undefined && deletion.readState !== undefined;
     const dropping =
-      reminders.length === 0 ? activation.reminders?.createDeletionWrapper(condition) : undefined;
+      reminders.length === 0
+        ? activation.reminders?.createDeletionWrapper(condition, keepsDeadline)
+        : undefined;
     if (condition !== undefined && dropping === undefined) throw new DeletionDeclinedError();
     // The tombstone stores the deduplication keys of the messages that the entity has handled. Leave out the
     // keys of reminders if the same write deletes the reminders, because they can't be delivered again.
-    const receipts = dropping === undefined ? handled : handled.filter((receipt) => !isOfReminder(receipt));
-    const isErased = erasure === undefined || (!erasure.hasMore && (hasRoom || erased === undefined));
+    const receipts =
+      dropping === undefined || keepsDeadline ? handled : handled.filter((receipt) => !isOfReminder(receipt));
     const notes = isErased ? [] : [ReplyErasure.noteFor(deletion.changes?.items ?? [])];
     const hasChanges =
       deletion.hasHandlerChanges || !isErased || (deletion.changes ?? reports ?? erased) !== undefined;
