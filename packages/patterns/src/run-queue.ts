@@ -208,8 +208,7 @@ export function createRunQueue(name: string, options: Settings): RunQueue<unknow
   return {
     ...protocol(name, { ...Queue.messages, status }),
     connect,
-    add: (ctx, input, send) =>
-      ctx.outbox(Queue, keyOf(name, input, options)).tell.submit(input, send as never),
+    add: (ctx, input, send) => ctx.outbox(Queue, keyOf(name, input, options)).tell.submit(input, send),
     host(cluster, hosting) {
       const checks = new HolderChecks(cluster, name, [options.workflow]);
       cluster.entities(entity, {

@@ -178,6 +178,7 @@ export const contents = {
     // These tables validate positional arguments.
     'cluster/app.ts editionOptions',
     'cluster/app.ts storageArguments',
+    'cluster/node/entity-registry.ts omitArguments',
     'cluster/config/config-check.ts table',
     'postgres/once.ts keyRules',
     'postgres/outbox.ts argumentRules',

@@ -46,16 +46,11 @@ function createUnchangedCheck(original: object): () => boolean {
 
 /** Lists the top level of a container. It calls no getter, because a getter may return a new object each time. */
 function contentOf(container: object): readonly unknown[] {
-  switch (dataKind(container)) {
-    case 'array':
-      return [(container as unknown[]).length, ...(Object.values(container) as unknown[])];
-    case 'map':
-    case 'set':
-      return [...(container as Set<unknown>).entries()].flat();
-    default:
-      return Object.keys(container).flatMap((key): unknown[] => [
-        key,
-        Object.getOwnPropertyDescriptor(container, key)?.value,
-      ]);
-  }
+  const kind = dataKind(container);
+  if (kind === 'array') return [(container as unknown[]).length, ...(Object.values(container) as unknown[])];
+  if (kind === 'map' || kind === 'set') return [...(container as Set<unknown>).entries()].flat();
+  return Object.keys(container).flatMap((key): unknown[] => [
+    key,
+    Object.getOwnPropertyDescriptor(container, key)?.value,
+  ]);
 }

@@ -5,7 +5,7 @@ import { isActorError } from '@actor/core';
 import { isDeletion, isOfReminder } from '@actor/core/internal';
 import type { Activation } from './activation.ts';
 import type { EntityDeletion } from '../context/entity-type-hooks.ts';
-import { isErasureNote, ReplyErasure } from '../deduplication/reply-erasure.ts';
+import { isErasureNote, ReplyErasure } from '../outbox/reply-erasure.ts';
 import type { AddedChanges } from '../persistence/commit.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
 import { retryStoreCall } from '../../primitives/store-calls.ts';

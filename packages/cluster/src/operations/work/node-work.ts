@@ -16,7 +16,7 @@ import { scanMessages } from './message-scan.ts';
 export type Stage = 'reminders' | 'messages' | HookStage;
 
 /** A scan that a node can do. Scans of one stage that share a name cover the same data, so only one of them is needed. */
-export interface OfferedScan {
+interface OfferedScan {
   readonly stage: Stage;
   /** Entity types, each followed by `@NODE` if its store is on that node only. */
   readonly names: readonly string[];

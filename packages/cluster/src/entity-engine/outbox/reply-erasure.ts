@@ -8,11 +8,11 @@ import type { ItemChange, ItemRange, StateItems, WriteChanges } from '@actor/cor
 import { retryStoreCall } from '../../primitives/store-calls.ts';
 import { cleanupMessage } from '../collections/item-cleanup.ts';
 import { ItemNames, replyGeneration } from '../collections/item-names.ts';
-import { changeOverheadBytes, changesMaxBytes, replyOverheadBytes } from '../outbox/staged-changes.ts';
+import { changeOverheadBytes, changesMaxBytes, replyOverheadBytes } from './staged-changes.ts';
 import type { AddedChanges } from '../persistence/commit.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { StateStorage } from '../persistence/state-holder.ts';
-import { erasedRequest, type ReplyItem } from './stored-replies.ts';
+import { erasedRequest, type ReplyItem } from '../deduplication/stored-replies.ts';
 
 /**
  * The note is stored among the tombstone's deduplication keys. The prefix is followed by the name of the reply to the
