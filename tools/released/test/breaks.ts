@@ -25,6 +25,14 @@ const breaksByRelease: Readonly<Record<string, Readonly<Record<string, Break>>>>
     'Remove the upgrade methods from a custom store': {
       compile: { 'docs-reference-custom-stores/encrypted': "'isEnabled'" },
     },
+    'Give a schema to everything that a gateway sends': {
+      compile: {
+        'projects/raft/src/gateway.ts': 'add needs a schema',
+        'projects/raft-web-workflow/src/gateway.ts': 'add needs a schema',
+        'projects/postgres-web/src/gateway.ts': 'add needs a schema',
+        'projects/postgres-workflow/src/gateway.ts': 'add needs a schema',
+      },
+    },
     'List the errors that a test expects': {
       run: {
         'examples/documents/test/blobs.slow.test.ts > after a crash at any write, the entity has the whole old or new value, and soon no other part':
