@@ -279,3 +279,18 @@ test("a receiver's outage has the outcome none, unless a keyed call may have had
     'ACTOR_REMOTE unknown',
   ]);
 });
+
+test("a reliable call doesn't repeat a handler that has asked a plain actor before an outage", async () => {
+  const { all, boxes, cluster, register } = await openBoxes();
+  const Absent = protocol('absent', { read: ask() });
+  let sentCount = 0;
+  const mailer = cluster.system.spawn(
+    actor(protocol('mailer', { send: ask() }), { on: { send: () => void (sentCount += 1) } }),
+  );
+  const body = register(async (ctx) => {
+    await mailer.ask.send();
+    await ctx.entities(Absent).get('a').ask.read(undefined, { timeoutMs: 100 });
+  });
+  const [error] = await all(reliable(boxes.get('x')).ask.actAsync(body));
+  expect([sentCount, error.code, error.outcome]).toEqual([1, 'ACTOR_REMOTE', 'unknown']);
+});

@@ -30,21 +30,21 @@ export function notStoredError(
 
 /**
  * Returns the error for a handler that has thrown. It was rolled back, so a reliable call may repeat it after an outage.
- * @param keyedCallCount - the number of the handler's keyed calls that may have had an effect
+ * @param changingCallCount - the number of the handler's calls that may have had an effect
  */
 export function rolledBackError(
   address: string,
   method: string,
   cause: unknown,
-  keyedCallCount: number,
+  changingCallCount: number,
 ): ActorError {
   const error = toCallerError(address, method, cause);
   const { code, retryable, message, details } = error;
   if (code !== 'ACTOR_REMOTE' || !retryable) return error;
   if (details['isStoreOutage'] === true)
     return new ActorError('ACTOR_STORAGE_UNAVAILABLE', message, { details, cause });
-  // The outcome is unknown after a keyed call. So the code stays ACTOR_REMOTE, which a reliable call doesn't retry.
-  if (keyedCallCount > 0) return error;
+  // The outcome is unknown after such a call. So the code stays ACTOR_REMOTE, which a reliable call doesn't retry.
+  if (changingCallCount > 0) return error;
   // The handler has failed because another actor is full or unreachable. Callers retry the two codes
   // below. If that actor's own error code were passed on, a caller could conclude that this entity has moved.
   return details['receiverOutage'] === 'full'

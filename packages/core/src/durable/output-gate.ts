@@ -33,6 +33,8 @@ export interface GatedEntity {
 
 type Deliver = (envelope: Envelope, recipient: Recipient) => SendResult;
 
+const isEntity = (address: string): boolean => address.startsWith('entity://');
+
 export class TransactionGate implements OutputGate {
   readonly #entity: GatedEntity;
 
@@ -77,8 +79,9 @@ export class TransactionGate implements OutputGate {
     const send = (envelope: Envelope): SendResult => {
       if (transaction.outcome === 'rolled-back') return this.#drop(envelope, recipient);
       const request = envelope.reply as Request;
-      if (hasKey) transaction.trackKeyedCall(request);
-      else if (address !== own) request.readOnlyFor ??= own;
+      // A plain actor can't roll back, so it accepts a change from a request that may only read.
+      if (hasKey || !isEntity(address)) transaction.trackChangingCall(request);
+      if (!hasKey && address !== own) request.readOnlyFor ??= own;
       return recipient.send(envelope);
     };
     return { address, send };
@@ -86,7 +89,7 @@ export class TransactionGate implements OutputGate {
 
   #rejectTellToEntity({ name }: Method, { address }: Recipient): void {
     const own = this.#entity.address;
-    if (address === own || !address.startsWith('entity://')) return;
+    if (address === own || !isEntity(address)) return;
     const why = `A handler of ${own} can't tell "${name}" to ${address}, because the message is not part of its transaction. Send it with ctx.outbox(), or with reliable() and a key: ${upgradeHint('handlerCalls')}.`;
     throw configError(why, { actor: address, method: name });
   }
