@@ -103,6 +103,25 @@ test('the next load erases the replies that an interrupted deletion has left', a
   expect(await countSecrets(box)).toBe(0);
 });
 
+test.each([0, 20_000])(
+  'delete(id) fails while replies remain, %i ms after the last call, and a repeat erases them',
+  async (idleMs) => {
+    let writesLeft = Infinity;
+    const box = await open({
+      store: failingStore(() => (writesLeft-- > 0 ? undefined : 'ACTOR_STORAGE_IO')),
+    });
+    const body = box.register(tellSecret);
+    await box.all(...Array.from({ length: 500 }, (_, at) => askWithKey(box, body, `key-${at}`)));
+    await box.simulation.advance(idleMs);
+    writesLeft = 1;
+    expect(await box.all(box.boxes.delete('x'))).toMatchObject([{ retryable: true, outcome: 'unknown' }]);
+    writesLeft = Infinity;
+    expect(await box.act((ctx) => ctx.state.n)).toBe(0);
+    await box.settle(box.boxes.delete('x'));
+    expect(await countSecrets(box)).toBe(0);
+  },
+);
+
 test('after a crash, an expiry erases the remaining replies without a call to the entity', async () => {
   let writesLeft = Infinity;
   const store = failingStore(() => (writesLeft-- > 0 ? undefined : 'ACTOR_STORAGE_IO'));

@@ -1,7 +1,7 @@
 // Deletes a loaded entity and its stored data. A single write commits the deletion, and leaves a tombstone if
 // reminders or other data must be cleaned up. If that cleanup fails, the entity's next load finishes it.
 
-import { isActorError } from '@actor/core';
+import { ActorError, isActorError } from '@actor/core';
 import { isDeletion, isOfReminder } from '@actor/core/internal';
 import type { Activation } from './activation.ts';
 import type { EntityDeletion } from '../context/entity-type-hooks.ts';
@@ -105,6 +105,7 @@ export class EntityDeleter {
     const isBlank = tombstone.receipts.length + tombstone.reminders.length === 0;
     if (isBlank && (await activation.mail?.dequeueHandledMessages()) === false) return undefined;
     const deletion = state.createDeletionWrites();
+    await this.#eraseOtherReplies(tombstone, deletion);
     await this.#cleanUpDeletion(activation, tombstone, deletion);
     return tombstone;
   }
@@ -150,19 +151,24 @@ export class EntityDeleter {
     if (reports !== undefined) deletion.add(reports);
     if (erased !== undefined && hasRoom) deletion.add(erased);
     const tombstone = { receipts: [...receipts, ...notes], reminders };
+    let stored = tombstone;
     try {
       await deletion.writeTombstone(tombstone, dropping);
     } catch (error) {
       if (!isActorError(error, 'ACTOR_STORAGE_FULL') || deletion.hasHandlerChanges) throw error;
       // Deleting entities is the only way to recover from a full store. So free the state's space first, but
       // never without the changes that depend on it. The cleanup stores the keys.
-      if (hasChanges) await deletion.writeTombstone({ receipts: notes, reminders }, dropping);
+      stored = { receipts: notes, reminders };
+      if (hasChanges) await deletion.writeTombstone(stored, dropping);
       else {
         await deletion.drop(dropping);
         await deletion.writeTombstone(tombstone).catch(() => {});
       }
     }
+    let hasReplies = true;
     try {
+      await this.#eraseOtherReplies(stored, deletion);
+      hasReplies = false;
       await this.#cleanUpDeletion(activation, tombstone, deletion);
     } catch (error) {
       activation.needsCleanup = true;
@@ -170,6 +176,11 @@ export class EntityDeleter {
         { err: error, entity },
         'an entity was deleted, but the cleanup of its other stored data failed and will be retried',
       );
+      // The reply of a handler stands, because its transaction is stored. An expiry has no caller.
+      if (!hasReplies || deletion.isByHandler || condition !== undefined) return;
+      activation.actor?.stop({ kind: 'deleted' });
+      const why = `"${entity}" was deleted, but some of its stored replies remain. Repeat the deletion.`;
+      throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { outcome: 'unknown', cause: error });
     }
   }
 
@@ -200,16 +211,8 @@ export class EntityDeleter {
     return new ReplyErasure({ store, format, entityKey, items, runtime });
   }
 
-  /** Cleans up after a deletion. The tombstone is removed last, because it is the only record of the cleanup still to do. */
-  async #cleanUpDeletion(
-    { entityId: id, shard, mail }: Activation,
-    tombstone: Tombstone,
-    deletion: DeletionWrites,
-  ): Promise<void> {
-    const { deletions, remembered, reminders: all } = this.#options;
-    const { drop } = deletion;
-    const { reminders } = tombstone;
-    const receipts = tombstone.receipts.filter((receipt) => !isErasureNote(receipt));
+  /** Erases the replies for which the write of this tombstone had no room. */
+  async #eraseOtherReplies(tombstone: Tombstone, deletion: DeletionWrites): Promise<void> {
     const note = tombstone.receipts.find(isErasureNote);
     const erasure = note === undefined ? undefined : this.#eraseReplies(deletion);
     while (erasure?.hasMore === true) {
@@ -218,6 +221,17 @@ export class EntityDeleter {
       deletion.add(erased);
       await deletion.writeTombstone(tombstone);
     }
+  }
+
+  /** Cleans up after a deletion. The tombstone is removed last, because it is the only record of the cleanup still to do. */
+  async #cleanUpDeletion(
+    { entityId: id, shard, mail }: Activation,
+    tombstone: Tombstone,
+    { drop }: DeletionWrites,
+  ): Promise<void> {
+    const { deletions, remembered, reminders: all } = this.#options;
+    const { reminders } = tombstone;
+    const receipts = tombstone.receipts.filter((receipt) => !isErasureNote(receipt));
     await Promise.all([
       all?.drop({ id, shard }, reminders),
       remembered?.forget(id, shard.number),
