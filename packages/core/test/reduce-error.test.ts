@@ -122,6 +122,15 @@ test('a system without a logger prints a failure, and only its caller gets the o
   }
 });
 
+test('a system without a logger prints an error that is logged in place of the fields', async () => {
+  const printed = vi.spyOn(console, 'error').mockImplementation(() => {});
+  await using system = new ActorSystem();
+  const count = ({ log }: { log: Logger }) => log.error(new HttpError('no socket'), 'failed');
+  await system.spawn(actor(Gate, { on: { enter() {}, count } })).ask.count();
+  expect(everything(printed.mock.calls)).toMatch(/failed.*no socket/s);
+  expect(everything(printed.mock.calls)).not.toContain('SECRET');
+});
+
 test('a plugin host without a logger prints the errors of its plugins', () => {
   const printed = vi.spyOn(console, 'error').mockImplementation(() => {});
   const transport = ({ logger }: { logger: Logger }): never => {

@@ -98,6 +98,8 @@ export function steadyLogger(logger: FilteringLogger): Logger {
         // Reading an error's stack is slow, and most debug lines are not written.
         if (logger[level] === noop || logger.isLevelEnabled?.(level) === false) return;
         if (typeof fields === 'string') logger[level](fields);
+        // pino reads this form, but a logger that copies the fields would lose the message and the stack.
+        else if (isError(fields)) safe[level]({ err: fields }, message ?? messageOf(fields));
         else logger[level](reduceFields(fields), reduceErrorsIn(message) as string | undefined);
       } catch {
         ignoreErrors(() => logger[level](stringifyFields(fields), message));
@@ -110,7 +112,7 @@ export function steadyLogger(logger: FilteringLogger): Logger {
 /** The field `err` holds a thrown value, which need not be an error. */
 function reduceFields<F extends object>(fields: F): F {
   const { err } = Object(fields) as { readonly err?: unknown };
-  const isOtherObject = Object(err) === err && !isError(err) && !isError(fields);
+  const isOtherObject = Object(err) === err && !isError(err);
   return reduceErrorsIn(isOtherObject ? { ...fields, err: reduceError(err) } : fields) as F;
 }
 
