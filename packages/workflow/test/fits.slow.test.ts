@@ -118,6 +118,18 @@ test('a reply is compared', async () => {
   expect(await check(quote(11), history)).toMatchObject({ ok: false, step: 'price' });
 });
 
+test('a reply with an undefined field fits a history of the previous release, which has omitted that field', async () => {
+  const quote =
+    (price: object): Body =>
+    async (run) =>
+      (await run.until('price')).reply(price as never);
+  const withField = quote({ cents: 10, note: undefined });
+  const omitted = await historyAfterAsk(quote({ cents: 10 }));
+  expect(await check(withField, omitted)).toEqual({ ok: true });
+  expect(await check(withField, await historyAfterAsk(withField))).toEqual({ ok: true });
+  expect(await check(quote({ cents: 11, note: undefined }), omitted)).toMatchObject({ ok: false });
+});
+
 test('a reply that a step gave is not compared with one that the function gave too late', async () => {
   const body: Body = async (run) => {
     const { reply } = await run.until('price');

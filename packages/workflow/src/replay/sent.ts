@@ -69,7 +69,9 @@ export function findChangedMessage(
   for (const { name, key, hash } of replies) {
     // A key can be used again once its receipt is evicted, so a replay may give several replies under one key.
     const given = replayed.filter((one) => one.name === name && one.key === key);
-    if (given.length > 0 && !given.some(({ answer }) => hashReply(answer?.value) === hash))
+    // The previous release has stored a reply without its undefined fields.
+    const hashes = given.flatMap(({ answer }) => [hashReply(answer?.value), hashValue(answer?.value)]);
+    if (given.length > 0 && !hashes.includes(hash))
       return describe(name, `answered "${name}" with another reply`);
   }
   return undefined;
