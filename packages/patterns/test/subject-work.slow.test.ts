@@ -139,6 +139,24 @@ async function exportedMarks(cluster: ClusterManager): Promise<string[]> {
   return [...new Set(text.match(/mark-\w+-\w+/g))].toSorted();
 }
 
+test("a reminder's handler can pass its subject on to the work that it creates", async () => {
+  const Plan = protocol('plan', { renew: tell() });
+  const plan = durable(Plan, {
+    on: {
+      renew: (ctx) =>
+        ctx.remind('next', { afterMs: hourMs }, message('renew'), { subject: ctx.statedSubject }),
+    },
+  });
+  const host = defineApp((cluster) => ({ cluster, plans: cluster.entities(plan) }));
+  await testCluster({ host, standalone: true }, async ({ app: { cluster, plans }, sleep }) => {
+    await plans.remind('p', 'first', { afterMs: 100 }, message('renew'), { subject: 'ann' });
+    await sleep(2_000);
+    expect(await findAll(cluster, 'ann')).toEqual([
+      { kind: 'reminder', type: 'plan', id: 'p', name: 'next' },
+    ]);
+  });
+});
+
 test("an export has none of an erased customer's marks, and all of the others'", async () => {
   const { log, options } = setUp();
   await testCluster(options, async ({ app, sleep, skip }) => {

@@ -135,7 +135,7 @@ export interface ReplySink extends Request {
   readonly isQueued?: boolean | undefined;
   /** The time at which a message from a store's queue was sent, by its sender's clock. */
   readonly sentMs?: number | undefined;
-  /** The `subject` option of a message from a store's queue. */
+  /** The `subject` option of a reminder, or of a message from a store's queue. */
   readonly subject?: string | undefined;
   /**
    * Called if the handler has ended and the message is part of a write that has not finished, so that the next

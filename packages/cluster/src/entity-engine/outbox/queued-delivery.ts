@@ -23,7 +23,6 @@ export class QueuedDelivery extends Delivery {
   /** True for a queued ask, once its content has been decoded. */
   isAsk = false;
   startOptions: MessageContent['startOptions'];
-  subject: string | undefined;
   readonly #handlerReleased = new LazyResult<ActorError | undefined>();
   #write: LazyResult<WriteResult> | undefined;
   #isStored = false;

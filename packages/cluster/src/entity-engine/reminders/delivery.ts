@@ -11,6 +11,7 @@ export class Delivery implements ReplySink {
   readonly key: string;
   /** The time at which an outbox message was sent, by its sender's clock. Undefined for a reminder. */
   readonly sentMs: number | undefined;
+  subject: string | undefined;
   /** The delivery's deadline, which is infinite because a reminder's handler has no timeout. */
   readonly deadlineMs: number = Infinity;
   stage: Stage = 'queued';

@@ -227,6 +227,7 @@ export class Dispatcher {
     const why = whyUnknown(reminder.message);
     if (why !== undefined) return new ActorError('ACTOR_UNKNOWN_MESSAGE', why);
     const delivery = new Delivery(occurrenceKeyOf(reminder));
+    delivery.subject = reminder.subject;
     alarm.delivery = delivery;
     const sent = this.#pendingDeliveries.get(shard) ?? new Set();
     this.#pendingDeliveries.set(shard, sent.add(delivery));
