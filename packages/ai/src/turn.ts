@@ -1,7 +1,7 @@
 // The workflow function that runs the application's `streamText` for one answer.
 
 import { Buffer } from 'node:buffer';
-import type { AskSpec, Protocol, ViewSpec } from '@actor/core';
+import type { AskSpec, Logger, Protocol, ViewSpec } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import { FinalError, type InputOf, type ResultOf, type Run, type RunStepContext } from '@actor/workflow';
 import {
@@ -69,13 +69,14 @@ export type SliceMessages = { slice: ViewSpec<number, Uint8Array, object, false>
 interface TurnParts {
   readonly Chat: Protocol<SliceMessages>;
   readonly writer: AnswerWriter;
+  readonly log: Logger;
   readonly addLateResult: (result: LateResult) => Promise<void>;
 }
 
 export async function runTurn(
   run: Run<TurnMessages>,
   { chatId, messageId, bytes, body, deferred = [] }: InputOf<TurnMessages>,
-  { Chat, writer, addLateResult }: TurnParts,
+  { Chat, writer, log, addLateResult }: TurnParts,
   answer: (turn: Turn) => Answer | PromiseLike<Answer>,
 ): Promise<ResultOf<TurnMessages>> {
   const outputs = new DeferredOutputs(await readMessages(run, Chat, { chatId, bytes }), deferred);
@@ -108,7 +109,7 @@ export async function runTurn(
     const cause = messageOf(withoutSdkContent(error)).slice(0, 1_000);
     failure ??= { text: error instanceof FinalError ? cause : failureText, cause };
   };
-  const toolErrors = new ToolErrorFilter();
+  const toolErrors = new ToolErrorFilter(log);
   const flushes: Promise<void>[] = [];
   const flush = () => flushes.push(step('show', () => {}).then(() => writer.endReplayable(), fail));
 
@@ -126,7 +127,7 @@ export async function runTurn(
         writer.declareTools(tools);
         outputs.verify(tools, writer);
         return observedTools({ step: toolStep }, tools, options, {
-          onError: (toolCallId, error) => toolErrors.record(toolCallId, error),
+          onError: (toolCallId, error) => toolErrors.record(toolCallId, error, 'step'),
           // If this write fails, the outcome stays unknown.
           onLateResult: async (late) => (writer.showsAll ? addLateResult(late).catch(() => {}) : undefined),
         });
@@ -185,7 +186,7 @@ function chunksOf(
 ): ReadableStream<UIMessageChunk> {
   async function* withoutErrors() {
     for await (const part of parts as AsyncIterable<TextStreamPart<ToolSet>>) {
-      if (part.type === 'tool-error') toolErrors.record(part.toolCallId, part.error);
+      if (part.type === 'tool-error') toolErrors.record(part.toolCallId, part.error, 'stream');
       if (part.type === 'error') fail(part.error);
       else yield part;
     }

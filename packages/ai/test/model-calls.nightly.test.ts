@@ -36,6 +36,8 @@ interface Setting {
   readonly eventMs?: number;
   readonly model?: ModelStepOptions;
   readonly tools?: ToolStepOptions;
+  /** If true, the tool doesn't pass through `turn.tools`. */
+  readonly isPlainTool?: boolean;
   readonly execute?: (model: LanguageModel) => unknown;
   readonly before?: () => void;
   readonly deadlineMs?: number;
@@ -65,7 +67,7 @@ async function answer({ reply, provider = 'openai-chat', eventMs = 100, deadline
         setting.before?.();
         return streamText({
           model: turn.model(model, setting.model),
-          tools: turn.tools({ look }, setting.tools),
+          tools: setting.isPlainTool ? { look } : turn.tools({ look }, setting.tools),
           instructions: 'SECRET instructions',
           messages: await convertToModelMessages(turn.messages),
           stopWhen: stepCountIs(2),
@@ -164,6 +166,14 @@ test.each<[string, () => unknown]>([
   expect(shown).not.toContain('SECRET');
   expect(toolError?.includes('SECRET')).toBe(what === 'a FinalError');
   expect(requests[1]).toContain('No SECRET');
+});
+
+test('the error of a tool that bypasses turn.tools is logged without its message', async () => {
+  const setting = { reply: usingTool({ name: 'a' }), execute: throwing(new RangeError('No SECRET')) };
+  const { shown, toolError } = await answer({ ...setting, isPlainTool: true });
+  expect(shown).toMatch(/RangeError.*a tool failed/s);
+  expect(shown + toolError).not.toContain('SECRET');
+  expect((await answer(setting)).shown).not.toContain('a tool failed');
 });
 
 test("the log has the stack of a tool's error, and with includeErrorMessages its message", async () => {

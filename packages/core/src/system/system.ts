@@ -198,6 +198,11 @@ export class ActorSystem implements AsyncDisposable {
     return this.#kernel.interceptors;
   }
 
+  /** The logger of this system, for packages that build on it. It reduces errors, and never throws. */
+  get logger(): Logger {
+    return this.#kernel.logger;
+  }
+
   /** The `metrics` option, for packages that build on this system. Without the option, its instruments do nothing. */
   get metrics(): Metrics {
     return this.#metrics;
