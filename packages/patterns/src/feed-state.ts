@@ -16,8 +16,14 @@ export type State = {
 };
 type StoredState = Omit<State, 'newest'> & Partial<Pick<State, 'newest'>>;
 
-/** `previous` is the token of the item before, which may be deleted while a reader still has its position. */
-type Item = StoredValue & { atMs: number; token: string; previous: string };
+type Item = StoredValue & {
+  atMs: number;
+  token: string;
+  /** The token of the item before, which may be deleted while a reader still has its position. */
+  previous: string;
+  /** True if the schema also accepted its own output, the value, when it was appended. One that transforms may not. */
+  wasValid?: true;
+};
 type StoredItem = Omit<Item, 'token' | 'previous'> & Partial<Item>;
 
 export const Items: Collection<StoredItem> = collection('items');

@@ -5,19 +5,19 @@ import { connect } from '@actor/client';
 import { live } from '@actor/client/live';
 import { ClusterManager } from '@actor/cluster';
 import { ask, memoryStateStore, protocol, silentLogger, type StandardSchema } from '@actor/core';
-import { gateway } from '@actor/gateway';
+import { type Gateway, gateway } from '@actor/gateway';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { workflow, workflows } from '@actor/workflow';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { z } from 'zod';
-import { feed, oneAtATime } from '../src/index.ts';
+import { feed, type Feeds, type HostOptions, oneAtATime } from '../src/index.ts';
 
 const Log = feed('log', { schema: z.string().transform((text) => ({ text })), itemsMax: 2 });
 const Job = protocol('job', { run: ask<string>() });
 const Queue = oneAtATime('queue', { workflow: Job, by: (key) => key });
 
-async function start() {
+async function start(host: (cluster: ClusterManager, storage: HostOptions, web: Gateway) => void = () => {}) {
   const transport = memory({ fabric: memoryFabric() });
   const cluster = new ClusterManager({ clusterName: 'test', nodeName: 'a', transport, logger: silentLogger });
   const storage = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
@@ -30,6 +30,7 @@ async function start() {
   const web = gateway({ authenticate: () => ({ subject: 'ada' }) });
   web.expose(Log, { messages: ['read'], to: ({ key }) => logs.get(key) });
   web.expose(Queue, { messages: ['status'], to: ({ key }) => cluster.entities(Queue).get(key) });
+  host(cluster, storage, web);
   const server = createServer();
   web.attach(server);
   await Promise.all([cluster.start(), cluster.open(web), once(server.listen(0, '127.0.0.1'), 'listening')]);
@@ -60,6 +61,38 @@ test('a client reads a feed from a position, and learns that one has expired', a
   const events = await fetch(`${url}/stream/log/read?key=7`, { method: 'POST' });
   expect(await events.text()).toContain(positions[3]);
   expect(await (await fetch(`${url}/openapi.json`)).text()).toContain('/stream/log/read');
+});
+
+test("a client doesn't get an item that the feed's schema rejects since a change, but the server does", async () => {
+  let current: z.ZodType<object> = z.object({ name: z.string(), hash: z.string() });
+  const schema: StandardSchema<object> = {
+    '~standard': { version: 1, vendor: 'test', validate: (value) => current['~standard'].validate(value) },
+  };
+  const Users = feed('users', { schema });
+  let users!: Feeds<object>;
+  const { client, url } = await start((cluster, storage, web) => {
+    users = Users.host(cluster, storage);
+    web.expose(Users, { messages: ['read'], to: ({ key }) => users.get(key) });
+  });
+  const old = { name: 'Ada', hash: 'SECRET' };
+  const after = await users.get('7').ask.append(old);
+  current = z.object({ nickname: z.string() });
+  const position = await users.get('7').ask.append({ nickname: 'bob' });
+  await users.get('7').ask.close();
+  const collect = async (items: AsyncIterable<unknown>) => {
+    const all: unknown[] = [];
+    for await (const item of items) all.push(item);
+    return all;
+  };
+
+  const { stream } = client.ref<typeof Users>('users', '7');
+  await expect(collect(stream.read(undefined))).rejects.toMatchObject({ code: 'ACTOR_PAYLOAD_INVALID' });
+  const events = await (await fetch(`${url}/stream/users/read?key=7`, { method: 'POST' })).text();
+  expect(events).toContain('ACTOR_PAYLOAD_INVALID');
+  expect(events).not.toContain('SECRET');
+  const newer = { position, value: { nickname: 'bob' } };
+  expect(await collect(stream.read(after))).toEqual([newer]);
+  expect(await collect(users.read('7'))).toEqual([{ position: after, value: old }, newer]);
 });
 
 test('a client sees the length of a queue', async () => {
