@@ -95,6 +95,20 @@ test("a client doesn't get an item that the feed's schema rejects since a change
   expect(await collect(users.read('7'))).toEqual([{ position: after, value: old }, newer]);
 });
 
+test("the exposed schema of a feed also removes the fields of a map's values and a set's members", () => {
+  const User = z.object({ name: z.string() });
+  const { read } = feed('teams', {
+    schema: z.object({ byId: z.map(z.int(), User), all: z.set(User) }),
+  }).messages;
+  const itemOf = (user: object) => ({
+    position: 'p',
+    value: { byId: new Map([[1, user]]), all: new Set([user]) },
+  });
+  expect(read.reply?.['~standard'].validate(itemOf({ name: 'Ada', hash: 'SECRET' }))).toEqual({
+    value: itemOf({ name: 'Ada' }),
+  });
+});
+
 test('a client sees the length of a queue', async () => {
   const { queue, client } = await start();
   const [runId] = [await queue.add('a'), await queue.add('a')];

@@ -19,6 +19,10 @@ const isObject = (value: unknown): value is Record<string, unknown> =>
 function keepFields(value: unknown, parsed: unknown): unknown {
   if (Array.isArray(value) && Array.isArray(parsed) && value.length === parsed.length)
     return value.map((item, index) => keepFields(item, parsed[index]));
+  if (value instanceof Map && parsed instanceof Map)
+    return new Map(keepFields([...value], [...parsed]) as [unknown, unknown][]);
+  if (value instanceof Set && parsed instanceof Set)
+    return new Set(keepFields([...value], [...parsed]) as unknown[]);
   if (!isObject(value) || !isObject(parsed)) return value;
   return Object.fromEntries(
     Object.entries(parsed).map(([key, part]) => [
