@@ -3,7 +3,7 @@
 
 import { createHash } from 'node:crypto';
 import type { EntityDeletion, EntityFinder, FindableEntities } from '@actor/cluster';
-import { type AskOptions, live, type Protocol, reliable } from '@actor/core';
+import { type AskOptions, isActorError, live, type Protocol, reliable } from '@actor/core';
 import type { Feeds } from '@actor/patterns';
 import type { Workflows } from '@actor/workflow';
 import type { State } from './chat-state.ts';
@@ -64,9 +64,15 @@ export async function deleteAnswers(parts: Parts, { id, readState, log }: Entity
 
 /** Deletes a chat and its answers, also if it no longer exists, or is on a node of the previous release. */
 export async function deleteChat(parts: Parts, id: string, options?: AskOptions): Promise<void> {
-  const { isAnswering, revision } = await live(parts.chats.get(id)).transcript().get(waitingOf(options));
+  const transcript = await live(parts.chats.get(id))
+    .transcript()
+    .get(waitingOf(options))
+    .catch((error: unknown) => {
+      // A chat that can't start is deleted all the same.
+      if (!isActorError(error, 'ACTOR_REMOTE') || error.retryable) throw error;
+    });
   const revisions = await findAnswers(parts, id, options);
-  if (isAnswering) revisions.add(revision);
+  if (transcript?.isAnswering === true) revisions.add(transcript.revision);
   await parts.chats.delete(id, options);
   await deleteEach(parts, id, revisions, options);
 }

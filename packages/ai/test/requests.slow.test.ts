@@ -1,5 +1,6 @@
 // Tests what the requests of the SDK's `Chat` do to the stored messages, and what a page can't do.
 import { live } from '@actor/client/live';
+import { memoryStateStore } from '@actor/core';
 import { APICallError, convertToModelMessages, streamText, type UIMessage } from 'ai';
 import { expect, test } from 'vitest';
 import { inWorld, outline } from './chat-world.ts';
@@ -247,3 +248,25 @@ test.each([1_000, 10_000])(
       expect([await cluster.app.runs.count(), await cluster.app.count()]).toEqual([0, 0]);
     }),
 );
+
+test('a chat whose state is unreadable is deleted with its runs', () => {
+  const store = memoryStateStore()();
+  const load = store.load.bind(store);
+  store.stop = async () => {};
+  let isDamaged = false;
+  store.load = async (key, ...rest) => {
+    const loaded = await load(key, ...rest);
+    return isDamaged && key === 'support/ada/one' ? { ...loaded, value: loaded.value?.slice(0, 9) } : loaded;
+  };
+  const hosting = { store: () => store, stateLoss: 'accepted' } as const;
+  return inWorld({ ...alone, hosting, expectedErrors: [/read|decod/] }, async ({ cluster, deploy }) => {
+    await cluster.app.get('ada/one').ask.send({ message: question('first', '9') });
+    await cluster.sleep(10_000);
+    isDamaged = true;
+    await deploy();
+    await expect(cluster.app.get('ada/one').ask.older({ before: 0 })).rejects.toThrow('damaged');
+    expect(await cluster.app.runs.count()).toBe(1);
+    await cluster.app.delete('ada/one');
+    expect([await cluster.app.runs.count(), await cluster.app.count()]).toEqual([0, 0]);
+  });
+});
