@@ -89,6 +89,8 @@ export class ForeignNodes {
   /** Records a foreign node that has dialed this one, and returns the claim for the refusal. */
   onDialedBy({ nodeId, address }: PeerIdentity): number | undefined {
     this.#record(nodeId, address);
+    // A halted node is still in its stray cluster. Its claim would halt a founder that has got its own disk back.
+    if (this.#strayCluster?.foundedMs === this.#options.foundedMs()) return undefined;
     const sightings = [...this.#sightings.values()].filter((one) => one.nodeId === nodeId);
     const isIn = (members: Members): boolean => sightings.some((one) => this.#isMember(one, members));
     if (this.#strayCluster !== undefined && isIn(this.#strayCluster.members))

@@ -139,13 +139,16 @@ describe('nodes without data', () => {
 });
 
 describe('a first node without addresses that restarts without its data', () => {
+  /** Resolves with the disk that the node has lost, if it had one. */
   async function loseFirstNode() {
     await start('a', '');
     for (const name of 'bc') await start(name, 'a');
     await untilOneCluster('abc');
     await settle(counterOn('a').add(100));
     await settle(world.node('a').stop());
+    const disk = world.disks.get('a');
     world.disks.delete('a');
+    return disk;
   }
 
   async function returnUnseen() {
@@ -219,6 +222,23 @@ describe('a first node without addresses that restarts without its data', () => 
     await expect(settle(counterOn('a').total())).rejects.toMatchObject({ outcome: 'none' });
     expect(await settle(counterOn('b').total())).toBe(100);
     expect(warningsOf('b')).toContain('A second cluster with this name is running on a,');
+  });
+
+  test('serves the older cluster once it has its disk back, although a halted node has it as a member', async () => {
+    const disk = (await loseFirstNode()) ?? expect.unreachable();
+    const heal = world.network.partition([...'ad'], [...'bc']);
+    await start('a', '');
+    await start('d', 'a');
+    await untilOneCluster('ad');
+    await settle(counterOn('d').add(1));
+    heal();
+    await advance(10_000);
+    world.crash('a');
+    world.disks.set('a', disk);
+    await start('a', '');
+    await advance(30_000);
+    expect([...'abcd'].filter((name) => world.node(name).health().ready)).toEqual([...'abc']);
+    expect(await settle(counterOn('a').total())).toBe(100);
   });
 
   describe.for([-3_600_000, 3_600_000])('and with a clock that is off by %i ms', (skewMs) => {
