@@ -144,6 +144,26 @@ describe.each(['a database', 'a database and a consensus', 'a replicated store']
     expect(reasonsOf('a')).toContain('"balance" is gone');
   });
 
+  test.each<[string, (id: string) => unknown]>([
+    ['rejects', (id) => (id === 'ada' ? id : expect.unreachable())],
+    ['finds nothing in', (id) => /[a-z]+/.exec(id)?.[0]],
+  ])('a new `args` that %s the made-up id is no change of the state', async (_, args) => {
+    const type = define('wallet', (id) => ({ balance: 0, id }));
+    await withWallet(appOf(type));
+    await deploy({ a: (cluster) => cluster.entities(type, { store, shards: 4, args: args as never }) });
+    expect(reasonsOf('a')).toBe('');
+  });
+
+  test('a state that works only for a real id is checked', async () => {
+    const state = (id: string) => {
+      const [, second] = id.split('d');
+      return { cents: 0, initial: (second as string).toUpperCase() };
+    };
+    await withWallet();
+    await deploy({ a: appOf(define('wallet', state)) });
+    expect(reasonsOf('a')).toContain('"balance" is gone, "cents" is new, "initial" is new');
+  });
+
   test('`args` gets no made-up id if the initial state ignores it', async () => {
     const args = vi.fn<(id: string) => string>((id) => id);
     await withWallet((cluster) =>

@@ -22,13 +22,8 @@ import type { EntityTypeConfig } from '../context/entity-options.ts';
 import { findEarlierStamp } from '../queries/earlier-stamp.ts';
 import { EntityState } from '../persistence/entity-state.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
-import {
-  describeChanges,
-  draftMigration,
-  findChanges,
-  type Outline,
-  outlineOf,
-} from '../persistence/state-outline.ts';
+import { describeChanges, draftMigration, findChanges, type Outline } from '../persistence/state-outline.ts';
+import { outlineOfState } from '../persistence/state-sample.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import { findOmittedTypes, hasStates } from './omitted-types.ts';
 import { stateVersionOf } from './state-version.ts';
@@ -277,20 +272,9 @@ const parse = (text: unknown): RecordContent | undefined =>
 const unavailable = (cause: unknown): ActorError =>
   new ActorError('ACTOR_STORAGE_UNAVAILABLE', messageOf(cause), { cause, outcome: 'none' });
 
-/** Returns undefined for a type whose package converts its states, or whose `state()` needs the id of a real entity. */
+/** Returns undefined for a type whose package converts its states, or whose `state()` throws for all made-up arguments. */
 function createOutline({ actor, args, hooks, singletonId }: EntityTypeConfig): Outline | undefined {
   const { state = () => undefined } = actor.definition;
   if (hooks?.library !== undefined || !('isDurable' in actor)) return undefined;
-  // Any use of a revoked proxy throws, so `args` gets a made-up id only if `state` needs its result.
-  const { proxy: unusable, revoke } = Proxy.revocable({}, {});
-  revoke();
-  for (const getArgs of [() => unusable, () => args(singletonId ?? sampleId), () => undefined])
-    try {
-      const given = getArgs();
-      // What differs between two calls, such as a random key, is no part of the outline.
-      return outlineOf([state(given), state(given)]);
-    } catch {
-      // `state` needs other arguments, or `args` rejects the id.
-    }
-  return undefined;
+  return outlineOfState(state, () => args(singletonId ?? sampleId));
 }

@@ -22,7 +22,7 @@ export interface OutlineChange {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const anyOutline: Outline = { kind: 'any' };
+export const anyOutline: Outline = { kind: 'any' };
 const depthMax = 8;
 /** An object with more keys is a dictionary. */
 const fieldsMax = 256;
@@ -38,7 +38,9 @@ export function kindOfValue(value: unknown): string {
 /** Returns what the values have in common. A key that starts with a digit, such as a date, is data and not a field. */
 export function outlineOf(values: readonly unknown[], depth = 0): Outline {
   const [kind, otherKind] = new Set(values.map(kindOfValue));
-  if (kind === undefined || otherKind !== undefined || depth > depthMax) return anyOutline;
+  // No state holds a function, so one can only be the placeholder of state-sample.ts.
+  if (kind === undefined || kind === 'function' || otherKind !== undefined || depth > depthMax)
+    return anyOutline;
   if (['array', 'set', 'map'].includes(kind)) {
     const elements = values.flatMap((container) => Array.from((container as Set<unknown>).values()));
     return { kind, element: outlineOf(elements, depth + 1) };
