@@ -6,7 +6,7 @@ import { upgradeHint } from '@actor/core/internal';
 import { testCluster } from '@actor/testkit';
 import { memory } from '@actor/transport-memory';
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
-import { workflow, workflows, type Workflows } from '../src/index.ts';
+import { limits, workflow, workflows, type Workflows } from '../src/index.ts';
 import { testWorkflow } from '../src/testkit/index.ts';
 
 const Job = protocol('job', { run: ask<void, string>() });
@@ -108,4 +108,21 @@ test('a workflow of an application needs options only for its args', () => {
   defineApp((cluster) => workflows(cluster, mail, { keepMs: 0 }));
   // @ts-expect-error -- args is wrong
   defineApp((cluster) => workflows(cluster, mail, { args: () => 1 }));
+});
+
+test("a node that only calls a workflow may add an entity type, although it doesn't host the workflow's own types", () => {
+  const long = workflow(Job, async (run) => {
+    for (let count = 0; count < 12; count += 1) await run.step('page', () => 'x'.repeat(80_000));
+    await run.sleep('wait', 86_400_000);
+    return 'done';
+  });
+  const note = durable(protocol('note', {}), { state: () => ({}), on: {} });
+  const host = defineApp((cluster) => ({ jobs: workflows(cluster, long), limits: limits(cluster) }));
+  return testCluster({ host, standalone: true }, async (t) => {
+    await t.app.jobs.get('a').start();
+    await t.app.limits.get('smtp').pause();
+    await t.sleep(1_000);
+    const caller = defineApp((cluster) => [workflows(cluster, Job), cluster.entities(note)]);
+    await expect(t.deploy(caller)).resolves.toBeDefined();
+  });
 });

@@ -33,7 +33,7 @@ type PausesMessages = {
   readonly set: AskSpec<LimitPauseSetting, boolean>;
 };
 
-const PausedLimitsProtocol: Protocol<PausesMessages> = protocol('workflow-pauses', {
+export const PausedLimitsProtocol: Protocol<PausesMessages> = protocol('workflow-pauses', {
   has: ask<string, boolean>(),
   list: ask<void, readonly string[]>(),
   set: ask<LimitPauseSetting, boolean>(),
