@@ -86,9 +86,10 @@ test('one node of three checks the rows', async () => {
   expect(read.mock.calls.filter(([key]) => key === 'order/99')).toHaveLength(1);
 });
 
-test('rows with the stamp of release 4187d223 stay valid, and new rows get that stamp', async () => {
-  const earlier = '#001d7405009182';
-  await fill(await deploy('a', 500, ['isLarge']), many);
+const earlier = '#001d7405009182';
+
+/** Stops the node, and leaves its data as release 4187d223 would have stored it. */
+async function stopAsEarlierRelease(): Promise<void> {
   await settle(world.node('a').stop());
   for (const key of await storeIndex.keys('order', { limit: many })) {
     const { row = expect.unreachable(), fence } = await store.read(key);
@@ -100,6 +101,11 @@ test('rows with the stamp of release 4187d223 stay valid, and new rows get that 
   }
   const { fence } = await store.read('order:outline');
   await store.delete('order:outline', { ...fence, version: fence.version + 1 });
+}
+
+test('rows with the stamp of release 4187d223 stay valid, and new rows get that stamp', async () => {
+  await fill(await deploy('a', 500, ['isLarge']), many);
+  await stopAsEarlierRelease();
   const putRow = vi.spyOn(storeIndex, 'putRow');
   for (const id of ['first', 'second']) {
     const orders = await deploy('a', 500, ['isLarge']);
@@ -109,4 +115,15 @@ test('rows with the stamp of release 4187d223 stay valid, and new rows get that 
     await advance(20_000);
   }
   expect(putRow).not.toHaveBeenCalled();
+});
+
+test('a sparse list that is added together with the upgrade from 4187d223 is filled', async () => {
+  const fields = ({ total }: OrderState) => ({ isLarge: total >= 500 || null });
+  const orders = world.make('a').entities(order, { store: factory, shards: 4, index: { fields } });
+  await settle(world.node('a').start());
+  await fill(orders, many);
+  await stopAsEarlierRelease();
+  const upgraded = await deploy('a', 500, ['isLarge']);
+  await advance(20_000);
+  expect(await settle(upgraded.count(isLarge))).toBe(100);
 });
