@@ -156,6 +156,9 @@ describe.skipIf(!hasPostgres)('a restored database', () => {
     expect(await startsPaused(url)).toBe(true);
     await sql(url, 'update actor.cluster_origin set major = major - 1');
     expect(await startsPaused(url)).toBe(false);
+    // The origin has followed the upgrade, so the next server is noticed again.
+    await sql(url, `update actor.cluster_origin set server = '1'`);
+    expect(await startsPaused(url)).toBe(true);
   });
 
   test('is not assumed after a failover', async () => {

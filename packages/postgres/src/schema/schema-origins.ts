@@ -4,7 +4,8 @@
 //
 // A dump, a template and logical replication create new tables, which have other OIDs. On a new server the OIDs can
 // repeat, but the system identifier differs. pg_upgrade changes that identifier too, so it counts only within one major
-// version. A physical copy has the origin of a promoted standby, so only `restored()` can mark it.
+// version, and the record follows an upgrade. A physical copy has the origin of a promoted standby, so only
+// `restored()` can mark it.
 
 import { isJustRestoredSql, skipIndexesAndPauseSql } from './schema-restore.ts';
 import { grantToWriters, searchTempSchemaLastSql } from './schema-rows.ts';
@@ -39,6 +40,9 @@ export const originsMigrationSql = (tablesIdentitySql: string): string => `
     into differs from cluster_origin as stored, current_origin() as here where stored.cluster = of_cluster;
     if not found then
       insert into cluster_origin select of_cluster, * from current_origin() on conflict do nothing;
+    elsif differs is not true then
+      update cluster_origin as stored set server = here.server, major = here.major
+      from current_origin() as here where stored.cluster = of_cluster and stored.major <> here.major and stored.tables = here.tables;
     end if;
     return differs is true;
   end $$;
