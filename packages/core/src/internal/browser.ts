@@ -9,3 +9,4 @@ export { Method } from '../contract/method.ts';
 export { Asking } from '../exchange/asking.ts';
 export { Watching } from '../exchange/watching.ts';
 export { alwaysOn, upgradeHint } from '../options/upgrade-steps.ts';
+export { detailsForClient } from '../contract/refusal.ts';

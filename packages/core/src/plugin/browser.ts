@@ -6,3 +6,4 @@ export { conform } from '../contract/standard-schema.ts';
 export { optionsError } from '../options/issue.ts';
 export * as optionRules from '../options/rules.ts';
 export { OptionTable } from '../options/table.ts';
+export { upgradeHint } from '../options/upgrade-steps.ts';
