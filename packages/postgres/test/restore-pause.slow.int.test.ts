@@ -1,10 +1,10 @@
 // Tests which copies of a database start paused, and how the pause ends.
 
 import { ClusterManager } from '@actor/cluster';
-import { ask, durable, message, protocol, silentLogger, tell } from '@actor/core';
+import { ask, durable, message, protocol, silentLogger, systemRuntime, tell } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from 'pg';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import { postgres } from '../src/index.ts';
 import { fixtures, OldDatabase } from './old-database.int.ts';
@@ -159,6 +159,16 @@ describe.skipIf(!hasPostgres)('a restored database', () => {
     // The origin has followed the upgrade, so the next server is noticed again.
     await sql(url, `update actor.cluster_origin set server = '1'`);
     expect(await startsPaused(url)).toBe(true);
+  });
+
+  test('is checked without a write, so a store opens on a read-only database', async () => {
+    const name = await createShop();
+    await sql(server.connectionString, `alter database ${name} set default_transaction_read_only = on`);
+    const onRestored = vi.fn();
+    const context = { clusterName: 'shop', runtime: systemRuntime(), logger: silentLogger, onRestored };
+    await using store = postgres({ connectionString: urlOf(server, name) }).state(context as never);
+    await store.start();
+    expect(onRestored).not.toHaveBeenCalled();
   });
 
   test('is not assumed after a failover', async () => {

@@ -35,12 +35,14 @@ export const originsMigrationSql = (tablesIdentitySql: string): string => `
   create or replace function is_restored(of_cluster text) returns boolean language plpgsql set search_path from current as $$
   declare
     differs boolean;
+    is_upgraded boolean;
   begin
-    select stored.tables is distinct from here.tables or (stored.server <> here.server and stored.major = here.major) is true
-    into differs from cluster_origin as stored, current_origin() as here where stored.cluster = of_cluster;
+    select stored.tables is distinct from here.tables or (stored.server <> here.server and stored.major = here.major) is true,
+      stored.major <> here.major
+    into differs, is_upgraded from cluster_origin as stored, current_origin() as here where stored.cluster = of_cluster;
     if not found then
       insert into cluster_origin select of_cluster, * from current_origin() on conflict do nothing;
-    elsif differs is not true then
+    elsif is_upgraded and not differs then
       update cluster_origin as stored set server = here.server, major = here.major
       from current_origin() as here where stored.cluster = of_cluster and stored.major <> here.major and stored.tables = here.tables;
     end if;
