@@ -32,7 +32,7 @@ import { receiverHash } from './store/message-columns.ts';
 export interface Queryable {
   query(text: string, values: unknown[]): Promise<{ readonly rows: readonly object[] }>;
   /** Only a pool has this property, and a pool commits each statement on its own. */
-  readonly totalCount?: never;
+  readonly totalCount?: undefined;
 }
 
 /** The options of `Postgres.outbox`. */

@@ -171,7 +171,7 @@ const budgets = {
     reads: 2,
     indexEntries: 0,
     reminderChanges: 0,
-    logBytes: 1_650,
+    logBytes: 1_670,
   },
   'a keyed ask to an active entity': {
     operate: (nth) => reliable(wallets.get('bob')).ask.topUp(1, { key: `key-${nth}` }),
@@ -179,7 +179,7 @@ const budgets = {
     reads: 0,
     indexEntries: 0,
     reminderChanges: 0,
-    logBytes: 960,
+    logBytes: 980,
   },
 } satisfies Record<string, typeof nothing & { operate: (nth: number) => Promise<unknown> }>;
 

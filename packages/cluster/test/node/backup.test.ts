@@ -121,7 +121,7 @@ test('a node does not start on an interrupted restore until the restore is repea
     await files.rename(from, to);
   };
   const failing = new Proxy(files, {
-    get: (_, name: 'open') => (String(name) === 'rename' ? rename : files[name].bind(files)),
+    get: (_, name: 'open') => (String(name) === 'rename' ? rename : files[name]?.bind(files)),
   });
   expect(await failureOf(restore(failing))).toMatch(/^ACTOR_STORAGE_IO/);
   await expect(start()).rejects.toThrow(/Run restoreBackup\(\) again/);

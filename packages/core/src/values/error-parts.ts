@@ -14,15 +14,13 @@ export interface ErrorParts {
   readonly original: Error;
 }
 
-/** The errors that are being converted. */
-const enclosingErrors = new Set<Error>();
-
 /**
  * Returns what arrives of an error. A cause or a member that can't cross is left out, because an error often points to a
  * socket or a response.
  * @experimental
  */
 export function convertError(error: Error, walk: ValueWalk, depth: number): ErrorParts {
+  const enclosingErrors = (walk.enclosingErrors ??= new Set());
   if (enclosingErrors.has(error)) throw new ValueRejection('it contains itself');
   const convert = (part: unknown): unknown => walk.convertOrOmit(part, depth);
   const { cause, errors, name } = error as AggregateError;

@@ -150,8 +150,8 @@ const omittingFormat: ValueFormat = { ...taggedFormat, omitsUndefinedFields: tru
 export function toTaggedJson(
   value: unknown,
   options?: {
-    readonly omitsUndefinedFields?: boolean;
-    readonly limits?: { readonly depthMax: number; readonly elementsMax: number; readonly bytesMax?: number };
+    readonly omitsUndefinedFields?: boolean | undefined;
+    readonly limits?: { readonly depthMax: number; readonly elementsMax: number; readonly bytesMax?: number | undefined } | undefined;
   },
 ): string {
   const format = options?.omitsUndefinedFields === true ? omittingFormat : taggedFormat;

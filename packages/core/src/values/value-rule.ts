@@ -19,7 +19,7 @@ export interface ValueLimits {
    * The total length of the strings, keys and bytes, counted in the same way.
    * @defaultValue {@link valueMaxBytes}
    */
-  readonly bytesMax?: number;
+  readonly bytesMax?: number | undefined;
 }
 
 /**
@@ -50,14 +50,14 @@ export interface ValueFormat {
   /** Returns the representation of a value. It throws if the destination has no such type. */
   readonly encode: (value: unknown, kind: SpecialKind) => unknown;
   /** The `convertError` of error-parts.ts, if the destination has errors. A browser's client doesn't load that code. */
-  readonly convertError?: (error: Error, walk: ValueWalk, depth: number) => unknown;
+  readonly convertError?: ((error: Error, walk: ValueWalk, depth: number) => unknown) | undefined;
   /** Wraps an object that a reader could mistake for a tag, because its only defined field starts with `$`. */
-  readonly escape?: (fields: object) => unknown;
+  readonly escape?: ((fields: object) => unknown) | undefined;
   /** Returns true for an object or a function that is passed on as it is, because it doesn't leave the process here. */
-  readonly passes?: (value: object) => boolean;
+  readonly passes?: ((value: object) => boolean) | undefined;
   /** If true, the result has the original of each object and array in which nothing was converted. */
-  readonly sharesUnchanged?: boolean;
-  readonly omitsUndefinedFields?: boolean;
+  readonly sharesUnchanged?: boolean | undefined;
+  readonly omitsUndefinedFields?: boolean | undefined;
 }
 
 /**
@@ -71,7 +71,7 @@ export class ValueRejection extends TypeError {
   /** True if the part is a class instance. */
   readonly isInstance: boolean;
 
-  constructor(why: string, path = '', options?: ErrorOptions & { readonly isInstance?: boolean }) {
+  constructor(why: string, path = '', options?: ErrorOptions & { readonly isInstance?: boolean | undefined }) {
     super(path === '' ? why : `at ${path.replace(/^\./, '')}, ${why}`, options);
     this.path = path;
     this.why = why;
@@ -177,6 +177,8 @@ export class ValueWalk {
   count = 1;
   /** The total length of the strings, keys and bytes. */
   size = 0;
+  /** The errors that are being converted. */
+  enclosingErrors: Set<Error> | undefined;
   readonly #format: ValueFormat;
   readonly #limits: ValueLimits;
   readonly #bytesMax: number;

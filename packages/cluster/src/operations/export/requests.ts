@@ -51,7 +51,7 @@ export interface ImportRequest {
   /** The `exportId` of the file's header. */
   readonly exportId: string;
   /** The `outlines` of the file's header. A type whose state has changed since without a step is rejected. */
-  readonly outlines?: ExportPage['outlines'];
+  readonly outlines?: ExportPage['outlines'] | undefined;
   /** The `createdAt` of the file's header, in milliseconds since the epoch. */
   readonly exportedMs?: number | undefined;
   /** A hash of the file's records, with which the node detects that a resumed import has another file. */
