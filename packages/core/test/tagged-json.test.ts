@@ -42,13 +42,22 @@ describe('tagged JSON', () => {
   test('tagged JSON preserves an invalid date, and the class and code of an error', () => {
     expect(roundTrip(new Date(Number.NaN))).toEqual(new Date(Number.NaN));
     const error = Object.assign(new RangeError('too much'), { code: 'E_MUCH', limit: 5 });
-    expect(roundTrip(error)).toMatchObject({
-      name: 'RangeError',
-      message: 'too much',
-      code: 'E_MUCH',
-      limit: 5,
-    });
+    expect(roundTrip(error)).toMatchObject({ name: 'RangeError', message: 'too much', code: 'E_MUCH' });
     expect(roundTrip(error)).toBeInstanceOf(RangeError);
+  });
+
+  test("the request in a library's error is not written, although a stored error keeps its fields", async () => {
+    class HttpError extends Error {
+      config = { token: 'secret' };
+      toJSON() {
+        return { config: this.config };
+      }
+    }
+    const failed = new HttpError('status 500', { cause: { body: 'secret' } });
+    const settled = text(await Promise.allSettled([Promise.reject(failed)]));
+    expect([settled.includes('status 500'), settled.includes('secret')]).toEqual([true, false]);
+    const stored = text(new Error('old')).replace('"message":"old"', '"message":"old","fields":{"limit":5}');
+    expect(roundTrip(json.decode(new TextEncoder().encode(stored)))).toMatchObject({ limit: 5 });
   });
 
   test('tagged JSON writes a class instance as its public fields or its toJSON result', () => {

@@ -52,8 +52,9 @@ describe('payloads', () => {
 
   test('an error arrives with its class, code and plain fields, in a format that the oldest supported release can read', () => {
     const { roundTrip } = pair();
-    const why = Object.assign(new Error('why'), { errno: -2 });
-    const sent = Object.assign(new TypeError('no', { cause: why }), {
+    const keepsFields = { [Symbol.for('@actor/error-fields')]: true };
+    const why = Object.assign(new Error('why'), keepsFields, { errno: -2 });
+    const sent = Object.assign(new TypeError('no', { cause: why }), keepsFields, {
       code: 'ENOENT',
       details: { a: 1 },
       f: () => 1,

@@ -146,8 +146,14 @@ export function errorFrom(data: unknown, causesLeft: number = causesMax): Error 
   if (typeof code === 'string' || typeof code === 'number') defineEnumerableProperty(error, 'code', code);
   for (const [key, value] of Object.entries(fields))
     if (!reservedKeys.has(key)) defineEnumerableProperty(error, key, value);
+  rebuiltErrors.add(error);
   return error;
 }
+
+const rebuiltErrors = new WeakSet<Error>();
+
+/** Returns true for a result of {@link errorFrom}. Its fields have crossed a boundary before, and may be stored data. */
+export const isRebuilt = (error: Error): boolean => rebuiltErrors.has(error);
 
 function toActorErrorOptions({ details, outcome, refusal }: Readonly<Record<string, unknown>>): object {
   return {

@@ -1,9 +1,11 @@
 // The part of the rule for values that concerns errors: what arrives of one, and the error that reports a rejection.
 
-import { ActorError } from '../errors.ts';
+import { ActorError, isActorError } from '../errors.ts';
+import { reduceError } from '../reduce-error.ts';
+import { hasFieldsForCaller } from '../thrown.ts';
 // oxlint-disable-next-line no-restricted-imports -- that file is a table of strings
 import { upgradeHint } from '../options/upgrade-steps.ts';
-import { type ErrorData, errorFields, errorFrom } from './error-data.ts';
+import { type ErrorData, errorFields, errorFrom, isRebuilt } from './error-data.ts';
 import { ValueRejection, type ValueWalk } from './value-rule.ts';
 
 /** What arrives of an error. `data`, `cause` and `errors` are already in the form that the format gives them. */
@@ -15,24 +17,26 @@ export interface ErrorParts {
 }
 
 /**
- * Returns what arrives of an error. A cause or a member that can't cross is left out, because an error often points to a
- * socket or a response.
+ * Returns what arrives of an error. It is reduced as a thrown one is, because `Promise.allSettled` turns those into values.
+ * A cause or a member that can't cross is left out.
  * @experimental
  */
-export function convertError(error: Error, walk: ValueWalk, depth: number): ErrorParts {
+export function convertError(original: Error, walk: ValueWalk, depth: number): ErrorParts {
   const enclosingErrors = (walk.enclosingErrors ??= new Set());
-  if (enclosingErrors.has(error)) throw new ValueRejection('it contains itself');
+  if (enclosingErrors.has(original)) throw new ValueRejection('it contains itself');
+  const hasOwnFields = isActorError(original) || hasFieldsForCaller in original || isRebuilt(original);
+  const error = hasOwnFields ? original : reduceError(original, { isForCaller: true });
   const convert = (part: unknown): unknown => walk.convertOrOmit(part, depth);
   const { cause, errors, name } = error as AggregateError;
   const hasMembers = (error instanceof AggregateError || name === 'AggregateError') && Array.isArray(errors);
   const data = convert(errorFields(error)) as ErrorData | undefined;
   if (data === undefined) throw new ValueRejection('it nests too deeply');
-  enclosingErrors.add(error);
+  enclosingErrors.add(original);
   try {
     const members = hasMembers ? Array.from(errors, convert) : undefined;
-    return { data, cause: cause === undefined ? cause : convert(cause), errors: members, original: error };
+    return { data, cause: cause === undefined ? cause : convert(cause), errors: members, original };
   } finally {
-    enclosingErrors.delete(error);
+    enclosingErrors.delete(original);
   }
 }
 

@@ -1,4 +1,4 @@
-import { actor, type ActorRef, move, pool, protocol, tell } from '@actor/core';
+import { actor, ActorError, type ActorRef, move, pool, protocol, tell } from '@actor/core';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { PayloadPacker, unpack } from '../../src/threads/payload.ts';
@@ -32,7 +32,7 @@ describe('payloads between threads', () => {
   });
 
   test('refs, errors and Buffers keep their types anywhere in a payload that crosses threads', () => {
-    const error = Object.assign(new TypeError('no'), { limit: 5 });
+    const error = Object.assign(new TypeError('no'), { code: 5 });
     const value = { list: [ref, { ref }], map: new Map([['x', ref]]), error, bytes: Buffer.from('abc') };
     const copy = sendAcross(value) as typeof value;
     expect([copy.list[0], (copy.list[1] as { ref: ActorRef }).ref, copy.map.get('x')]).toEqual([
@@ -41,14 +41,14 @@ describe('payloads between threads', () => {
       ref,
     ]);
     expect(copy.error).toBeInstanceOf(TypeError);
-    expect(copy.error).toMatchObject({ message: 'no', limit: 5 });
+    expect(copy.error).toMatchObject({ message: 'no', code: 5 });
     expect(copy.bytes.toString()).toBe('abc');
     // The original payload is unchanged.
     expect(value.list[0]).toBe(ref);
   });
 
   test('an error arrives with its stack trace, and with a cause that has refs and bytes', () => {
-    const error = new Error('failed', { cause: new Map([[ref, Buffer.of(1)]]) });
+    const error = new ActorError('ACTOR_REMOTE', 'failed', { cause: new Map([[ref, Buffer.of(1)]]) });
     const [copy] = sendAcross([error]) as [Error];
     expect(copy.stack).toBe(error.stack);
     expect([...(copy.cause as Map<unknown, unknown>)]).toStrictEqual([[ref, Buffer.of(1)]]);

@@ -218,7 +218,10 @@ export function toComparable(value: unknown, to?: Destination): unknown {
     ];
   if (type !== 'Error') return [type, childrenOf(value).map(compare)];
   const { name, message, cause, errors } = value as AggregateError;
-  return [type, [name, message, cause, errors, Object.entries(value)].map(compare)];
+  // An error that is sent loses its other fields, and a cause that is only data.
+  const fields = Object.entries(value).filter(([key]) => to === undefined || key === 'code');
+  const isCauseKept = to === undefined || Object.prototype.toString.call(cause) === '[object Error]';
+  return [type, [name, message, isCauseKept ? cause : undefined, errors, fields].map(compare)];
 }
 
 /** Overwrites all bytes in the value, like a sender that reuses its buffers. */
