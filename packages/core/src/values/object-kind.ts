@@ -68,7 +68,8 @@ export function hasToJson(value: object): value is { toJSON(key?: string): unkno
 /** Returns true if the result of the object's `toJSON` is sent or stored in its place. */
 export function usesToJson(value: object, kind: ObjectKind): value is { toJSON(key?: string): unknown } {
   // The `toJSON` of an error may return a whole request, with its credentials.
-  if (kind === 'plain' || kind === 'view' || kind === 'ref' || kind === 'error' || !hasToJson(value)) return false;
+  if (kind === 'plain' || kind === 'view' || kind === 'ref' || kind === 'error' || !hasToJson(value))
+    return false;
   if (kind === 'other') return true;
   // A built-in type has an encoding of its own, unless a subclass overrides `toJSON`.
   return isSubclass(value) && value.toJSON !== (builtInPrototype(value) as Partial<typeof value>).toJSON;

@@ -151,7 +151,9 @@ export function toTaggedJson(
   value: unknown,
   options?: {
     readonly omitsUndefinedFields?: boolean | undefined;
-    readonly limits?: { readonly depthMax: number; readonly elementsMax: number; readonly bytesMax?: number | undefined } | undefined;
+    readonly limits?:
+      | { readonly depthMax: number; readonly elementsMax: number; readonly bytesMax?: number | undefined }
+      | undefined;
   },
 ): string {
   const format = options?.omitsUndefinedFields === true ? omittingFormat : taggedFormat;

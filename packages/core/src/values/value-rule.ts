@@ -71,7 +71,11 @@ export class ValueRejection extends TypeError {
   /** True if the part is a class instance. */
   readonly isInstance: boolean;
 
-  constructor(why: string, path = '', options?: ErrorOptions & { readonly isInstance?: boolean | undefined }) {
+  constructor(
+    why: string,
+    path = '',
+    options?: ErrorOptions & { readonly isInstance?: boolean | undefined },
+  ) {
     super(path === '' ? why : `at ${path.replace(/^\./, '')}, ${why}`, options);
     this.path = path;
     this.why = why;
