@@ -126,14 +126,15 @@ test('a node has one stream for all its sockets, and a broadcast is queued for i
   });
 });
 
-test('a handler that throws sends nothing, closes its socket, and is the last to see that socket', () =>
+test('a handler that throws sends nothing, and the other sockets are told to reconnect', () =>
   withRoom({ expectedErrors: [/a faulty handler/] }, async ({ connect, sleep, lines, events }) => {
     const [ada, bob] = [connect(1), connect(2, 'bob')];
     await sleep(100);
     ada.write('before', 'throw', 'after');
     await sleep(500);
-    expect([bob.received, await lines()]).toEqual([['before'], ['before']]);
-    expect([ada.closeCode, bob.closeCode, events]).toEqual([1011, undefined, ['ada 1011']]);
+    expect([bob.received.includes('throw'), await lines()]).toEqual([false, ['before']]);
+    // The error discards the instance, so the other clients reconnect.
+    expect([ada.closeCode, bob.closeCode, events]).toEqual([1011, 1012, []]);
   }));
 
 test('a frame whose write is rejected reaches no socket', () =>

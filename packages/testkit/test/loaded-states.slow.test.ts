@@ -63,7 +63,7 @@ describe('an undefined field in a store that holds JSON', () => {
     },
   );
 
-  test('is absent from a migrated state and from an item, and setting it creates no entity', async () => {
+  test('is absent from a migrated state, stays in an item, and setting it creates no entity', async () => {
     const store = fakePostgres().state;
     const migrated = durable(Team, {
       state,
@@ -81,7 +81,7 @@ describe('an undefined field in a store that holds JSON', () => {
     await testCluster({ ...settings, host: host(teams['durable()']) }, async (before) => {
       await before.app.get('red').ask.change({ eve: 'guest' });
       const { app } = await before.deploy(host(migrated));
-      expect(await app.get('red').ask.read()).toStrictEqual([['roles', 'history'], {}]);
+      expect(await app.get('red').ask.read()).toStrictEqual([['roles', 'history'], { bob: undefined }]);
       await app.get('blue').ask.change({ eve: undefined });
       expect(await app.count({ where: { size: 2 } })).toBe(0);
     });

@@ -2,7 +2,7 @@
 
 import { ClusterManager, defineApp } from '@actor/cluster';
 import { ask, durable, memoryStateStore, protocol, silentLogger } from '@actor/core';
-import { upgradeHint } from '@actor/core/internal';
+import { upgradeHint } from '@actor/core/plugin';
 import { testCluster } from '@actor/testkit';
 import { memory } from '@actor/transport-memory';
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';

@@ -147,7 +147,7 @@ test('a reply that waits longer than any key is retained still ends its call', a
   const runs = await world.node('a', payOnce);
   await world.settle(runs.get('1').start(''));
   world.kill('a');
-  await world.start('a', () => world.hostWallet());
+  await world.start('a', (cluster) => (cluster.omitTypes(['job']), world.hostWallet()));
   await world.pass(5_000);
   expect(await world.log()).toEqual([-10]);
   await world.jump(400 * day);

@@ -61,6 +61,7 @@ class ShopWorld extends World {
       },
     });
     this.#shopNode = name;
+    cluster.omitTypes(['app']);
     cluster.entities(shop, {
       store: this.#stores === 1 ? this.store(name) : this.otherStore(name),
       shards: 2,
@@ -266,7 +267,7 @@ describe.each([1, 2])('with %i store(s)', (stores) => {
     const world = new ShopWorld(stores);
     await world.start('web', (cluster) => world.hostShop('web', cluster));
     await world.send(['start', '1', 'first']);
-    await world.node('worker', world.job);
+    await world.start('worker', (cluster) => (cluster.omitTypes(['shop']), world.host('worker', world.job)));
     await world.until(() => world.steps.size === 1, 60_000);
     await world.stop('worker');
     await world.send(['start', '2', 'second']);

@@ -20,7 +20,10 @@ type LinkContext<D> = {
   readonly stopping: AbortSignal;
 };
 
-/** Each of these is a transaction. If `open` or `frame` throws, the socket is closed with 1011. */
+/**
+ * Each of these is a transaction. If `open` or `frame` throws, the socket is closed with 1011, and all others with 1012.
+ * So answer an invalid frame by closing its socket.
+ */
 export interface SocketListener<C, D> {
   /** Checks access, and greets the client. To reject the socket, close it. */
   open(ctx: C, socket: Socket<D>): void | Promise<void>;

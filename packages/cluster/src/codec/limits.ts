@@ -92,7 +92,7 @@ export const withBytesMax = ({
   depthMax,
   elementsMax,
   frameMaxBytes = 0,
-}: ValueLimits & Partial<RemotingLimits>): Required<ValueLimits> => ({
+}: ValueLimits & Partial<RemotingLimits>): ValueLimits & { readonly bytesMax: number } => ({
   depthMax,
   elementsMax,
   bytesMax: Math.max(valueMaxBytes, frameMaxBytes),

@@ -1,7 +1,8 @@
 // Shared helpers for the tests of the MessagePack payload codec.
 
 import { Buffer } from 'node:buffer';
-import { type ActorError, type ActorRef, isActorError, refBrand } from '@actor/core';
+import { type ActorError, type ActorRef, isActorError } from '@actor/core';
+import { refBrand } from '@actor/core/internal';
 import { PayloadDecoder, PayloadEncoder } from '../../src/codec/msgpack.ts';
 
 export const limits = { depthMax: 64, elementsMax: 100_000 };

@@ -185,7 +185,7 @@ test('an entity is not loaded after all asks to it have timed out', async () => 
   expect(answers.filter(({ status }) => status === 'fulfilled')).toHaveLength(200);
   expect(answers.at(-1)).toMatchObject({ reason: { outcome: 'none' } });
   await world.simulation.advance(10_000);
-  expect(database.reads.length).toBeLessThanOrEqual(3 + 2 * 4 + 300);
+  expect(database.reads.length).toBeLessThanOrEqual(4 + 2 * 4 + 300);
   // A tell has no timeout, so it must still be delivered.
   accounts.get('user-499').tell.note();
   await world.simulation.advance(2_000);

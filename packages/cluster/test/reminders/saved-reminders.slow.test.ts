@@ -184,6 +184,7 @@ describe('a transaction with a reminder', () => {
 
   test('its reminder fires even if the store never acknowledged the write', async () => {
     const write = store.save.bind(store);
+    await advance(second);
     store.save = (...all) => write(...all).then(() => Promise.reject(new Error('ECONNRESET')));
     await expect(save((ctx) => remind(ctx, minute))).rejects.toThrow('ECONNRESET');
     await advance(3 * minute);

@@ -194,6 +194,8 @@ test.each([
   ['one ask with a short timeout', 100, 50],
 ])('a slow store without a queue loses no other call to %s', async (_, perSecond, firstTimeoutMs) => {
   const { users, settle, run } = await start(() => 600);
+  // The first write waits until the node has recorded the type.
+  await settle(users.get('0').ask.add('first', { timeoutMs: 60_000 }));
   await settle(Promise.all(range(300).map((at) => users.get(`${at}`).ask.log())));
   let count = 0;
   const add = (id: string, ms: number) => users.get(`${(count += 1) % 300}`).ask.add(id, { timeoutMs: ms });

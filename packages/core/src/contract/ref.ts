@@ -211,5 +211,3 @@ export function isActorRef(value: unknown): value is ActorRef {
   return typeof value === 'object' && value !== null && refBrand in value;
 }
 
-/** @internal */
-export { refBrand };

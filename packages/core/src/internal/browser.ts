@@ -8,5 +8,5 @@ export { fromWire, toWire } from '../values/wire-value.ts';
 export { Method } from '../contract/method.ts';
 export { Asking } from '../exchange/asking.ts';
 export { Watching } from '../exchange/watching.ts';
-export { alwaysOn, upgradeHint } from '../options/upgrade-steps.ts';
+export { alwaysOn } from '../options/upgrade-steps.ts';
 export { detailsForClient } from '../contract/refusal.ts';

@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
-import { refBrand } from '../../src/contract/ref.ts';
+import { refBrand } from '../../src/values/ref-brand.ts';
 import { Draft, endedError, toState } from '../../src/draft/draft.ts';
 import { plainCopy } from '../../src/draft/plain-copy.ts';
 

@@ -10,8 +10,8 @@ import {
   type Topic,
   type User,
 } from '@actor/core';
-import { type ClientTarget, isPresenceJoin, type Method, upgradeHint } from '@actor/core/internal';
-import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { type ClientTarget, isPresenceJoin, type Method } from '@actor/core/internal';
+import { optionRules as rules, OptionTable, upgradeHint } from '@actor/core/plugin';
 import { publicError } from './failures.ts';
 
 /** The user and the key of a request, as passed to `to` and `allow`. */

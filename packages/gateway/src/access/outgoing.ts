@@ -1,8 +1,8 @@
 // Checks the values that a gateway sends. A client receives the output of a schema, or nothing.
 
 import { ActorError } from '@actor/core';
-import { type Method, upgradeHint } from '@actor/core/internal';
-import { conform } from '@actor/core/plugin';
+import { type Method } from '@actor/core/internal';
+import { conform, upgradeHint } from '@actor/core/plugin';
 
 /**
  * Applies the reply schema to a reply or stream item, which strips the fields that the schema doesn't declare.

@@ -13,8 +13,7 @@
 // 4187d223 doesn't read it.
 
 import { ActorError, isActorError } from '@actor/core';
-import { upgradeHint } from '@actor/core/internal';
-import { messageOf, pause } from '@actor/core/plugin';
+import { messageOf, pause, upgradeHint } from '@actor/core/plugin';
 import type { Ownership } from '../../clustering/ownership/ownership.ts';
 import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import type { EngineContext } from '../context/engine-context.ts';

@@ -4,14 +4,7 @@
 
 import { hash } from 'node:crypto';
 import type { ActorError } from '@actor/core';
-import { upgradeHint } from '@actor/core/internal';
-import {
-  type IndexValue,
-  optionRules as rules,
-  type OptionRule,
-  optionsError,
-  OptionTable,
-} from '@actor/core/plugin';
+import { type IndexValue, optionRules as rules, type OptionRule, optionsError, OptionTable, upgradeHint } from '@actor/core/plugin';
 import {
   toIndexValue,
   isDate,
