@@ -1,6 +1,5 @@
 import { ActorError, type ActorRef, isActorError, silentLogger } from '@actor/core';
-import { refBrand } from '@actor/core/internal';
-import { Deadlines, type Inbound, Method } from '@actor/core/internal';
+import { Deadlines, type Inbound, Method, refBrand } from '@actor/core/internal';
 import { type BridgePort, Exchange } from '@actor/core/internal';
 import fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';

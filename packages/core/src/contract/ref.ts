@@ -210,4 +210,3 @@ export interface ActorRef<P extends Protocol = Protocol> {
 export function isActorRef(value: unknown): value is ActorRef {
   return typeof value === 'object' && value !== null && refBrand in value;
 }
-

@@ -365,16 +365,19 @@ test('the example of the manual is a valid file', async () => {
 });
 
 test('a value that only a custom serializer can restore is moved as its bytes', async () => {
+  // A handler can't store an instance, so the event is written as text.
+  let restoresLinks = false;
   const serializer = {
     name: 'links',
     encode: (value: unknown) => Buffer.from(JSON.stringify(value)),
     decode: (bytes: Uint8Array): unknown =>
       JSON.parse(Buffer.from(bytes).toString(), (_, one: unknown) =>
-        String(one) === one && one.startsWith('link:') ? new Link(one) : one,
+        restoresLinks && String(one) === one && one.startsWith('link:') ? new Link(one) : one,
       ),
   };
   const source = await startShop(memoryStateStore(), { serializer }, false);
   await source.carts.get('a').ask.put(new Link('link:home'));
+  restoresLinks = true;
   const file = join(createFolder(), 'out.jsonl');
   await source.ops(['export', file, '--type', 'cart', '--id', 'a']);
   expect((await (await startTarget()).ops(['import', file])).stderr).toContain(

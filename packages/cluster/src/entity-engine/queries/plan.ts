@@ -4,7 +4,14 @@
 
 import { hash } from 'node:crypto';
 import type { ActorError } from '@actor/core';
-import { type IndexValue, optionRules as rules, type OptionRule, optionsError, OptionTable, upgradeHint } from '@actor/core/plugin';
+import {
+  type IndexValue,
+  optionRules as rules,
+  type OptionRule,
+  optionsError,
+  OptionTable,
+  upgradeHint,
+} from '@actor/core/plugin';
 import {
   toIndexValue,
   isDate,
