@@ -1,7 +1,7 @@
 // The part of the rule for values that concerns errors: what arrives of one, and the error that reports a rejection.
 
 import { ActorError, isActorError } from '../errors.ts';
-import { reduceError } from '../reduce-error.ts';
+import { originalError, reduceError } from '../reduce-error.ts';
 import { hasFieldsForCaller } from '../thrown.ts';
 // oxlint-disable-next-line no-restricted-imports -- that file is a table of strings
 import { upgradeHint } from '../options/upgrade-steps.ts';
@@ -16,6 +16,10 @@ export interface ErrorParts {
   readonly original: Error;
 }
 
+/** Returns true for an error that the library has created, reduced or rebuilt, or whose fields are meant for callers. */
+const keepsFields = (error: Error): boolean =>
+  isActorError(error) || hasFieldsForCaller in error || isRebuilt(error) || originalError(error) !== error;
+
 /**
  * Returns what arrives of an error. It is reduced as a thrown one is, because `Promise.allSettled` turns those into values.
  * A cause or a member that can't cross is left out.
@@ -24,8 +28,7 @@ export interface ErrorParts {
 export function convertError(original: Error, walk: ValueWalk, depth: number): ErrorParts {
   const enclosingErrors = (walk.enclosingErrors ??= new Set());
   if (enclosingErrors.has(original)) throw new ValueRejection('it contains itself');
-  const hasOwnFields = isActorError(original) || hasFieldsForCaller in original || isRebuilt(original);
-  const error = hasOwnFields ? original : reduceError(original, { isForCaller: true });
+  const error = keepsFields(original) ? original : reduceError(original, { isForCaller: true });
   const convert = (part: unknown): unknown => walk.convertOrOmit(part, depth);
   const { cause, errors, name } = error as AggregateError;
   const hasMembers = (error instanceof AggregateError || name === 'AggregateError') && Array.isArray(errors);
