@@ -114,7 +114,7 @@ test('a remind request that arrives while the shard changes owner is routed agai
     localSystem: { handled: expect.unreachable } as never,
     reminders,
     answerQuery: expect.unreachable,
-    findActivation: expect.unreachable,
+    findActivation: () => expect.unreachable(),
   });
   expect(requests.get('$remind')?.({ id: 'a', shard }, envelope)).toBe(true);
   await advance(1_000);

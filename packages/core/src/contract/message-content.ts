@@ -9,7 +9,7 @@ import type { Runtime } from '../runtime/runtime.ts';
 import { toTaggedJson } from '../values/tagged-json.ts';
 import { type ValueLimits, valueLimits } from '../values/value-rule.ts';
 
-/** The decoded content of a queued message. Encode it with {@link encodeMessageContent}. */
+/** The decoded content of a queued message. Encode it with `encodeMessageContent`. */
 export interface MessageContent {
   /** The name of the message in the receiver's protocol, with its version. See {@link storedNameOf}. */
   readonly name: string;

@@ -35,7 +35,8 @@ test(
       deploy.settle(deploy.beside('a').get(first).ask.pass({ path, add }));
     const ids: Record<string, string[]> = { old: [], new: [] };
     for (let id = 0; id < 30; id += 1) ids[(await pass([`${id}`], 0)).join()]?.push(`${id}`);
-    const [[old = ''], [first = '', ...others]] = [ids['old'], ids['new']];
+    const [old = ''] = ids['old'] ?? [];
+    const [first = '', ...others] = ids['new'] ?? [];
 
     expect(await pass([first, old], 1)).toEqual(['new', 'old']);
     expect(await pass([old, first], 1)).toEqual(['old', 'new']);
