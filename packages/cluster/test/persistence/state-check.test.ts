@@ -78,12 +78,12 @@ describe.each([msgpack(), new TaggedJson()])('a state in $name', (serializer) =>
     expect(copy).toMatchObject([{ name: 'AbortError', message: 'stop' }, [1, 2]]);
   });
 
-  test('a subclass of a built-in type is stored through its toJSON, but a toJSON on an instance is ignored', () => {
+  test('a subclass of a built-in type is stored through its toJSON, but that of an error or an instance is ignored', () => {
     const toJSON = (): string => 'converted';
     for (const Base of [Array, Map, Set, Date, Error] as (new () => object)[]) {
       class Converted extends Base {}
       Object.assign(Converted.prototype, { toJSON });
-      expect(format.copyState([new Converted()])).toEqual(['converted']);
+      expect(format.copyState([new Converted()])).toEqual([Base === Error ? expect.any(Error) : 'converted']);
       expect(format.copyState([Object.assign(new Base(), { toJSON })])).toEqual([expect.any(Base)]);
     }
     expect(format.copyState(Object.defineProperty({ a: 1 }, 'toJSON', { value: toJSON }))).toEqual({ a: 1 });
@@ -91,22 +91,26 @@ describe.each([msgpack(), new TaggedJson()])('a state in $name', (serializer) =>
 
   const storedError = (error: Error): Error => (format.copyState({ error }) as { error: Error }).error;
 
-  test('a stored error retains any cause that can be encoded', () => {
+  /** Marks an error as a FinalError is marked. Any other error is reduced to a fixed list of fields. */
+  const whole = <E extends Error>(error: E): E =>
+    Object.assign(error, { [Symbol.for('@actor/error-fields')]: true });
+
+  test('a stored error whose fields are for callers retains any cause that can be encoded', () => {
     for (const cause of [
       new Map([['email', 'required']]),
       { body: 'x'.repeat(5_000) },
       new Error('a'),
       null,
     ]) {
-      expect(storedError(new Error('failed', { cause })).cause).toEqual(cause);
-      expect(storedError(new AggregateError([cause]))).toHaveProperty('errors', [cause]);
+      expect(storedError(whole(new Error('failed', { cause }))).cause).toEqual(cause);
+      expect(storedError(whole(new AggregateError([cause])))).toHaveProperty('errors', [cause]);
     }
   });
 
   test("a stored error omits a cause that can't be encoded, and retains its other fields", () => {
     const loop: Record<string, unknown> = {};
     loop['loop'] = loop;
-    const error = Object.assign(new Error('failed'), { code: 'E_DOWN' });
+    const error = Object.assign(whole(new Error('failed')), { code: 'E_DOWN' });
     for (const cause of [loop, { id: { a: 1 }, run() {} }, new Response('x'), error, { error }]) {
       error.cause = cause;
       const copy = format.copyState({ error, after: { a: 2 } }) as { error: Error };
