@@ -45,3 +45,22 @@ test('no daily schedule is missed on the night when clocks go forward', () => {
     }
   expect(wrong).toEqual([]);
 });
+
+test.each([
+  ['0 9 31L * *', ['01-31', '02-28', '03-31', '04-30']],
+  ['0 0 9 30L * *', ['01-30', '02-28', '03-30', '04-30']],
+  ['0 9 29l * *', ['01-29', '02-28', '03-29', '04-29']],
+  ['0 9 15L * *', ['01-15', '02-15', '03-15', '04-15']],
+  ['0 9 30L JAN,APR *', ['01-30', '04-30']],
+  ['0 9 30L 2 *', ['02-28']],
+])('"%s" fires on that day, or on the last day of a shorter month', (cron, days) => {
+  expect(times(cron, 'UTC', '2027-01-01', '2027-05-01')).toEqual(days.map((day) => `${day}T09:00`));
+});
+
+test.each(['29L', '30L', '31L'])('the day %s fires once in the February of a leap year', (day) => {
+  expect(times(`0 0 ${day} * *`, 'Europe/Berlin', '2028-02-01', '2028-03-20')).toEqual(['02-28T23:00']);
+});
+
+test.each(['0L', '32L', '1,30L'])('the day %s is rejected', (day) => {
+  expect(() => calendar.nextOccurrenceMs(`0 0 ${day} * *`, 'UTC', 0)).toThrow(`"0 0 ${day} * *" is invalid`);
+});

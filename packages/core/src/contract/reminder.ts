@@ -28,7 +28,7 @@ export type ReminderTime =
   | {
       /**
        * A cron expression such as `0 9 * * MON-FRI`: minute, hour, day, month and weekday. With six fields,
-       * the first is the seconds.
+       * the first is the seconds. The day `31L` is the 31st, or the last day of a shorter month.
        */
       readonly cron: string;
       /**

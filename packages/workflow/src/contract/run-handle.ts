@@ -93,7 +93,7 @@ export interface DeleteOptions extends WaitOptions {
 export interface Schedule {
   /**
    * A cron expression such as `0 9 * * MON-FRI`: minute, hour, day, month and weekday. With six fields, the
-   * first one is the second.
+   * first one is the second. The day `31L` is the 31st, or the last day of a shorter month.
    */
   readonly cron: string;
   /**

@@ -6,7 +6,7 @@
 
 import { ActorError } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
-import { Cron } from 'croner';
+import { Cron, CronPattern } from 'croner';
 import { SkippedHours } from './skipped-hours.ts';
 
 interface ParsedCron {
@@ -29,48 +29,69 @@ export class Calendar {
   /**
    * A cache of parsed expressions. Many reminders share an expression, and parsing one takes about 0.25 ms.
    */
-  readonly #parsedExpressions = new Map<string, ParsedCron>();
+  readonly #parsedExpressions = new Map<string, readonly ParsedCron[]>();
 
   /**
    * Returns the first matching time after `afterMs`, or undefined if there is none.
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the expression or the timezone is invalid.
    */
   nextOccurrenceMs(cron: string, timezone: string, afterMs: number): number | undefined {
-    const parsed = this.#parse(cron, timezone);
-    if (afterMs < parsed.fromMs || afterMs >= parsed.nextMs) {
-      const nextMs = parsed.cron.nextRun(new Date(afterMs))?.getTime() ?? Infinity;
-      const lostMs = parsed.skippedHours?.findGapEndMs(afterMs) ?? Infinity;
-      parsed.nextMs = lostMs > afterMs ? Math.min(nextMs, lostMs) : nextMs;
-      parsed.fromMs = afterMs;
+    let earliestMs = Infinity;
+    for (const parsed of this.#parse(cron, timezone)) {
+      if (afterMs < parsed.fromMs || afterMs >= parsed.nextMs) {
+        const nextMs = parsed.cron.nextRun(new Date(afterMs))?.getTime() ?? Infinity;
+        const lostMs = parsed.skippedHours?.findGapEndMs(afterMs) ?? Infinity;
+        parsed.nextMs = lostMs > afterMs ? Math.min(nextMs, lostMs) : nextMs;
+        parsed.fromMs = afterMs;
+      }
+      earliestMs = Math.min(earliestMs, parsed.nextMs);
     }
-    return parsed.nextMs === Infinity ? undefined : parsed.nextMs;
+    return earliestMs === Infinity ? undefined : earliestMs;
   }
 
-  #parse(cron: string, timezone: string): ParsedCron {
+  #parse(cron: string, timezone: string): readonly ParsedCron[] {
     const name = `${timezone} ${cron}`;
     const known = this.#parsedExpressions.get(name);
     if (known !== undefined) return known;
     requireTimezone(timezone);
-    // The other nicknames, such as @daily, name a fixed time. Expand this one so that it isn't treated like them.
-    const expanded = /^\s*@hourly\s*$/i.test(cron) ? '0 * * * *' : cron;
-    const read = parseCron(expanded, timezone);
-    const skippedHours = hasFixedTime(expanded) ? new SkippedHours(expanded, timezone) : undefined;
-    const parsed = { cron: read, skippedHours, fromMs: Infinity, nextMs: -Infinity };
+    const parsed = parseCron(cron, timezone);
     if (this.#parsedExpressions.size >= cachedExpressionsMax) this.#parsedExpressions.clear();
     this.#parsedExpressions.set(name, parsed);
     return parsed;
   }
 }
 
-function parseCron(cron: string, timezone: string): Cron {
+function parseCron(cron: string, timezone: string): readonly ParsedCron[] {
   // The cron parser would treat a string with a colon as a date.
   if (typeof cron !== 'string' || cron.includes(':'))
     throw invalidScheduleError('cron', cron, 'a cron expression has five or six fields');
   try {
-    return new Cron(cron, { timezone, paused: true, fixedTimeRule: 'no-wildcard' });
+    return expand(cron).map((one) => ({
+      cron: new Cron(one, { timezone, paused: true, fixedTimeRule: 'no-wildcard' }),
+      skippedHours: hasFixedTime(one) ? new SkippedHours(one, timezone) : undefined,
+      fromMs: Infinity,
+      nextMs: -Infinity,
+    }));
   } catch (error) {
     throw invalidScheduleError('cron', cron, messageOf(error).replace(/^CronPattern: /, ''));
   }
+}
+
+/**
+ * Returns croner's expressions that together match the same times. Croner lacks the day `30L`, which is the 30th, or the
+ * last day of a shorter month.
+ */
+function expand(cron: string): readonly string[] {
+  // The other nicknames, such as @daily, name a fixed time. Expand this one so that it isn't treated like them.
+  if (/^\s*@hourly\s*$/i.test(cron)) return ['0 * * * *'];
+  const fields = cron.trim().split(/\s+/);
+  const dayIndex = fields.length === 5 ? 2 : 3;
+  const day = /^(\d+)L$/i.exec(fields[dayIndex] ?? '')?.[1];
+  if (day === undefined) return [cron];
+  if (Number(day) === 31) return [fields.with(dayIndex, 'L').join(' ')];
+  const plain = fields.with(dayIndex, day).join(' ');
+  if (Number(day) <= 28 || new CronPattern(plain).month[1] === 0) return [plain];
+  return [plain, fields.toSpliced(dayIndex, 2, 'L', 'FEB').join(' ')];
 }
 
 /**
