@@ -11,6 +11,7 @@ import { read, sources } from '../workspace.ts';
 
 /** These files track and commit the version, and gate no format. */
 const exempt = [
+  'cluster-manager.ts',
   'clustering/ownership/shard-table.ts',
   'clustering/remoting/handshakes.ts',
   'node/cluster-upgrade.ts',
@@ -19,7 +20,7 @@ const exempt = [
   'node/member-versions.ts',
 ].map((path) => `packages/cluster/src/${path}`);
 
-const gatePattern = /\bisActive\((?<stored>[^)]+)\)|\blinkVersion\([^)]*\)(?:\s*>=\s*(?<link>\w+))?/g;
+const gatePattern = /\b(?:isActive|hasVersion)\((?<stored>[^)]+)\)|\blinkVersion\([^)]*\)(?:\s*>=\s*(?<link>\w+))?/g;
 
 /** Returns the gates whose version is not a literal number above `previous`, up to `current`. */
 function invalidGates(source: string, previous: number, current: number): readonly string[] {
@@ -43,6 +44,7 @@ test('every gate is above the previous release’s version', () => {
 test.each([
   'isActive(8)',
   'isActive(10)',
+  'hasVersion(8)',
   'isActive(patchVersion)',
   'linkVersion(to) >= 8',
   'linkVersion(to) >= framesVersion',
