@@ -23,8 +23,15 @@ export { type ManyEntities, manyEntities } from './many-entities.ts';
 export { mutex } from './mutex.ts';
 export { oneAtATime, type OneAtATimeOptions } from './one-at-a-time.ts';
 export type { Owner } from './owner.ts';
-export type { RunQueueStatus } from './queue-protocol.ts';
-export type { AddOptions, RunQueue, RunQueueHandle, RunQueueOptions } from './run-queue.ts';
+export type { RunQueueStatus, WaitingInput } from './queue-protocol.ts';
+export type {
+  AddOptions,
+  ListInputsOptions,
+  RunAddOptions,
+  RunQueue,
+  RunQueueHandle,
+  RunQueueOptions,
+} from './run-queue.ts';
 export type { HoldOptions, Semaphore, SemaphoreHandle, SemaphoreOptions } from './semaphore.ts';
 export type { SemaphoreStatus } from './slots.ts';
 export type { Versioned } from './stored-value.ts';

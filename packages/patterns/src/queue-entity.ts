@@ -6,7 +6,7 @@
 // repeated every minute, so a deploy of a fix is enough to continue.
 
 import { durable, type Entity, refuse } from '@actor/core';
-import { outboxStampOf, type Stamp } from './input-order.ts';
+import type { Stamp } from './input-order.ts';
 import {
   type QueueMessages,
   queueProtocol,
@@ -17,6 +17,7 @@ import {
 } from './queue-protocol.ts';
 import {
   add,
+  addFromOutbox,
   advance,
   type Args,
   cancel,
@@ -27,6 +28,7 @@ import {
   holderOf,
   isFull,
   isRunning,
+  list,
   type QueueSettings,
   recordStartError,
   release,
@@ -51,6 +53,8 @@ export function queueEntity(
     },
     on: {
       add(ctx, input) {
+        if (input.subject !== undefined)
+          return addFromOutbox(ctx, { ...input, subject: input.subject || undefined }, Queue);
         if (isFull(ctx))
           throw ctx.headers?.[repeatableHeader] === 'true'
             ? unstoredRefusal(Queue, ctx.self.address, 'full')
@@ -64,15 +68,8 @@ export function queueEntity(
           Queue,
         );
       },
-      submit(ctx, value) {
-        if (isFull(ctx)) throw refuse(Queue, 'full');
-        add(
-          ctx,
-          { value, version, subject: ctx.statedSubject },
-          outboxStampOf(ctx, ctx.args.order?.(value)),
-          Queue,
-        );
-      },
+      submit: (ctx, value) => void addFromOutbox(ctx, { value, version, subject: ctx.statedSubject }, Queue),
+      list,
       cancel,
       erase: async (ctx, { owner, after }) => erase(ctx, owner, after),
       count: async (ctx, { owner, after }) => countInputs(ctx, owner, after),

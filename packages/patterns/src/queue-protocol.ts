@@ -6,7 +6,6 @@ import {
   type AskSpec,
   type Protocol,
   protocol,
-  refusals,
   type RunEnded,
   tell,
   type TellSpec,
@@ -30,15 +29,37 @@ export interface RunQueueStatus {
   readonly unreachable?: string | undefined;
 }
 
+/** An input that waits for its run. */
+export interface WaitingInput<I> {
+  /** The id that its run will have. */
+  readonly runId: string;
+  readonly input: I;
+  /** The `subject` option of its `add`. */
+  readonly subject?: string | undefined;
+  /** The time at which the queue stored it, in milliseconds since 1970, if that is known. */
+  readonly addedMs?: number | undefined;
+}
+
+/** An input with its run. The id is `KEY/RANDOM-NUMBER`, because a deleted entity starts to count again. */
+export type Job = StoredValue & Omit<WaitingInput<unknown>, 'input'>;
+
+/**
+ * The caller names the input's version, which can differ from the entity's during a deploy. Only a workflow's call has a
+ * `subject`, which is empty if it states none.
+ */
+type Addition = StoredValue & { readonly subject?: string };
+export type JobPage = { readonly jobs: readonly Job[]; readonly hasMore: boolean };
+export type JobRange = { readonly after: string | undefined; readonly limit: number };
 /** `older` asks the sender to check its stamp against the entity's clock, and to send the input again. */
 type AddRefusals = { full: void; older: { nowMs: number } };
 type Erasure = { readonly owner: Owner; readonly after: string | undefined };
 export type InputCount = { readonly count: number; readonly next: string | undefined };
 
 export type QueueMessages = HolderMessages & {
-  /** The caller names the input's version, which can differ from the entity's during a deploy. */
-  add: AskSpec<StoredValue, string, AddRefusals>;
-  submit: TellSpec<unknown, { full: void }>;
+  add: AskSpec<Addition, string, AddRefusals>;
+  submit: TellSpec<unknown>;
+  /** Returns the waiting inputs that follow the one with the run id `after`. */
+  list: AskSpec<JobRange, JobPage>;
   cancel: AskSpec<string, void>;
   clear: AskSpec<void, void>;
   /** Erases an owner's inputs from one page, and replies with the cursor of the next. */
@@ -65,8 +86,9 @@ export function queueProtocol(
 ): Protocol<QueueMessages> {
   return protocol<QueueMessages>(name, {
     ...holderMessages,
-    add: ask<StoredValue, string, AddRefusals>(),
-    submit: tell(undefined, refusals<{ full: void }>(), { version, migrate }),
+    add: ask<Addition, string, AddRefusals>(),
+    submit: tell({ version, migrate }),
+    list: ask<JobRange, JobPage>(),
     cancel: ask<string>(),
     clear: ask(),
     erase: ask<Erasure, string | undefined>(),

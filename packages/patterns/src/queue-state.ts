@@ -1,19 +1,22 @@
 // The state of one key's queue, and the changes that the handlers of queue-entity.ts make to it.
 
-import { collection, type DurableContext, message, type Protocol } from '@actor/core';
+import { ActorError, collection, type DurableContext, message, type Protocol } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { WorkflowMessages } from '@actor/workflow';
 import type { Holder, HolderChecks } from './holder-checks.ts';
 import { deletionsPerWriteMax, everyMinute, idleQueueKeepMs, itemKeyOf } from './hosting.ts';
-import { isOlder, type Stamp } from './input-order.ts';
+import { isOlder, outboxStampOf, type Stamp } from './input-order.ts';
 import type { Owner } from './owner.ts';
 import {
   type InputCount,
+  type Job,
+  type JobPage,
+  type JobRange,
   type QueueMessages,
   type RunQueueStatus,
   unstoredRefusal,
 } from './queue-protocol.ts';
-import { readValue, type StoredValue, type Versioned } from './stored-value.ts';
+import { readValue, type Versioned } from './stored-value.ts';
 
 export interface QueueSettings extends Versioned<unknown> {
   readonly workflow: Protocol<WorkflowMessages>;
@@ -23,9 +26,6 @@ export interface QueueSettings extends Versioned<unknown> {
   readonly waitingMax: number;
   readonly debounce?: { readonly waitMs: number; readonly waitMaxMs: number };
 }
-
-/** An input with its run. The id is `KEY/RANDOM-NUMBER`, because a deleted entity starts to count again. */
-type Job = StoredValue & { readonly runId: string; readonly subject: string | undefined };
 
 export interface State {
   waiting: number;
@@ -64,6 +64,8 @@ export const statusOf = ({ waiting, current }: Readonly<State>): RunQueueStatus 
   ...(current?.unreachable !== undefined && { unreachable: current.unreachable }),
 });
 
+const numberOf = (runId: string): number => Number(runId.split('-').at(-1));
+
 export const isFull = ({ state, args }: Context): boolean => state.waiting >= args.waitingMax;
 export const isRunning = ({ current }: State): boolean =>
   current !== undefined && current.startError === undefined;
@@ -99,13 +101,31 @@ export function add(
   return runId;
 }
 
+/**
+ * Adds an input from an outbox, where it stays while the queue is full. A run of the queue's own workflow may exceed the
+ * limit, because the queue may be waiting for that run.
+ */
+export function addFromOutbox(
+  ctx: Context,
+  input: Omit<Job, 'runId'>,
+  Queue: Protocol<QueueMessages>,
+): string {
+  const { args, state } = ctx;
+  if (isFull(ctx) && ctx.sender?.address.startsWith(`entity://${args.workflow.name}/`) !== true)
+    throw new ActorError(
+      'ACTOR_MAILBOX_FULL',
+      `The queue is full: ${state.waiting} inputs wait (waitingMax).`,
+    );
+  return add(ctx, input, outboxStampOf(ctx, args.order?.(readValue(input, args))), Queue);
+}
+
 function enqueue(ctx: Context, input: Omit<Job, 'runId'>): string {
   const { state, args } = ctx;
   const { waitMs = 0, waitMaxMs = 0 } = args.debounce ?? {};
   const replaced = args.debounce && state.delayed;
   const { runId = `${ctx.entityId}/${args.randomId()}-${++state.last}`, sinceMs = ctx.now() } =
     replaced ?? {};
-  const job = { ...input, runId };
+  const job = { ...input, runId, addedMs: Math.floor(ctx.now()) };
   const wasRunning = isRunning(state);
   if (isIdle(state) && waitMs === 0) start(ctx, job);
   else {
@@ -121,7 +141,7 @@ function enqueue(ctx: Context, input: Omit<Job, 'runId'>): string {
 /** A cancelled run stays current until it has undone its steps. */
 export async function cancel(ctx: Context, runId: string): Promise<void> {
   const { state } = ctx;
-  const [items, number] = [ctx.collection(Waiting), Number(runId.split('-').at(-1))];
+  const [items, number] = [ctx.collection(Waiting), numberOf(runId)];
   if (state.current?.job.runId === runId) {
     state.current.isCancelled = true;
     if (isRunning(state)) ctx.outbox(ctx.args.workflow, runId).cancel('cancelled in its queue');
@@ -131,6 +151,12 @@ export async function cancel(ctx: Context, runId: string): Promise<void> {
     state.waiting -= 1;
   }
   await advance(ctx);
+}
+
+export async function list(ctx: Context, { after, limit }: JobRange): Promise<JobPage> {
+  const start = Math.max(ctx.state.cursor, after === undefined ? 0 : numberOf(after));
+  const { items, hasMore } = await ctx.collection(Waiting).range({ after: itemKeyOf(start), limit });
+  return { jobs: items.map(({ value }) => value), hasMore };
 }
 
 const isOwnedBy = (ctx: Context, owner: Owner, job: Job): boolean =>

@@ -9,7 +9,7 @@ import {
   live,
   type LiveView,
   type Messages,
-  type RefusableOptions,
+  type OutboxOptions,
   type Protocol,
   protocol,
   reliable,
@@ -19,8 +19,15 @@ import {
   type ViewSpec,
   withHeaders,
 } from '@actor/core';
-import { optionRules as rules, type OptionRows, optionsError, shown, toTaggedJson } from '@actor/core/plugin';
-import type { InputOf, WaitOptions, WorkflowMessages } from '@actor/workflow';
+import {
+  optionRules as rules,
+  type OptionRows,
+  optionsError,
+  OptionTable,
+  shown,
+  toTaggedJson,
+} from '@actor/core/plugin';
+import type { InputOf, Run, WaitOptions, WorkflowMessages } from '@actor/workflow';
 import { fieldsSchema } from './fields-schema.ts';
 import { HolderChecks } from './holder-checks.ts';
 import { type HostOptions, randomIdOn, workflowRule } from './hosting.ts';
@@ -34,10 +41,11 @@ import {
   type RunQueueStatus,
   stampHeader,
   subjectHeader,
+  type WaitingInput,
 } from './queue-protocol.ts';
 import { createInputScan, eraseInputs, type QueueFields } from './queue-work.ts';
 import { isIdle, type QueueSettings, refuseRestore, statusOf } from './queue-state.ts';
-import { issueOf, type Versioned, versionRows } from './stored-value.ts';
+import { issueOf, readValue, type Versioned, versionRows } from './stored-value.ts';
 
 /** The options that {@link oneAtATime} and {@link debounce} share. */
 export interface RunQueueOptions<M extends WorkflowMessages = WorkflowMessages> extends Versioned<
@@ -60,6 +68,26 @@ export interface AddOptions extends ReliableOptions {
   readonly subject?: string | undefined;
 }
 
+/** The options of {@link RunQueue.add} in a workflow function. */
+export interface RunAddOptions extends Pick<AddOptions, 'subject'> {
+  /**
+   * The name of the call in the history.
+   * @defaultValue the name of the queue, `add` and the key, as in `deliveries.add acme`
+   */
+  readonly name?: string | undefined;
+}
+
+/** The options of {@link RunQueueHandle.list}. */
+export interface ListInputsOptions extends WaitOptions {
+  /** The `next` of the previous page. */
+  readonly after?: string | undefined;
+  /**
+   * The maximum number of inputs, up to 1,000. A page of large inputs has fewer.
+   * @defaultValue 100
+   */
+  readonly limit?: number | undefined;
+}
+
 /** The queues of all keys. `find({ orderBy: 'waiting', descending: true })` lists the longest first. */
 export interface RunQueueHandle<I> extends Pick<EntityFinder<{ waiting: number }>, 'find' | 'count'> {
   /**
@@ -68,6 +96,11 @@ export interface RunQueueHandle<I> extends Pick<EntityFinder<{ waiting: number }
    * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID for an invalid or oversized input, or the refusal `full`.
    */
   add(input: I, options?: AddOptions): Promise<string>;
+  /** Returns a page of the inputs that wait behind a key's current run, oldest first. The last page has no `next`. */
+  list(
+    key: string,
+    options?: ListInputsOptions,
+  ): Promise<{ readonly items: readonly WaitingInput<I>[]; readonly next?: string | undefined }>;
   /** Cancels the run with an id that `add` has returned, or discards its input if the run has not started. */
   cancel(runId: string, options?: ReliableOptions): Promise<void>;
   /** Discards all waiting inputs of a key. The current run continues. */
@@ -92,19 +125,25 @@ export interface RunQueue<I> extends Protocol<{
   /** Returns the queues for a node that doesn't host them. */
   connect(cluster: ClusterManager): RunQueueHandle<I>;
   /**
-   * Adds an input as part of a handler's transaction, through the outbox. If the queue is full, the entity gets its
-   * `onFailure` message. The option `subject` becomes `run.startedBy`.
+   * Adds an input as part of a handler's transaction. It waits in the outbox while the queue is full. The option
+   * `subject` becomes `run.startedBy`.
    */
   add<M extends Messages>(
     ctx: Pick<DurableContext<M, unknown, unknown>, 'outbox' | 'self'>,
     input: I,
-    options: RefusableOptions<TellsAccepting<M, Undelivered<I, { full: void }>>>,
+    options?: OutboxOptions<TellsAccepting<M, Undelivered<I, { full: void }>>>,
   ): void;
+  /**
+   * Adds an input from a workflow function, exactly once, and resolves with the id of the run that it gets. It is a call
+   * in the history, which waits while the queue is full.
+   */
+  add(run: Pick<Run, 'entities' | 'step'>, input: I, options?: RunAddOptions): Promise<string>;
 }
 
 /** The workflow package's limits of an input, a label and a subject. Checking them early keeps a start from failing. */
 const [inputMaxBytes, labelMaxChars, subjectMaxChars] = [100_000, 256, 1_024];
 
+type Sender = Pick<DurableContext<Messages, unknown, unknown>, 'outbox'> | Pick<Run, 'entities'>;
 type Settings = RunQueueOptions & QueueSettings;
 
 export const runQueueRows: OptionRows<RunQueueOptions, 'label' | 'migrate'> = {
@@ -113,6 +152,15 @@ export const runQueueRows: OptionRows<RunQueueOptions, 'label' | 'migrate'> = {
   label: { rule: rules.callable },
   ...versionRows,
 };
+
+const subjectOptions: OptionTable<Pick<AddOptions, 'subject'>, 'subject'> = new OptionTable({
+  subject: {
+    rule: rules.that(
+      (value) => typeof value === 'string' && value !== '' && value.length <= subjectMaxChars,
+      `a string of 1 to ${subjectMaxChars} characters`,
+    ),
+  },
+});
 
 function findInputIssue(input: unknown, { workflow, by, label = by, order }: Settings): string | undefined {
   const issue = issueOf(workflow.messages.run.payload, input);
@@ -126,10 +174,10 @@ function findInputIssue(input: unknown, { workflow, by, label = by, order }: Set
   return bytes > inputMaxBytes ? `it has ${bytes} bytes, but the limit is ${inputMaxBytes}` : undefined;
 }
 
-function keyOfRun(runId: string): string {
+function keyOfRun(runId: string, path = 'runId'): string {
   const key = /^(.+)\/[\da-f]{16}-\d+$/s.exec(runId)?.[1];
   if (key !== undefined) return key;
-  throw optionsError([{ path: 'runId', message: `must be a result of add(), not ${shown(runId)}` }]);
+  throw optionsError([{ path, message: `must be a result of add(), not ${shown(runId)}` }]);
 }
 
 function keyOf(name: string, input: unknown, options: Settings): string {
@@ -150,13 +198,7 @@ function createHandle(
     async add(value, given) {
       const { subject, ...call } = given ?? {};
       const queue = queues.get(keyOf(Queue.name, value, options));
-      if (
-        subject !== undefined &&
-        (typeof subject !== 'string' || subject === '' || subject.length > subjectMaxChars)
-      )
-        throw optionsError([
-          { path: 'subject', message: `must have 1 to ${subjectMaxChars} characters, not ${shown(subject)}` },
-        ]);
+      subjectOptions.read({ subject });
       // A queue of the previous release reads only the header `subject`.
       const stated = { [subjectHeader]: subject ?? '', ...(subject !== undefined && { subject }) };
       const send = (headers: Record<string, string>) =>
@@ -177,6 +219,17 @@ function createHandle(
         const corrected = correctStamp(stamp, error.details.nowMs, runtime.monotonicMs() - startMs);
         return send({ [stampHeader]: JSON.stringify(corrected) });
       });
+    },
+    async list(key, { after, limit = 100, ...call } = {}) {
+      if (after !== undefined) keyOfRun(after, 'after');
+      if (!Number.isInteger(limit) || limit < 1 || limit > 1_000)
+        throw optionsError([{ path: 'limit', message: `must be from 1 to 1,000, not ${shown(limit)}` }]);
+      const { jobs, hasMore } = await queues.get(key).ask.list({ after, limit }, oneCallOf(call));
+      const items = jobs.map(({ value, version, ...job }) => ({
+        ...job,
+        input: readValue({ value, version }, options),
+      }));
+      return { items, next: hasMore ? items.at(-1)?.runId : undefined };
     },
     cancel: async (runId, call) => asksOf(keyOfRun(runId)).cancel(runId, call),
     clear: async (key, call) => asksOf(key).clear(undefined, call),
@@ -205,10 +258,21 @@ export function createRunQueue(name: string, options: Settings): RunQueue<unknow
   const connect = (cluster: ClusterManager) => createHandle(cluster, Queue, options);
   // The reasons in a status can quote an input or an error, so a gateway's clients don't get them.
   const status = { ...Queue.messages.status, reply: fieldsSchema<RunQueueStatus>('waiting', 'runId') };
+  function add(from: Sender, value: unknown, given?: RunAddOptions): Promise<string> | void {
+    const key = keyOf(name, value, options);
+    if ('outbox' in from) return from.outbox(Queue, key).tell.submit(value, given);
+    const { subject, ...call } = given ?? {};
+    const addition = {
+      value,
+      version: options.version,
+      subject: subjectOptions.read({ subject }).subject ?? '',
+    };
+    return from.entities(Queue).get(key).ask.add(addition, call);
+  }
   return {
     ...protocol(name, { ...Queue.messages, status }),
     connect,
-    add: (ctx, input, send) => ctx.outbox(Queue, keyOf(name, input, options)).tell.submit(input, send),
+    add: add as RunQueue<unknown>['add'],
     host(cluster, hosting) {
       const checks = new HolderChecks(cluster, name, [options.workflow]);
       cluster.entities(entity, {

@@ -1,5 +1,5 @@
 import { type ClusterManager, defineApp } from '@actor/cluster';
-import { ActorError, ask, durable, protocol, type StateStoreFactory, tell } from '@actor/core';
+import { ActorError, ask, durable, protocol, type StateStoreFactory } from '@actor/core';
 import { sleepOn, testCluster } from '@actor/testkit';
 import { workflow, workflows } from '@actor/workflow';
 import { expect, test, vi } from 'vitest';
@@ -24,11 +24,10 @@ function setUp(order?: (revision: number) => number) {
     workflows(cluster, index, fewShards);
     const Edits = debounce('edits', { workflow: Index, by: () => 'doc', waitMs: 2_000, order });
     const edits = Edits.host(cluster, fewShards);
-    const editor = durable(protocol('editor', { edit: ask<number>(), notAdded: tell<unknown>() }), {
+    const editor = durable(protocol('editor', { edit: ask<number>() }), {
       on: {
-        notAdded: () => expect.unreachable(),
         async edit(ctx, revision) {
-          Edits.add(ctx, revision, { onFailure: 'notAdded' });
+          Edits.add(ctx, revision);
           if (ctx.entityId === 'slow') await sleepOn(cluster, 1_000);
         },
       },

@@ -1,6 +1,6 @@
 // A random workload for `oneAtATime` or `debounce`, and the model that its runs must match.
 import type { ClusterManager } from '@actor/cluster';
-import { ask, durable, isRefusal, protocol, reliable, tell, type Undelivered } from '@actor/core';
+import { ask, durable, isRefusal, protocol, reliable, tell } from '@actor/core';
 import type { RandomStream } from '@actor/core/testkit';
 import { workflow, workflows } from '@actor/workflow';
 import { expect } from 'vitest';
@@ -35,7 +35,6 @@ export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
     protocol(`${kind}-sender`, {
       send: tell<Input>(),
       post: ask<Input>(),
-      refused: tell<Undelivered<Input, { full: void }>>(),
     }),
     {
       on: {
@@ -44,16 +43,19 @@ export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
             .outbox(protocol(`${kind}-sender`, { send: tell<Input>() }), `relay-${ctx.entityId}`)
             .tell.send(input),
         send(ctx, input) {
-          Queue.add(ctx, input, { onFailure: 'refused' });
+          Queue.add(ctx, input);
           if (kind === 'debounce')
             Object.assign(sent[input.index] as Sent, { sentMs: ctx.now(), storedMs: ctx.now() + 1 });
           failSometimes(random);
         },
-        refused: (_, { payload }) => void refused.add(payload.index),
       },
     },
   );
+  const adder = workflow(protocol(`${kind}-adder`, { run: ask<Input, string>() }), (run, input) =>
+    Queue.add(run, input),
+  );
   const host = (cluster: ClusterManager) => ({
+    adders: workflows(cluster, adder, fewShards),
     queue: Queue.host(cluster, fewShards),
     runs: workflows(cluster, job, fewShards),
     senders: cluster.entities(sender, fewShards),
@@ -67,10 +69,14 @@ export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
     if (isEntity(record))
       return call((app, id) => reliable(app.senders.get(`${name}-${key}`)).ask.post(input, { key: id }));
     try {
-      record.runId = await call((app, id) => app.queue.add(input, { key: id }));
+      record.runId = await call((app, id) =>
+        name === 'run'
+          ? app.adders.get(id).run(input, { timeoutMs: Infinity })
+          : app.queue.add(input, { key: id }),
+      );
       record.storedMs = now();
     } catch (error) {
-      if (kind !== 'fifo' || !isRefusal(error, Queue, 'full')) throw error;
+      if (kind !== 'fifo' || name === 'run' || !isRefusal(error, Queue, 'full')) throw error;
       refused.add(input.index);
     }
   }
@@ -130,7 +136,7 @@ export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
   async function useKey(sim: Sim, key: string): Promise<void> {
     // The model can't tell which inputs of entities the cancellation of a debounced run discards.
     const entities = key === 'b' ? ['entity-1', 'entity-2'] : [];
-    const names = ['ada', 'bob', ...(kind === 'fifo' ? ['entity'] : entities)];
+    const names = ['ada', 'bob', ...(kind === 'fifo' ? ['entity', 'run'] : entities)];
     await Promise.all(
       names.map(async (name) => {
         for (let count = 0; count < (kind === 'fifo' ? 4 : 8); count++) {

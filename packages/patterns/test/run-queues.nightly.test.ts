@@ -1,5 +1,5 @@
 import { defineApp } from '@actor/cluster';
-import { ask, durable, isRefusal, protocol, tell, type Undelivered, withHeaders } from '@actor/core';
+import { ask, durable, isRefusal, protocol, withHeaders } from '@actor/core';
 import { sleepOn, testCluster } from '@actor/testkit';
 import { FinalError, workflow, workflows } from '@actor/workflow';
 import { describe, expect, test } from 'vitest';
@@ -15,13 +15,11 @@ function setUp(Queue: RunQueue<string>, { stepMs = 3_000, Hosted = Job, log = []
     protocol('sender', {
       send: ask<string>(),
       sendFor: ask<[string, string]>(),
-      rejected: tell<Undelivered<string, { full: void }>>(),
     }),
     {
       on: {
-        send: (ctx, text) => Queue.add(ctx, text, { onFailure: 'rejected' }),
-        sendFor: (ctx, [subject, text]) => Queue.add(ctx, text, { subject, onFailure: 'rejected' }),
-        rejected: (_, { payload }) => void log.push(`rejected ${payload}`),
+        send: (ctx, text) => Queue.add(ctx, text),
+        sendFor: (ctx, [subject, text]) => Queue.add(ctx, text, { subject }),
       },
     },
   );
@@ -78,15 +76,15 @@ describe('oneAtATime', () => {
     });
   });
 
-  test('a full queue refuses an input, from a caller and from an entity', async () => {
+  test('a full queue refuses the input of a caller, and those of an entity wait in order', async () => {
     const Queue = oneAtATime('queue', { workflow: Job, by, waitingMax: 1 });
     const { log, options } = setUp(Queue);
-    await testCluster(options, async ({ app, sleep }) => {
-      for (const text of ['a1', 'a2', 'a3']) await app.sender.send(text);
+    await testCluster({ ...options, expectedErrors: [/is full/] }, async ({ app, sleep }) => {
+      for (const text of ['a1', 'a2', 'a3', 'a5']) await app.sender.send(text);
       await sleep(1_000);
       await expect(app.queue.add('a4')).rejects.toSatisfy((error) => isRefusal(error, Queue, 'full'));
-      await sleep(10_000);
-      expect(log).toEqual(['rejected a3', 'a1', 'a2']);
+      await sleep(20_000);
+      expect(log).toEqual(['a1', 'a2', 'a3', 'a5']);
     });
   });
 

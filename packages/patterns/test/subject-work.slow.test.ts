@@ -76,7 +76,7 @@ function setUp() {
   const host = defineApp((cluster) => {
     const relay = durable(Relay, {
       on: {
-        pass: (ctx, note) => Ordered.add(ctx, note, { subject: ctx.statedSubject, onFailure: 'lost' }),
+        pass: (ctx, note) => Ordered.add(ctx, note, { subject: ctx.statedSubject }),
         lost: () => expect.unreachable(),
         fail() {
           throw refuse(protocol('other', { no: ask<void, void, { closed: void }>() }), 'closed');

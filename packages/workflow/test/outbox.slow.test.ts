@@ -12,7 +12,7 @@ import {
 } from '../src/index.ts';
 import { day, ids, Job, World } from './world.ts';
 
-type Send = readonly [name: 'start' | 'note', id: string, payload: string];
+type Send = readonly [name: 'start' | 'note' | 'bare note', id: string, payload: string];
 
 const Shop = protocol('shop', { send: ask<readonly Send[]>(), failed: tell<Undelivered<string>>() });
 
@@ -55,7 +55,7 @@ class ShopWorld extends World {
         send(ctx, all) {
           for (const [kind, id, payload] of all)
             if (kind === 'start') ctx.outbox(Job, id).start(payload, { onFailure: 'failed' });
-            else ctx.outbox(Job, id).tell.note(payload, { onFailure: 'failed' });
+            else ctx.outbox(Job, id).tell.note(payload, kind === 'note' ? { onFailure: 'failed' } : {});
         },
         failed: (_, undelivered) => void this.failures.push(undelivered),
       },
@@ -173,7 +173,23 @@ describe.each([1, 2])('with %i store(s)', (stores) => {
     expect(await world.stored('1')).toBe('');
   });
 
-  test('a message for a run that has ended fails at once', async () => {
+  test.each([day, 0])(
+    'a late message without onFailure is unread, and no dead letter (keepMs %i)',
+    async (keepMs) => {
+      const world = new ShopWorld(stores);
+      const runs = await world.open(world.job, { keepMs });
+      await world.send(['start', '1', 'ink']);
+      await world.send(['bare note', '1', 'late']);
+      expect([await world.queued('job/1'), await world.queued('$dead')]).toEqual([0, 0]);
+      const { unreadMessages = [] } = await world.settle(runs.get('1').status());
+      expect(unreadMessages.map(({ payload }) => payload)).toEqual(keepMs === 0 ? [] : ['late']);
+      await world.jump(2 * day);
+      await world.jump(day);
+      expect(await world.stored('1')).toBe('');
+    },
+  );
+
+  test('a message with onFailure for a run that has ended fails at once', async () => {
     const world = new ShopWorld(stores);
     await world.open(world.job);
     await world.send(['start', '1', 'ink']);

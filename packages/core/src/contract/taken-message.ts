@@ -13,6 +13,8 @@ export interface TakenMessage {
   /** The type and id of the entity that sent the message. It is only set together with `startOptions`. */
   readonly sender?: { readonly kind: string; readonly id: string } | undefined;
   readonly startOptions?: MessageContent['startOptions'] | undefined;
+  /** True if the sender gets the failure of the message. Otherwise a failure is a dead letter. */
+  readonly hasOnFailure: boolean;
   /**
    * Call it immediately before the message takes effect.
    * @throws {@link ActorError} ACTOR_TERMINATED if the message has been answered, for example by an interceptor, or has

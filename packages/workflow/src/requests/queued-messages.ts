@@ -5,8 +5,11 @@
 import { isActorError } from '@actor/core';
 import type { QueuedReply, TakenMessage } from '@actor/core/internal';
 import { convertErrorToRefusal, type StartRequest } from '../handle/messages.ts';
+import { WorkflowError } from '../contract/workflow-error.ts';
+import { hasEnded } from '../history/history.ts';
 import { toEndListener } from '../runs/end-notice.ts';
 import { applyWaitingCancel, type QueuedStartState } from './queued-starts.ts';
+import { handleSendRequest, hasRoomFor, serializePayload } from './requests.ts';
 import type { Runner } from '../runs/runner.ts';
 import { start } from './start.ts';
 
@@ -52,6 +55,36 @@ export function handleQueuedCancel(
   // A batch stashes the request. Repeating it there is harmless.
   if (batch === undefined && journal.history.cancellation !== cancellation) message.consumeWithNextWrite();
   return reply;
+}
+
+/**
+ * Stores a tell. Its sender can't know whether the run has just ended, so a tell that comes too late is unread, as it would
+ * have been a moment earlier. Only a sender with `onFailure` is told instead.
+ */
+export async function handleQueuedTell(
+  runner: Runner,
+  name: string,
+  payload: unknown,
+  queued: TakenMessage,
+): Promise<void> {
+  try {
+    await handleSendRequest(runner, { name, payload, sentMs: queued.sentMs }, queued);
+  } catch (error) {
+    const { history } = runner.journal;
+    const isLate = error instanceof WorkflowError && error.code === 'WORKFLOW_ENDED';
+    if (!isLate || queued.hasOnFailure || history.schedule !== undefined) throw error;
+    const value = serializePayload(runner, name, payload, true);
+    if (hasEnded(history.summary) && hasRoomFor(history, name, value)) {
+      const message = { name, key: runner.host.node.createUniqueToken(), value, atMs: runner.nowMs };
+      queued.consumeWithNextWrite();
+      runner.submit({ is: 'message', message, isKeyed: false });
+    } else
+      runner.log.warn(
+        { message: name },
+        'dropped an unread message of a run that is over, and full or deleted',
+      );
+    await runner.flush();
+  }
 }
 
 /** Stores the reply to a call. A reply that the run doesn't await is dropped. */

@@ -3,7 +3,7 @@
 
 import { ActorError } from '@actor/core';
 import type { TakenMessage } from '@actor/core/internal';
-import { childOutcomeMessageName, hasEnded, findReceipt } from '../history/history.ts';
+import { childOutcomeMessageName, hasEnded, findReceipt, type History } from '../history/history.ts';
 import { hashUser } from '../history/starts.ts';
 import { toRunHistory } from '../replay/run-history.ts';
 import { serializedByteLength, type Serialized } from '../history/values.ts';
@@ -172,15 +172,7 @@ function addToInbox(runner: Runner, request: MessageRequest, key: string): void 
       ? node.values.write(payload, 'The outcome of a child', inboxMaxBytes)
       : serializePayload(runner, name, payload, !isKeyed || request.isChecked);
   if (kind === 'ask') rejectExcessivePolling(history, runner.host.bounds, { name, key, value });
-  const bytes = history.inbox.reduce(
-    (sum, one) => sum + serializedByteLength(one.value) + one.key.length + (one.sentBy?.length ?? 0),
-    serializedByteLength(value),
-  );
-  // A full inbox still accepts a message if it holds no other message with that name. Otherwise the run
-  // could deadlock: the workflow function may be waiting for exactly this message, and consume nothing else
-  // until it arrives.
-  const isFirst = !history.inbox.some((one) => one.name === name);
-  const isFull = !isFirst && (history.inbox.length >= inboxMax || bytes > inboxMaxBytes);
+  const isFull = !hasRoomFor(history, name, value);
   // A cancelled run never drains its inbox, so a retry would be useless. A child's report still gets the retryable
   // error, because it must not fail. It is discarded once the run has ended.
   if (isFull && history.cancellation !== undefined && name !== childOutcomeMessageName)
@@ -201,6 +193,18 @@ function addToInbox(runner: Runner, request: MessageRequest, key: string): void 
   const user = kind === 'ask' && request.isKeyReusable === true && { user: userOf(request) };
   const call = { ...retainedUntil(runner, request), ...(digest && { digest }), ...user };
   runner.submit({ is: 'message', message, isKeyed, call, ...(kind === 'ask' && { isAsk: true }) });
+}
+
+/**
+ * A full inbox still accepts a message if it holds no other message with that name. Otherwise the run could deadlock:
+ * the workflow function may be waiting for exactly this message, and consume nothing else until it arrives.
+ */
+export function hasRoomFor({ inbox }: Readonly<History>, name: string, value: Serialized): boolean {
+  const bytes = inbox.reduce(
+    (sum, one) => sum + serializedByteLength(one.value) + one.key.length + (one.sentBy?.length ?? 0),
+    serializedByteLength(value),
+  );
+  return !inbox.some((one) => one.name === name) || (inbox.length < inboxMax && bytes <= inboxMaxBytes);
 }
 
 /**

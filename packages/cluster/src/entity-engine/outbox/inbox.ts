@@ -339,6 +339,7 @@ export class Inbox {
     }
     delivery.startOptions = decoded.startOptions;
     delivery.subject = decoded.subject;
+    delivery.hasOnFailure = decoded.onFailure !== undefined;
     delivery.isAsk = decoded.name === queuedAskName;
     this.#isDeliveringAsks ||= delivery.isAsk;
     if (delivery.isAsk && !this.#owner.isDurable)

@@ -23,6 +23,7 @@ export class QueuedDelivery extends Delivery {
   /** True for a queued ask, once its content has been decoded. */
   isAsk = false;
   startOptions: MessageContent['startOptions'];
+  hasOnFailure = false;
   readonly #handlerReleased = new LazyResult<ActorError | undefined>();
   #write: LazyResult<WriteResult> | undefined;
   #isStored = false;

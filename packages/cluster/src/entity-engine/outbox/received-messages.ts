@@ -67,6 +67,7 @@ export class ReceivedMessages {
       sentMs: delivery.message.sentMs,
       sender: sender && { kind: sender.type, id: sender.id },
       startOptions: delivery.startOptions,
+      hasOnFailure: delivery.hasOnFailure,
       requireUnconsumed,
       consumeWithNextWrite: () => {
         requireUnconsumed();

@@ -14,15 +14,14 @@ const subjectOf = (user: User): string => `customer-${user}`;
 
 const Notify = protocol('notify', { run: ask<string>() });
 const Notifications = oneAtATime('notifications', { workflow: Notify, by: () => 'all' });
-const Sorter = protocol('sorter', { sort: tell<string>(), lost: tell<unknown>() });
+const Sorter = protocol('sorter', { sort: tell<string>() });
 const sorter = durable(Sorter, {
   state: (_: { work: () => Promise<void> }) => ({}),
   on: {
     async sort(ctx, text) {
       await ctx.args.work();
-      Notifications.add(ctx, text, { subject: ctx.statedSubject, onFailure: 'lost' });
+      Notifications.add(ctx, text, { subject: ctx.statedSubject });
     },
-    lost: () => assert.fail('the queue has refused an input'),
   },
 });
 const Desk = protocol('desk', {
