@@ -78,6 +78,8 @@ test('the workflows command says where and why a run is stuck or was cancelled, 
   expect(await command('show sale down')).toMatch(
     /^0 The run sale\/down is stuck at "ship", .*\nError: The carrier is down[^]*: 2 steps\n[^]* ship +stuck .* Error: The carrier/,
   );
+  expect(await command('show sale down')).toMatch(/Failed attempts[^]* ship +1 +20.*Z .* Error: The carrier/);
+  expect(await command('show sale down --json')).toMatch(/"failedAttempts":\[\{[^}]*"attempt":1/);
   expect(await command('show sale declined')).toMatch(
     /^0 The run sale\/declined is cancelled at "pay", .*\nFinalError: The card was[^]* pay +failed /,
   );

@@ -10,6 +10,7 @@ import {
   buildTimeline,
   isStoredRun,
   parseStoredValue,
+  stepTitle,
   type StoredRun,
   type TimelineStep,
 } from '../page/timeline.ts';
@@ -63,6 +64,7 @@ const toJson = (run: StoredRun): object => ({
     result: parseStoredValue(value),
     ...rest,
   })),
+  failedAttempts: run.failedAttempts,
 });
 
 function formatRun(
@@ -83,7 +85,8 @@ function formatRun(
     ...formatDescendants(descendants),
     ...Object.entries(values).flatMap(([label, value]) => (value === undefined ? [] : `${label}: ${value}`)),
   ].map(sanitizeText);
-  return steps.length === 0 ? lines : [...lines, '', ...formatPanelLines(stepsPanel(steps), format)];
+  const panels = [stepsPanel(steps), attemptsPanel(run)].filter(({ rows }) => rows.length > 0);
+  return [...lines, ...panels.flatMap((panel) => ['', ...formatPanelLines(panel, format)])];
 }
 
 function formatDescendants({ runs, isComplete }: Descendants): readonly string[] {
@@ -113,6 +116,28 @@ const stepsPanel = (steps: readonly TimelineStep[]): Panel => ({
     const shown = details.length > detailsMaxChars ? `${details.slice(0, detailsMaxChars)}…` : details;
     return { cells: [title, is, formatDuration(tookMs), shown] };
   }),
+});
+
+const attemptsPanel = ({ failedAttempts = [] }: StoredRun): Panel => ({
+  id: 'workflows',
+  title: 'Failed attempts',
+  summary: `the last ${failedAttempts.length}`,
+  columns: [
+    textColumn('Step'),
+    numberColumn('Attempt'),
+    textColumn('Ended'),
+    numberColumn('Took'),
+    textColumn('Error'),
+  ],
+  rows: failedAttempts.map(({ kind, nth = 1, name, attempt, atMs, tookMs, error }) => ({
+    cells: [
+      stepTitle(kind, nth, name),
+      String(attempt),
+      new Date(atMs).toISOString(),
+      formatDuration(tookMs),
+      `${error.name}: ${error.message}`,
+    ],
+  })),
 });
 
 function describeStep({ is, toMs, dueMs, limit, tries = 0, value, error }: TimelineStep): string {

@@ -33,6 +33,7 @@ export interface StoredRun {
    * such as `step 1 pay`.
    */
   readonly waits?: Readonly<Record<string, PendingStep>>;
+  readonly failedAttempts?: readonly FailedAttempt[];
   readonly inbox?: readonly { readonly name: string; readonly value?: string }[];
   readonly cancellation?: { readonly why: string };
 }
@@ -73,6 +74,11 @@ interface HistoryEntry {
   readonly tries?: number;
 }
 
+interface FailedAttempt extends Pick<HistoryEntry, 'kind' | 'name' | 'nth' | 'atMs' | 'tookMs'> {
+  readonly attempt: number;
+  readonly error: RunError;
+}
+
 export interface TimelineStep {
   readonly title: string;
   /**
@@ -105,7 +111,7 @@ const titlePrefixes: Readonly<Record<string, string>> = {
 
 const internalEntryKinds = ['format', 'strict'];
 
-const stepTitle = (kind: string, nth: number, name: string): string =>
+export const stepTitle = (kind: string, nth: number, name: string): string =>
   `${titlePrefixes[kind] ?? ''}${name}${nth > 1 ? ` (${nth})` : ''}`;
 
 /** Returns the steps of a run, in the order in which they were first recorded. */

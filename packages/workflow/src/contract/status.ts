@@ -202,6 +202,13 @@ export interface StartedStep extends Pick<
   readonly askedAt?: number | undefined;
 }
 
+export interface FailedAttempt extends Pick<HistoryEntry, 'kind' | 'name' | 'nth' | 'atMs' | 'tookMs'> {
+  /** The number of the attempt, which starts at 1 again after `retry()`. */
+  readonly attempt: number;
+  /** The error, after `redactError`, with the first 200 characters of its message. */
+  readonly error: RunError;
+}
+
 /** The history of a run's current round. It survives `JSON.stringify` and `JSON.parse` unchanged. */
 export interface RunHistory {
   readonly id: string;
@@ -233,6 +240,11 @@ export interface RunHistory {
   readonly replayOrder?: readonly number[] | undefined;
   /** The steps that have started but not finished. Absent if there are none. */
   readonly started?: readonly StartedStep[] | undefined;
+  /**
+   * The last 20 attempts after which a step was retried or stuck, oldest first. A final failure is in `entries`
+   * instead. Absent if there are none.
+   */
+  readonly failedAttempts?: readonly FailedAttempt[] | undefined;
   /** Hashes of the replies that the function has given and the run still retains. Absent if there are none. */
   readonly replies?:
     | readonly { readonly name: string; readonly key: string; readonly hash: string }[]

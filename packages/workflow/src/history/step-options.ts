@@ -13,20 +13,24 @@ import type {
 
 export const priorityMax = 1_000;
 
-export const retryOptions: OptionTable<RetryOptions, 'when' | 'delayMs'> = new OptionTable({
+export const retryOptions: OptionTable<RetryOptions, 'max' | 'when' | 'delayMs'> = new OptionTable({
   max: {
     rule: rules.that(
       (value) => value === Infinity || (Number.isInteger(value) && (value as number) >= 0),
       'a whole number of at least 0, or Infinity',
     ),
-    default: 5,
   },
+  withinMs: { rule: rules.patience, default: Infinity },
   minMs: { rule: rules.duration(1), default: 1_000 },
   maxMs: { rule: rules.duration(1), default: 60_000 },
   when: { rule: rules.callable },
   delayMs: { rule: rules.callable },
   exhausted: { rule: rules.oneOf('stuck', 'throw'), default: 'stuck' },
 });
+
+/** Returns the number of retries that the options allow. */
+export const retriesMaxOf = ({ max, withinMs = Infinity }: RetryOptions = {}): number =>
+  max ?? (withinMs === Infinity ? 5 : Infinity);
 
 export const limitOptions: OptionTable<Limit, 'atOnce' | 'perSecond'> = new OptionTable(
   {

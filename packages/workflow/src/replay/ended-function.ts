@@ -34,7 +34,8 @@ export class EndedFunction {
     const values = this.#values;
     const outcome = readCallOutcome(call, call.outcome, values);
     if ('error' in outcome) {
-      const failure = { error: outcome.error, tries: call.tries + 1, random: 0 };
+      const leftMs = (call.windowEndMs ?? Infinity) - nowMs;
+      const failure = { error: outcome.error, tries: call.tries + 1, random: 0, leftMs };
       if (decideAfterFailure(step.request.call?.retry, failure) !== 'final') return false;
     }
     const result =

@@ -57,6 +57,7 @@ export function toRunHistory(id: string, history: History, bounds: HistoryBounds
     entries: log.map(toPublicEntry),
     replayOrder: order.length === log.length && order.every((index, at) => index === at) ? undefined : order,
     started: started.length === 0 ? undefined : started,
+    failedAttempts: history.failedAttempts,
     replies: replies.length === 0 ? undefined : replies,
     cancelledAfter: countUpTo(cancellation?.after),
     limits: round && { historyMaxBytes, historyMaxSteps, inlineMaxBytes },
