@@ -220,6 +220,8 @@ export interface RunHistory {
   readonly input?: string | undefined;
   /** The time at which the round started, in milliseconds since 1970. */
   readonly beganMs: number;
+  /** The seed of the round's `run.random` and `run.uuid`. */
+  readonly seed?: string | undefined;
   /** True unless the round is non-strict. */
   readonly strict?: boolean | undefined;
   /** The highest `run.version` that the run has read in this round. Absent if that is 1. */

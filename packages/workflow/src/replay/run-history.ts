@@ -4,6 +4,7 @@ import type { HistoryEntry, RunHistory } from '../contract/status.ts';
 import type { HistoryBounds } from '../history/bounds.ts';
 import { getStartedBy, type History } from '../history/history.ts';
 import { isMarker, isStrict } from '../history/keys.ts';
+import { seedOf } from './random-values.ts';
 import type { ReplayInput } from './replay.ts';
 import { type LoggedEntry, allEntriesInOrder } from '../history/retry.ts';
 import { callHashesOf, hashReply } from './sent.ts';
@@ -49,6 +50,7 @@ export function toRunHistory(id: string, history: History, bounds: HistoryBounds
     round: number,
     input,
     beganMs,
+    seed: round && seedOf(round.token),
     strict: isStrict(history) || undefined,
     versionRead: history.versionRead,
     startedBy: getStartedBy(history),

@@ -42,6 +42,8 @@ export interface RoundOptions {
   readonly workflow: Workflow;
   readonly id: string;
   readonly round: WorkflowRunRound;
+  /** The seed of the round's random values, if its token is unknown. */
+  readonly seed?: string | undefined;
   readonly services: RunServices;
   readonly bounds: HistoryBounds;
 }
