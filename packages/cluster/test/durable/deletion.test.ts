@@ -122,27 +122,39 @@ test.each([0, 20_000])(
   },
 );
 
-test('after a crash, an expiry erases the remaining replies without a call to the entity', async () => {
-  let writesLeft = Infinity;
-  const store = failingStore(() => (writesLeft-- > 0 ? undefined : 'ACTOR_STORAGE_IO'));
-  // `open` ties these methods to the clock of its node.
-  const unwrapped = Object.fromEntries(
-    (['save', 'append', 'delete'] as const).map((name) => [name, store[name].bind(store)]),
-  );
-  const box = await open({ store });
-  const body = box.register(tellSecret);
-  await box.all(...Array.from({ length: 500 }, (_, at) => askWithKey(box, body, `key-${at}`)));
-  await box.act((ctx) => ctx.deleteAfter(1_000));
-  writesLeft = 1;
-  await box.simulation.advance(3_000);
-  expect(await countSecrets(box)).toBe(100);
-  box.simulation.kill('a');
-  writesLeft = Infinity;
-  const restarted = await open({ store: Object.assign(store, unwrapped) });
-  await restarted.simulation.advance(60_000);
-  expect(await countSecrets(restarted)).toBe(0);
-  expect(await restarted.settle(restarted.boxes.expiresAt('x'))).toBeUndefined();
-});
+const starts: [string, (box: Opened) => unknown][] = [
+  ['delete(id)', (box) => box.boxes.delete('x').catch(() => {})],
+  ['a handler', (box) => box.call((ctx) => ctx.delete()).catch(() => {})],
+  ['expiry', () => {}],
+];
+
+test.each(starts)(
+  'after a crash, a deletion by %s erases the remaining replies by itself',
+  async (way, start) => {
+    let writesLeft = Infinity;
+    const store = failingStore(() => (writesLeft-- > 0 ? undefined : 'ACTOR_STORAGE_IO'));
+    // `open` ties these methods to the clock of its node.
+    const unwrapped = Object.fromEntries(
+      (['save', 'append', 'delete'] as const).map((name) => [name, store[name].bind(store)]),
+    );
+    const box = await open({ store });
+    const body = box.register(tellSecret);
+    await box.all(...Array.from({ length: 500 }, (_, at) => askWithKey(box, body, `key-${at}`)));
+    if (way === 'expiry') await box.act((ctx) => ctx.deleteAfter(1_000));
+    writesLeft = 1;
+    start(box);
+    await box.simulation.advance(3_000);
+    expect(await countSecrets(box)).toBe(100);
+    box.simulation.kill('a');
+    writesLeft = Infinity;
+    const restarted = await open({ store: Object.assign(store, unwrapped) });
+    await restarted.simulation.advance(60_000);
+    expect(await countSecrets(restarted)).toBe(0);
+    expect(await restarted.settle(restarted.boxes.expiresAt('x'))).toBeUndefined();
+    await restarted.act((ctx) => (ctx.state.n = 3));
+    expect((await restarted.stored()).n).toBe(3);
+  },
+);
 
 test('a deletion fails if a full store rejects the request to remove the items', async () => {
   let isFull = false;
@@ -180,4 +192,30 @@ test('no function of the application can prevent a deletion or an expiry', async
   await box.settle(box.boxes.delete('deleted'));
   await box.simulation.advance(90_000);
   expect(await box.all(box.boxes.exists('deleted'), box.boxes.exists('expired'))).toEqual([false, false]);
+});
+
+test.each([0, 1_000])(
+  'an entity is deleted while its onStart hangs, %i ms after an earlier message',
+  async (ms) => {
+    const onStart = async (ctx: Context) => void (ctx.state.n > 0 && (await new Promise(() => {})));
+    const box = await open({ definition: { onStart } });
+    await box.act((ctx) => (ctx.state.n = 5));
+    await box.simulation.advance(20_000);
+    const earlier = box.call((ctx) => (ctx.state.n += 1)).catch((error: unknown) => error);
+    if (ms > 0) await box.simulation.advance(ms);
+    await box.settle(box.boxes.delete('x'));
+    expect(await earlier).toMatchObject({ outcome: 'none', message: expect.stringContaining('deleted') });
+    expect(await box.settle(box.boxes.exists('x'))).toBe(false);
+  },
+);
+
+test('a deletion waits for the messages before it if onStart is only slow', async () => {
+  const box: Opened = await open({ definition: { onStart: async () => box.pause(1_000) } });
+  expect(
+    await box.all(
+      box.call((ctx) => (ctx.state.n += 1)),
+      box.boxes.delete('x'),
+    ),
+  ).toEqual([1, undefined]);
+  expect(await box.settle(box.boxes.exists('x'))).toBe(false);
 });

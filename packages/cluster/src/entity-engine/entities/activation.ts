@@ -20,6 +20,7 @@ import type { EntityLocation, Shard } from '../shards/shard.ts';
 import { EntityTransactions } from '../transactions/entity-transactions.ts';
 import type { WritingEntity } from '../transactions/group-write.ts';
 import { recordArrival } from '../reminders/arrivals.ts';
+import { isDeleteCall } from './deletions.ts';
 import type { EntityMail, MailReceiver } from './entity-mail.ts';
 import { ExpiryGate, isExpiryCheck } from '../reminders/expiry-gate.ts';
 import type { Backlog } from '../shedding/backlog.ts';
@@ -152,6 +153,7 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
   /** The number of messages that were sent to the actor. */
   #sentMessageCount = 0;
   #stopReason: StopReason | undefined;
+  #startLimitTimer: Timer | undefined;
   #stopWaiters: (() => void)[] | undefined;
   /** True if the entity will stop as soon as its background work has ended, so that its shard can move. */
   #isStoppingAfterWork = false;
@@ -254,6 +256,7 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
       return;
     }
     this.#sentMessageCount += 1;
+    if (this.#isPersistent && isDeleteCall(envelope)) this.#limitStart(actor, envelope);
     // While the shard is draining, the router delivers only messages that a running handler waits for.
     // Unpause the actor so that it handles this one.
     if (this.isDraining) actor.setPaused(false);
@@ -272,6 +275,21 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
       });
       this.#expiryGate.sendOrHold(envelope);
     } else actor.send(envelope);
+  }
+
+  /**
+   * Lets a `delete(id)` wait for `onStart` for only half of its remaining time. The start then fails, which rejects the
+   * earlier messages, and the next load deletes the entity without starting it.
+   */
+  #limitStart(actor: Tenant, { reply }: Envelope): void {
+    const { runtime } = this.#host.context;
+    const leftMs = (reply?.deadlineMs ?? Infinity) - runtime.monotonicMs();
+    if (leftMs === Infinity) return;
+    this.#startLimitTimer ??= runtime.after(Math.max(0, leftMs / 2), () => {
+      this.#startLimitTimer = undefined;
+      if (reply?.closed === false)
+        actor.abandonStart(new Error('onStart was still running when the entity had to be deleted.'));
+    });
   }
 
   stager(): EntityMail['changes'] {
@@ -534,6 +552,7 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
   }
 
   ended(): void {
+    this.#startLimitTimer?.cancel();
     // The messages that a read-only entity has sent to itself would create it in its next activation.
     const self = this.#readOnly?.self;
     if (self !== undefined) this.rejectWaitingMessages(({ sender }) => sender === self, readOnlyError());

@@ -2,13 +2,15 @@
 // reminders or other data must be cleaned up. If that cleanup fails, the entity's next load finishes it.
 
 import { ActorError, isActorError } from '@actor/core';
-import { isDeletion, isOfReminder } from '@actor/core/internal';
+import { isDeletion } from '@actor/core/internal';
 import type { Activation } from './activation.ts';
 import type { EntityDeletion } from '../context/entity-type-hooks.ts';
 import { isErasureNote, ReplyErasure } from '../outbox/reply-erasure.ts';
 import type { AddedChanges } from '../persistence/commit.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
 import { retryStoreCall } from '../../primitives/store-calls.ts';
+import { type DeletionPlan, planDeletion } from './deletion-plan.ts';
+import type { ReminderWriteWrapper } from '../persistence/contributors.ts';
 import type { Deletions } from './deletions.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { DeletionWrites } from '../persistence/state-holder.ts';
@@ -60,13 +62,13 @@ export class EntityDeleter {
     state: EntityState,
     isNeeded: () => boolean,
   ): ReturnType<typeof expireAtLoad> | undefined {
-    const { runtime, localSystem } = this.#options;
+    const { runtime, localSystem, logger } = this.#options;
     const expiry = activation.reminders?.expiry;
     if (expiry === undefined || !(expiry.mayHavePassed || activation.hasWaitingMessage(isExpiryCheck)))
       return undefined;
     const deleteIf = (condition: () => boolean): Promise<boolean> =>
       this.deleteIf(activation, state, state.receipts, condition);
-    return expireAtLoad({ activation, expiry, deleteIf, isNeeded, localSystem, runtime });
+    return expireAtLoad({ activation, expiry, deleteIf, isNeeded, localSystem, runtime, logger });
   }
 
   /**
@@ -121,7 +123,7 @@ export class EntityDeleter {
     const { remembered, reminders: all, logger } = this.#options;
     const erasure = this.#eraseReplies(deletion);
     const hasRoom = erasure?.fitsBeside(deletion.changes) === true;
-    const [reminders = [], isRemembered = false, erased, reports] = await Promise.all([
+    const [listedReminders = [], isRemembered = false, erased, reports] = await Promise.all([
       all?.renewalsOf({ id: entity, shard }),
       // If the list of remembered entities can't be read, assume that it contains this entity. A tombstone is
       // then written, so the next load checks the list again.
@@ -130,41 +132,25 @@ export class EntityDeleter {
       this.#runHook(activation, deletion),
     ]);
     this.#options.unreadable.remove(entity);
-    const isErased = erasure === undefined || (!erasure.hasMore && (hasRoom || erased === undefined));
-    // No caller repeats an expiry after a crash. So its deadline stays, and loads the entity to erase the other replies.
-    const keepsDeadline = !isErased && condition !== undefined && deletion.readState !== undefined;
-    const dropping =
-      reminders.length === 0
-        ? activation.reminders?.createDeletionWrapper(condition, keepsDeadline)
-        : undefined;
-    if (condition !== undefined && dropping === undefined) throw new DeletionDeclinedError();
-    // The tombstone stores the deduplication keys of the messages that the entity has handled. Leave out the
-    // keys of reminders if the same write deletes the reminders, because they can't be delivered again.
-    const receipts =
-      dropping === undefined || keepsDeadline ? handled : handled.filter((receipt) => !isOfReminder(receipt));
-    const notes = isErased ? [] : [ReplyErasure.noteFor(deletion.changes?.items ?? [])];
-    const hasChanges =
-      deletion.hasHandlerChanges || !isErased || (deletion.changes ?? reports ?? erased) !== undefined;
-    const hasHandled = activation.mail?.changes.outboxMarkerAfterDeletion !== undefined;
-    if (reminders.length + receipts.length === 0 && !isRemembered && !hasChanges && !hasHandled)
-      return deletion.drop(dropping);
+    const hasOtherReplies = erasure?.hasMore === true || (erased !== undefined && !hasRoom);
+    const plan = planDeletion({
+      receipts: handled,
+      listedReminders,
+      hasCleanup: isRemembered || activation.mail?.changes.outboxMarkerAfterDeletion !== undefined,
+      hasHandlerChanges: deletion.hasHandlerChanges,
+      hasOtherChanges: (deletion.changes ?? reports ?? erased) !== undefined,
+      erasureNote: hasOtherReplies ? ReplyErasure.noteFor(deletion.changes?.items ?? []) : undefined,
+    });
+    const withReminders =
+      plan.reminders === 'leave'
+        ? undefined
+        : activation.reminders?.createDeletionWrapper(condition, plan.reminders === 'reload');
+    if (condition !== undefined && withReminders === undefined) throw new DeletionDeclinedError();
+    const { tombstone } = plan;
+    if (tombstone === undefined) return deletion.drop(withReminders);
     if (reports !== undefined) deletion.add(reports);
     if (erased !== undefined && hasRoom) deletion.add(erased);
-    const tombstone = { receipts: [...receipts, ...notes], reminders };
-    let stored = tombstone;
-    try {
-      await deletion.writeTombstone(tombstone, dropping);
-    } catch (error) {
-      if (!isActorError(error, 'ACTOR_STORAGE_FULL') || deletion.hasHandlerChanges) throw error;
-      // Deleting entities is the only way to recover from a full store. So free the state's space first, but
-      // never without the changes that depend on it. The cleanup stores the keys.
-      stored = { receipts: notes, reminders };
-      if (hasChanges) await deletion.writeTombstone(stored, dropping);
-      else {
-        await deletion.drop(dropping);
-        await deletion.writeTombstone(tombstone).catch(() => {});
-      }
-    }
+    const stored = await storeTombstone(deletion, tombstone, plan.ifFull, withReminders);
     let hasReplies = true;
     try {
       await this.#eraseOtherReplies(stored, deletion);
@@ -225,13 +211,15 @@ export class EntityDeleter {
 
   /** Cleans up after a deletion. The tombstone is removed last, because it is the only record of the cleanup still to do. */
   async #cleanUpDeletion(
-    { entityId: id, shard, mail }: Activation,
+    { entityId: id, shard, mail, reminders: own }: Activation,
     tombstone: Tombstone,
-    { drop }: DeletionWrites,
+    deletion: DeletionWrites,
   ): Promise<void> {
     const { deletions, remembered, reminders: all } = this.#options;
     const { reminders } = tombstone;
     const receipts = tombstone.receipts.filter((receipt) => !isErasureNote(receipt));
+    const hasNote = receipts.length < tombstone.receipts.length;
+    const drop = (): Promise<void> => deletion.drop(hasNote ? own?.createDeadlineRemoval() : undefined);
     await Promise.all([
       all?.drop({ id, shard }, reminders),
       remembered?.forget(id, shard.number),
@@ -239,4 +227,22 @@ export class EntityDeleter {
     ]);
     await (deletions === undefined ? drop() : deletions.delete({ id, shard }, receipts, drop));
   }
+}
+
+/** Writes the tombstone that commits a deletion. Resolves with the one that the store has accepted. */
+async function storeTombstone(
+  deletion: DeletionWrites,
+  tombstone: Tombstone,
+  ifFull: DeletionPlan['ifFull'],
+  withReminders: ReminderWriteWrapper | undefined,
+): Promise<Tombstone> {
+  try {
+    await deletion.writeTombstone(tombstone, withReminders);
+  } catch (error) {
+    if (!isActorError(error, 'ACTOR_STORAGE_FULL') || ifFull === 'fail') throw error;
+    if (ifFull !== 'drop') return deletion.writeTombstone(ifFull, withReminders).then(() => ifFull);
+    await deletion.drop(withReminders);
+    await deletion.writeTombstone(tombstone).catch(() => {});
+  }
+  return tombstone;
 }

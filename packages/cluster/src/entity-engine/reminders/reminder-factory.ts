@@ -116,15 +116,19 @@ export class ReminderFactory {
       return { id, name: saved.name };
     });
     const dueMs = readDeadline(options, this.#options.deadlineBase);
-    if (dueMs === undefined) return changes;
+    return dueMs === undefined ? changes : [...changes, this.createDeadlineChange(id, dueMs)];
+  }
+
+  /** Returns the change that sets an entity's `deleteAt`, or removes it. */
+  createDeadlineChange(id: string, dueMs: number | null): ReminderChange {
     const { name, message } = expiryReminder;
-    if (dueMs === null) return [...changes, { id, name }];
+    if (dueMs === null) return { id, name };
     const { token, askedMs } = this.createSetAttempt();
     const set = { token, message, bytes: 2 * scheduleReserveBytes, course: { dueMs } };
     // `deleteAt` is stored as an internal reminder. If `onStart` sets a reminder that is already due, the due
     // occurrence normally still fires. Here that would keep the old deadline in force, so pass
     // `isStarting: false` even during `onStart`.
-    return [...changes, { id, name, set, setting: { nowMs: askedMs, isStarting: false } }];
+    return { id, name, set, setting: { nowMs: askedMs, isStarting: false } };
   }
 
   isDue(dueMs: number): boolean {
